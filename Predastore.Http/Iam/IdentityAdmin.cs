@@ -31,7 +31,8 @@ public sealed class IdentityAdmin(Identities identities, string firstAccount, st
         yield return AdminAction.Create("identity/change", changes: true, json.IdentityCall, json.IdentityAnswer, CallAsync);
         yield return AdminAction.Create("identity/import", changes: true, json.ImportRequest, json.ImportAnswer, ImportAsync);
         yield return AdminAction.Create("identity/audit", changes: false, json.AuditQuestion, json.AuditAnswer, AuditAsync);
-        yield return AdminAction.Create("access/explain", changes: false, json.AccessQuestion, json.AccessAnswer, ExplainAsync);
+        yield return AdminAction.Create("access/explain", changes: false, json.AccessQuestion, json.AccessAnswer,
+            new AccessExplainer(identities, firstAccount).ExplainAsync);
         yield return AdminAction.Create("bucket/policy", changes: true, json.BucketPolicyChange, json.BucketPolicyChange, PolicyAsync);
     }
 
@@ -81,71 +82,6 @@ public sealed class IdentityAdmin(Identities identities, string firstAccount, st
             DateTimeOffset.FromUnixTimeMilliseconds(row.TimeMs), row.Account, row.Who, row.From, row.RequestId, row.Action, row.Target))]);
     }
 
-    private async Task<AccessAnswer> ExplainAsync(AccessQuestion asked, CancellationToken cancel)
-    {
-        if (asked.Action.IndexOf(':', StringComparison.Ordinal) <= 0)
-            throw new AdminException(AdminFault.Invalid, $"\"{asked.Action}\" is not an action; write one such as s3:GetObject.");
-        PolicyPrincipal caller = await CallerAsync(asked, cancel);
-        var keys = new RequestKeys();
-        foreach ((string name, string value) in asked.Keys)
-            keys.Set(name, value);
-        if (!asked.Resource.StartsWith(S3Arn.Prefix, StringComparison.Ordinal) || asked.Resource == S3Arn.Everything)
-        {
-            var request = new AccessRequest(caller, asked.Action, asked.Resource.Length > 0 ? asked.Resource : "*", keys);
-            return Answer(request, PolicyEngine.Decide(request, new AccessTarget { Owner = caller.Account }), null);
-        }
-
-        string[] names = asked.Resource[S3Arn.Prefix.Length..].Split('/', 2);
-        QueryResult found = await GuardAsync(() => identities.Store.QueryAsync(names.Length == 1
-            ? new Query { GetBucket = new GetBucket { Name = names[0] } }
-            : new Query { GetVersion = new GetVersion { Bucket = names[0], Key = names[1] } }, cancel));
-        if (found.Bucket is not { } bucket)
-            throw new AdminException(AdminFault.NotFound, $"There is no bucket {names[0]}.");
-        foreach (Pair tag in found.Version?.Tags ?? [])
-            keys.Set("s3:ExistingObjectTag/" + tag.Name, tag.Value);
-        BucketRules rules = _rules.Of(bucket);
-        Decision decision = BucketDecision.Decide(
-            caller, new Subject(bucket, names.Length > 1 ? names[1] : "", found.Version), rules, asked.Action, keys, out AccessRequest question);
-        return Answer(question, decision, rules.Policy);
-    }
-
-    private static AccessAnswer Answer(AccessRequest request, Decision decision, Policy? policy) => new(
-        decision.IsAllowed, decision.Explain(request),
-        [.. PolicyEngine.Trace(request, new AccessTarget { Owner = "", Policy = policy }).Select(Tell)]);
-
-    private static string Tell(StatementFinding finding)
-    {
-        string what = finding.Outcome switch
-        {
-            StatementOutcome.Applies => finding.Statement.Effect == PolicyEffect.Allow ? "allows it" : "denies it",
-            StatementOutcome.OtherAction => "is about other actions",
-            StatementOutcome.OtherResource => "is about other resources",
-            StatementOutcome.OtherPrincipal => "is about other callers",
-            _ => $"does not apply, because its condition {finding.Condition} does not hold",
-        };
-        return $"{finding.Statement} of {finding.Policy.Name} {what}.";
-    }
-
-    private async Task<PolicyPrincipal> CallerAsync(AccessQuestion asked, CancellationToken cancel)
-    {
-        string account = asked.Account ?? firstAccount;
-        if (asked.Anonymous)
-            return PolicyPrincipal.Anonymous;
-        if (asked.Key is { } id)
-        {
-            AccessKey? key = identities.File.FindKey(id) ?? await GuardAsync(() => identities.ReadAsync(id, cancel));
-            return key?.Principal ?? throw new AdminException(AdminFault.NotFound, $"There is no active access key {id}.");
-        }
-
-        if (asked.User is not { } user)
-            return PolicyPrincipal.Root(account);
-        var query = new FindIdentities { WithReferences = true, Names = { new IdentityName { Kind = IdentityType.IdentityUser, Account = account, Folded = IamCall.Fold(user) } } };
-        QueryResult found = await GuardAsync(() => identities.Store.QueryAsync(new Query { FindIdentities = query }, cancel));
-        return found.Identities[0].Id.Length > 0
-            ? new PrincipalBuilder(found.Identities).User(found.Identities[0])
-            : throw new AdminException(AdminFault.NotFound, $"There is no user {user} in account {account}.");
-    }
-
     // A policy can shut out everybody who could mend it.
     private async Task<BucketPolicyChange> PolicyAsync(BucketPolicyChange asked, CancellationToken cancel)
     {
@@ -175,7 +111,7 @@ public sealed class IdentityAdmin(Identities identities, string firstAccount, st
             throw new AdminException(AdminFault.NotFound, $"There is no account {account}. 's3d admin account list' shows them.");
     }
 
-    private static async Task<T> GuardAsync<T>(Func<Task<T>> run)
+    internal static async Task<T> GuardAsync<T>(Func<Task<T>> run)
     {
         try
         {
