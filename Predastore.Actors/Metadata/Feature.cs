@@ -8,4 +8,7 @@ public static class Feature
 
     /// <summary>The certificates of the CA of an OpenID Connect provider in its row.</summary>
     public const uint ProviderCa = 3;
+
+    /// <summary>The headers that began a multipart upload in its row, so that policies judge its parts by them.</summary>
+    public const uint UploadHeaders = 3;
 }
