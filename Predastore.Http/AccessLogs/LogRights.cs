@@ -26,6 +26,10 @@ internal static class LogRights
         IRequestKeys facts = new RequestKeys()
             .Set("aws:SourceArn", S3Arn.Bucket(source.Name))
             .Set("aws:SourceAccount", owner.Id, owner.CanonicalId)
+            .Set("aws:SourceOwner", owner.Id)
+            .Set("aws:ResourceAccount", target.Owner)
+            .Set("s3:ResourceAccount", target.Owner)
+            .Set("aws:PrincipalServiceNamesList", Service)
             .Set("aws:SecureTransport", "true");
         bool isAllowed = !rules.HasNoLists && IsGranted(target, AccessLists.Write) && IsGranted(target, AccessLists.ReadAcp);
         foreach (string key in keys)

@@ -8,42 +8,42 @@ using Predastore.Http.Rights;
 
 namespace Predastore.Http.Iam;
 
-/// <summary>Tells an administrator whether a caller may do an action, and which statements decide that.</summary>
-internal sealed class AccessExplainer(Identities identities, string firstAccount)
+/// <summary>
+/// Tells an administrator whether a caller may do an action, and which statements decide that. It reads the rows that a request would read, and
+/// asks the same function.
+/// </summary>
+internal sealed class AccessExplainer(Identities identities, string firstAccount, string region)
 {
     private readonly RuleCache _rules = new(identities);
 
-    public async Task<AccessAnswer> ExplainAsync(AccessQuestion asked, CancellationToken cancel)
+    public Task<AccessAnswer> ExplainAsync(AccessQuestion asked, CancellationToken cancel) => IdentityAdmin.GuardAsync(async () =>
     {
         if (asked.Action.IndexOf(':', StringComparison.Ordinal) <= 0)
             throw new AdminException(AdminFault.Invalid, $"\"{asked.Action}\" is not an action; write one such as s3:GetObject.");
         PolicyPrincipal caller = await CallerAsync(asked, cancel);
-        var keys = new RequestKeys();
-        foreach ((string name, string value) in asked.Keys)
-            keys.Set(name, value);
-        if (!asked.Resource.StartsWith(S3Arn.Prefix, StringComparison.Ordinal) || asked.Resource == S3Arn.Everything)
+        var given = new GivenKeys(asked.Keys, identities.Time, region);
+        if (!asked.Resource.StartsWith(S3Arn.Prefix, StringComparison.Ordinal))
+            return await OfIdentityAsync(caller, asked, given, cancel);
+
+        // Lists and ownership compare the name of an action with its case.
+        string action = S3Actions.Find(asked.Action)?.Name ?? asked.Action;
+        Subject on = await SubjectAsync(caller, action, asked.Resource, given.VersionId, cancel);
+        BucketRules rules = _rules.Of(on.Bucket);
+        var facts = new Facts(on, action, given);
+        Decision decision = BucketDecision.Decide(caller, on, rules, action, facts, out AccessRequest request);
+        return Answer(request, decision, rules.Policy, given);
+    });
+
+    private static AccessAnswer Answer(AccessRequest request, Decision decision, Policy? policy, GivenKeys given)
+    {
+        string[] statements = [.. PolicyEngine.Trace(request, new AccessTarget { Owner = "", Policy = policy }).Select(Tell)];
+        IEnumerable<string> missing = given.Missing.Select(key
+            => $"A statement asks for {key}, and this answer is for a request without it. Give its value with --with {key}=VALUE.");
+        return new AccessAnswer(decision.IsAllowed, decision.Explain(request), statements)
         {
-            var request = new AccessRequest(caller, asked.Action, asked.Resource.Length > 0 ? asked.Resource : "*", keys);
-            return Answer(request, PolicyEngine.Decide(request, new AccessTarget { Owner = caller.Account }), null);
-        }
-
-        string[] names = asked.Resource[S3Arn.Prefix.Length..].Split('/', 2);
-        QueryResult found = await IdentityAdmin.GuardAsync(() => identities.Store.QueryAsync(names.Length == 1
-            ? new Query { GetBucket = new GetBucket { Name = names[0] } }
-            : new Query { GetVersion = new GetVersion { Bucket = names[0], Key = names[1] } }, cancel));
-        if (found.Bucket is not { } bucket)
-            throw new AdminException(AdminFault.NotFound, $"There is no bucket {names[0]}.");
-        foreach (Pair tag in found.Version?.Tags ?? [])
-            keys.Set("s3:ExistingObjectTag/" + tag.Name, tag.Value);
-        BucketRules rules = _rules.Of(bucket);
-        Decision decision = BucketDecision.Decide(
-            caller, new Subject(bucket, names.Length > 1 ? names[1] : "", found.Version), rules, asked.Action, keys, out AccessRequest question);
-        return Answer(question, decision, rules.Policy);
+            Warnings = [.. PolicyEngine.PoliciesOf(request.Principal, policy).SelectMany(one => one.Warnings), .. missing],
+        };
     }
-
-    private static AccessAnswer Answer(AccessRequest request, Decision decision, Policy? policy) => new(
-        decision.IsAllowed, decision.Explain(request),
-        [.. PolicyEngine.Trace(request, new AccessTarget { Owner = "", Policy = policy }).Select(Tell)]);
 
     private static string Tell(StatementFinding finding)
     {
@@ -58,23 +58,115 @@ internal sealed class AccessExplainer(Identities identities, string firstAccount
         return $"{finding.Statement} of {finding.Policy.Name} {what}.";
     }
 
+    // Somebody who would assume a role needs its trust policy as well.
+    private async Task<AccessAnswer> OfIdentityAsync(PolicyPrincipal caller, AccessQuestion asked, GivenKeys given, CancellationToken cancel)
+    {
+        var target = new AccessTarget { Owner = caller.Account };
+        if (asked.Action.StartsWith("sts:", StringComparison.OrdinalIgnoreCase)
+            && Arns.TryParse(asked.Resource, out IdentityType kind, out string account, out string name) && kind == IdentityType.IdentityRole)
+        {
+            IdentityRow role = (await FindAsync(kind, account, name, cancel)).Identities[0];
+            PolicyDocument trust = PolicyTexts.Read(role.Document.Span, PolicyKind.Trust);
+            target = new AccessTarget
+            {
+                Owner = account,
+                Policy = Policy.Compile(trust, $"the trust policy of {asked.Resource}", account, PolicyPrincipals.ToMap(role.Principals)),
+            };
+        }
+
+        var request = new AccessRequest(caller, asked.Action, asked.Resource.Length > 0 ? asked.Resource : "*", given);
+        return Answer(request, PolicyEngine.Decide(request, target), target.Policy, given);
+    }
+
+    private async Task<Subject> SubjectAsync(PolicyPrincipal caller, string action, string resource, string versionId, CancellationToken cancel)
+    {
+        string[] names = resource == S3Arn.Everything ? [""] : resource[S3Arn.Prefix.Length..].Split('/', 2);
+        (string bucket, string key) = (names[0], names.ElementAtOrDefault(1) ?? "");
+
+        // Whoever makes a bucket does so in his own account, whether the name is taken or not.
+        if (bucket.Length == 0 || action == "s3:CreateBucket")
+            return new Subject(new BucketRow { Name = bucket, Owner = caller.Account }, key);
+        QueryResult found = await identities.Store.QueryAsync(key.Length == 0
+            ? new Query { GetBucket = new GetBucket { Name = bucket } }
+            : new Query { GetVersion = new GetVersion { Bucket = bucket, Key = key, VersionId = versionId } }, cancel);
+        if (found.Bucket is null)
+            throw new AdminException(AdminFault.NotFound, $"There is no bucket {bucket}.");
+
+        // The account of the bucket may have blocked public access since this node last heard of it.
+        await identities.HeedAsync(null, found.IdentityIndex, cancel);
+        return new Subject(found.Bucket, key, found.Code == ResultCode.ResultOk ? found.Version : null, versionId);
+    }
+
     private async Task<PolicyPrincipal> CallerAsync(AccessQuestion asked, CancellationToken cancel)
     {
-        string account = asked.Account ?? firstAccount;
         if (asked.Anonymous)
             return PolicyPrincipal.Anonymous;
         if (asked.Key is { } id)
         {
-            AccessKey? key = identities.File.FindKey(id) ?? await IdentityAdmin.GuardAsync(() => identities.ReadAsync(id, cancel));
-            return key?.Principal ?? throw new AdminException(AdminFault.NotFound, $"There is no active access key {id}.");
+            AccessKey? known = await identities.FindCallerAsync(id, asked.SessionToken, cancel);
+            AccessKey? key = known is not null ? await identities.ReadAgainAsync(known, cancel)
+                : asked.SessionToken is null ? identities.File.FindKey(id)
+                : null;
+            return key?.Principal ?? throw new AdminException(
+                AdminFault.NotFound, $"There is no active access key {id}. The key of a session also needs --session-token.");
         }
 
-        if (asked.User is not { } user)
-            return PolicyPrincipal.Root(account);
-        var query = new FindIdentities { WithReferences = true, Names = { new IdentityName { Kind = IdentityType.IdentityUser, Account = account, Folded = IamCall.Fold(user) } } };
-        QueryResult found = await IdentityAdmin.GuardAsync(() => identities.Store.QueryAsync(new Query { FindIdentities = query }, cancel));
+        if (asked.SessionToken is not null)
+            throw new AdminException(AdminFault.Invalid, "A session token needs the id of its access key. Add --key.");
+        string account = asked.Account ?? firstAccount;
+        PolicyPrincipal caller = PolicyPrincipal.Root(account);
+        if (asked.User is { } user)
+        {
+            QueryResult found = await FindAsync(IdentityType.IdentityUser, account, user, cancel);
+            caller = new PrincipalBuilder(found.Identities).User(found.Identities[0]);
+        }
+
+        return caller with { CanonicalId = identities.FindAccount(account)?.CanonicalId };
+    }
+
+    private async Task<QueryResult> FindAsync(IdentityType kind, string account, string name, CancellationToken cancel)
+    {
+        var query = new FindIdentities
+        {
+            WithReferences = true, Names = { new IdentityName { Kind = kind, Account = account, Folded = IamCall.Fold(name) } },
+        };
+        QueryResult found = await identities.Store.QueryAsync(new Query { FindIdentities = query }, cancel);
         return found.Identities[0].Id.Length > 0
-            ? new PrincipalBuilder(found.Identities).User(found.Identities[0])
-            : throw new AdminException(AdminFault.NotFound, $"There is no user {user} in account {account}.");
+            ? found
+            : throw new AdminException(AdminFault.NotFound, $"There is no {Arns.NameOf(kind)} {name} in account {account}.");
+    }
+
+    // What the administrator says of the request. It notes what a statement asked for in vain.
+    private sealed class GivenKeys : IRequestKeys
+    {
+        private readonly RequestKeys _keys = new();
+        private readonly TimeProvider _time;
+        private readonly string _region;
+
+        public GivenKeys(IReadOnlyDictionary<string, string> keys, TimeProvider time, string region)
+        {
+            (_time, _region) = (time, region);
+            foreach ((string name, string value) in keys)
+                _keys.Set(name, IsSet(name) ? value.Split(',', StringSplitOptions.RemoveEmptyEntries) : [value]);
+        }
+
+        public SortedSet<string> Missing { get; } = new(StringComparer.Ordinal);
+
+        public string VersionId => _keys.Find(ConditionKey.Parse("s3:VersionId")).Single ?? "";
+
+        public KeyValues Find(ConditionKey key)
+        {
+            KeyValues values = _keys.Find(key) is { Count: > 0 } given ? given : GeneralFacts.OfCluster(key, _time, _region);
+            if (values.Count == 0)
+                Missing.Add(key.ToString());
+            return values;
+        }
+
+        private static bool IsSet(string name) => name.EndsWith("TagKeys", StringComparison.OrdinalIgnoreCase);
+    }
+
+    private sealed class Facts(Subject on, string action, GivenKeys given) : S3Facts(on, action)
+    {
+        protected override KeyValues OfRequest(ConditionKey key) => given.Find(key);
     }
 }

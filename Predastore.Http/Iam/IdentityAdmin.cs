@@ -32,7 +32,7 @@ public sealed class IdentityAdmin(Identities identities, string firstAccount, st
         yield return AdminAction.Create("identity/import", changes: true, json.ImportRequest, json.ImportAnswer, ImportAsync);
         yield return AdminAction.Create("identity/audit", changes: false, json.AuditQuestion, json.AuditAnswer, AuditAsync);
         yield return AdminAction.Create("access/explain", changes: false, json.AccessQuestion, json.AccessAnswer,
-            new AccessExplainer(identities, firstAccount).ExplainAsync);
+            new AccessExplainer(identities, firstAccount, region).ExplainAsync);
         yield return AdminAction.Create("bucket/policy", changes: true, json.BucketPolicyChange, json.BucketPolicyChange, PolicyAsync);
     }
 

@@ -7,8 +7,8 @@ using Predastore.Http.Rights;
 namespace Predastore.Http.Operations;
 
 /// <summary>
-/// Asks the policy engine for the rights that a request needs. A request is denied if neither a policy, nor an access control list, nor ownership
-/// allows it.
+/// Asks the policy engine for the rights that a request needs. Every caller goes this way, the owner too. A request is denied if neither a policy,
+/// nor an access control list, nor ownership allows it.
 /// </summary>
 internal static class Access
 {
@@ -19,19 +19,36 @@ internal static class Access
     /// <param name="request">The request.</param>
     /// <param name="bucket">Its bucket, read for this request.</param>
     /// <param name="version">The stored object that the operation is about; null if it is about none.</param>
-    /// <param name="written">What a document in the request would set, where <see cref="BucketRules.AsksForBody"/>.</param>
+    /// <param name="written">What the request would set besides its headers. It must be given if <see cref="AsksFor"/> says so.</param>
     public static void Require(S3Request request, BucketRow bucket, VersionRow? version = null, Written? written = null)
     {
-        if (IsOwners(request, bucket, version))
-            return;
         string versionId = request.Key.Length > 0 ? request.VersionId : "";
         var on = new Subject(bucket, request.Key, version, versionId, written);
         foreach (S3Right right in RouteRights.Of(request.Route))
         {
-            if (right.On != RightOn.Source && Occurs(request, right.When))
+            if (right.On != RightOn.Source && Occurs(request, right.When, written))
                 Require(request, on, right.ActionFor(versionId.Length > 0));
         }
     }
+
+    /// <summary>As <see cref="Require(S3Request, BucketRow, VersionRow, Written)"/>, with the facts of the upload that the request belongs to.</summary>
+    public static async ValueTask RequireAsync(S3Request request, BucketRow bucket)
+    {
+        bool continuesUpload = request.Route.Operation
+            is S3Operation.UploadPart or S3Operation.UploadPartCopy or S3Operation.CompleteMultipartUpload;
+        UploadRow? upload = continuesUpload && AsksFor(request, bucket, CostlyFacts.Written) && Multipart.TryParse(request.Query("uploadId") ?? "", out _)
+            ? await Multipart.FindAnyAsync(request)
+            : null;
+        Require(request, bucket, written: upload is null ? null : UploadFacts.Of(upload));
+    }
+
+    /// <summary>True if any policy that applies names these facts: the bucket's, or one of the caller's.</summary>
+    public static bool AsksFor(S3Request request, BucketRow bucket, CostlyFacts facts)
+        => PoliciesOf(request, bucket).Any(policy => (policy.AsksFor & facts) != 0);
+
+    /// <summary>The policies of the bucket and of the caller.</summary>
+    public static IEnumerable<Policy> PoliciesOf(S3Request request, BucketRow bucket)
+        => PolicyEngine.PoliciesOf(request.Auth.Principal, request.Rules.Of(bucket).Policy);
 
     /// <summary>Denies unless the caller may do one action more than the operation's own.</summary>
     public static void Require(S3Request request, Subject on, string action)
@@ -43,34 +60,23 @@ internal static class Access
     /// <summary>True if the caller may do the action. If not, the log says why.</summary>
     public static bool Allows(S3Request request, Subject on, string action)
     {
-        if (IsOwners(request, on.Bucket, on.Version))
-            return true;
         Decision decision = Decide(request, on, action, out AccessRequest asked);
-        if (!decision.IsAllowed)
+        if (decision.IsAllowed)
+            request.CountFor(on.Bucket);
+        else
             request.Denials.Write(request.RequestId, decision.Explain(asked));
         request.NeededAcl |= decision.Reason == DecisionReason.Acl;
         return decision.IsAllowed;
     }
 
-    /// <summary>Denies unless the caller has every right that the operation needs in his own account.</summary>
-    /// <returns>Himself, as an owner of buckets.</returns>
-    public static async Task<Account> RequireOwnAsync(S3Request request)
-    {
-        Account account = await CallerAsync(request);
-        Require(request, new BucketRow { Name = request.Bucket, Owner = account.Id });
-        return account;
-    }
-
     /// <summary>True if the caller may do the action. Nobody is told if not: other actions decide.</summary>
     public static bool May(S3Request request, Subject on, string action)
-        => IsOwners(request, on.Bucket, on.Version) || Decide(request, on, action, out _).IsAllowed;
+        => Decide(request, on, action, out _).IsAllowed;
 
     /// <summary>As <see cref="May"/>. Throws if a policy denies it, and does not only fail to allow it.</summary>
     /// <exception cref="S3Exception">AccessDenied.</exception>
     public static bool MayUnlessDenied(S3Request request, Subject on, string action)
     {
-        if (IsOwners(request, on.Bucket, on.Version))
-            return true;
         Decision decision = Decide(request, on, action, out AccessRequest asked);
         if (decision.Reason != DecisionReason.ExplicitDeny)
             return decision.IsAllowed;
@@ -94,17 +100,16 @@ internal static class Access
     /// <param name="request">The request.</param>
     /// <param name="bucket">The bucket.</param>
     /// <param name="key">The key.</param>
+    /// <param name="versionId">The version that is named; "" for the current one.</param>
     /// <param name="isSource">True for the source of a copy.</param>
-    public static void RequireToMiss(S3Request request, BucketRow bucket, string key, bool isSource = false)
+    public static void RequireToMiss(S3Request request, BucketRow bucket, string key, string versionId, bool isSource = false)
     {
-        if (IsOwners(request, bucket, null))
-            return;
-        var on = new Subject(bucket, key);
+        var on = new Subject(bucket, key, VersionId: versionId);
         foreach (S3Right right in RouteRights.Of(request.Route))
         {
             // What is denied is denied whether the object is there or not.
             if ((right.On == RightOn.Source) == isSource && right.When == RightWhen.Always
-                && Decide(request, on, right.Action, out AccessRequest asked) is { Reason: DecisionReason.ExplicitDeny } denied)
+                && Decide(request, on, right.ActionFor(versionId.Length > 0), out AccessRequest asked) is { Reason: DecisionReason.ExplicitDeny } denied)
             {
                 request.Denials.Write(request.RequestId, denied.Explain(asked));
                 throw new S3Exception(S3Error.AccessDenied);
@@ -117,7 +122,7 @@ internal static class Access
     /// <summary>The stored object, if a decision about a key may depend on its tags; else null.</summary>
     public static async Task<VersionRow?> FindTaggedAsync(S3Request request, BucketRow bucket, string key, string versionId)
     {
-        if (!request.Rules.Of(bucket).AsksForStoredTags)
+        if (!AsksFor(request, bucket, CostlyFacts.StoredTags))
             return null;
         QueryResult found = await request.Store.QueryAsync(
             new Query { GetVersion = new GetVersion { Bucket = bucket.Name, Key = key, VersionId = versionId } }, request.Cancel);
@@ -129,6 +134,8 @@ internal static class Access
     {
         if (request.Bucket.Length == 0 || request.Route.Operation == S3Operation.CreateBucket || request.Header(ExpectedOwner) is not { } expected)
             return;
+        if (request.Auth.Key is not null && (expected.Length != 12 || !expected.All(char.IsAsciiDigit)))
+            throw new S3Exception(new S3Error("InvalidBucketOwnerAWSAccountID", 400, $"{ExpectedOwner} must be an account id of 12 digits."));
         if ((await request.FindBucketAsync(request.Bucket)).Owner != expected)
             throw new S3Exception(S3Error.AccessDenied);
     }
@@ -143,29 +150,21 @@ internal static class Access
     /// <summary>True if the caller is this account, and not nobody.</summary>
     public static bool Owns(S3Request request, string owner) => request.CallerId.Length > 0 && request.CallerId == owner;
 
-    // What the engine would say in most cases, without asking it: the owner may do everything that no policy denies.
-    private static bool IsOwners(S3Request request, BucketRow bucket, VersionRow? version)
-    {
-        if (request.Auth.Principal.Kind != PrincipalKind.Root || !Owns(request, bucket.Owner))
-            return false;
-        BucketRules rules = request.Rules.Of(bucket);
-        return rules.Policy is null
-            && (version is null || rules.Ownership == ObjectOwnership.None || rules.OwnerOf(bucket, version) == bucket.Owner);
-    }
-
     private static Decision Decide(S3Request request, Subject on, string action, out AccessRequest asked)
         => BucketDecision.Decide(request.Auth.Principal, on, request.Rules.Of(on.Bucket), action, new RequestFacts(request, on, action), out asked);
 
-    private static bool Occurs(S3Request request, RightWhen when) => when switch
+    private static bool Occurs(S3Request request, RightWhen when, Written? written) => when switch
     {
         RightWhen.Always => true,
-        RightWhen.Acl => AccessHeaders.IsGiven(request),
-        RightWhen.Tags => request.Header("x-amz-tagging") is not null,
+        RightWhen.Acl => request.Route.Operation == S3Operation.CreateBucket ? !AccessHeaders.IsPrivate(request) : AccessHeaders.IsGiven(request),
+        RightWhen.Tags => (written?.Tags ?? written?.BucketTags) is { } tags ? tags.Count > 0 : request.Header("x-amz-tagging") is not null,
+        RightWhen.ObjectLock => CreateBucket.AsksForLock(request),
+        RightWhen.Ownership => request.Header("x-amz-object-ownership") is not null,
         RightWhen.Retention => request.Header("x-amz-object-lock-mode") is not null,
         RightWhen.LegalHold => request.Header("x-amz-object-lock-legal-hold") is not null,
 
         // Clients ask for it where nothing is locked. Who lacks the right deletes what is not locked: see DeleteObject.Bypass.
         RightWhen.Bypass => false,
-        _ => false,
+        _ => throw new ArgumentOutOfRangeException(nameof(when)),
     };
 }

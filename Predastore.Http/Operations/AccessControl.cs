@@ -78,9 +78,9 @@ internal static class AccessBodies
         {
             return XmlNode.Parse(document, "AccessControlPolicy");
         }
-        catch (S3Exception)
+        catch (S3Exception error)
         {
-            throw new S3Exception(S3Error.MalformedAcl);
+            throw S3Error.MalformedAcl.Because(error.Message);
         }
     }
 }

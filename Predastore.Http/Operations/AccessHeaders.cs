@@ -26,7 +26,10 @@ internal static class AccessHeaders
 
     /// <summary>True if the request has one of them.</summary>
     public static bool IsGiven(S3Request request)
-        => request.Header("x-amz-acl") is not null || Array.Exists(GrantHeaders, grant => request.Header(grant.Header) is not null);
+        => request.Header("x-amz-acl") is not null || HasGrants(request);
+
+    /// <summary>True if the request asks for no list, or for the one that a new bucket has anyway.</summary>
+    public static bool IsPrivate(S3Request request) => request.Header("x-amz-acl") is null or "private" && !HasGrants(request);
 
     /// <summary>Reads them.</summary>
     /// <exception cref="S3Exception">InvalidArgument, UnresolvableGrantByEmailAddress, or InvalidRequest for both kinds at once.</exception>
@@ -52,6 +55,8 @@ internal static class AccessHeaders
             ? new WantedAccess(acl, null)
             : throw S3Error.InvalidArgument.With("ArgumentName", "x-amz-acl", $"{acl} is not a canned ACL.");
     }
+
+    private static bool HasGrants(S3Request request) => Array.Exists(GrantHeaders, grant => request.Header(grant.Header) is not null);
 
     // id="...", uri="..." or emailAddress="..."; the quotes may be missing.
     private static Grant Grantee(IAccounts accounts, string text, string permission)

@@ -2,6 +2,7 @@ using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
 using Predastore.Http.Encryption;
 using Predastore.Http.Events;
+using Predastore.Http.Policies;
 using Predastore.Http.Protocol;
 using Predastore.Http.Rights;
 
@@ -12,7 +13,12 @@ internal static class CopyObject
 {
     public static async Task RunAsync(S3Request request)
     {
-        BucketRow bucket = await request.BucketAsync();
+        // The tags of the copy may be those of its source. If a policy asks for them, the source must be read first.
+        BucketRow bucket = await request.FindBucketAsync(request.Bucket);
+        if (request.Header("x-amz-tagging-directive") == "REPLACE")
+            Access.Require(request, bucket);
+        else if (!Access.AsksFor(request, bucket, CostlyFacts.Written))
+            Access.Require(request, bucket, written: new Written(Tags: []));
         bool replace = Replaces(request, "x-amz-metadata-directive");
         bool replaceTags = Replaces(request, "x-amz-tagging-directive");
         ChecksumAlgorithm? algorithm = CopyChecksum.Asked(request);
@@ -27,6 +33,17 @@ internal static class CopyObject
         };
         await using IObjectReader source = await CopySources.OpenAsync(request);
         VersionRow from = source.Version.Version;
+        if (!replaceTags)
+        {
+            Access.Require(request, bucket, written: new Written(from.Tags));
+
+            // The caller could read the tags on the copy. So copy them only if he may read them on the source.
+            if (from.Tags.Count > 0)
+                CopySources.RequireTags(request, source.Version);
+            version.Tags.Clear();
+            version.Tags.AddRange(from.Tags);
+        }
+
         using OpenSeal? opened = await Seals.OpenAsync(request, from.InnerSeal, CustomerKey.Source);
         source.Key = opened?.Key;
         if ((long)from.Size > PutObject.BytesMax)
@@ -40,15 +57,6 @@ internal static class CopyObject
 
         if (!replace)
             version.Attributes = Inherit(version.Attributes, from.Attributes);
-        if (!replaceTags)
-        {
-            // The caller could read the tags on the copy. So copy them only if he may read them on the source.
-            if (from.Tags.Count > 0)
-                CopySources.RequireTags(request, source.Version, bucket);
-            version.Tags.Clear();
-            version.Tags.AddRange(from.Tags);
-        }
-
         version.Etag = from.Etag;
         CopySources.WriteVersionId(request, source);
         using OpenSeal? seal = await Seals.NewAsync(request, bucket, SealedCopy.ToKeep(from, opened, bucket));
@@ -160,20 +168,19 @@ internal static class CopySources
         return (decoded[..slash], key, versionId);
     }
 
-    /// <summary>Denies unless the caller may read the tags of the source, and give them to the target.</summary>
-    public static void RequireTags(S3Request request, QueryResult source, BucketRow target)
+    /// <summary>Denies unless the caller may read the tags of the source.</summary>
+    public static void RequireTags(S3Request request, QueryResult source)
     {
         bool isNamed = Parse(HeaderText.FromWire(request.Header(Routes.CopySource) ?? throw Wrong())).VersionId.Length > 0;
         string versionId = isNamed ? VersionId.Format(source.Version) : "";
         Access.Require(
             request, new Subject(source.Bucket, source.Version.Key, source.Version, versionId), isNamed ? "s3:GetObjectVersionTagging" : "s3:GetObjectTagging");
-        Access.Require(request, new Subject(target, request.Key, Written: new Written(source.Version.Tags)), "s3:PutObjectTagging");
     }
 
     private static void Require(S3Request request, QueryResult found, string key, string versionId)
     {
         if (found.Code != ResultCode.ResultOk && found.Bucket is { } bucket)
-            Access.RequireToMiss(request, bucket, key, isSource: true);
+            Access.RequireToMiss(request, bucket, key, versionId, isSource: true);
         if (found.Code == ResultCode.ResultMethodNotAllowed)
             throw S3Error.InvalidRequest.Because("The source of a copy request may not specifically refer to a delete marker by version id.");
         Results.Require(found.Code, found.Message);

@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
 using Predastore.Actors.Metadata;
+using Predastore.Http.Policies;
 using Predastore.Http.Protocol;
 using Predastore.Http.Rights;
 
@@ -19,14 +20,17 @@ internal static class CreateBucket
 
     public static async Task RunAsync(S3Request request)
     {
-        await Access.RequireOwnAsync(request);
+        var planned = new BucketRow { Name = request.Bucket, Owner = (await Access.CallerAsync(request)).Id };
+        if (!Access.AsksFor(request, planned, CostlyFacts.Written))
+            Access.Require(request, planned, written: new Written { BucketTags = [] });
         if (!ResourceName.IsValidBucket(request.Bucket) || ReservedBuckets.Has(request.Bucket))
             throw new S3Exception(S3Error.InvalidBucketName);
         WantedAccess access = AccessHeaders.Read(request);
         ObjectOwnership ownership = ReadKind(request);
         if (ownership == ObjectOwnership.BucketOwnerEnforced && !OwnershipControls.IsPrivate(AccessLists.Of(new BucketRow { Owner = request.CallerId, Acl = access.Canned, Grants = access.Grants }), request.CallerId))
             throw new S3Exception(S3Error.InvalidBucketAclWithObjectOwnership);
-        List<Pair> tags = Read(request, await request.ReadDocumentAsync(DocumentBytesMax));
+        (List<Pair> tags, string? location) = Read(request, await request.ReadDocumentAsync(DocumentBytesMax));
+        Access.Require(request, planned, written: new Written { BucketTags = tags, Location = location });
         bool atOnce = request.Store.FeatureLevel >= TagsFromLevel;
         var create = new Predastore.Actors.Metadata.CreateBucket
         {
@@ -35,7 +39,7 @@ internal static class CreateBucket
             Region = request.Region,
             Acl = access.Canned,
             Grants = access.Grants,
-            ObjectLock = string.Equals(request.Header("x-amz-bucket-object-lock-enabled"), "true", StringComparison.OrdinalIgnoreCase),
+            ObjectLock = AsksForLock(request),
         };
         if (atOnce)
             create.Tags.AddRange(tags);
@@ -52,6 +56,10 @@ internal static class CreateBucket
         await request.Empty(StatusCodes.Status200OK);
     }
 
+    /// <summary>True if the new bucket is to have object lock.</summary>
+    public static bool AsksForLock(S3Request request)
+        => string.Equals(request.Header("x-amz-bucket-object-lock-enabled"), "true", StringComparison.OrdinalIgnoreCase);
+
     // What only other kinds of buckets have is refused: the client would work with a bucket that it did not ask for.
     private static ObjectOwnership ReadKind(S3Request request)
     {
@@ -62,18 +70,17 @@ internal static class CreateBucket
         return RightsDocuments.ParseOwnership(ownership) ?? throw S3Error.InvalidArgument.With("ArgumentName", "x-amz-object-ownership", $"Invalid x-amz-object-ownership header: {ownership}");
     }
 
-    // The tags in the document.
-    private static List<Pair> Read(S3Request request, byte[] document)
+    private static (List<Pair> Tags, string? Location) Read(S3Request request, byte[] document)
     {
         if (document.Length == 0)
-            return [];
+            return ([], null);
         XmlNode root = XmlNode.Parse(document, "CreateBucketConfiguration");
         if (root["Location"] is { Children.Count: > 0 } || root["Bucket"] is { Children.Count: > 0 })
             throw S3Error.NotImplemented.Because("Directory buckets are not implemented.");
-        if (root.TextOf("LocationConstraint") is { Length: > 0 } location && location != request.Region
-            && (location, request.Region) != ("EU", "eu-west-1"))
+        string? location = root.TextOf("LocationConstraint") is { Length: > 0 } named ? named : null;
+        if (location is not null && location != request.Region && (location, request.Region) != ("EU", "eu-west-1"))
             throw S3Error.IllegalLocationConstraint.Because($"The {location} location constraint is incompatible for the region specific endpoint this request was sent to.");
-        return root["Tags"] is { } tags ? Tagging.Read(tags, Tagging.BucketTagsMax) : [];
+        return (root["Tags"] is { } tags ? Tagging.Read(tags, Tagging.BucketTagsMax) : [], location);
     }
 
     private static void RequireSame(S3Request request, BucketRow bucket, WantedAccess access, List<Pair> tags, ObjectOwnership ownership)

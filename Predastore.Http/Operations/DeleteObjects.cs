@@ -24,7 +24,7 @@ internal static class DeleteObjects
         BucketRow bucket = await request.FindBucketAsync(request.Bucket);
 
         // Where no policy tells keys apart, who may delete none is refused before his document is read.
-        if (request.Rules.Of(bucket).Policy is null)
+        if (!Access.PoliciesOf(request, bucket).Any())
             Access.Require(request, bucket);
         XmlNode root = XmlNode.Parse(await request.ReadDocumentAsync(DocumentBytesMax, mustHaveDigest: true), "Delete");
         bool quiet = string.Equals(root.TextOf("Quiet"), "true", StringComparison.OrdinalIgnoreCase);
@@ -35,6 +35,10 @@ internal static class DeleteObjects
         var judged = new List<(DeleteItem Item, S3Error? Refusal, bool Bypass)>(items.Count);
         foreach (DeleteItem item in items)
             judged.Add(await JudgeAsync(request, bucket, item));
+
+        // In a bucket without a policy, a caller who may delete none of the keys gets one refusal for the whole batch.
+        if (request.Rules.Of(bucket).Policy is null && judged.TrueForAll(one => one.Refusal == S3Error.AccessDenied))
+            throw new S3Exception(S3Error.AccessDenied);
         var outcomes = new List<(DeleteItem Item, DeleteResult Result)>(items.Count);
         foreach ((bool bypass, List<DeleteItem> batch) in judged.Where(one => one.Refusal is null).GroupBy(one => one.Bypass, one => one.Item)
             .SelectMany(group => Cut(group).Select(batch => (group.Key, batch))))
@@ -107,7 +111,9 @@ internal static class DeleteObjects
     {
         if (Refusal(item) is { } refusal)
             return (item, refusal, false);
-        var on = new Subject(bucket, item.Key, await Access.FindTaggedAsync(request, bucket, item.Key, item.VersionId), item.VersionId);
+        VersionRow? stored = await Access.FindTaggedAsync(request, bucket, item.Key, item.VersionId);
+        string? ifMatch = item.Preconditions?.IfMatch.FirstOrDefault();
+        var on = new Subject(bucket, item.Key, stored, item.VersionId, new Written { IfMatch = ifMatch });
         return Access.Allows(request, on, item.VersionId.Length > 0 ? "s3:DeleteObjectVersion" : "s3:DeleteObject")
             ? (item, null, DeleteObject.Bypass(request, on))
             : (item, S3Error.AccessDenied, false);

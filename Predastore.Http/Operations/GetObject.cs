@@ -64,7 +64,7 @@ internal static class GetObject
         if (found.Code == ResultCode.ResultOk)
             return;
         if (found.Bucket is { } bucket)
-            Access.RequireToMiss(request, bucket, request.Key);
+            Access.RequireToMiss(request, bucket, request.Key, request.VersionId);
         if (found.Code == ResultCode.ResultNoSuchKey)
             request.Response.Headers["x-amz-delete-marker"] = "false";
         if (found.Version is { DeleteMarker: true } marker)
@@ -73,6 +73,8 @@ internal static class GetObject
             request.Response.Headers["x-amz-version-id"] = VersionId.Format(marker);
             if (found.Code == ResultCode.ResultMethodNotAllowed)
                 request.Response.Headers.LastModified = HttpDate.Format(marker.ModifiedMs);
+            if (request.Route.Method is "PUT" or "DELETE")
+                throw S3Error.MethodNotAllowed.With("ResourceType", "DeleteMarker");
         }
 
         throw Results.ErrorOf(found.Code, found.Message);

@@ -1,5 +1,6 @@
 using Predastore.Actors.Metadata;
 using Predastore.Http.Events;
+using Predastore.Http.Policies;
 using Predastore.Http.Protocol;
 using Predastore.Http.Rights;
 
@@ -24,7 +25,7 @@ internal static class NamedVersion
     public static async Task<(QueryResult Found, T Document)> FindAsync<T>(S3Request request, Func<Task<T>> read, Func<T, Written> written)
     {
         QueryResult found = await QueryAsync(request);
-        if (!request.Rules.Of(found.Bucket).AsksForBody)
+        if (!Access.AsksFor(request, found.Bucket, CostlyFacts.Written))
         {
             Access.Require(request, found.Bucket, found.Version);
             return (found, await read());
@@ -45,7 +46,7 @@ internal static class NamedVersion
         {
             Bucket = request.Bucket, BucketId = found.Bucket.Id, Key = request.Key, VersionId = request.VersionId, Origin = EventOrigins.IfWanted(request),
         };
-        if (request.CallerId != found.Bucket.Owner || request.Rules.Of(found.Bucket).Policy is not null)
+        if (request.CallerId != found.Bucket.Owner || Access.PoliciesOf(request, found.Bucket).Any())
             update.Position = found.Version.Position;
         return update;
     }

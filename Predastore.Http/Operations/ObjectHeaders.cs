@@ -1,9 +1,9 @@
 using System.Globalization;
-using Google.Protobuf.Collections;
 using Microsoft.AspNetCore.Http;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Auth;
 using Predastore.Http.Protocol;
+using Predastore.Http.Rights;
 
 namespace Predastore.Http.Operations;
 
@@ -53,10 +53,11 @@ internal static class ObjectHeaders
     }
 
     /// <summary>Tags of the <c>x-amz-tagging</c> header.</summary>
-    public static void AddTags(S3Request request, RepeatedField<Pair> tags)
+    public static IReadOnlyCollection<Pair> Tags(S3Request request)
     {
         if (request.Header("x-amz-tagging") is not { } header)
-            return;
+            return [];
+        var tags = new List<Pair>();
         foreach (string item in header.Split('&', StringSplitOptions.RemoveEmptyEntries))
         {
             int at = item.IndexOf('=');
@@ -69,6 +70,7 @@ internal static class ObjectHeaders
         }
 
         Tagging.Check(tags, Tagging.ObjectTagsMax, S3Error.BadRequest);
+        return tags;
     }
 
     /// <summary>Retention and legal hold asked for with a write.</summary>
@@ -110,7 +112,7 @@ internal static class ObjectHeaders
         return conditions;
     }
 
-    /// <summary>Writes everything that is known of a version.</summary>
+    /// <summary>Writes everything that is known of a version. Tags and locks need rights of their own.</summary>
     public static void Write(S3Request request, BucketRow bucket, VersionRow version)
     {
         var headers = request.Response.Headers;
@@ -127,7 +129,7 @@ internal static class ObjectHeaders
             Set("x-amz-storage-class", attributes.StorageClass);
         foreach (Pair pair in attributes.UserMetadata)
             headers[MetaPrefix + pair.Name] = pair.Value;
-        if (version.Tags.Count > 0)
+        if (version.Tags.Count > 0 && May(request.VersionId.Length > 0 ? "s3:GetObjectVersionTagging" : "s3:GetObjectTagging"))
             Set("x-amz-tagging-count", version.Tags.Count.ToString(CultureInfo.InvariantCulture));
         headers.ETag = ETags.Quote(version.Etag);
         headers.LastModified = HttpDate.Format(version.ModifiedMs);
@@ -135,14 +137,16 @@ internal static class ObjectHeaders
         ServerSideEncryption.Write(request, version.InnerSeal);
         BucketLifecycle.WriteExpiry(request, bucket, version);
         WriteVersionId(request, bucket, version);
-        if (version.Retention is { Mode: not LockMode.LockNone } retention)
+        if (version.Retention is { Mode: not LockMode.LockNone } retention && May("s3:GetObjectRetention"))
         {
             Set("x-amz-object-lock-mode", LockModes.Name(retention.Mode));
             Set("x-amz-object-lock-retain-until-date", HttpDate.FormatIsoExact(retention.UntilMs));
         }
 
-        if (version.LegalHold || version.LegalHoldKnown)
+        if ((version.LegalHold || version.LegalHoldKnown) && May("s3:GetObjectLegalHold"))
             Set("x-amz-object-lock-legal-hold", version.LegalHold ? "ON" : "OFF");
+
+        bool May(string action) => Access.May(request, new Subject(bucket, request.Key, version, request.VersionId), action);
 
         void Set(string name, string value)
         {

@@ -97,7 +97,7 @@ internal static class PutObject
             LegalHold = hold == true,
             LegalHoldKnown = hold is not null,
         };
-        ObjectHeaders.AddTags(request, version.Tags);
+        version.Tags.AddRange(ObjectHeaders.Tags(request));
         return version;
     }
 

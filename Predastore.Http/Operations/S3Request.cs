@@ -120,7 +120,7 @@ public sealed class S3Request
     public async Task<BucketRow> BucketAsync()
     {
         BucketRow bucket = await FindBucketAsync(Bucket);
-        Access.Require(this, bucket);
+        await Access.RequireAsync(this, bucket);
         return bucket;
     }
 
@@ -145,7 +145,7 @@ public sealed class S3Request
     /// Called with every answer of the metadata group: lets pages of other origins read the answer if the bucket says so, and brings
     /// <see cref="Auth"/> up to date if identities have changed.
     /// </summary>
-    /// <exception cref="S3Exception">InvalidAccessKeyId: the caller's key was revoked. SlowDown: the caller or the bucket is over a limit.</exception>
+    /// <exception cref="S3Exception">InvalidAccessKeyId: the caller's key was revoked. SlowDown: the caller is over a limit.</exception>
     public async ValueTask HeedAsync(QueryResult answer)
     {
         BucketRow? bucket = answer.Bucket?.Name == Bucket ? answer.Bucket : null;
@@ -161,13 +161,21 @@ public sealed class S3Request
         // Limits as they are now: whoever is refused by an old one would never hear of a new one.
         if (!_isCounted)
             Rates.Require(Http, Auth.Key);
-        _isCounted = true;
+
+        // A form tells who signed it only later.
+        _isCounted = Auth.Key is not null;
         if (bucket is null)
             return;
-        if (Row is null)
-            Rates.Require(Http, bucket, Rules.Of(bucket).Limits);
         Row = bucket;
         ObjectSize = answer.Version?.Size ?? ObjectSize;
+    }
+
+    /// <summary>Counts a request that was allowed against the limit of its bucket. Denied ones do not count: anybody can send them.</summary>
+    /// <exception cref="S3Exception">SlowDown.</exception>
+    internal void CountFor(BucketRow bucket)
+    {
+        if (bucket.Name == Bucket)
+            Rates.Require(Http, bucket, Rules.Of(bucket).Limits);
     }
 
     /// <summary>Reads a document with this root.</summary>
@@ -179,7 +187,7 @@ public sealed class S3Request
     }
 
     /// <summary>Reads a small body whole, with everything the client declared of it verified.</summary>
-    /// <exception cref="S3Exception">MalformedXML if it is longer.</exception>
+    /// <exception cref="S3Exception">MalformedXML or MalformedPolicy if it is longer.</exception>
     public async Task<byte[]> ReadDocumentAsync(int bytesMax, bool mustHaveDigest = false)
     {
         if (mustHaveDigest && !BodyHeaders.HasDigest(Headers))
@@ -195,7 +203,11 @@ public sealed class S3Request
             LengthMax = bytesMax,
         };
         if (expected.Length > bytesMax)
-            throw new S3Exception(S3Error.MalformedXml);
+        {
+            throw (Route.Operation == S3Operation.PutBucketPolicy ? S3Error.MalformedPolicy : S3Error.MalformedXml)
+                .Because($"The document has {expected.Length} bytes, and this request takes at most {bytesMax}. Make it smaller.");
+        }
+
         await using VerifiedBody body = BodyHeaders.Open(Http.Request, Auth, expected);
         using var document = new MemoryStream();
         await body.CopyToAsync(document, Cancel);

@@ -7,20 +7,21 @@ namespace Predastore.Http.Policies;
 /// <param name="values">What the policy compares it with; at least one.</param>
 internal sealed class Condition(string name, ConditionOperator operation, ConditionKey key, ConditionValue[] values)
 {
+    /// <summary>True if it holds for a request that does not have the key.</summary>
+    public bool HoldsWithoutValue => operation.Type == ValueType.Null ? Array.Exists(values, value => value.IsTrue) : operation.Mode switch
+    {
+        SetMode.All => true,
+        SetMode.Any => false,
+        _ => operation.IfExists || operation.Negated,
+    };
+
     public bool Holds(AccessRequest request)
     {
         KeyValues found = request.Find(key);
-        if (operation.Type == ValueType.Null)
-            return Array.Exists(values, value => value.IsTrue == (found.Count == 0));
         if (found.Count == 0)
-        {
-            return operation.Mode switch
-            {
-                SetMode.All => true,
-                SetMode.Any => false,
-                _ => operation.IfExists || operation.Negated,
-            };
-        }
+            return HoldsWithoutValue;
+        if (operation.Type == ValueType.Null)
+            return Array.Exists(values, value => !value.IsTrue);
 
         // A plain operator has one value before it. Should there be several, one that fits is enough, and one that must not fit is too many.
         bool all = operation.Mode == SetMode.All || (operation.Mode == SetMode.Plain && operation.Negated);

@@ -78,6 +78,7 @@ public static class OperationActions
         [
             .. Bucket("CreateBucket"), Bucket("PutBucketAcl", RightWhen.Acl), Bucket("PutBucketObjectLockConfiguration", RightWhen.ObjectLock),
             Bucket("PutBucketVersioning", RightWhen.ObjectLock), Bucket("PutBucketOwnershipControls", RightWhen.Ownership),
+            Bucket("TagResource", RightWhen.Tags),
         ],
         ["HeadBucket"] = Bucket("ListBucket"),
         ["DeleteBucket"] = Bucket("DeleteBucket"),
@@ -113,6 +114,9 @@ public static class OperationActions
         ["PutObjectLegalHold"] = [Object("PutObjectLegalHold")],
         ["RestoreObject"] = [Object("RestoreObject")],
 
+        ["ListTagsForResource"] = Bucket("ListTagsForResource"),
+        ["TagResource"] = Bucket("TagResource"),
+        ["UntagResource"] = Bucket("UntagResource"),
         ["GetBucketLocation"] = Bucket("GetBucketLocation"),
         ["GetBucketPolicyStatus"] = Bucket("GetBucketPolicyStatus"),
         ["GetBucketPolicy"] = Bucket("GetBucketPolicy"),

@@ -2,9 +2,25 @@ using System.Collections.Frozen;
 
 namespace Predastore.Http.Policies;
 
+/// <summary>Facts that cost a query, or that come only with the body. A request gathers them if a policy that applies names them.</summary>
+[Flags]
+public enum CostlyFacts
+{
+    None = 0,
+
+    /// <summary>The tags of the stored object.</summary>
+    StoredTags = 1 << 0,
+
+    /// <summary>What the request would set, where a document, the source of a copy or the row of an upload says that.</summary>
+    Written = 1 << 1,
+}
+
 /// <summary>A policy ready to decide: made once, asked by many threads.</summary>
 public sealed class Policy
 {
+    private static readonly string[] OfWritten =
+        ["s3:requestobjecttag", "s3:object-lock-", "s3:x-amz-", "s3:locationconstraint", "aws:requesttag", "aws:tagkeys"];
+
     private readonly Statement[] _statements;
 
     private Policy(PolicyDocument document, string name, string account, IReadOnlyDictionary<string, string> principalIds)
@@ -12,6 +28,8 @@ public sealed class Policy
         Name = name;
         Kind = document.Kind;
         IsPublic = Kind == PolicyKind.Bucket && PublicPolicy.Find(document) is not null;
+        AsksFor = (document.MayAskFor("s3:existingobjecttag") ? CostlyFacts.StoredTags : CostlyFacts.None)
+            | (Array.Exists(OfWritten, document.MayAskFor) ? CostlyFacts.Written : CostlyFacts.None);
         _statements = [.. document.Statements.Select(statement => new Statement(
             statement, [.. (statement.Principals?.Items ?? []).Select(item => (item.Name.In(account), principalIds.GetValueOrDefault(item.Name.Text)))]))];
     }
@@ -23,6 +41,13 @@ public sealed class Policy
 
     /// <summary>True if it lets in everybody, or a set of callers that nobody fixed. Only of bucket policies.</summary>
     public bool IsPublic { get; }
+
+    /// <summary>The facts that its conditions and variables name.</summary>
+    public CostlyFacts AsksFor { get; }
+
+    /// <summary>A sentence for each condition whose key never has a value.</summary>
+    public IEnumerable<string> Warnings
+        => _statements.SelectMany(statement => IdleConditions.Find(statement.Source, Kind), (_, idle) => $"In {Name}: {idle.Text}.");
 
     /// <param name="document">What was read.</param>
     /// <param name="name">See <see cref="Name"/>.</param>

@@ -75,10 +75,15 @@ public static class PolicyEngine
     /// What became of every statement, policy by policy: shows which one nearly allowed the request. Slow beside <see cref="Decide"/>.
     /// </summary>
     public static IReadOnlyList<StatementFinding> Trace(AccessRequest request, AccessTarget target)
+        => [.. PoliciesOf(request.Principal, target.Policy).SelectMany(policy => policy.Trace(request))];
+
+    /// <summary>All policies that apply to a caller at a resource.</summary>
+    /// <param name="caller">Who asks.</param>
+    /// <param name="ofResource">The bucket's policy or the role's trust policy; null for none.</param>
+    public static IEnumerable<Policy> PoliciesOf(PolicyPrincipal caller, Policy? ofResource)
     {
-        PolicyPrincipal caller = request.Principal;
-        IEnumerable<Policy?> policies = [.. caller.Policies, caller.Boundary, .. caller.SessionPolicies ?? [], target.Policy];
-        return [.. policies.OfType<Policy>().SelectMany(policy => policy.Trace(request))];
+        IEnumerable<Policy?> policies = [.. caller.Policies, caller.Boundary, .. caller.SessionPolicies ?? [], ofResource];
+        return policies.OfType<Policy>();
     }
 
     // False if one denies. One that allows is enough.

@@ -48,15 +48,17 @@ public static class PolicyRules
     }
 
     /// <summary>
-    /// What a policy of an identity says about S3 in vain. IAM takes such a policy, so this is for people: actions that do not exist, and actions
-    /// on a bucket where only its objects are named. Other stores let <c>BUCKET/*</c> mean the bucket as well, and their policies come here.
+    /// What a policy says in vain. Such a policy is stored, so this is for people: condition keys that never have a value, actions that do not
+    /// exist, and actions on a bucket where only its objects are named. Other stores let <c>BUCKET/*</c> mean the bucket as well, and their policies come here.
     /// </summary>
     public static IReadOnlyList<PolicyRemark> FindIdle(PolicyDocument document)
     {
         var remarks = new List<PolicyRemark>();
         foreach (PolicyStatement statement in document.Statements)
         {
-            if (statement.Actions.Not || statement.Resources is not { Not: false } resources)
+            foreach ((int offset, string text) in IdleConditions.Find(statement, document.Kind))
+                remarks.Add(new PolicyRemark(document.Text.PlaceOf(offset), text));
+            if (document.Kind != PolicyKind.Identity || statement.Actions.Not || statement.Resources is not { Not: false } resources)
                 continue;
             bool isBucket = Array.Exists(resources.Items, item => !item.Pattern.Has('/'));
             bool isObject = Array.Exists(resources.Items, item => item.Pattern.Has('/') || item.Pattern.HasWildcards || item.Pattern.HasVariables);

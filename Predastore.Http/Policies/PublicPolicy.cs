@@ -6,11 +6,12 @@ namespace Predastore.Http.Policies;
 /// </summary>
 public static class PublicPolicy
 {
-    // Keys whose value says who asks, or from where. With a wildcard or a variable in the value it is not known who that is.
+    // Keys whose value says who asks, or from where. With a wildcard or a variable in the value it is not known who that is. AWS also counts the
+    // id of a KMS key, because that key has a policy of its own. Here everybody may use every key.
     private static readonly string[] FixingKeys =
     [
         "aws:principalaccount", "aws:principalarn", "aws:principalorgid", "aws:sourceaccount", "aws:sourcearn", "aws:sourceowner", "aws:sourcevpc", "aws:sourcevpce",
-        "aws:userid", "s3:dataaccesspointaccount", "s3:dataaccesspointarn", "s3:x-amz-server-side-encryption-aws-kms-key-id",
+        "aws:userid", "s3:dataaccesspointaccount", "s3:dataaccesspointarn",
     ];
 
     /// <summary>The first statement that makes it public; null if it is not.</summary>
@@ -39,6 +40,10 @@ public static class PublicPolicy
 
     private static bool IsFixed(string value, string key)
     {
+        // Every unsigned request has this id.
+        if (key == "aws:userid" && value.Equals(PolicyPrincipal.Anonymous.UserId, StringComparison.OrdinalIgnoreCase))
+            return false;
+
         // Of an access point its account is enough.
         if (key == "s3:dataaccesspointarn" && value.Split(':', 6) is [_, _, _, _, { Length: > 0 } account, _])
             value = account;

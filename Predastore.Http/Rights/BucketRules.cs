@@ -84,12 +84,6 @@ public sealed class BucketRules
     /// <summary>See <see cref="AccessTarget.LocksOutRoot"/>.</summary>
     public bool LocksOutRoot { get; private init; }
 
-    /// <summary>True if a decision may depend on the tags of the stored object.</summary>
-    public bool AsksForStoredTags { get; private init; }
-
-    /// <summary>True if a decision may depend on what a document in a request would set.</summary>
-    public bool AsksForBody { get; private init; }
-
     /// <summary>Which public access the bucket or its account rules out.</summary>
     public PublicAccess PublicAccess
     {
@@ -131,8 +125,6 @@ public sealed class BucketRules
             Lifecycle = LifecycleOf.Rules(bucket),
             Encryption = Read(bucket, EncryptionSettings, DefaultEncryption.Read, new DefaultEncryption(null, false, BlocksCustomerKeys: true)),
             LocksOutRoot = bucket.Documents.ContainsKey(LockOutDocument),
-            AsksForStoredTags = policy?.MayAskFor("s3:existingobjecttag") == true,
-            AsksForBody = policy is not null && (policy.MayAskFor("s3:requestobjecttag") || policy.MayAskFor("s3:object-lock-")),
             PublicAccess = Read(bucket, PublicAccessDocument, RightsDocuments.ReadPublicAccess, PublicAccess.Blocked),
             Ownership = Read(bucket, OwnershipDocument, RightsDocuments.ReadOwnership, ObjectOwnership.BucketOwnerEnforced),
             Limits = LimitsOf.Find(bucket.Documents),

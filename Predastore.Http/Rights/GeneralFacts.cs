@@ -12,11 +12,20 @@ internal static class GeneralFacts
     {
         "aws:sourceip" => AddressOf(http),
         "aws:securetransport" => http.Request.IsHttps ? "true" : "false",
-        "aws:currenttime" => time.GetUtcNow().ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture),
-        "aws:epochtime" => time.GetUtcNow().ToUnixTimeSeconds().ToString(CultureInfo.InvariantCulture),
         "aws:referer" => Header(http, "Referer"),
         "aws:useragent" => Header(http, "User-Agent"),
+        _ => OfCluster(key, time, region),
+    };
+
+    /// <summary>The keys that are the same for all requests of one moment.</summary>
+    public static KeyValues OfCluster(ConditionKey key, TimeProvider time, string region) => key.Name switch
+    {
+        "aws:currenttime" => time.GetUtcNow().ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture),
+        "aws:epochtime" => time.GetUtcNow().ToUnixTimeSeconds().ToString(CultureInfo.InvariantCulture),
         "aws:requestedregion" => region,
+
+        // AWS's own examples deny foreign addresses only where this is false.
+        "aws:viaawsservice" => "false",
         _ => default(KeyValues),
     };
 

@@ -32,6 +32,9 @@ public sealed record AccessQuestion
     /// <summary>An access key instead of a user.</summary>
     public string? Key { get; init; }
 
+    /// <summary>The token of the session, if <see cref="Key"/> is that of one.</summary>
+    public string? SessionToken { get; init; }
+
     /// <summary>True to ask about requests without a signature.</summary>
     public bool Anonymous { get; init; }
 
@@ -49,7 +52,11 @@ public sealed record AccessQuestion
 /// <param name="Allowed">True if he may.</param>
 /// <param name="Reason">The statement that decided, or the permission that is missing.</param>
 /// <param name="Statements">Every statement that was looked at, and what became of it.</param>
-public sealed record AccessAnswer(bool Allowed, string Reason, IReadOnlyList<string> Statements);
+public sealed record AccessAnswer(bool Allowed, string Reason, IReadOnlyList<string> Statements)
+{
+    /// <summary>Condition keys that never have a value, and those that the question did not give.</summary>
+    public IReadOnlyList<string> Warnings { get; set; } = [];
+}
 
 /// <summary>The policy of a bucket: null to read it, empty to remove it.</summary>
 public sealed record BucketPolicyChange(string Bucket = "", string? Policy = null);

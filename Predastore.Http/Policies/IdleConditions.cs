@@ -1,0 +1,38 @@
+namespace Predastore.Http.Policies;
+
+/// <summary>
+/// Finds conditions on keys that never have a value here. Policies written for AWS name such keys, so they are stored. But a Deny with one may
+/// never apply, and a negated one always does.
+/// </summary>
+internal static class IdleConditions
+{
+    /// <summary>The idle conditions of a statement, with the place of each in the text and a sentence about it.</summary>
+    public static IEnumerable<(int Offset, string Text)> Find(PolicyStatement statement, PolicyKind kind)
+    {
+        foreach (ConditionAt condition in statement.Conditions)
+        {
+            if (Cause(statement, condition.Key, kind) is not { } cause)
+                continue;
+            string effect = condition.Condition.HoldsWithoutValue ? "the condition always holds" : "the statement never applies";
+            yield return (condition.Offset, $"The condition key {condition.Key} in {statement} never has a value, because {cause}. So {effect}");
+        }
+    }
+
+    private static string? Cause(PolicyStatement statement, ConditionKey key, PolicyKind kind)
+    {
+        const string Unknown = "this store does not have it";
+        string service = key.Name[..Math.Max(0, key.Name.LastIndexOf(':'))];
+        if (service is "iam" or "sts")
+            return IamConditionKeys.CanHaveValue(key) ? null : Unknown;
+
+        // A claim of a token: the host of its provider stands in front of it.
+        if (service is not ("aws" or "s3"))
+            return kind == PolicyKind.Trust ? null : Unknown;
+        if (!S3ConditionKeys.CanHaveValue(key, action: null))
+            return Unknown;
+        return service == "aws" || statement.Actions.Not || S3Actions.All.Any(HasIt) ? null : "no request for these actions has it";
+
+        bool HasIt(S3Action action) => S3ConditionKeys.CanHaveValue(key, action)
+            && Array.Exists(statement.Actions.Items, item => item.Pattern.Matches(action.InLowerCase, null));
+    }
+}
