@@ -1,4 +1,5 @@
 using System.Collections.Frozen;
+using System.Globalization;
 
 namespace Predastore.Http.Policies;
 
@@ -29,6 +30,9 @@ public enum PrincipalKind
 /// </summary>
 public sealed record PolicyPrincipal
 {
+    // With milliseconds: a Deny for the sessions before a time must not hit one that began later in the same second.
+    private const string TimeFormat = "yyyy-MM-dd'T'HH:mm:ss.fff'Z'";
+
     private readonly FrozenDictionary<string, string> _tags = FrozenDictionary<string, string>.Empty;
 
     private PolicyPrincipal(PrincipalKind kind, string account, string arn, string userId)
@@ -84,6 +88,28 @@ public sealed record PolicyPrincipal
     /// </summary>
     public IReadOnlyList<Policy>? SessionPolicies { get; init; }
 
+    /// <summary>
+    /// The bounds of the key and the sessions that a session was made with. Each counts as <see cref="SessionPolicies"/> does, and all
+    /// must allow. Empty where <see cref="SessionPolicies"/> is null.
+    /// </summary>
+    public IReadOnlyList<IReadOnlyList<Policy>> InheritedBounds { get; init; } = [];
+
+    /// <summary>Every policy on the caller's side of a decision.</summary>
+    public IEnumerable<Policy> AllPolicies
+        => Policies.Append(Boundary).OfType<Policy>().Concat(SessionPolicies ?? []).Concat(InheritedBounds.SelectMany(bound => bound));
+
+    /// <summary>When the session began; null for a lasting key.</summary>
+    public DateTimeOffset? TokenIssueTime { get; init; }
+
+    /// <summary>Whom the session acts for, as its maker said; null if he said nothing.</summary>
+    public string? SourceIdentity { get; init; }
+
+    /// <summary>ARN of the identity provider whose token the session was given for; else null.</summary>
+    public string? FederatedProvider { get; init; }
+
+    /// <summary>What that token said, such as <c>login.example.org:sub</c>; else null.</summary>
+    public IRequestKeys? Claims { get; init; }
+
     /// <summary>The account itself.</summary>
     public static PolicyPrincipal Root(string account) => new(PrincipalKind.Root, account, $"arn:aws:iam::{account}:root", account);
 
@@ -107,7 +133,8 @@ public sealed record PolicyPrincipal
         };
 
     /// <param name="provider">ARN of an identity provider that was set up, whose token has been verified.</param>
-    public static PolicyPrincipal Federated(string provider) => new(PrincipalKind.Federated, "", provider, "");
+    public static PolicyPrincipal Federated(string provider)
+        => new(PrincipalKind.Federated, "", provider, "") { FederatedProvider = provider };
 
     /// <param name="name">Such as <c>logging.s3.amazonaws.com</c>.</param>
     public static PolicyPrincipal Service(string name) => new(PrincipalKind.Service, "", name, "");
@@ -122,13 +149,17 @@ public sealed record PolicyPrincipal
             "aws:principaltype" => (true, TypeName),
             "aws:principaltag" => (true, key.Detail is null ? null : _tags.GetValueOrDefault(key.Detail)),
             "aws:principalisawsservice" => (true, Kind == PrincipalKind.Service ? "true" : "false"),
-            "aws:principalservicename" => (true, Kind == PrincipalKind.Service ? Arn : null),
+            "aws:principalservicename" or "aws:principalservicenameslist" => (true, Kind == PrincipalKind.Service ? Arn : null),
             "aws:userid" => (true, UserId.Length > 0 ? UserId : null),
             "aws:username" => (true, UserName),
+            "aws:tokenissuetime" => (true, TokenIssueTime?.UtcDateTime.ToString(TimeFormat, CultureInfo.InvariantCulture)),
+            "aws:multifactorauthpresent" => (true, TokenIssueTime is null ? null : "false"),
+            "aws:sourceidentity" => (true, SourceIdentity),
+            "aws:federatedprovider" => (true, FederatedProvider),
             _ => (false, null),
         };
-        values = value;
-        return known;
+        values = known || Claims is null ? value : Claims.Find(key);
+        return known || values.Count > 0;
     }
 
     private string? TypeName => Kind switch
