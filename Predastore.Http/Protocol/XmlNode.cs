@@ -46,7 +46,11 @@ public sealed class XmlNode
 
     /// <summary>Reads a document whose root must have one of the names.</summary>
     /// <exception cref="S3Exception">MalformedXML.</exception>
-    public static XmlNode Parse(ReadOnlyMemory<byte> document, params ReadOnlySpan<string> roots)
+    public static XmlNode Parse(ReadOnlyMemory<byte> document, params ReadOnlySpan<string> roots) => ParseLoose(document, roots);
+
+    /// <summary>Reads a document whatever its elements are: one that is stored already, or that another store wrote.</summary>
+    /// <exception cref="S3Exception">MalformedXML.</exception>
+    public static XmlNode ParseLoose(ReadOnlyMemory<byte> document, params ReadOnlySpan<string> roots)
     {
         var settings = new XmlReaderSettings
         {
