@@ -7,27 +7,27 @@ namespace Predastore.Http.Policies;
 internal static class IdleConditions
 {
     /// <summary>The idle conditions of a statement, with the place of each in the text and a sentence about it.</summary>
-    public static IEnumerable<(int Offset, string Text)> Find(PolicyStatement statement, PolicyKind kind)
+    public static IEnumerable<(int Offset, string Text)> Find(PolicyStatement statement)
     {
         foreach (ConditionAt condition in statement.Conditions)
         {
-            if (Cause(statement, condition.Key, kind) is not { } cause)
+            if (Cause(statement, condition.Key) is not { } cause)
                 continue;
             string effect = condition.Condition.HoldsWithoutValue ? "the condition always holds" : "the statement never applies";
             yield return (condition.Offset, $"The condition key {condition.Key} in {statement} never has a value, because {cause}. So {effect}");
         }
     }
 
-    private static string? Cause(PolicyStatement statement, ConditionKey key, PolicyKind kind)
+    private static string? Cause(PolicyStatement statement, ConditionKey key)
     {
         const string Unknown = "this store does not have it";
         string service = key.Name[..Math.Max(0, key.Name.LastIndexOf(':'))];
         if (service is "iam" or "sts")
             return IamConditionKeys.CanHaveValue(key) ? null : Unknown;
 
-        // A claim of a token: the host of its provider stands in front of it.
+        // The claim of a token begins with the address of its provider, and a key of another service with one word.
         if (service is not ("aws" or "s3"))
-            return kind == PolicyKind.Trust ? null : Unknown;
+            return service.AsSpan().ContainsAny('.', ':', '/') ? null : Unknown;
         if (!S3ConditionKeys.CanHaveValue(key, action: null))
             return Unknown;
         return service == "aws" || statement.Actions.Not || S3Actions.All.Any(HasIt) ? null : "no request for these actions has it";

@@ -47,7 +47,7 @@ public sealed class Policy
 
     /// <summary>A sentence for each condition whose key never has a value.</summary>
     public IEnumerable<string> Warnings
-        => _statements.SelectMany(statement => IdleConditions.Find(statement.Source, Kind), (_, idle) => $"In {Name}: {idle.Text}.");
+        => _statements.SelectMany(statement => IdleConditions.Find(statement.Source), (_, idle) => $"In {Name}: {idle.Text}.");
 
     /// <param name="document">What was read.</param>
     /// <param name="name">See <see cref="Name"/>.</param>

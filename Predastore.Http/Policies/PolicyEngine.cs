@@ -22,6 +22,13 @@ public static class PolicyEngine
             return Denied(caller.Boundary, boundary);
         if (!AskAll(caller.SessionPolicies ?? [], request, out PolicyAnswer session, out Policy? sessionPolicy))
             return Denied(sessionPolicy, session);
+        bool isInBounds = session.IsAllowed;
+        for (int at = 0; at < caller.InheritedBounds.Count; at++)
+        {
+            if (!AskAll(caller.InheritedBounds[at], request, out PolicyAnswer bound, out Policy? boundPolicy))
+                return Denied(boundPolicy, bound);
+            isInBounds &= bound.IsAllowed;
+        }
 
         // The resource's side.
         PolicyAnswer resource = target.Policy?.Ask(request) ?? default;
@@ -58,7 +65,7 @@ public static class PolicyEngine
                 missing |= MissingPolicies.Identity;
             if (caller.Boundary is not null && !boundary.IsAllowed)
                 missing |= MissingPolicies.Boundary;
-            if (caller.SessionPolicies is not null && !session.IsAllowed)
+            if (caller.SessionPolicies is not null && !isInBounds)
                 missing |= MissingPolicies.Session;
         }
 
@@ -81,10 +88,7 @@ public static class PolicyEngine
     /// <param name="caller">Who asks.</param>
     /// <param name="ofResource">The bucket's policy or the role's trust policy; null for none.</param>
     public static IEnumerable<Policy> PoliciesOf(PolicyPrincipal caller, Policy? ofResource)
-    {
-        IEnumerable<Policy?> policies = [.. caller.Policies, caller.Boundary, .. caller.SessionPolicies ?? [], ofResource];
-        return policies.OfType<Policy>();
-    }
+        => ofResource is null ? caller.AllPolicies : caller.AllPolicies.Append(ofResource);
 
     // False if one denies. One that allows is enough.
     private static bool AskAll(IReadOnlyList<Policy> policies, AccessRequest request, out PolicyAnswer answer, out Policy? decided)

@@ -56,7 +56,7 @@ public static class PolicyRules
         var remarks = new List<PolicyRemark>();
         foreach (PolicyStatement statement in document.Statements)
         {
-            foreach ((int offset, string text) in IdleConditions.Find(statement, document.Kind))
+            foreach ((int offset, string text) in IdleConditions.Find(statement))
                 remarks.Add(new PolicyRemark(document.Text.PlaceOf(offset), text));
             if (document.Kind != PolicyKind.Identity || statement.Actions.Not || statement.Resources is not { Not: false } resources)
                 continue;
