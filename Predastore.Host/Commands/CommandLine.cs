@@ -26,6 +26,7 @@ internal static class CommandLine
 
     public static async Task<int> RunAsync(string[] args, CommandContext context)
     {
+        context = context with { Out = new TerminalWriter(context.Out), Error = new TerminalWriter(context.Error) };
         ParseResult result = Create(context).Parse(args);
         if (result.Errors is [ParseError first, ..])
             return Fail(context, ExitCode.Usage, $"{first.Message} (s3d --help lists the flags)");

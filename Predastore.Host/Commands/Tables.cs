@@ -1,3 +1,4 @@
+using Predastore.Http.Protocol;
 using Spectre.Console;
 
 namespace Predastore.Host.Commands;
@@ -9,8 +10,8 @@ internal static class Tables
 
     public static IAnsiConsole ConsoleFor(CommandContext context)
     {
-        if (context.Out == Console.Out && !Console.IsOutputRedirected)
-            return AnsiConsole.Console;
+        if (context.Out is TerminalWriter terminal && terminal.Inner == Console.Out && !Console.IsOutputRedirected)
+            return AnsiConsole.Create(new AnsiConsoleSettings()).Guarded();
         IAnsiConsole console = AnsiConsole.Create(new AnsiConsoleSettings
         {
             Ansi = AnsiSupport.No,
@@ -30,6 +31,6 @@ internal static class Tables
         return table;
     }
 
-    /// <summary>Adds a row. Names are the operator's: a bracket in one is text and no markup.</summary>
-    public static void Row(Table table, params string[] cells) => table.AddRow([.. cells.Select(cell => new Text(cell))]);
+    /// <summary>Adds a row. Names are the users': a bracket in one is no markup, and a line break begins no row.</summary>
+    public static void Row(Table table, params string[] cells) => table.AddRow([.. cells.Select(cell => new Text(SafeText.Line(cell)))]);
 }

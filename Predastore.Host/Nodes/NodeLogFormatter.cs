@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Logging.Console;
 using Microsoft.Extensions.Options;
+using Predastore.Http.Protocol;
 
 namespace Predastore.Host.Nodes;
 
@@ -15,7 +16,8 @@ internal sealed class NodeLogFormatterOptions : ConsoleFormatterOptions
 
 /// <summary>
 /// One line an entry: time in UTC, level, node where several share the output, class that says it, text, and what an exception
-/// says with its stack, if there is one. Line ends inside of texts become spaces, so that nothing a client sends can forge a line.
+/// says with its stack, if there is one. Line ends inside of texts become spaces, and other control characters are escaped, so that
+/// nothing a client sends can forge a line.
 /// <code>
 /// 2026-01-31T09:30:00.125Z info  RaftActor: Replica 1/4fa36ea33977569f is Leader in term 1
 /// </code>
@@ -31,7 +33,8 @@ internal sealed class NodeLogFormatter(IOptionsMonitor<NodeLogFormatterOptions> 
         string text = logEntry.Formatter(logEntry.State, logEntry.Exception);
         if (logEntry.Exception is { } error)
             text = $"{text}: {error}";
-        textWriter.WriteLine($"{time} {LevelName(logEntry.LogLevel)} {node}{ShortName(logEntry.Category)}: {text.ReplaceLineEndings(" ")}");
+        text = SafeText.Line(text.ReplaceLineEndings(" "));
+        textWriter.WriteLine($"{time} {LevelName(logEntry.LogLevel)} {node}{ShortName(logEntry.Category)}: {text}");
     }
 
     private static string LevelName(LogLevel level) => level switch

@@ -2,13 +2,14 @@ using System.Buffers;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Predastore.Http.Protocol;
 
 namespace Predastore.Http.AccessLogs;
 
 /// <summary>One request, as the access log writes it. No query and no header: they hold signatures.</summary>
 /// <param name="Time">When it came.</param>
 /// <param name="RequestId">What the client saw as <c>x-amz-request-id</c>.</param>
-/// <param name="Address">The client's IP address; of a proxy if there is one.</param>
+/// <param name="Address">The client's IP address; of a proxy if it came through one that is not trusted.</param>
 /// <param name="Principal">ARN of who signed it; null for nobody.</param>
 /// <param name="AccessKey">The id of the key that signed it.</param>
 /// <param name="Operation">As in the metrics.</param>
@@ -43,10 +44,26 @@ internal sealed record AccessLine(
 }
 
 /// <summary>How lines are written.</summary>
-[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
+[JsonSourceGenerationOptions(
+    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
+    Converters = [typeof(SafeStrings)])]
 [JsonSerializable(typeof(AccessLine))]
 internal sealed partial class AccessLineJson : JsonSerializerContext
 {
     // Keys stay readable. Control characters are escaped all the same, so no key can begin a line.
     public static readonly JsonWriterOptions Readable = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+}
+
+/// <summary>Also escapes the characters that turn the direction of writing, which the encoder takes for readable.</summary>
+internal sealed class SafeStrings : JsonConverter<string>
+{
+    public override string? Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) => reader.GetString();
+
+    public override void Write(Utf8JsonWriter writer, string value, JsonSerializerOptions options)
+    {
+        if (SafeText.Line(value) == value)
+            writer.WriteStringValue(value);
+        else
+            writer.WriteRawValue($"\"{SafeText.Line(JavaScriptEncoder.UnsafeRelaxedJsonEscaping.Encode(value))}\"");
+    }
 }

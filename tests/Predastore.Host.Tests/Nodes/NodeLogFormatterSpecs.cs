@@ -17,6 +17,10 @@ public sealed class NodeLogFormatterSpecs
     }
 
     [Fact]
+    public void Entry_should_not_steer_the_terminal_that_shows_it()
+        => Assert.EndsWith(@"ä\u001B[2J\u009B\u202Efdp.exe", Format(null, LogLevel.Warning, "ä\e[2J\u009B\u202Efdp.exe").TrimEnd('\n'));
+
+    [Fact]
     public void Entry_should_name_the_node_where_several_share_the_output()
     {
         Assert.Contains(" error node-3 Keeper: broken: System.IO.IOException: disk", Format(3, LogLevel.Error, "broken", new IOException("disk")));

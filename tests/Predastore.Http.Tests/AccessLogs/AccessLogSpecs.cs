@@ -22,7 +22,7 @@ public sealed class AccessLogSpecs : IDisposable
     [Fact]
     public async Task Each_request_should_be_one_line_with_who_what_and_from_where()
     {
-        const string Key = "ä \"b\"\n{}";
+        const string Key = "ä \"b\"\n{}\u202E\u009B";
         await using (AccessLog log = AccessLog.Open(LogFile, NullLogger.Instance))
         await using (TestDoor door = await TestDoor.OpenAsync(accessLog: log))
         {
@@ -34,6 +34,7 @@ public sealed class AccessLogSpecs : IDisposable
 
         JsonNode[] lines = [.. File.ReadAllLines(LogFile).Select(line => JsonNode.Parse(line)!)];
         Assert.Equal(["CreateBucket", "PutObject", "GetObject"], lines.Select(line => (string)line["operation"]!));
+        Assert.Contains("""ä \"b\"\n{}\u202E\u009B""", File.ReadAllText(LogFile), StringComparison.Ordinal);
         JsonNode put = lines[1], denied = lines[2];
         Assert.Equal(("bucket", Key, 200, 5), ((string)put["bucket"]!, (string)put["key"]!, (int)put["status"]!, (int)put["received"]!));
         Assert.Equal(("MAINKEY", "arn:aws:iam::111111111111:root", "127.0.0.1"), ((string)put["accessKey"]!, (string)put["principal"]!, (string)put["address"]!));

@@ -1,6 +1,7 @@
 // Writes and edits the text of policies. The server checks it while the user types.
 import { consoleAsk } from '../api/client.js';
 import { s3Arn } from '../api/rights.js';
+import { spelt } from '../ui/dom.js';
 import { editor } from '../ui/editor.js';
 
 const READING = ['s3:GetObject', 's3:GetObjectVersion', 's3:GetObjectTagging'];
@@ -12,7 +13,7 @@ export const EXAMPLE = policyText([{ Effect: 'Allow', Action: ['s3:ListBucket', 
 /** `bucket` makes it the policy of that bucket. */
 export function policyEditor(text, { bucket, isFixed } = {}) {
   const laidOut = text.trim().includes('\n') ? text : JSON.stringify(JSON.parse(text), null, 2);
-  return editor('Policy text', laidOut, isFixed ? null : typed => consoleAsk('policy', { text: typed, bucket }));
+  return editor('Policy text', spelt(laidOut), isFixed ? null : typed => consoleAsk('policy', { text: typed, bucket }));
 }
 
 /** The statements that open a bucket, or one folder of it. */

@@ -1,6 +1,6 @@
 // Modal dialogs. The browser keeps the focus inside them, and closes them on Escape.
 import { button, form, iconButton, submit } from './controls.js';
-import { el } from './dom.js';
+import { el, fill } from './dom.js';
 
 export function dialog(title, content, { kind = '', onclose } = {}) {
   const body = el('div.body.stack', {}, content);
@@ -39,7 +39,7 @@ export async function withProgress(title, work) {
   const content = [state, el('progress', { ariaLabel: title }), el('div.buttons', {}, button('Stop', () => made.close()))];
   const made = dialog(title, content, { onclose: () => stop.abort() });
   try {
-    return await work(text => { state.textContent = text; }, stop.signal);
+    return await work(text => { fill(state, text); }, stop.signal);
   } finally {
     made.close();
   }

@@ -1,5 +1,18 @@
 // Makes elements. No text is ever read as HTML.
-const flat = children => children.flat(Infinity).filter(child => child || child === 0);
+const UNSAFE = /(?![\t\n\r])[\p{Cc}\p{Bidi_Control}]/gu;
+const SHOWN_OPTIONS = new Set(['title', 'ariaLabel', 'alt', 'placeholder']);
+
+/**
+ * Spells out control characters, and those that turn the direction of writing: with U+202E, a program could pass for a PDF file.
+ * @template T
+ * @param {T} value Anything but a string stays as it is.
+ * @returns {T | string}
+ */
+export const spelt = value => (typeof value === 'string'
+  ? value.replace(UNSAFE, one => `\\u${one.charCodeAt(0).toString(16).toUpperCase().padStart(4, '0')}`)
+  : value);
+
+const flat = children => children.flat(Infinity).filter(child => child || child === 0).map(spelt);
 let lastId = 0;
 
 /** `name` is a tag with its classes, such as "p.soft". Children may be nested lists; null, false and "" are left out. */
@@ -12,6 +25,7 @@ export function el(name, options = {}, ...children) {
     if (value === undefined) continue;
     if (option.startsWith('on')) made.addEventListener(option.slice(2), value);
     else if (option === 'style') Object.assign(made.style, value);
+    else if (SHOWN_OPTIONS.has(option)) made[option] = spelt(value);
     else if (option in made && option !== 'list') made[option] = value;
     else made.setAttribute(option, value);
   }
