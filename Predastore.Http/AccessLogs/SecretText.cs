@@ -1,9 +1,8 @@
-using System.Text;
 using Predastore.Http.Protocol;
 
 namespace Predastore.Http.AccessLogs;
 
-/// <summary>Takes out of URLs what would let a reader of the log send the request again.</summary>
+/// <summary>Takes out of logs and errors what would let their reader send the request again.</summary>
 internal static class SecretText
 {
     private const string Hidden = "HIDDEN";
@@ -18,15 +17,16 @@ internal static class SecretText
     public static string Hide(string url)
     {
         int query = url.IndexOf('?', StringComparison.Ordinal);
-        if (query < 0)
-            return url;
-        var text = new StringBuilder(url, 0, query + 1, url.Length);
-        return text.AppendJoin('&', url[(query + 1)..].Split('&').Select(pair =>
-        {
-            int equals = pair.IndexOf('=', StringComparison.Ordinal);
-            return equals >= 0 && IsSecret(pair.AsSpan(0, equals)) ? $"{pair[..equals]}={Hidden}" : pair;
-        })).ToString();
+        return query < 0 ? url : url[..(query + 1)] + HideInQuery(url[(query + 1)..]);
     }
+
+    /// <summary>A canonical request or a string to sign, with the same hidden in its headers and its query.</summary>
+    public static string HideInSigned(string text) => string.Join('\n', text.Split('\n').Select(line => HideInQuery(HideValue(line, ':'))));
+
+    private static string HideInQuery(string query) => string.Join('&', query.Split('&').Select(pair => HideValue(pair, '=')));
+
+    private static string HideValue(string pair, char sign)
+        => pair.IndexOf(sign, StringComparison.Ordinal) is >= 0 and var at && IsSecret(pair.AsSpan(0, at)) ? pair[..(at + 1)] + Hidden : pair;
 
     // A name that cannot be decoded is nobody's parameter.
     private static bool IsSecret(ReadOnlySpan<char> name)

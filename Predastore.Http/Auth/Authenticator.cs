@@ -1,6 +1,7 @@
 using System.Globalization;
 using Microsoft.AspNetCore.Http;
 using Predastore.Http.Operations;
+using Predastore.Http.AccessLogs;
 using Predastore.Http.Protocol;
 
 namespace Predastore.Http.Auth;
@@ -135,7 +136,7 @@ public sealed partial class Authenticator(IAccounts accounts, string region, Tim
                 refusal.Details);
     }
 
-    // What the server signed is what a client compares its own with to find the difference. No part of it is secret. It is written for an unknown
+    // What the server signed is what a client compares its own with to find the difference. It is written for an unknown
     // key, too, and thrown away: both refusals take as long.
     private static S3Exception Refusal(AccessKey? known, string accessKeyId, string signature, string stringToSign, string? canonicalRequest = null)
     {
@@ -150,9 +151,10 @@ public sealed partial class Authenticator(IAccounts accounts, string region, Tim
             : new S3Exception(S3Error.SignatureDoesNotMatch, details);
     }
 
-    // XML cannot carry control characters, and an error document that cannot be parsed says nothing.
+    // XML cannot carry control characters, and an error document that cannot be parsed says nothing. Clients log their errors, so it
+    // has no session token and no encryption key.
     private static string Printable(string text)
-        => string.Concat(HeaderText.FromWire(text).Select(c => char.IsControl(c) && c != '\n' ? '?' : c));
+        => string.Concat(HeaderText.FromWire(SecretText.HideInSigned(text)).Select(c => char.IsControl(c) && c != '\n' ? '?' : c));
 
     /// <summary>
     /// Every header that changes what a request means must be signed: somebody who only has a presigned URL could otherwise add
