@@ -76,12 +76,9 @@ internal sealed class ConsoleQuestions(S3EndpointOptions options, Authenticator 
         {
             var document = PolicyDocument.Parse(Encoding.UTF8.GetBytes(asked.Text), asked.Bucket is null ? PolicyKind.Identity : PolicyKind.Bucket);
             if (asked.Bucket is not null)
-            {
                 PolicyRules.CheckBucketPolicy(document, asked.Bucket);
-                return [];
-            }
-
-            PolicyRules.CheckIdentityPolicy(document);
+            else
+                PolicyRules.CheckIdentityPolicy(document);
             return [.. PolicyRules.FindIdle(document).Select(remark => new PolicyProblem(remark.Place.Line, remark.Place.Column, remark.Text, IsError: false))];
         }
         catch (PolicyException error)

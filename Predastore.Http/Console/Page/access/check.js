@@ -36,10 +36,11 @@ async function explain({ who, action, place, conditions }) {
     keys[name.trim()] = value.trim();
   }
   const question = { account: session.account, user: who || null, anonymous: !who, action: action.trim(), resource: resource.replace(/^([^/]*)\/$/, '$1'), keys };
-  const { allowed, reason, statements } = await admin('access/explain', question);
+  const { allowed, reason, statements, warnings } = await admin('access/explain', question);
   const tone = allowed ? 'good' : 'bad';
   return [
     notice(tone, tone, el('strong', {}, allowed ? 'Allowed' : 'Denied'), el('p', {}, readable(reason))),
+    warnings?.map(text => notice('warn', 'bad', text)),
     statements.length > 0 && el('div.card.padded.stack.tight', {}, el('h2', {}, 'What each statement says'), el('ul', {}, statements.map(text => el('li', {}, readable(text))))),
   ];
 }
