@@ -1,15 +1,14 @@
 using System.Collections.Concurrent;
-using System.Net.Security;
-using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
+using System.Text.Json;
+using Microsoft.Extensions.Logging;
 using Microsoft.IdentityModel.JsonWebTokens;
-using Microsoft.IdentityModel.Protocols;
-using Microsoft.IdentityModel.Protocols.OpenIdConnect;
 using Microsoft.IdentityModel.Tokens;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
 using Predastore.Http.Iam.Api;
+using Predastore.Http.Iam.Providers;
 using Predastore.Http.Policies;
+using Predastore.Http.Protocol;
 
 namespace Predastore.Http.Iam;
 
@@ -20,102 +19,86 @@ namespace Predastore.Http.Iam;
 /// <param name="Keys">Condition keys: the provider's name with a claim, such as <c>login.example.org:sub</c>.</param>
 internal sealed record WebIdentity(string Provider, string Subject, string Audience, IRequestKeys Keys);
 
-/// <summary>Verifies tokens by the keys that their providers publish. Keys are kept, and fetched again when a token has an unknown one.</summary>
-internal sealed class WebIdentities(IObjectStore store)
+/// <summary>Verifies tokens by the keys that their providers publish. Keys are kept, and fetched again when none of them fits a token.</summary>
+internal sealed class WebIdentities(IObjectStore store, TimeProvider time, ILogger log)
 {
     private const int TokenCharactersMax = 20_000;
     private const int ProvidersMax = 1000;
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
-    private readonly ConcurrentDictionary<(string Id, ulong Changed), ConfigurationManager<OpenIdConnectConfiguration>> _providers = new();
+    private readonly JsonWebTokenHandler _handler = new() { MapInboundClaims = false };
+    private readonly ConcurrentDictionary<(string Id, ulong Changed), ProviderKeys> _providers = new();
 
     /// <summary>Verifies a token of a provider that the account has.</summary>
     /// <exception cref="IamError">InvalidIdentityToken, ExpiredTokenException, IDPCommunicationError.</exception>
-    public async Task<WebIdentity> VerifyAsync(string account, string token, CancellationToken cancel)
+    public async Task<WebIdentity> VerifyAsync(string account, string text, CancellationToken cancel)
     {
-        var handler = new JsonWebTokenHandler { MapInboundClaims = false };
-        if (token.Length > TokenCharactersMax || !handler.CanReadToken(token))
-            throw Invalid("it is no JSON web token");
-        string issuer = handler.ReadJsonWebToken(token).Issuer;
-        IdentityRow provider = await FindAsync(account, issuer, cancel);
-        var parameters = new TokenValidationParameters
-        {
-            ConfigurationManager = ConfigurationOf(provider),
-            ValidIssuers = [provider.Url, provider.Url + "/"],
-            ValidAudiences = provider.Audiences,
-        };
-        TokenValidationResult result = await handler.ValidateTokenAsync(token, parameters);
-        if (result.IsValid)
-            return Describe(provider, (JsonWebToken)result.SecurityToken);
-        throw result.Exception switch
-        {
-            SecurityTokenExpiredException => new IamError("ExpiredTokenException", 400, "The web identity token has expired."),
-            SecurityTokenInvalidAudienceException => Invalid("its audience is none of the provider's client ids"),
-            SecurityTokenSignatureKeyNotFoundException or InvalidOperationException when !await IsReachableAsync(provider, cancel)
-                => new IamError("IDPCommunicationError", 400, $"The keys of {provider.Url} cannot be fetched."),
-            _ => Invalid("its signature, issuer or time is wrong"),
-        };
+        // SDKs send a token file as it is, with the line feed at its end.
+        text = text.Trim();
+        JsonWebToken token = text.Length <= TokenCharactersMax
+            ? Read(() => new JsonWebToken(text))
+            : throw Invalid($"it has more than {TokenCharactersMax} characters");
+        if (token.IsEncrypted)
+            throw Invalid("it is encrypted, and only signed tokens can be read");
+        IdentityRow provider = await FindAsync(account, Read(() => token.Issuer ?? ""), cancel);
+        ProviderKeys keys = KeysOf(provider);
+        TokenValidationResult? result = keys.Kept is { } kept ? await ValidateAsync(token, provider, kept) : null;
+        if (result is null or { Exception: SecurityTokenInvalidSignatureException })
+            result = await ValidateAsync(token, provider, await keys.FetchAsync(cancel));
+        if (!result.IsValid)
+            throw Refusal(result.Exception, provider);
+        TokenClaims claims = Read(() => new TokenClaims(provider.Name, token));
+        return claims.Clients.Any(client => provider.Audiences.Any(id => id.TrimEnd('/') == client.TrimEnd('/')))
+            ? new WebIdentity(Arns.Of(provider), token.Subject ?? "", claims.Audience, claims)
+            : throw Invalid("its audience is none of the provider's client ids, neither in aud nor in azp");
     }
 
     private static IamError Invalid(string why) => new("InvalidIdentityToken", 400, $"The web identity token cannot be accepted: {why}.");
 
-    private static WebIdentity Describe(IdentityRow provider, JsonWebToken token)
+    private static T Read<T>(Func<T> read)
     {
-        var keys = new RequestKeys();
-        foreach (string claim in (ReadOnlySpan<string>)["sub", "aud", "azp", "amr", "email"])
+        try
         {
-            string[] values = [.. token.Claims.Where(one => one.Type == claim).Select(one => one.Value)];
-            if (values.Length > 0)
-                keys.Set($"{provider.Name}:{claim}", values);
+            return read();
         }
-
-        string audience = token.Claims.FirstOrDefault(claim => claim.Type == "azp")?.Value ?? token.Audiences.FirstOrDefault("");
-        keys.Set($"{provider.Name}:app_id", audience);
-        return new WebIdentity(Arns.Of(provider), token.Subject, audience, keys);
+        catch (Exception error) when (error is ArgumentException or FormatException or JsonException or InvalidOperationException)
+        {
+            throw Invalid("it is no JSON web token");
+        }
     }
+
+    private static IamError Refusal(Exception error, IdentityRow provider) => error switch
+    {
+        SecurityTokenExpiredException => new IamError("ExpiredTokenException", 400, "The web identity token has expired."),
+        SecurityTokenNotYetValidException => Invalid("it is not valid yet; compare the clocks of the provider and the nodes"),
+        SecurityTokenNoExpirationException => Invalid("it has no claim exp, so it would never expire"),
+        SecurityTokenInvalidIssuerException => Invalid($"its issuer is not exactly {provider.Url}"),
+        SecurityTokenInvalidSignatureException => Invalid($"it was not signed by a key that {provider.Url} publishes"),
+        _ => Invalid("its signature, issuer or time is wrong"),
+    };
+
+    // The library knows no azp, so the caller looks at the audience.
+    private Task<TokenValidationResult> ValidateAsync(JsonWebToken token, IdentityRow provider, PublishedKeys published)
+        => _handler.ValidateTokenAsync(token, new TokenValidationParameters
+        {
+            IssuerSigningKeys = published.Keys,
+            ValidIssuers = [provider.Url, provider.Url + "/", published.Issuer ?? provider.Url],
+            ValidateAudience = false,
+        });
 
     private async Task<IdentityRow> FindAsync(string account, string issuer, CancellationToken cancel)
     {
         string name = issuer[(issuer.IndexOf("://", StringComparison.Ordinal) is > 0 and var at ? at + 3 : 0)..].TrimEnd('/');
         var query = new FindIdentities { Names = { new IdentityName { Kind = IdentityType.IdentityProvider, Account = account, Folded = IamCall.Fold(name) } } };
         IdentityRow provider = (await store.QueryAsync(new Query { FindIdentities = query }, cancel)).Identities[0];
-        return provider.Id.Length > 0 ? provider : throw Invalid($"the account has no OpenID Connect provider for its issuer {issuer}");
+        return provider.Id.Length > 0
+            ? provider
+            : throw Invalid($"the account has no OpenID Connect provider for its issuer {SafeText.Line(issuer)}");
     }
 
-    private ConfigurationManager<OpenIdConnectConfiguration> ConfigurationOf(IdentityRow provider)
+    private ProviderKeys KeysOf(IdentityRow provider)
     {
         if (_providers.Count > ProvidersMax)
             _providers.Clear();
-        return _providers.GetOrAdd((provider.Id, provider.Changed), _ => new ConfigurationManager<OpenIdConnectConfiguration>(
-            provider.Url + "/.well-known/openid-configuration", new OpenIdConnectConfigurationRetriever(),
-            new HttpDocumentRetriever(ClientOf(provider)) { RequireHttps = provider.Url.StartsWith("https:", StringComparison.Ordinal) }));
+        return _providers.GetOrAdd((provider.Id, provider.Changed), _ => new ProviderKeys(provider, time, log));
     }
-
-    private async Task<bool> IsReachableAsync(IdentityRow provider, CancellationToken cancel)
-    {
-        try
-        {
-            await ConfigurationOf(provider).GetConfigurationAsync(cancel);
-            return true;
-        }
-        catch (InvalidOperationException)
-        {
-            return false;
-        }
-    }
-
-    // Providers inside a company have certificates that no public authority signed: thumbprints say which are theirs.
-    private static HttpClient ClientOf(IdentityRow provider) => new(new SocketsHttpHandler
-    {
-        ConnectTimeout = Timeout,
-        AllowAutoRedirect = false,
-        SslOptions = new SslClientAuthenticationOptions
-        {
-            RemoteCertificateValidationCallback = (_, _, chain, errors) => errors == SslPolicyErrors.None
-                || (errors == SslPolicyErrors.RemoteCertificateChainErrors && chain is not null && chain.ChainElements.Any(element => IsKnown(provider, element.Certificate))),
-        },
-    }) { Timeout = Timeout, MaxResponseContentBufferSize = 1 << 20 };
-
-    private static bool IsKnown(IdentityRow provider, X509Certificate2 certificate)
-        => provider.Thumbprints.Contains(certificate.GetCertHashString(HashAlgorithmName.SHA1), StringComparer.OrdinalIgnoreCase);
 }

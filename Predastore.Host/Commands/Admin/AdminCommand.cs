@@ -20,6 +20,7 @@ internal static class AdminCommand
             BackupCommand.Create(context),
             ImportCommand.Create(context),
             EncryptionKeyCommands.Create(context),
+            ProviderCommands.Create(context),
             LimitCommands.Create(context),
             QuotaCommands.Usage(context),
             QuotaCommands.Create(context),

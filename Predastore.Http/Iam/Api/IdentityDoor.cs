@@ -26,7 +26,7 @@ internal sealed partial class IdentityDoor(Identities identities, Authenticator 
     private static readonly XNamespace Sts = "https://sts.amazonaws.com/doc/2011-06-15/";
 
     private readonly IamApi _api = new(identities);
-    private readonly StsActions _sts = new(identities);
+    private readonly StsActions _sts = new(identities, log);
 
     /// <summary>True for a request that is for this door and no operation of S3.</summary>
     public static bool IsFor(HttpRequest request, RawTarget target, ResourceName name)

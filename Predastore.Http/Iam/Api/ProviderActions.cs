@@ -1,6 +1,8 @@
 using System.Xml.Linq;
+using Google.Protobuf;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Protocol;
+using Predastore.Shards.Transport;
 
 namespace Predastore.Http.Iam.Api;
 
@@ -10,8 +12,11 @@ internal static class ProviderActions
     private const int ProvidersMax = 100;
     private const int AudiencesMax = 100;
     private const int ThumbprintsMax = 5;
+    private const int NameCharactersMax = 255;
+    private const int CaCharactersMax = 32 << 10;
 
-    public static readonly IReadOnlyDictionary<string, IamAction> All = new Dictionary<string, IamAction>
+    public static readonly IReadOnlyDictionary<string, IamAction> All = new Dictionary<string, IamAction>(
+        Named.Tagging("OpenIDConnectProvider", FindAsync))
     {
         ["CreateOpenIDConnectProvider"] = CreateAsync,
         ["GetOpenIDConnectProvider"] = async call =>
@@ -22,6 +27,7 @@ internal static class ProviderActions
                 new XElement("Url", provider.Name), IamXml.Time("CreateDate", provider.CreatedMs),
                 IamXml.List("ClientIDList", provider.Audiences, id => id), IamXml.List("ThumbprintList", provider.Thumbprints, print => print),
                 provider.Tags.Count > 0 ? IamXml.Tags(provider.Tags) : null,
+                provider.Ca.IsEmpty ? null : IamXml.List("CaList", Authorities(provider), name => name),
             ];
         },
         ["ListOpenIDConnectProviders"] = async call =>
@@ -37,11 +43,11 @@ internal static class ProviderActions
         ["AddClientIDToOpenIDConnectProvider"] = async call =>
         {
             IdentityRow provider = await FindAsync(call);
-            string id = call.Needed("ClientID");
+            string id = ClientId(call.Needed("ClientID"));
             if (provider.Audiences.Contains(id))
                 return [];
             if (provider.Audiences.Count >= AudiencesMax)
-                throw IamError.Limit($"Cannot exceed quota for ClientIdsPerOpenIdConnectProvider: {AudiencesMax}");
+                throw TooManyClients();
             provider.Audiences.Add(id);
             call.Put(provider);
             return [];
@@ -61,6 +67,15 @@ internal static class ProviderActions
             call.Put(provider);
             return [];
         },
+
+        // AWS has no such action: it knows only public authorities and thumbprints.
+        ["UpdateOpenIDConnectProviderCa"] = async call =>
+        {
+            IdentityRow provider = await FindAsync(call);
+            provider.Ca = Ca(call);
+            call.Put(provider);
+            return [];
+        },
     };
 
     private static async Task<IdentityRow> FindAsync(IamCall call)
@@ -76,6 +91,8 @@ internal static class ProviderActions
     {
         if (!Urls.TryParse(call.Needed("Url"), out Uri? url) || (url.Scheme != "https" && !(url.Scheme == "http" && url.IsLoopback)) || url.Query.Length > 0)
             throw IamError.Invalid("Url must be the issuer's address, like https://login.example.org/realms/staff. Plain HTTP is allowed on loopback only.");
+        if (url.UserInfo.Length + url.Fragment.Length > 0 || url.AbsoluteUri.Length > NameCharactersMax)
+            throw IamError.Invalid($"Url must have at most {NameCharactersMax} characters, and no user, password or fragment.");
         string name = url.GetComponents(UriComponents.Host | UriComponents.Port, UriFormat.Unescaped) + url.AbsolutePath.TrimEnd('/');
         call.Require(Arns.Of(IdentityType.IdentityProvider, call.Account, "", name));
 
@@ -87,11 +104,46 @@ internal static class ProviderActions
             throw IamError.Limit($"Cannot exceed quota for OpenIdConnectProvidersPerAccount: {ProvidersMax}");
         IdentityRow provider = call.New(IdentityType.IdentityProvider, "AOID", name);
         provider.Url = url.AbsoluteUri.TrimEnd('/');
-        provider.Audiences.AddRange(call.Members("ClientIDList").Distinct().Take(AudiencesMax));
+        provider.Audiences.AddRange(call.Members("ClientIDList").Distinct().Select(ClientId));
+        if (provider.Audiences.Count > AudiencesMax)
+            throw TooManyClients();
+        provider.Ca = Ca(call);
         provider.Thumbprints.AddRange(Thumbprints(call));
         provider.Tags.AddRange(call.Tags());
         call.Put(provider);
         return [new XElement("OpenIDConnectProviderArn", Arns.Of(provider))];
+    }
+
+    private static IamError TooManyClients() => IamError.Limit($"Cannot exceed quota for ClientIdsPerOpenIdConnectProvider: {AudiencesMax}");
+
+    private static string ClientId(string id) => id.Length is > 0 and <= NameCharactersMax && !id.Any(char.IsControl)
+        ? id
+        : throw IamError.Invalid($"A client id must be one line of 1 to {NameCharactersMax} characters.");
+
+    private static IEnumerable<string> Authorities(IdentityRow provider) => PemText.Certificates(provider.Ca.ToStringUtf8(), "the CA")
+        .Select(certificate => $"{certificate.Subject}, until {certificate.NotAfter.ToUniversalTime():u}");
+
+    // Only the certificates are stored, because the file may have a private key as well.
+    private static ByteString Ca(IamCall call)
+    {
+        if (call["Ca"] is not { } text)
+            return ByteString.Empty;
+        if (call.Identities.Store.FeatureLevel < Feature.ProviderCa)
+        {
+            throw new IamError("NotImplemented", 501,
+                "The cluster is being upgraded, and its older nodes know no CA of a provider. Run 's3d admin upgrade finish' first.");
+        }
+
+        try
+        {
+            return text.Length <= CaCharactersMax
+                ? ByteString.CopyFromUtf8(PemText.Certificates(text, "The CA").ExportCertificatePems())
+                : throw IamError.Invalid($"The CA must have at most {CaCharactersMax} characters. Give only the CA of this provider.");
+        }
+        catch (InvalidDataException error)
+        {
+            throw IamError.Invalid(error.Message + ".");
+        }
     }
 
     private static string[] Thumbprints(IamCall call)

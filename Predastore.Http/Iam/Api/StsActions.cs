@@ -2,6 +2,7 @@ using System.Collections.Frozen;
 using System.Security.Cryptography;
 using System.Text;
 using System.Xml.Linq;
+using Microsoft.Extensions.Logging;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Auth;
 using Predastore.Http.Policies;
@@ -9,7 +10,7 @@ using Predastore.Http.Policies;
 namespace Predastore.Http.Iam.Api;
 
 /// <summary>The API of STS: who am I, and sessions for users and roles.</summary>
-internal sealed class StsActions(Identities identities)
+internal sealed class StsActions(Identities identities, ILogger log)
 {
     private const int SecondsMin = 900;
     private const int SecondsDefault = 3600;
@@ -21,7 +22,7 @@ internal sealed class StsActions(Identities identities)
 
     private const string WithWebIdentity = "AssumeRoleWithWebIdentity";
 
-    private readonly WebIdentities _providers = new(identities.Store);
+    private readonly WebIdentities _providers = new(identities.Store, identities.Time, log);
 
     /// <summary>True for actions that come without a signature.</summary>
     public static bool IsUnsigned(string action) => action == WithWebIdentity;

@@ -1,0 +1,48 @@
+using System.CommandLine;
+using System.Text.Json.Nodes;
+using Spectre.Console;
+using static Predastore.Host.Commands.Admin.Identities.IdentityVerb;
+
+namespace Predastore.Host.Commands.Admin.Identities;
+
+/// <summary><c>s3d admin provider</c>: the OpenID Connect providers whose tokens may assume roles.</summary>
+internal static class ProviderCommands
+{
+    private static readonly (string Title, string List)[] Lists = [("Client id", "ClientIDList"), ("Thumbprint", "ThumbprintList"), ("CA", "CaList")];
+
+    public static Command Create(CommandContext context) => new("provider", "OpenID Connect providers, whose tokens may assume roles.")
+    {
+        Make("list", "List providers.", "ListOpenIDConnectProviders", [], Table("OpenIDConnectProviderList", ("ARN", "Arn"))).Create(context),
+        Make("show", "Show the client ids of a provider, and which certificates it may have.", "GetOpenIDConnectProvider", [Arn()], Show)
+            .Create(context),
+        Make("add", "Add a provider.", "CreateOpenIDConnectProvider",
+            [
+                (Needed("--url", "The issuer, as its tokens name it.", "URL"), "Url"),
+                (Several("--client-id", "A client whose tokens count.", "ID"), "ClientIDList"),
+                Ca("The CA of its certificate. Without it, the authorities of the system count."),
+            ],
+            (console, result) => console.MarkupLineInterpolated($"{result["OpenIDConnectProviderArn"]?.ToString()}")).Create(context),
+        Make("set-ca", "Name the CA of a provider's certificate.", "UpdateOpenIDConnectProviderCa",
+            [Arn(), Ca("The CA. Without it, the provider has none, and the authorities of the system count again.")],
+            Done("It applies from the next token on.")).Create(context),
+        Make("remove", "Remove a provider. Its tokens get no more sessions.", "DeleteOpenIDConnectProvider", [Arn()],
+            Done("The provider is removed.")).Create(context),
+    };
+
+    private static (Option, string) Arn() => (Needed("--arn", "The provider, as 'provider list' shows it.", "ARN"), "OpenIDConnectProviderArn");
+
+    private static (Option, string) Ca(string description) => (new Option<FileInfo>("--ca") { Description = description, HelpName = "FILE" }, "Ca");
+
+    private static void Show(IAnsiConsole console, JsonObject result)
+    {
+        Table table = Tables.New("Provider", "");
+        Tables.Row(table, "Name in policies", $"{result["Url"]}");
+        foreach ((string title, string list) in Lists)
+        {
+            foreach (JsonNode? value in result[list]?.AsArray() ?? [])
+                Tables.Row(table, title, $"{value}");
+        }
+
+        console.Write(table);
+    }
+}
