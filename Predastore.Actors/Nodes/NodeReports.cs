@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Google.Protobuf;
 using Predastore.Actors.Client;
 using Predastore.Actors.Metadata;
@@ -13,11 +14,12 @@ public sealed class NodeReports
     private readonly ObjectLayer _objects;
     private readonly NodeAddresses _addresses;
     private readonly Func<NodeReport> _own;
+    private readonly ConcurrentQueue<Func<IEnumerable<string>>> _warnings = [];
 
     internal NodeReports(NodePeers peers, ObjectLayer objects, NodeAddresses addresses, Func<NodeReport> own)
     {
         (_peers, _objects, _addresses, _own) = (peers, objects, addresses, own);
-        peers.Serve(QuestionKinds.Report, () => own().ToByteArray());
+        peers.Serve(QuestionKinds.Report, () => Own().ToByteArray());
         peers.Serve(QuestionKinds.File, () => new FileReport { Keys = { new Dictionary<string, string>(addresses.File.Keys) } }.ToByteArray());
     }
 
@@ -29,7 +31,15 @@ public sealed class NodeReports
         => _objects.Metadata.QueryAsync(new Query { GetCluster = new GetCluster { RingHistory = 1 } }, NodePeers.Timeout, cancel);
 
     /// <summary>What this node says of itself.</summary>
-    public NodeReport Own() => _own();
+    public NodeReport Own()
+    {
+        NodeReport report = _own();
+        report.Warnings.AddRange(_warnings.SelectMany(source => source()));
+        return report;
+    }
+
+    /// <summary>Lets a part of this node put sentences into the status of the cluster.</summary>
+    public void AddWarnings(Func<IEnumerable<string>> source) => _warnings.Enqueue(source);
 
     /// <summary>What another node says of itself; null if it does not answer within two seconds.</summary>
     public Task<NodeReport?> OfAsync(uint node, CancellationToken cancel)

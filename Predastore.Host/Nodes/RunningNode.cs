@@ -128,6 +128,7 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
                         [.. Enumerable.Repeat(options, options.AllInProcess ? options.Cluster.Nodes.Count : 1)], OpenFiles.Limit()),
                 },
                 cancel);
+            node.Reports.AddWarnings(() => running._door.VaultTrouble is { } trouble ? [trouble] : []);
             running._telemetry = await OpenMetricsAsync(options, meters, loggers, running._door, cancel);
             running._certificates = new CertificateWatch(options.Tls, trust, running._log, TimeProvider.System, options.IsDevelopment);
             running._masterKeys = new MasterKeyWatch(options.MasterKeyFiles, node.Masters.Keys, running._log, TimeProvider.System, options.IsDevelopment);

@@ -46,6 +46,8 @@ internal static class StatusWarnings
             yield return $"Node {silent} does not answer.";
         foreach ((uint node, NodeReport report) in inputs.Reports.OrderBy(report => report.Key))
         {
+            foreach (string warning in report.Warnings)
+                yield return $"Node {node}: {warning.TrimEnd('.')}.";
             if (report.CertificateEndsMs <= 0)
                 continue;
             var ends = DateTimeOffset.FromUnixTimeMilliseconds(report.CertificateEndsMs);

@@ -42,6 +42,11 @@ public sealed class S3Endpoint : IAsyncDisposable
     /// <summary>Where it listens, HTTPS first; with the port that was chosen where 0 was asked for.</summary>
     public IReadOnlyList<Uri> Addresses => [.. _app.Urls.Select(url => new Uri(url))];
 
+    /// <summary>What keeps this node from using its Vault, now or soon; null for nothing.</summary>
+    public string? VaultTrouble => Vault?.Trouble;
+
+    private VaultWatch? Vault { get; init; }
+
     /// <summary>Opens the door.</summary>
     /// <exception cref="IOException">A port cannot be bound.</exception>
     /// <exception cref="NotSupportedException">The runtime's web server has known holes.</exception>
@@ -66,10 +71,14 @@ public sealed class S3Endpoint : IAsyncDisposable
         KeyUse? keys = options.Accounts is Identities identities ? new KeyUse(identities) : null;
         if (keys is not null)
             builder.Services.AddHostedService(_ => keys);
+        VaultClient? vault = options.Vault is { } settings ? new VaultClient(settings) : null;
+        VaultWatch? watch = vault is null ? null : new VaultWatch(vault, options.Time, options.Loggers.CreateLogger<VaultWatch>());
+        if (watch is not null)
+            builder.Services.AddHostedService(_ => watch);
         WebApplication app = builder.Build();
         var rules = new RuleCache(options.Accounts as Identities);
         Keyrings? keyring = options.Accounts is not Identities stored ? null
-            : new Keyrings(new StoredKeyring(stored), options.Vault is { } vault ? new VaultKeyring(new VaultClient(vault), options.Time) : null);
+            : new Keyrings(new StoredKeyring(stored), vault is null ? null : new VaultKeyring(vault, options.Time));
         var delivery = new LogDelivery(options.Store, options.Accounts, rules, keyring, options.Region, options.Time);
         var logs = new BucketLogs(delivery.WriteAsync, options.LogsDeliverAfter, options.Loggers.CreateLogger<BucketLogs>());
         var metrics = new S3Metrics(options.Meters, options.AccessLog, logs);
@@ -77,7 +86,7 @@ public sealed class S3Endpoint : IAsyncDisposable
         var console = new ConsoleDoor(pipeline.HandleAsync, options.Region, () => new Uri(app.Urls.First()).Port);
         app.Run(http => closing.ServeAsync(http, counted => idle.ServeAsync(counted, ConsoleDoor.IsFor(http) ? console.HandleAsync : pipeline.HandleAsync)));
         await app.StartAsync(cancel);
-        return new S3Endpoint(app, sockets, closing, metrics, logs, keyring);
+        return new S3Endpoint(app, sockets, closing, metrics, logs, keyring) { Vault = watch };
     }
 
     /// <summary>

@@ -2,7 +2,6 @@ using System.Net;
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Protocol;
@@ -17,10 +16,13 @@ internal sealed class VaultClient : IDisposable
 {
     private const int AnswerBytesMax = 64 << 10;
     private const int ConnectionsMax = 16;
+    private const int RedirectsMax = 2;
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
+    private static readonly S3Error KeyUnusable = new("KMS.KMSInvalidStateException", 400, "The key cannot be used.");
 
     private readonly VaultSettings _settings;
     private readonly HttpClient _http;
+    private volatile bool _refusesToken;
 
     public VaultClient(VaultSettings settings)
     {
@@ -31,6 +33,13 @@ internal sealed class VaultClient : IDisposable
             SslOptions = settings.Authorities is { } authorities ? new SslClientAuthenticationOptions { CertificateChainPolicy = Trust(authorities) } : new SslClientAuthenticationOptions(),
         }) { Timeout = Timeout, MaxResponseContentBufferSize = AnswerBytesMax };
     }
+
+    /// <summary>True from a call for a key that failed for its token, until one succeeds or the token is found alive.</summary>
+    public bool RefusesToken => _refusesToken;
+
+    /// <summary>What to say when Vault does not know the token.</summary>
+    public string TokenRefusal
+        => $"it refuses the token, which has expired or was revoked; put a new one with the policy 'default' into {_settings.TokenFile}";
 
     /// <summary>A new data key under a key of Vault.</summary>
     /// <exception cref="S3Exception">There is no such key, or this server may not use it.</exception>
@@ -47,6 +56,23 @@ internal sealed class VaultClient : IDisposable
     public async Task<VaultDataKey> OpenAsync(string name, string text)
         => new(text, BytesOf(await CallAsync("decrypt", name, new JsonObject { ["ciphertext"] = text })));
 
+    /// <summary>Asks what Vault knows of the token.</summary>
+    /// <exception cref="StoreException">Vault cannot be asked now.</exception>
+    public async Task<VaultAnswer> LookUpAsync()
+    {
+        VaultAnswer answer = await SendAsync("auth/token/lookup-self", null);
+        if (answer.IsGood)
+            _refusesToken = false;
+        return answer;
+    }
+
+    /// <summary>Asks for more time for the token.</summary>
+    /// <exception cref="StoreException">Vault cannot be asked now.</exception>
+    public Task<VaultAnswer> RenewAsync() => SendAsync("auth/token/renew-self", []);
+
+    /// <summary>The error for a Vault that cannot be used now.</summary>
+    public StoreException Unavailable(string why) => new(StoreFailure.Unavailable, $"Vault at {_settings.Address} gives no key: {why}");
+
     /// <inheritdoc/>
     public void Dispose() => _http.Dispose();
 
@@ -59,23 +85,45 @@ internal sealed class VaultClient : IDisposable
 
     private async Task<JsonObject> CallAsync(string action, string name, JsonObject body)
     {
-        using var request = new HttpRequestMessage(HttpMethod.Post, new Uri(_settings.Address, $"v1/{_settings.Mount}/{action}/{name}"))
+        VaultAnswer answer = await SendAsync($"{_settings.Mount}/{action}/{name}", body);
+        if (answer.IsGood)
         {
-            Content = new StringContent(body.ToJsonString(), Encoding.UTF8, "application/json"),
-        };
-        request.Headers.Add("X-Vault-Token", await TokenAsync());
-        request.Headers.Add("X-Vault-Request", "true");
-        if (_settings.Namespace is { } space)
-            request.Headers.Add("X-Vault-Namespace", space);
+            _refusesToken = false;
+            return answer.Body["data"] as JsonObject ?? throw Unavailable("its answer has no data");
+        }
+
+        // Vault answers 403 to a token that has ended as well. That is not the client's fault.
+        if (answer.Status == HttpStatusCode.Forbidden && (answer.IsTokenInvalid || (await LookUpAsync()).Status == HttpStatusCode.Forbidden))
+        {
+            _refusesToken = true;
+            throw Unavailable(TokenRefusal);
+        }
+
+        throw Refusal(action, name, answer);
+    }
+
+    private async Task<VaultAnswer> SendAsync(string path, JsonObject? body)
+    {
+        string token = await TokenAsync();
+        var address = new Uri(_settings.Address, "v1/" + path);
         try
         {
-            using HttpResponseMessage answer = await _http.SendAsync(request);
-            string text = await answer.Content.ReadAsStringAsync();
-            return answer.IsSuccessStatusCode
-                ? (JsonNode.Parse(text) as JsonObject)?["data"] as JsonObject ?? throw Unavailable("its answer has no data")
-                : throw Refusal(action, name, answer.StatusCode, text);
+            for (int redirects = 0; ; redirects++)
+            {
+                using HttpRequestMessage request = RequestOf(address, token, body);
+                using HttpResponseMessage answer = await _http.SendAsync(request);
+                if (answer is not { StatusCode: HttpStatusCode.TemporaryRedirect, Headers.Location: { } active })
+                    return VaultAnswer.Read(answer.StatusCode, await answer.Content.ReadAsStringAsync());
+
+                // A standby names the active server. The token and the keys never go over a network without TLS.
+                address = new Uri(address, active);
+                if (address.Scheme != Uri.UriSchemeHttps && !(address.Scheme == _settings.Address.Scheme && address.IsLoopback))
+                    throw Unavailable($"it redirects to {address.GetLeftPart(UriPartial.Authority)}; its api_addr must begin with https");
+                if (redirects == RedirectsMax)
+                    throw Unavailable("its servers redirect to each other, so none of them is active");
+            }
         }
-        catch (HttpRequestException error)
+        catch (Exception error) when (error is HttpRequestException or UriFormatException)
         {
             throw Unavailable(error.GetBaseException().Message);
         }
@@ -83,10 +131,19 @@ internal sealed class VaultClient : IDisposable
         {
             throw Unavailable($"no answer within {Timeout.TotalSeconds} s");
         }
-        catch (JsonException)
+    }
+
+    private HttpRequestMessage RequestOf(Uri address, string token, JsonObject? body)
+    {
+        var request = new HttpRequestMessage(body is null ? HttpMethod.Get : HttpMethod.Post, address)
         {
-            throw Unavailable("its answer is not JSON");
-        }
+            Content = body is null ? null : new StringContent(body.ToJsonString(), Encoding.UTF8, "application/json"),
+        };
+        request.Headers.Add("X-Vault-Token", token);
+        request.Headers.Add("X-Vault-Request", "true");
+        if (_settings.Namespace is { } space)
+            request.Headers.Add("X-Vault-Namespace", space);
+        return request;
     }
 
     private async Task<string> TokenAsync()
@@ -102,29 +159,21 @@ internal sealed class VaultClient : IDisposable
         }
     }
 
-    private Exception Refusal(string action, string name, HttpStatusCode status, string text)
+    // What Vault refuses for good must not be a 503: clients would send it again and again.
+    private Exception Refusal(string action, string name, VaultAnswer answer) => answer.Status switch
     {
-        string why = WhyOf(text);
-        return status switch
-        {
-            HttpStatusCode.Forbidden => S3Error.AccessDenied.Because(
-                $"Vault does not let this server use the key {VaultKeyring.Prefix}{name}. Its token needs 'update' on {_settings.Mount}/datakey/plaintext/{name} and {_settings.Mount}/decrypt/{name}."),
-            HttpStatusCode.BadRequest when why.Contains("key not found", StringComparison.Ordinal) => VaultKeyring.NotFound(name),
-            _ => Unavailable($"{action} with the key {name} is answered with {(int)status} {why}"),
-        };
-    }
-
-    private static string WhyOf(string text)
-    {
-        try
-        {
-            return string.Join(", ", JsonNode.Parse(text)?["errors"]?.AsArray().Select(error => error?.ToString().ReplaceLineEndings(" ")) ?? []);
-        }
-        catch (Exception error) when (error is JsonException or InvalidOperationException)
-        {
-            return "";
-        }
-    }
+        HttpStatusCode.Forbidden => S3Error.AccessDenied.Because(
+            $"Vault does not let this server use the key {VaultKeyring.Prefix}{name}. "
+            + $"Its token needs 'update' on {_settings.Mount}/datakey/plaintext/{name} and {_settings.Mount}/decrypt/{name}."),
+        HttpStatusCode.BadRequest when answer.Says("key not found") => VaultKeyring.NotFound(name),
+        HttpStatusCode.BadRequest when answer.Why.Length > 0
+            => KeyUnusable.Because($"Vault cannot use the key {VaultKeyring.Prefix}{name}: {answer.Why}."),
+        HttpStatusCode.NotFound when answer.Says("unsupported path")
+            => S3Error.KmsNotFound.Because($"Vault has no key '{name}', and no key of its engine {_settings.Mount} can have this name."),
+        HttpStatusCode.NotFound when answer.Says("no handler for route")
+            => S3Error.KmsNotFound.Because($"Vault has no engine at '{_settings.Mount}'. An administrator corrects mount in [vault]."),
+        _ => Unavailable($"{action} with the key {name} is answered with {answer}"),
+    };
 
     private string TextOf(JsonObject data, string member)
         => data[member] is JsonValue value && value.TryGetValue(out string? text) ? text : throw Unavailable($"its answer has no {member}");
@@ -134,6 +183,4 @@ internal sealed class VaultClient : IDisposable
         byte[] bytes = new byte[32];
         return Convert.TryFromBase64String(TextOf(data, "plaintext"), bytes, out int count) && count == bytes.Length ? bytes : throw Unavailable("its data key does not have 32 bytes");
     }
-
-    private StoreException Unavailable(string why) => new(StoreFailure.Unavailable, $"Vault at {_settings.Address} gives no key: {why}");
 }

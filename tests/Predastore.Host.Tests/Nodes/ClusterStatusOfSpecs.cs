@@ -30,6 +30,14 @@ public sealed class ClusterStatusOfSpecs
     }
 
     [Fact]
+    public void Warning_of_another_node_should_be_shown_with_its_number()
+    {
+        _reports[2].Warnings.Add("Vault refuses the token");
+
+        Assert.Equal(["Node 2: Vault refuses the token."], Make().Warnings);
+    }
+
+    [Fact]
     public void Whole_cluster_should_be_ok_with_its_numbers()
     {
         ClusterStatus status = Make();

@@ -12,6 +12,7 @@ namespace Predastore.Http.Tests.Encryption;
 internal sealed class FakeVault : IAsyncDisposable
 {
     public const string Token = "hvs.test";
+    public const string TokenWithoutRights = "hvs.bare";
 
     private readonly ConcurrentDictionary<string, string> _keys = new();
     private readonly WebApplication _app;
@@ -20,8 +21,14 @@ internal sealed class FakeVault : IAsyncDisposable
 
     public Uri Address => new(_app.Urls.Single() + "/");
 
-    /// <summary>Calls so far, without the address.</summary>
+    /// <summary>Calls of the engine so far, without the address.</summary>
     public ConcurrentQueue<string> Calls { get; } = [];
+
+    /// <summary>What is left of the token's 1000 seconds.</summary>
+    public int SecondsLeft { get; set; } = 1000;
+
+    /// <summary>The most that a renewal gives.</summary>
+    public int SecondsMax { get; set; } = int.MaxValue;
 
     /// <summary>Answers in place of the engine.</summary>
     public Func<HttpContext, Task>? Instead { get; set; }
@@ -41,6 +48,12 @@ internal sealed class FakeVault : IAsyncDisposable
     private async Task AnswerAsync(HttpContext http)
     {
         string path = http.Request.Path.Value!;
+        if (path.StartsWith("/v1/auth/token/", StringComparison.Ordinal))
+        {
+            await AnswerOfTokenAsync(http, path);
+            return;
+        }
+
         Calls.Enqueue(path);
         JsonNode? body = await JsonNode.ParseAsync(http.Request.Body);
         if (Instead is { } instead)
@@ -55,6 +68,17 @@ internal sealed class FakeVault : IAsyncDisposable
             await SendAsync(http, new JsonObject { ["plaintext"] = plain });
         else
             await RefuseAsync(http, 400, "invalid ciphertext");
+    }
+
+    private Task AnswerOfTokenAsync(HttpContext http, string path)
+    {
+        string token = http.Request.Headers["X-Vault-Token"].ToString();
+        if (token is not (Token or TokenWithoutRights))
+            return RefuseAsync(http, 403, "permission denied");
+        if (path.EndsWith("/lookup-self", StringComparison.Ordinal))
+            return SendAsync(http, new JsonObject { ["ttl"] = SecondsLeft, ["creation_ttl"] = 1000, ["renewable"] = true });
+        SecondsLeft = Math.Min(1000, SecondsMax);
+        return http.Response.WriteAsync(new JsonObject { ["auth"] = new JsonObject { ["lease_duration"] = SecondsLeft } }.ToJsonString());
     }
 
     private JsonObject Make()

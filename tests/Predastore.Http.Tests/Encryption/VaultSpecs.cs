@@ -1,6 +1,7 @@
 using System.Text;
 using CsCheck;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Logging.Testing;
 using Microsoft.Extensions.Time.Testing;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Encryption.Vault;
@@ -77,12 +78,85 @@ public sealed class VaultSpecs : IAsyncLifetime, IDisposable
         using InnerKey key = InnerKey.Generate();
         byte[] wrapped = await WrapAsync("vault/reports", key);
         (await _keyring.UnwrapAsync("vault/reports", wrapped, default, CancellationToken.None)).Dispose();
-        File.WriteAllText(_token, "another");
+        File.WriteAllText(_token, FakeVault.TokenWithoutRights);
         (await _keyring.UnwrapAsync("vault/reports", wrapped, default, CancellationToken.None)).Dispose();
         _time.Advance(VaultKeyring.KeptFor);
         S3Exception refused = await Assert.ThrowsAsync<S3Exception>(() => _keyring.UnwrapAsync("vault/reports", wrapped, default, CancellationToken.None));
         Assert.Equal("AccessDenied", refused.Error.Code);
         Assert.Contains("transit/decrypt/reports", refused.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Dead_token_should_be_the_fault_of_the_server_until_it_is_replaced()
+    {
+        await using WireDoor door = await WireDoor.StartAsync(vault: Settings);
+        Assert.Equal(200, (await door.Call("PUT", "/bucket").SendAsync()).Status);
+        S3Call put = door.Call("PUT", "/bucket/a", "1"u8.ToArray()) with { Headers = Sealed };
+        File.WriteAllText(_token, "hvs.expired");
+        Assert.Equal(503, (await put.SendAsync()).Status);
+        Assert.Contains(door.Complaints, line => line.Contains("has expired or was revoked", StringComparison.Ordinal));
+        File.WriteAllText(_token, FakeVault.Token);
+        Assert.Equal(200, (await put.SendAsync()).Status);
+    }
+
+    [Fact]
+    public async Task Token_should_be_renewed_at_half_its_time_and_its_end_be_told()
+    {
+        using var client = new VaultClient(Settings);
+        var log = new FakeLogger();
+        using var watch = new VaultWatch(client, _time, log);
+        Assert.Equal((600, null), await LookAsync(600));
+        Assert.Equal((1000, null), await LookAsync(500));
+        _vault.SecondsMax = 50;
+        Assert.Contains("cannot be renewed", (await LookAsync(50)).Trouble, StringComparison.Ordinal);
+        File.WriteAllText(_token, "hvs.expired");
+        await LookAsync(0);
+        Assert.Contains("has expired", (await LookAsync(0)).Trouble, StringComparison.Ordinal);
+        File.WriteAllText(_token, FakeVault.Token);
+        Assert.Equal((1000, null), await LookAsync(1000));
+        Assert.Equal(["Warning", "Warning", "Information"], log.Collector.GetSnapshot().Select(line => $"{line.Level}"));
+
+        async Task<(int Seconds, string? Trouble)> LookAsync(int secondsLeft)
+        {
+            _vault.SecondsLeft = secondsLeft;
+            await watch.LookAsync();
+            return (_vault.SecondsLeft, watch.Trouble);
+        }
+    }
+
+    [Theory]
+    [InlineData(400, "message encryption not supported for key type ed25519", "KMS.KMSInvalidStateException")]
+    [InlineData(404, "1 error occurred:\\n\\t* unsupported path\\n\\n", "KMS.NotFoundException")]
+    [InlineData(404, "no handler for route", "KMS.NotFoundException")]
+    public async Task Lasting_fault_should_not_ask_the_client_to_try_again(int status, string why, string code)
+    {
+        _vault.Instead = http =>
+        {
+            http.Response.StatusCode = status;
+            return http.Response.WriteAsync($$"""{"errors":["{{why}}"]}""");
+        };
+        using InnerKey key = InnerKey.Generate();
+        S3Error error = (await Assert.ThrowsAsync<S3Exception>(() => WrapAsync("vault/reports", key))).Error;
+        Assert.Equal((400, code), (error.Status, error.Code));
+    }
+
+    [Fact]
+    public async Task Standby_should_lead_to_the_active_server_but_not_in_circles()
+    {
+        await using FakeVault active = await FakeVault.StartAsync();
+        using InnerKey key = InnerKey.Generate();
+        _vault.Instead = RedirectTo(active);
+        active.Instead = RedirectTo(_vault);
+        StoreException circle = await Assert.ThrowsAsync<StoreException>(() => WrapAsync("vault/reports", key));
+        Assert.Contains("redirect to each other", circle.Message, StringComparison.Ordinal);
+        active.Instead = null;
+        Assert.True(VaultKeyring.HasWrapped(await WrapAsync("vault/reports", key)));
+
+        static Func<HttpContext, Task> RedirectTo(FakeVault other) => http =>
+        {
+            http.Response.Redirect(new Uri(other.Address, http.Request.Path.Value).AbsoluteUri, permanent: false, preserveMethod: true);
+            return Task.CompletedTask;
+        };
     }
 
     [Theory]
