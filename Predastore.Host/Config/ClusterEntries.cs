@@ -1,3 +1,5 @@
+using System.Net;
+
 namespace Predastore.Host.Config;
 
 /// <summary><c>[rs]</c>: Reed-Solomon geometry of new objects, K data and M parity shards, K+M at most <see cref="ShardsMax"/>.</summary>
@@ -62,6 +64,9 @@ public sealed record S3Table(string? Bind, int Port, int? PlainPort, IReadOnlyLi
 
     /// <summary>True to accept encryption keys of clients also over plain HTTP.</summary>
     public bool CustomerKeysOverHttp { get; init; }
+
+    /// <summary>The proxies whose word on the address and the scheme of a client counts.</summary>
+    public IReadOnlyList<IPNetwork> TrustedProxies { get; init; } = [];
 
     /// <summary>Where requests are logged: a file, absolute or below the node's folder, or "stdout"; null for nowhere.</summary>
     public string? AccessLog { get; init; }

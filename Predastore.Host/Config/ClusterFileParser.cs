@@ -1,3 +1,4 @@
+using System.Net;
 using System.Security.Cryptography;
 using System.Text;
 using Predastore.Actors.Raft.Core;
@@ -159,6 +160,7 @@ internal static class ClusterFileParser
         int? grace = s3.OptionalInt("stop_grace_seconds", 0, NodeOptions.StopGraceSecondsMax);
         bool strictRegion = s3.OptionalBool("strict_region", false);
         bool keysOverHttp = s3.OptionalBool("customer_keys_over_http", false);
+        IReadOnlyList<IPNetwork> proxies = ProxyRanges.Read(s3);
         int day = s3.OptionalInt("lifecycle_day_seconds", 1, S3Table.LifecycleDaySecondsMax) ?? S3Table.LifecycleDaySecondsMax;
         string? accessLog = s3.OptionalString("access_log");
         string? auditLog = s3.OptionalString("audit_log");
@@ -170,6 +172,7 @@ internal static class ClusterFileParser
             StrictRegion = strictRegion,
             LifecycleDaySeconds = day,
             CustomerKeysOverHttp = keysOverHttp,
+            TrustedProxies = proxies,
             WebsiteDomains = websites,
             ConsolePort = console,
             AccessLog = accessLog,

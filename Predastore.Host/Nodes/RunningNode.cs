@@ -110,6 +110,7 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
                     Region = options.Cluster.Region,
                     StrictRegion = options.Cluster.S3.StrictRegion,
                     AllowsKeysOverHttp = options.Cluster.S3.CustomerKeysOverHttp,
+                    TrustedProxies = options.Cluster.S3.TrustedProxies,
                     Domains = [.. options.Cluster.S3.Domains.OrderByDescending(domain => domain.Length)],
                     WebsiteDomains = [.. options.Cluster.S3.WebsiteDomains.OrderByDescending(domain => domain.Length)],
                     Accounts = identities,

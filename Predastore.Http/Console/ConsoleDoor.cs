@@ -74,7 +74,7 @@ internal sealed class ConsoleDoor(RequestDelegate serve, string region, Func<int
         return Task.CompletedTask;
     }
 
-    private ConsoleSettings SettingsOf(HttpContext http) => new(region, $"{http.Request.Scheme}://{http.Request.Host.Host}:{port()}");
+    private ConsoleSettings SettingsOf(HttpContext http) => new(region, $"https://{http.Request.Host.Host}:{port()}");
 
     private static async Task WriteAsync(HttpContext http, int status, string type, byte[] bytes, bool isHead)
     {

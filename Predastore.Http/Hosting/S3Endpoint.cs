@@ -5,6 +5,7 @@ using System.Text;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
@@ -84,7 +85,9 @@ public sealed class S3Endpoint : IAsyncDisposable
         var metrics = new S3Metrics(options.Meters, options.AccessLog, logs);
         var pipeline = new RequestPipeline(options, new RequestWatch(metrics, options, new ServerLogs(logs, options.Accounts)), rules, keyring, keys);
         var console = new ConsoleDoor(pipeline.HandleAsync, options.Region, () => new Uri(app.Urls.First()).Port);
-        app.Run(http => closing.ServeAsync(http, counted => idle.ServeAsync(counted, ConsoleDoor.IsFor(http) ? console.HandleAsync : pipeline.HandleAsync)));
+        RequestDelegate serve = new TrustedProxies(options.TrustedProxies)
+            .Before(http => ConsoleDoor.IsFor(http) ? console.HandleAsync(http) : pipeline.HandleAsync(http));
+        app.Run(http => closing.ServeAsync(http, counted => idle.ServeAsync(counted, serve)));
         await app.StartAsync(cancel);
         return new S3Endpoint(app, sockets, closing, metrics, logs, keyring) { Vault = watch };
     }

@@ -34,6 +34,9 @@ public sealed record S3EndpointOptions
     /// <summary>True to accept encryption keys of clients also over plain HTTP.</summary>
     public bool AllowsKeysOverHttp { get; init; }
 
+    /// <summary>The proxies whose <c>X-Forwarded-For</c> and <c>X-Forwarded-Proto</c> count.</summary>
+    public IReadOnlyList<IPNetwork> TrustedProxies { get; init; } = [];
+
     /// <summary>The certificate for a handshake that begins now, where it may change; <see cref="Certificate"/> is used without it.</summary>
     public Func<SslStreamCertificateContext>? CurrentCertificate { get; init; }
 

@@ -59,7 +59,9 @@ public sealed class WireDoor : IAsyncDisposable
     /// <summary>A call of <see cref="Main"/> on the plain port, to be signed when it is sent.</summary>
     public S3Call Call(string method, string path, byte[]? body = null) => new(Plain, method, path, body ?? []) { Key = Main };
 
-    public static async Task<WireDoor> StartAsync(S3Limits? limits = null, bool strictRegion = false, WireDoor? beside = null, TimeProvider? time = null, VaultSettings? vault = null)
+    public static async Task<WireDoor> StartAsync(
+        S3Limits? limits = null, bool strictRegion = false, WireDoor? beside = null, TimeProvider? time = null, VaultSettings? vault = null,
+        Func<S3EndpointOptions, S3EndpointOptions>? change = null)
     {
         using DevelopmentCa ca = DevelopmentCa.Create("test");
         IssuedCertificate issued = ca.IssueNode(1, ["127.0.0.1"]);
@@ -68,7 +70,7 @@ public sealed class WireDoor : IAsyncDisposable
         ILoggerFactory loggers = LoggerFactory.Create(logging => logging.SetMinimumLevel(LogLevel.Information).AddProvider(log));
         var identities = new Identities(new FixedAccounts([Main, Other]), store, new MasterKeys(new MasterKey(new byte[MasterKey.SizeBytes])), TimeProvider.System);
         S3Endpoint endpoint = await S3Endpoint.StartAsync(
-            new S3EndpointOptions
+            (change ?? (options => options))(new S3EndpointOptions
             {
                 Endpoint = new IPEndPoint(IPAddress.Loopback, 0),
                 Plain = new IPEndPoint(IPAddress.Loopback, 0),
@@ -85,7 +87,7 @@ public sealed class WireDoor : IAsyncDisposable
                 Limits = limits ?? new S3Limits(),
                 Time = time ?? TimeProvider.System,
                 Vault = vault,
-            },
+            }),
             CancellationToken.None);
         return new WireDoor(endpoint, loggers, log, store, X509Certificate2.CreateFromPem(ca.CertificatePem)) { _ownsStore = beside is null, Identities = identities };
     }

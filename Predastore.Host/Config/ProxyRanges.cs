@@ -1,0 +1,31 @@
+using System.Globalization;
+using System.Net;
+using Predastore.Http.Hosting;
+
+namespace Predastore.Host.Config;
+
+/// <summary>Reads <c>[s3] trusted_proxies</c>. A slip here lets clients choose their address, so nothing is guessed.</summary>
+internal static class ProxyRanges
+{
+    private const string Key = "trusted_proxies";
+
+    public static IReadOnlyList<IPNetwork> Read(TomlSection s3) => [.. s3.OptionalStrings(Key).Select(text => Parse(s3, text))];
+
+    private static IPNetwork Parse(TomlSection s3, string text)
+    {
+        string[] parts = text.Split('/', 2);
+        if (!TrustedProxies.TryParseAddress(parts[0], out IPAddress? address) || address.IsIPv4MappedToIPv6)
+            throw Wrong("is no IP address and no range; write it like \"10.0.0.5\" or \"10.0.1.0/24\"");
+        int whole = 8 * address.GetAddressBytes().Length, bits = whole;
+        if (parts.Length == 2 && (!int.TryParse(parts[1], NumberStyles.None, CultureInfo.InvariantCulture, out bits) || bits > whole))
+            throw Wrong($"must have a number from 1 to {whole} after the slash");
+        if (bits == 0)
+            throw Wrong("would let every client choose its address; name only the proxies");
+        var range = new IPNetwork(address, bits);
+        return range.BaseAddress.Equals(address)
+            ? range
+            : throw Wrong($"is not the start of a range; write \"{address}\" for one proxy, or \"{range}\" for the range");
+
+        ClusterFileException Wrong(string why) => s3.Error(Key, $"\"{text}\" in {Key} {why}");
+    }
+}
