@@ -14,7 +14,16 @@ internal sealed class AwayClock(Func<uint, bool> usable, TimeProvider time)
 {
     private static readonly TimeSpan AnswerMax = TimeSpan.FromSeconds(5);
 
+    private static readonly TimeSpan AskInterval = TimeSpan.FromSeconds(10);
+
     private readonly ConcurrentDictionary<uint, long> _since = [];
+    private readonly ConcurrentDictionary<uint, long> _asked = [];
+
+    /// <summary>
+    /// True for a storage id that is avoided only because of its node: another disk there is slow, or the node stops. That can last for
+    /// ever, so such a disk is asked now and then all the same.
+    /// </summary>
+    public Func<uint, bool> MayAnswer { get; init; } = static _ => false;
 
     /// <summary>Looks at a storage id: zero while it can be used, else the time since it was first seen out of reach.</summary>
     public TimeSpan Look(uint storageId)
@@ -35,11 +44,13 @@ internal sealed class AwayClock(Func<uint, bool> usable, TimeProvider time)
     /// <summary>Asks disks that were out of reach and look usable again for a row of their index. A disk that answers is back.</summary>
     public async Task AskAsync(IShardAccess shards, CancellationToken cancel)
     {
-        foreach (uint storageId in _since.Keys.Order())
+        bool waited = false;
+        foreach ((uint storageId, long since) in _since.ToArray().OrderBy(disk => disk.Key))
         {
             // Check the disks one by one, because one timeout makes all disks of that node suspect.
-            if (!usable(storageId))
+            if (!usable(storageId) && (waited || !MayAnswer(storageId) || !IsDue(storageId, since)))
                 continue;
+            _asked[storageId] = time.GetTimestamp();
             using var limit = new Deadline(AnswerMax, time, cancel);
             try
             {
@@ -55,7 +66,11 @@ internal sealed class AwayClock(Func<uint, bool> usable, TimeProvider time)
             catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
             {
                 shards.Suspect(storageId);
+                waited = true;
             }
         }
     }
+
+    private bool IsDue(uint storageId, long since)
+        => time.GetElapsedTime(Math.Max(since, _asked.GetValueOrDefault(storageId, since))) >= AskInterval;
 }

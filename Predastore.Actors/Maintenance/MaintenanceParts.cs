@@ -31,6 +31,12 @@ internal sealed record MaintenanceParts(
     /// <summary>How long storage ids have been out of reach.</summary>
     public required AwayClock Away { get; init; }
 
+    /// <summary>True for storage ids that have just refused a write for lack of space. They are usable, and keep what they hold.</summary>
+    public Func<uint, bool> IsFull { get; init; } = static _ => false;
+
+    /// <summary>True for storage ids that are worth a new shard now.</summary>
+    public bool TakesWrites(uint storageId) => Usable(storageId) && !IsFull(storageId);
+
     /// <summary>Asks the metadata group.</summary>
     public Task<QueryResult> QueryAsync(Query query, CancellationToken cancel) => Metadata.QueryAsync(query, QueryTimeout, cancel);
 

@@ -56,13 +56,17 @@ internal static class PlacementPlan
     /// <param name="row">The row.</param>
     /// <param name="cluster">Ring and its epoch.</param>
     /// <param name="condition">Of any storage id.</param>
-    public static IReadOnlyList<ShardMove> Moves(DataRow row, ClusterView cluster, Func<uint, StorageCondition> condition)
+    /// <param name="isFull">True for storage ids that keep the shards that they have, and get no others.</param>
+    public static IReadOnlyList<ShardMove> Moves(
+        DataRow row, ClusterView cluster, Func<uint, StorageCondition> condition, Func<uint, bool>? isFull = null)
     {
         bool oldEpoch = row.Epoch < cluster.Epoch;
         if (!oldEpoch && !row.Placement.Any(id => MustLeave(condition(id))) && !cluster.Spread.IsCrowded(row.Placement))
             return [];
 
-        uint[] ideal = [.. cluster.Ring.Place(new ObjectHash(row.ObjectHash.Span), row.Placement.Count, id => !MustLeave(condition(id)))];
+        uint[] ideal = [.. cluster.Ring.Place(
+            new ObjectHash(row.ObjectHash.Span), row.Placement.Count,
+            id => !MustLeave(condition(id)) && (isFull?.Invoke(id) != true || row.Placement.Contains(id)))];
         List<ShardMove> forced = MovesTo(ideal, row, condition, all: false), all = MovesTo(ideal, row, condition, all: true);
 
         // Only a shard that cannot stay may crowd a host. It moves on when there is a better place.

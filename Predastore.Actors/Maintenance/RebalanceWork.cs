@@ -42,7 +42,7 @@ internal sealed class RebalanceWork(MaintenanceParts parts, RowKeeper keeper)
                 .ConfigureAwait(false);
             foreach (DataRow row in page.DataRows)
             {
-                if (PlacementPlan.Moves(row, cluster, keeper.ConditionOf).Count > 0)
+                if (CanMove(row, cluster, state))
                 {
                     using IDisposable turn = await parts.Pace.EnterAsync(cancel).ConfigureAwait(false);
                     if (await MoveAsync(row.DataId, cluster, cancel).ConfigureAwait(false))
@@ -68,13 +68,23 @@ internal sealed class RebalanceWork(MaintenanceParts parts, RowKeeper keeper)
         return moved;
     }
 
+    // If the place of a shard is full, the walk is repeated, because nothing else tells when that disk has room again.
+    private bool CanMove(DataRow row, ClusterView cluster, State state)
+    {
+        IReadOnlyList<ShardMove> wanted = PlacementPlan.Moves(row, cluster, keeper.ConditionOf);
+        if (!wanted.Any(move => keeper.IsFull(move.To)))
+            return wanted.Count > 0;
+        state.Left = true;
+        return PlacementPlan.Moves(row, cluster, keeper.ConditionOf, keeper.IsFull).Count > 0;
+    }
+
     private async Task<bool> MoveAsync(ByteString dataId, ClusterView cluster, CancellationToken cancel)
     {
         // Read the row again, because the page may be minutes old and the shard may have moved.
         QueryResult now = await parts.QueryAsync(new Query { GetData = new GetData { DataId = dataId } }, cancel).ConfigureAwait(false);
         if (now.Data is not { } row)
             return true;
-        IReadOnlyList<ShardMove> moves = PlacementPlan.Moves(row, cluster, keeper.ConditionOf);
+        IReadOnlyList<ShardMove> moves = PlacementPlan.Moves(row, cluster, keeper.ConditionOf, keeper.IsFull);
         return moves.Count == 0 || await keeper.MoveAsync(row, moves, cancel).ConfigureAwait(false);
     }
 

@@ -23,7 +23,7 @@ internal sealed class RewriteWork(
     public async Task RunAsync(DataRow row, BucketRow bucket, bool contradicts, CancellationToken cancel)
     {
         var cluster = parts.Cluster.Require();
-        if (!UploadPlan.IsFullWidth(cluster, parts.Usable))
+        if (!UploadPlan.IsFullWidth(cluster, parts.TakesWrites))
             return;
         string name = Convert.ToHexStringLower(row.ObjectHash.Span);
         try

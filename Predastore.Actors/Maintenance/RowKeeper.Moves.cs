@@ -71,6 +71,11 @@ internal sealed partial class RowKeeper
         {
             return await _mover.CopyAsync(row, key, move, writeId, cancel).ConfigureAwait(false);
         }
+        catch (ShardException error) when (error.Error == ShardError.Full)
+        {
+            _full[move.To] = parts.Time.GetTimestamp();
+            throw;
+        }
         catch (SourceException error)
         {
             Log.Fault(log, $"shard {move.Shard} of {name} on storage {move.From}: {error.Message}");

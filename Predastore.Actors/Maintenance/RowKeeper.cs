@@ -30,6 +30,10 @@ internal sealed partial class RowKeeper(MaintenanceParts parts, ILogger log)
     public StorageCondition ConditionOf(uint storageId) => PlacementPlan.ConditionOf(
         parts.Cluster.Require(), storageId, parts.Away.Look(storageId), parts.Settings.RelocateAfter);
 
+    /// <summary>True if a storage id has lately refused a shard for lack of space.</summary>
+    public bool IsFull(uint storageId)
+        => parts.IsFull(storageId) || (_full.TryGetValue(storageId, out long since) && parts.Time.GetElapsedTime(since) < FullFor);
+
     /// <summary>
     /// Rebuilds shards where the row has them, or elsewhere if that place is gone for good, leaving, or full.
     /// </summary>
@@ -140,9 +144,6 @@ internal sealed partial class RowKeeper(MaintenanceParts parts, ILogger log)
 
         return [.. outcomes.Where(outcome => outcome.Ok)];
     }
-
-    private bool IsFull(uint storageId)
-        => _full.TryGetValue(storageId, out long since) && parts.Time.GetElapsedTime(since) < FullFor;
 
     // List the old copies before the new one is durable. So everything listed is older, and the work of a later heal is never deleted.
     private async Task<List<(uint StorageId, ShardToDelete[] Shards)>> OlderAsync(

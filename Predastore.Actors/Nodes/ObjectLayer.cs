@@ -52,7 +52,8 @@ internal sealed class ObjectLayer : IDisposable
             Settings = below.Maintenance,
             Pace = new MaintenancePace(below.Maintenance, below.IsServing, below.Time),
             Progress = new MaintenanceProgress(below.Time),
-            Away = new AwayClock(Topology.IsStorageUsable, below.Time),
+            Away = new AwayClock(Topology.IsStorageUsable, below.Time) { MayAnswer = Topology.MayStorageAnswer },
+            IsFull = Topology.IsStorageFull,
         };
     }
 
@@ -83,7 +84,7 @@ internal sealed class ObjectLayer : IDisposable
         => new(_below.Node, kind, Metadata, kind == SessionKind.SessionGate ? Sessions : MaintenanceSessions, () => Cluster.Current?.Epoch ?? 0);
 
     public RewriteWork MakeRewrite(ILogger log)
-        => new(Maintenance, Uploader(MaintenanceSessions, Topology.IsStorageUsable), MakeReads(), log);
+        => new(Maintenance, Uploader(MaintenanceSessions, Maintenance.TakesWrites), MakeReads(), log);
 
     public int UsableDisks(ClusterView cluster) => cluster.Ring.Members.Count(member => Topology.IsStorageUsable(member.StorageId));
 
@@ -102,13 +103,14 @@ internal sealed class ObjectLayer : IDisposable
     private ObjectUploader Uploader(SessionHolder sessions, Func<uint, bool> usable)
         => new(_below.Shards, sessions, Cluster, Keys, usable, _below.Streams, new UploadLimits { Time = _below.Time });
 
-    // Avoid suspect disks only while enough others are left for a write. Otherwise use them too, because the suspicion may come from a handshake that
+    // Avoid suspect and full disks only while enough others are left for a write. Otherwise use them too, because the suspicion may come from a handshake that
     // was slow while all nodes started. Disks of a node that stops come last: it takes shards until the others can do without it.
     private bool IsWorthWriting(uint storageId)
     {
-        if (Topology.IsStorageUsable(storageId))
+        if (Maintenance.TakesWrites(storageId))
             return true;
-        if (Cluster.Current is not { } cluster || !IsThere(storageId) || UsableDisks(cluster) > cluster.Geometry.M)
+        if (Cluster.Current is not { } cluster || !IsThere(storageId)
+            || cluster.Ring.Members.Count(member => Maintenance.TakesWrites(member.StorageId)) > cluster.Geometry.M)
             return false;
         return !IsOnLeaving(storageId)
             || cluster.Ring.Members.Count(member => IsThere(member.StorageId) && !IsOnLeaving(member.StorageId)) <= cluster.Geometry.M;

@@ -32,8 +32,7 @@ public sealed class ShardAccess(
     {
         if (topology.TryNodeOf(storageId, out uint node) && node != self)
             topology.SuspectNode(node);
-        else
-            topology.SuspectStorage(storageId);
+        topology.SuspectStorage(storageId);
     }
 
     /// <inheritdoc/>
@@ -173,10 +172,13 @@ public sealed class ShardAccess(
         }
     }
 
-    // Otherwise a gate would go on choosing a disk that is full or has failed, and every write would fail.
+    // Otherwise a gate would go on choosing a disk that is full or has failed, and every write would fail. A full disk is not suspect,
+    // because a disk that stays suspect is taken for lost.
     private void SuspectIfRefused(uint storageId, ShardException error)
     {
-        if (error.Error is ShardError.Full or ShardError.WrongStorage or ShardError.Unavailable)
+        if (error.Error is ShardError.Full)
+            topology.NoteStorageFull(storageId);
+        else if (error.Error is ShardError.WrongStorage or ShardError.Unavailable)
             topology.SuspectStorage(storageId);
     }
 

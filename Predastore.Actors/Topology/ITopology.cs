@@ -17,6 +17,12 @@ public interface ITopology
     /// <summary>The node of the storage id is usable and the storage id itself is not suspect. Unknown ids are not usable.</summary>
     bool IsStorageUsable(uint storageId);
 
+    /// <summary>The storage id itself has not failed this node, and its node is a member. Its node may be suspect or stop.</summary>
+    bool MayStorageAnswer(uint storageId);
+
+    /// <summary>The storage id has just refused a write for lack of space. It is usable all the same: it serves reads and deletes.</summary>
+    bool IsStorageFull(uint storageId);
+
     /// <summary>The node has said that it stops in order: it still serves, for those who have no choice.</summary>
     bool IsLeaving(uint node) => false;
 
@@ -28,6 +34,9 @@ public interface ITopology
 
     /// <summary>Avoids a storage id for 10 s, and not the node's other disks.</summary>
     void SuspectStorage(uint storageId);
+
+    /// <summary>Sends no new shards to a storage id for 10 s.</summary>
+    void NoteStorageFull(uint storageId);
 
     /// <summary>Replaces the storage ids' nodes, when Raft has a new ring epoch.</summary>
     void PlaceStorage(IReadOnlyDictionary<uint, uint> storageNodes);

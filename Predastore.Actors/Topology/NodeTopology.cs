@@ -20,6 +20,7 @@ internal sealed partial class NodeTopology : ITopology
     private readonly ConcurrentDictionary<uint, long> _suspectNodes = new();
     private readonly ConcurrentDictionary<uint, long> _lostNodes = new();
     private readonly ConcurrentDictionary<uint, long> _suspectStorage = new();
+    private readonly ConcurrentDictionary<uint, long> _fullStorage = new();
     private readonly Lock _writing = new();
     private volatile TopologyView _view;
     private volatile RefCache? _refs;
@@ -41,6 +42,11 @@ internal sealed partial class NodeTopology : ITopology
     public bool IsStorageUsable(uint storageId) =>
         TryNodeOf(storageId, out uint node) && IsUsable(node) && !IsSuspect(_suspectStorage, storageId);
 
+    public bool MayStorageAnswer(uint storageId) =>
+        TryNodeOf(storageId, out uint node) && _view.IsAlive(node) && !IsSuspect(_suspectStorage, storageId);
+
+    public bool IsStorageFull(uint storageId) => IsSuspect(_fullStorage, storageId);
+
     public bool TryNodeOf(uint storageId, out uint node) => _view.StorageNodes.TryGetValue(storageId, out node);
 
     public void SuspectNode(uint node) => Suspect(_suspectNodes, node);
@@ -48,6 +54,11 @@ internal sealed partial class NodeTopology : ITopology
     public void SuspectStorage(uint storageId)
     {
         if (_view.StorageNodes.ContainsKey(storageId)) _suspectStorage[storageId] = _time.GetTimestamp();
+    }
+
+    public void NoteStorageFull(uint storageId)
+    {
+        if (_view.StorageNodes.ContainsKey(storageId)) _fullStorage[storageId] = _time.GetTimestamp();
     }
 
     public void PlaceStorage(IReadOnlyDictionary<uint, uint> storageNodes) =>
@@ -132,7 +143,10 @@ internal sealed partial class NodeTopology : ITopology
     {
         _suspectNodes.TryRemove(node, out _);
         foreach (uint storageId in view.StorageNodes.Where(storage => storage.Value == node).Select(storage => storage.Key))
+        {
             _suspectStorage.TryRemove(storageId, out _);
+            _fullStorage.TryRemove(storageId, out _);
+        }
     }
 
     private void Suspect(ConcurrentDictionary<uint, long> suspects, uint node)

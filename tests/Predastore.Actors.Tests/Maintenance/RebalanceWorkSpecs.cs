@@ -50,6 +50,26 @@ public sealed class RebalanceWorkSpecs
     }
 
     [Fact]
+    public async Task Full_storage_id_should_keep_its_shards_and_hold_up_no_drain()
+    {
+        await using MaintenanceFixture fixture = await FilledAsync(2, 1, 5);
+        ulong held = fixture.Refresh().Use[1];
+        fixture.Stores.Full[1] = true;
+        fixture.SetRing(1, 2, 3, 4);
+        await fixture.RoundAsync();
+        await fixture.RoundAsync();
+        Assert.Equal((held, 0UL), (fixture.Refresh().Use[1], fixture.Refresh().Use[5]));
+        Assert.Equal(0, fixture.Parts.Progress.HealedShards);
+
+        // It gets its share when it has room again.
+        fixture.Stores.Full.Clear();
+        fixture.Time.Advance(TimeSpan.FromMinutes(2));
+        await fixture.RoundAsync();
+        Assert.True(fixture.Refresh().Use[1] > held);
+        await ReadAllAsync(fixture);
+    }
+
+    [Fact]
     public async Task Removal_should_wait_for_sessions_of_an_older_epoch()
     {
         await using var fixture = new MaintenanceFixture(2, 1, 4);

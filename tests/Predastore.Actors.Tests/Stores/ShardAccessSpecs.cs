@@ -1,5 +1,8 @@
+using Microsoft.Extensions.Time.Testing;
+using Predastore.Actors.Maintenance;
 using Predastore.Actors.Stores;
 using Predastore.Actors.Tests.Hosting;
+using Predastore.Actors.Tests.Maintenance;
 using Predastore.Actors.Topology;
 using Predastore.Shards.Crypto;
 using Predastore.Shards.Protocol;
@@ -38,9 +41,9 @@ public sealed class ShardAccessSpecs : IAsyncDisposable
     }
 
     [Theory]
-    [InlineData(ShardError.Full, 0, true)]
+    [InlineData(ShardError.Full, 0, false)]
     [InlineData(ShardError.WrongStorage, 0, true)]
-    [InlineData(ShardError.Full, 1, true)]
+    [InlineData(ShardError.Full, 1, false)]
     [InlineData(ShardError.Unavailable, 2, true)]
     [InlineData(ShardError.Busy, 0, false)]
     [InlineData(ShardError.Failed, 1, false)]
@@ -60,7 +63,32 @@ public sealed class ShardAccessSpecs : IAsyncDisposable
         Assert.True(_topology.IsStorageUsable(101));
         Assert.Equal(error, (await Assert.ThrowsAsync<ShardException>(PutAsync)).Error);
         Assert.Equal(!suspect, _topology.IsStorageUsable(101));
+        Assert.Equal(error == ShardError.Full, _topology.IsStorageFull(101));
         Assert.True(_topology.IsUsable(1));
+    }
+
+    [Fact]
+    public async Task Disk_beside_a_slow_one_should_never_count_as_away_for_long()
+    {
+        var time = new FakeTimeProvider();
+        var topology = new NodeTopology(_cluster.Settings(1), time);
+        topology.Update(_topology.View.Nodes.Values);
+        topology.PlaceStorage(new Dictionary<uint, uint> { [102] = 2, [202] = 2 });
+        await using var transport = new FailingTransport(busy: false);
+        var access = new ShardAccess(1, null, new ShardClient(transport), topology, new Dictionary<uint, Peer>());
+        var away = new AwayClock(topology.IsStorageUsable, time) { MayAnswer = topology.MayStorageAnswer };
+        using var stores = new MemoryStores();
+        stores.Insert(102);
+        stores.Insert(202);
+
+        for (int second = 0; second < 300; second++)
+        {
+            access.Suspect(102);
+            await away.AskAsync(stores, CancellationToken.None);
+            Assert.InRange(away.Look(102).TotalSeconds, second, second + 1);
+            Assert.InRange(away.Look(202).TotalSeconds, 0, 20);
+            time.Advance(TimeSpan.FromSeconds(1));
+        }
     }
 
     /// <summary>Refuses a shard when it is begun, written or committed.</summary>
