@@ -28,6 +28,8 @@ internal static class StatusCommand
             StatusTarget whom = target.Read(result, context);
             ClusterStatus status = await new StatusClient(context.Time).GetAsync(
                 whom.Endpoints, whom.CaFile, whom.Region, whom.Credentials, cancellation);
+            if (target.ConfigOf(result) is { } config)
+                status = status with { Warnings = [.. status.Warnings, .. KeyCopies.Warnings(config, status.MasterKeys)] };
             if (result.GetValue(json))
                 context.Out.WriteLine(JsonSerializer.Serialize(status, ClusterStatusJson.Default.ClusterStatus));
             else

@@ -30,6 +30,14 @@ internal sealed class ClusterFolder(string folder)
     /// <summary>The folder of a host. An IPv6 address has colons, and <c>scp</c> takes what is before one for a host.</summary>
     public string HostFolder(string host) => Path.Combine(folder, "hosts", host.Replace(':', '-'));
 
+    /// <summary>The files of the master key that exist: the folder's own, and those for the hosts.</summary>
+    public IEnumerable<string> KeyFiles()
+    {
+        string hosts = Path.Combine(folder, "hosts");
+        return (Directory.Exists(hosts) ? Directory.GetDirectories(hosts, "*", new EnumerationOptions()) : []).Order(StringComparer.Ordinal)
+            .Select(host => Path.Combine(host, Path.GetFileName(KeyFile))).Prepend(KeyFile).Where(File.Exists);
+    }
+
     /// <exception cref="StartupException">Something is there already.</exception>
     public void RequireEmpty()
     {

@@ -50,5 +50,10 @@ internal static class MasterKeyCommands
             Tables.Row(table, key.Id, key.State, string.Join(", ", key.Nodes), string.Join(", ", key.MissingOn), key.SecretsLeft?.ToString("N0", CultureInfo.InvariantCulture) ?? "");
         console.Write(table);
         console.MarkupLineInterpolated($"{list.Message}");
+        if (list.Keys.Count > 1)
+        {
+            console.WriteLine("Change master.key also in the folder of 's3d setup', in its host folders, and in your copy apart from the "
+                + "hosts: a restore needs the new key. Keep the old key for older backups.");
+        }
     }
 }
