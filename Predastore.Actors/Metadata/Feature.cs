@@ -3,6 +3,9 @@ namespace Predastore.Actors.Metadata;
 /// <summary>The feature level from which a cluster has each feature. Nothing of a feature is written or sent below its level.</summary>
 public static class Feature
 {
+    /// <summary>A disk that was replaced is taken back when it returns to its node.</summary>
+    public const uint DiskReturns = 3;
+
     /// <summary>Sessions that carry tags, a source identity and the key that made them, and the end of all sessions of a root.</summary>
     public const uint SessionFacts = 3;
 

@@ -94,7 +94,7 @@ public sealed class ClusterNode : IAsyncDisposable
         Maintenance = new NodeMaintenance(_objects, peers, _log);
         Scrubs = new NodeScrubs(settings.StorageFolders, _disk, _objects.Maintenance, peers, _log);
         _diskMetrics = new DiskMetrics(settings.Meters);
-        var opener = new DiskOpener(_disk, databases, _diskMetrics, Scrubs.IndexRebuilt, _log);
+        var opener = new DiskOpener(_disk, databases, _diskMetrics, Scrubs.IndexRebuilt, _log, settings);
         Disks = new NodeDisks(settings.StorageFolders, opener, service, Scrubs, () => _keeper.Current, _log, _stopping.Token);
         Masters = new NodeMasterKeys(masters, _objects, _replica, peers, _log);
         Backups = new NodeBackups(Node, _replica, _objects, masters);
@@ -278,7 +278,7 @@ public sealed class ClusterNode : IAsyncDisposable
                 refused => _ended.TrySetException(new NodeRefusedException(refused.Result)),
                 cancel, TaskContinuationOptions.OnlyOnRanToCompletion, TaskScheduler.Default);
             var registrar = new Registrar(_settings, _disk, _objects.Metadata, _others, _log);
-            Guid clusterId = await new NodeJoin(_settings, _objects.Metadata, registrar, Masters, _log).RunAsync(_replica?.Raft, cancel).ConfigureAwait(false);
+            Guid clusterId = await new NodeJoin(_settings, registrar, Masters, _log).RunAsync(_replica?.Raft, cancel).ConfigureAwait(false);
             if (_replica is { MadeClusterNow: true })
                 loops.Add(Levels.RaiseNewClusterAsync(cancel));
             await Disks.OpenAsync(clusterId, registrar).ConfigureAwait(false);

@@ -59,6 +59,18 @@ internal static partial class Log
     [LoggerMessage(18, LogLevel.Information, "All secrets are wrapped under the new master key; the cluster does not need the old one any more")]
     public static partial void Retired(ILogger log);
 
+    [LoggerMessage(20, LogLevel.Error, "Storage {StorageId} is out of service, and the node goes on without it: {Why}")]
+    public static partial void OutOfService(ILogger log, uint storageId, string why);
+
+    [LoggerMessage(21, LogLevel.Warning, "Storage {StorageId} is in service again, in {Folder}")]
+    public static partial void InService(ILogger log, uint storageId, string folder);
+
+    [LoggerMessage(22, LogLevel.Warning, "The disk of storage {StorageId} was replaced: {Folder} is empty, so the cluster rebuilds its shards")]
+    public static partial void DiskReplaced(ILogger log, uint storageId, string folder);
+
+    [LoggerMessage(23, LogLevel.Warning, "Could not note where storage {StorageId} is mounted, so a missing mount may go unnoticed: {Why}")]
+    public static partial void PlaceNotNoted(ILogger log, uint storageId, string why);
+
     [LoggerMessage(30, LogLevel.Information, "The cluster has feature level {Level} now")]
     public static partial void Raised(ILogger log, uint level);
 

@@ -1,9 +1,9 @@
+using System.Collections.Concurrent;
 using Akka.Actor;
 using Microsoft.Extensions.Logging;
 using Predastore.Actors.Client;
 using Predastore.Actors.Maintenance.Scrub;
 using Predastore.Actors.Stores;
-using Predastore.Shards.Disk;
 using Predastore.Shards.Segments;
 
 namespace Predastore.Actors.Nodes;
@@ -19,23 +19,29 @@ internal sealed class NodeDisks(
     // Between two tries to start its actors.
     private static readonly TimeSpan RestartInterval = TimeSpan.FromSeconds(1);
 
+    // Between two looks for a disk that is not there.
+    private static readonly TimeSpan AbsentInterval = TimeSpan.FromSeconds(2);
+
     private readonly Dictionary<uint, OpenDisk> _opened = [];
+    private readonly ConcurrentDictionary<uint, string> _failed = [];
+    private (Guid Id, Registrar Registrar) _cluster;
     private Task _reopening = Task.CompletedTask;
 
-    /// <summary>Registers each disk with the cluster and opens it.</summary>
+    /// <summary>Registers each disk with the cluster and opens it. A disk that is not mounted is opened when it appears.</summary>
     public async Task OpenAsync(Guid clusterId, Registrar registrar)
     {
-        foreach ((uint storageId, string folder) in folders)
+        _cluster = (clusterId, registrar);
+        foreach (uint storageId in folders.Keys)
         {
-            DiskIdentity identity = opener.Identify(clusterId, storageId, folder, out bool empty);
-            await registrar.RegisterAsync(identity, folder, empty, stopping).ConfigureAwait(false);
-            SegmentStore store = opener.Open(identity, storageId, folder);
-            lock (_opened)
-                _opened[storageId] = new OpenDisk(store);
+            if (!await TryJoinAsync(storageId).ConfigureAwait(false))
+                RunAside(() => BringBackAsync(storageId, () => TryJoinAsync(storageId)));
         }
 
         StartActors();
     }
+
+    /// <summary>True if a disk is out of service: it has vanished, is not mounted, or cannot be opened.</summary>
+    public bool HasFailed(uint storageId) => _failed.ContainsKey(storageId);
 
     /// <summary>The disks that are open now.</summary>
     public (uint Id, SegmentStore Store)[] Stores()
@@ -65,6 +71,9 @@ internal sealed class NodeDisks(
                     Scrub = scrubs.Report(id),
                 });
             }
+
+            reports.AddRange(_failed.Where(disk => !_opened.ContainsKey(disk.Key))
+                .Select(disk => new StorageReport { Id = disk.Key, Space = "normal", Failure = disk.Value }));
         }
 
         return reports;
@@ -115,16 +124,16 @@ internal sealed class NodeDisks(
             return;
         SegmentStore store = disk.Store;
         Props owner = StoreActor.Props(
-            store, storageId, scrubs.CheckOf(storageId), trouble => OnTrouble(storageId, trouble));
+            store, storageId, scrubs.CheckOf(storageId), trouble => RunAside(() => ReopenAsync(storageId, trouble)));
         IActorRef actor = disk.Start(
             system, (StoreActor.NameOf(storageId), owner),
             (ScrubActor.NameOf(storageId), ScrubActor.Props(scrubs.Of(storageId, store), storageId, log)));
         service.Serve(new StoreHandle(storageId, store, actor), system);
     }
 
-    private void OnTrouble(uint storageId, StoreTrouble trouble)
+    private void RunAside(Func<Task> work)
     {
-        var reopening = Task.Run(() => ReopenAsync(storageId, trouble), CancellationToken.None);
+        var reopening = Task.Run(work, CancellationToken.None);
         lock (_opened)
             _reopening = Task.WhenAll(_reopening, reopening);
     }
@@ -139,26 +148,80 @@ internal sealed class NodeDisks(
                 return;
         }
 
+        if (trouble.Vanished)
+        {
+            Fail(storageId, $"{trouble.Why}, so the disk has vanished while the node ran: mount it again. If it is lost, put an empty one "
+                + "in its place and restart the node");
+        }
+
         service.Withdraw(storageId);
-        await disk.StopAsync(stopping).ConfigureAwait(false);
-        disk.Store.Dispose();
+        try
+        {
+            await disk.StopAsync(stopping).ConfigureAwait(false);
+            disk.Store.Dispose();
+        }
+        catch (Exception error) when (!stopping.IsCancellationRequested)
+        {
+            Fail(storageId, $"it could not be closed: {error.Message}");
+        }
+
         scrubs.Forget(storageId);
+        await BringBackAsync(storageId, async () =>
+        {
+            if (trouble.Vanished)
+                return opener.IsBack(storageId, folders[storageId]) && await TryJoinAsync(storageId).ConfigureAwait(false);
+            Take(storageId, opener.OpenAnew(storageId, folders[storageId], trouble));
+            return true;
+        }).ConfigureAwait(false);
+    }
+
+    private async Task<bool> TryJoinAsync(uint storageId)
+    {
+        string folder = folders[storageId];
+        if (await opener.WhyUnmountedAsync(storageId, folder, _cluster.Registrar, stopping).ConfigureAwait(false) is { } why)
+        {
+            Fail(storageId, why);
+            return false;
+        }
+
+        Take(storageId, await opener.JoinAsync(_cluster.Id, storageId, folder, _cluster.Registrar, stopping).ConfigureAwait(false));
+        return true;
+    }
+
+    private void Take(uint storageId, SegmentStore store)
+    {
+        lock (_opened)
+            _opened[storageId] = new OpenDisk(store);
+        if (_failed.TryRemove(storageId, out _))
+            Log.InService(log, storageId, folders[storageId]);
+    }
+
+    private void Fail(uint storageId, string why)
+    {
+        if (_failed.GetValueOrDefault(storageId) != why)
+            Log.OutOfService(log, storageId, why);
+        _failed[storageId] = why;
+    }
+
+    // Tries to open a disk until that succeeds, and then starts its actors.
+    private async Task BringBackAsync(uint storageId, Func<Task<bool>> tryOpen)
+    {
         while (!stopping.IsCancellationRequested)
         {
+            TimeSpan pause = AbsentInterval;
             try
             {
-                SegmentStore store = opener.OpenAnew(storageId, folders[storageId], trouble);
-                lock (_opened)
-                    _opened[storageId] = new OpenDisk(store);
-                break;
+                if (await tryOpen().ConfigureAwait(false))
+                    break;
             }
-            catch (Exception error)
+            catch (Exception error) when (!stopping.IsCancellationRequested)
             {
                 // Readers may still have the old index open, or the disk may still be away.
-                Log.NotReopened(log, storageId, error.Message);
+                Log.NotReopened(log, storageId, _failed[storageId] = error.Message);
+                pause = ReopenInterval;
             }
 
-            await Task.Delay(ReopenInterval, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(pause, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         while (!stopping.IsCancellationRequested && !TryStartActors(storageId))

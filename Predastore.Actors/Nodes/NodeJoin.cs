@@ -9,7 +9,7 @@ using Predastore.Shards.Crypto;
 namespace Predastore.Actors.Nodes;
 
 /// <summary>Makes this node part of the cluster, or finds out why it cannot be.</summary>
-internal sealed class NodeJoin(ClusterNodeSettings settings, IMetadata metadata, Registrar registrar, NodeMasterKeys masters, ILogger log)
+internal sealed class NodeJoin(ClusterNodeSettings settings, Registrar registrar, NodeMasterKeys masters, ILogger log)
 {
     /// <summary>Returns the id of the cluster, once it has accepted this node's settings, keys and replica.</summary>
     /// <exception cref="NodeRefusedException">It does not accept them.</exception>
@@ -76,26 +76,10 @@ internal sealed class NodeJoin(ClusterNodeSettings settings, IMetadata metadata,
     /// <summary>A node without a replica learns the cluster's identity from those that have one.</summary>
     private async Task<Guid> LearnClusterAsync(CancellationToken cancel)
     {
-        while (true)
-        {
-            try
-            {
-                QueryResult answer = await metadata.QueryAsync(
-                    new Query { GetCluster = new GetCluster() }, Registrar.Attempt, cancel).ConfigureAwait(false);
-                if (ClusterView.From(answer) is { } view)
-                {
-                    RequireLevel(answer.Cluster);
-                    masters.Require(answer.Cluster);
-                    return view.ClusterId;
-                }
-            }
-            catch (StoreException)
-            {
-                // No replica answers yet.
-            }
-
-            await Task.Delay(Registrar.Pause, cancel).ConfigureAwait(false);
-        }
+        QueryResult answer = await registrar.ReadClusterAsync(cancel).ConfigureAwait(false);
+        RequireLevel(answer.Cluster);
+        masters.Require(answer.Cluster);
+        return ClusterView.From(answer)!.ClusterId;
     }
 
     // Replicas of an older program do not know that this one has left their level behind.

@@ -138,7 +138,7 @@ internal sealed class NodeMetrics(ClusterNode node, ClusterNodeSettings settings
         SegmentStore? store = node.Disks.Stores().FirstOrDefault(disk => disk.Id == storageId).Store;
         string state = store?.Stats() switch
         {
-            null => "offline",
+            null => node.Disks.HasFailed(storageId) ? "failed" : "offline",
             { Failure: not null } or { FencedSegments: > 0 } => "failed",
             { Space: SpaceState.Full } => "full",
             { Space: SpaceState.Low } => "low",

@@ -24,12 +24,14 @@ internal sealed class NodeReplica : IDisposable
     private readonly RaftMetrics _raftMetrics;
     private readonly MetadataSpace _space;
     private readonly MetadataEndpoint _endpoint;
+    private readonly FolderWatch _watch;
 
     public NodeReplica(ClusterNodeSettings settings, string folder, IDisk disk, IOrderedKvFactory databases, ShardClient client, ShardService service)
     {
         _raftMetrics = new RaftMetrics(settings.Meters);
         Machine = new MetadataMachine(ReplicaFolder.StateOf(folder), disk, databases);
         _space = new MetadataSpace(disk, folder, TimeProvider.System);
+        _watch = new FolderWatch(disk, databases, folder);
         Raft = RaftReplica.Open(new RaftReplicaSettings
         {
             Node = settings.System.Node,
@@ -40,11 +42,13 @@ internal sealed class NodeReplica : IDisposable
             Machine = Machine,
             Client = client,
             Disk = disk,
-            Databases = databases,
+            Databases = _watch,
+            UsedDisk = UsedDisk.Among(disk, settings.StorageFolders.Values),
             AcceptLoss = settings.NewReplica,
             HasRoom = () => _space.HasRoom,
             Metrics = _raftMetrics,
         });
+        _watch.Start(Raft, TimeProvider.System);
         Local = new MetadataReplica(Raft.Group, Machine);
         _endpoint = new MetadataEndpoint(Local, Raft.Group);
         Machine.Damaged += Raft.Group.Fail;
@@ -110,6 +114,7 @@ internal sealed class NodeReplica : IDisposable
     /// <summary>Closes the state. <see cref="Raft"/> and the listeners of the node must have ended.</summary>
     public void Dispose()
     {
+        _watch.Dispose();
         Machine.Dispose();
         _raftMetrics.Dispose();
     }

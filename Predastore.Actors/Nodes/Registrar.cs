@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using Google.Protobuf;
 using Microsoft.Extensions.Logging;
+using Predastore.Actors.Client;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Raft;
 using Predastore.Actors.Raft.Bootstrap;
@@ -51,12 +52,39 @@ internal sealed class Registrar(ClusterNodeSettings settings, IDisk disk, IMetad
             },
             $"the disk {folder} of storage id {identity.Number}",
             cancel).ConfigureAwait(false);
+        if (empty && (result.Storage.FormerUuids.Count > 0 || result.Storage.State == StorageState.StorageHealing))
+            Log.DiskReplaced(log, identity.Number, folder);
         if (result.Message.Length == 0)
             return;
 
         // Continue the count of an older copy from the recorded one.
         Log.OlderDisk(log, result.Message);
         IdentityFile.Write(disk, folder, identity with { Boots = result.Storage.Boots });
+    }
+
+    /// <summary>True if a disk was ever registered under a storage id.</summary>
+    public async Task<bool> HasDiskAsync(uint storageId, CancellationToken cancel)
+        => (await ReadClusterAsync(cancel).ConfigureAwait(false)).Storages.Any(row => row.Id == storageId);
+
+    /// <summary>The rows of the cluster, once it exists.</summary>
+    public async Task<QueryResult> ReadClusterAsync(CancellationToken cancel)
+    {
+        while (true)
+        {
+            try
+            {
+                QueryResult answer = await metadata.QueryAsync(new Query { GetCluster = new GetCluster() }, Attempt, cancel)
+                    .ConfigureAwait(false);
+                if (ClusterView.From(answer) is not null)
+                    return answer;
+            }
+            catch (StoreException)
+            {
+                // No replica answers yet.
+            }
+
+            await Task.Delay(Pause, cancel).ConfigureAwait(false);
+        }
     }
 
     /// <exception cref="NodeRefusedException">The cluster does not accept the command.</exception>

@@ -125,7 +125,7 @@ public sealed class ShardService(TimeProvider? time = null) : IShardService
 
     private StoreHandle Find(uint storageId) => _stores.TryGetValue(storageId, out StoreHandle? store)
         ? store
-        : throw new ShardException(ShardError.WrongStorage, $"this node does not have storage {storageId}");
+        : throw new ShardException(ShardError.WrongStorage, $"storage {storageId} is not in service on this node");
 
     private async Task<T> AskAsync<T>(StoreHandle store, object message, Task<T> answer, CancellationToken cancel)
     {
@@ -161,7 +161,7 @@ public sealed class ShardService(TimeProvider? time = null) : IShardService
 
     private static ShardException Translate(SegmentStoreException error) => error switch
     {
-        StoreFullException => new ShardException(ShardError.Full, "the disk is full", error),
+        StoreFullException or StoreFailedException { NoSpace: true } => new ShardException(ShardError.Full, "the disk is full", error),
         StoreBusyException => new ShardException(ShardError.Busy, "too many shards are being written to this disk", error),
         SegmentFencedException => new ShardException(ShardError.Failed, "a sync of the segment failed", error),
         ExtentDamagedException => new ShardException(ShardError.Mismatch, "the extent of the shard is damaged", error),

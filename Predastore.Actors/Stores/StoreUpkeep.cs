@@ -40,13 +40,20 @@ internal sealed class StoreUpkeep(
     {
         if (_reopenAsked)
             return;
+        if (store.LookForFiles() is { } missing)
+        {
+            AskReopen(new StoreTrouble(missing, IndexLost: false, Vanished: true));
+            return;
+        }
+
         if (store.IndexDamage is { } damage)
         {
             AskReopen(new StoreTrouble(damage, IndexLost: true));
             return;
         }
 
-        SpaceState space = store.RefreshSpace();
+        StoreStats stats = store.Stats();
+        SpaceState space = stats.Space;
         if (space != _space)
         {
             _space = space;
@@ -59,7 +66,7 @@ internal sealed class StoreUpkeep(
         if (store.Failure is { } failure)
         {
             // Do not close the store before there is enough space to open it again, because a closed store cannot even be read.
-            DiskSpace disk = store.Stats().Disk;
+            DiskSpace disk = stats.Disk;
             if (MayReopen && disk.FreeBytes >= Math.Min(ReopenBytesMin, disk.TotalBytes / 100 * ReopenPercentMin))
                 AskReopen(new StoreTrouble(failure, IndexLost: false));
             return;

@@ -15,6 +15,8 @@ internal static class StatusTable
         console.MarkupLineInterpolated($"health: [bold]{status.Health}[/]");
         console.MarkupLineInterpolated(
             $"leader {leader}, term {status.Raft.Term}, commit index {status.Raft.CommitIndex}, {status.Raft.VotersReachable} of {status.Raft.Voters} voters reachable");
+        if (status.Raft.Voters == 1)
+            console.WriteLine("the metadata has a single copy");
         string epoch = status.Ring.Epoch > 0 ? $"epoch {status.Ring.Epoch}" : "not known yet, by the cluster file";
         string level = status.FeatureLevel is uint inForce ? $", feature level {inForce}" : "";
         console.MarkupLineInterpolated($"ring {epoch}, RS({status.Ring.Data},{status.Ring.Parity}), {status.Sessions.Count} sessions{level}");

@@ -104,8 +104,10 @@ internal static class ClusterStatusOf
                 StorageState.StorageDraining => "draining",
                 _ => "ok",
             };
+        // A disk that is out of service has no numbers.
+        StorageReport? open = disk is { BytesTotal: 0, Failure.Length: > 0 } ? null : disk;
         return new StorageStatus(
-            id, node, state, disk?.BytesTotal, disk?.BytesFree, disk?.BytesLive, disk?.Shards, (int?)member?.Weight ?? entry?.Weight ?? 0,
+            id, node, state, open?.BytesTotal, open?.BytesFree, open?.BytesLive, open?.Shards, (int?)member?.Weight ?? entry?.Weight ?? 0,
             member?.Zone ?? entry?.Zone ?? "")
         {
             Scrub = MaintenanceStatusOf.Make(disk?.Scrub),

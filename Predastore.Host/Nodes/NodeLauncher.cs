@@ -100,6 +100,7 @@ internal sealed class NodeLauncher : INodeLauncher, IDisposable
             ReplicaFolder = options.Db?.Folder,
             NewReplica = options.NewReplica,
             NewDisks = options.NewDisks,
+            NodeFolder = options.NodeFolder,
             StorageFolders = options.Storages.ToDictionary(storage => storage.Entry.Id, storage => storage.Folder),
             Region = file.Region,
             DataShards = file.Rs.Data,

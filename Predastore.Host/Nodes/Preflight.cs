@@ -1,6 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
 using Predastore.Actors.Hosting;
+using Predastore.Actors.Nodes;
+using Predastore.Actors.Raft.Bootstrap;
 using Predastore.Host.Config;
 using Predastore.Host.Local;
 using Predastore.Shards.Disk;
@@ -27,6 +29,8 @@ internal static class Preflight
     {
         NodeFiles.LoadCertificate(options.Tls, options.Node).Dispose();
         NodeFiles.CheckMasterKeys(options.MasterKeyFiles);
+        CheckMetadata(options);
+        options = WithoutUnmounted(options);
         CheckFolder(options);
         CheckRoom(options.NodeFolder);
         if (options.Db is { } db)
@@ -80,6 +84,28 @@ internal static class Preflight
                 }
             }));
         return [.. found.OfType<string>()];
+    }
+
+    // With several replicas the others may have the metadata, so the bootstrap decides.
+    private static void CheckMetadata(NodeOptions options)
+    {
+        if (options is { Db: { } db, Cluster.Dbs.Count: 1 } && !File.Exists(Path.Combine(db.Folder, IdentityFile.Name))
+            && !Directory.Exists(ReplicaFolder.JournalOf(db.Folder))
+            && UsedDisk.Among(new FileDisk(), options.Storages.Select(storage => storage.Folder)) is { } used)
+        {
+            throw new StartupException(used.Refusal(db.Folder));
+        }
+    }
+
+    // The node goes on without a disk that is not mounted, and writes nothing into its mount point.
+    private static NodeOptions WithoutUnmounted(NodeOptions options)
+    {
+        var places = new DiskPlaces(new FileDisk(), options.NodeFolder, MountTable.Read);
+        string?[] reasons = [.. options.Storages.Select(storage =>
+            options.NewDisks.Contains(storage.Entry.Id) ? null : places.WhyUnmounted(storage.Entry.Id, storage.Folder))];
+        return reasons is [{ } first, ..] && reasons.All(why => why is not null)
+            ? throw new StartupException($"node {options.Node} has none of its disks. {first}")
+            : options with { Storages = [.. options.Storages.Where((_, i) => reasons[i] is null)] };
     }
 
     private static void CheckFolder(NodeOptions options)

@@ -15,6 +15,7 @@ internal static class StatusWarnings
     public static IEnumerable<string> Of(ClusterFile file, StatusInputs inputs) =>
     [
         .. Group(inputs), .. Restored(inputs), .. Nodes(file, inputs), .. Clocks(inputs), .. Replicas(inputs.Reports), .. Disks(inputs.Reports), .. FileWarnings.Of(inputs),
+        .. SingleCopy(file, inputs),
         .. inputs.Rows?.HealBacklog > 0 ? [$"{inputs.Rows.HealBacklog} {(inputs.Rows.HealBacklog == 1 ? "object is" : "objects are")} waiting to be healed."] : Array.Empty<string>(),
     ];
 
@@ -28,6 +29,16 @@ internal static class StatusWarnings
             ? $"Nothing can be read or written: the metadata group needs {members.Quorum} of its {members.Voters.Length} voters, and {answer} answer. "
                 + $"Start the others: node {string.Join(", ", members.Voters.Where(voter => !inputs.Votes(voter)).Select(voter => voter.Node))}."
             : "The metadata group does not answer: nothing can be read or written.";
+    }
+
+    // Parity promises that a disk may be lost. Without parity everything has one copy, and nobody expects more.
+    private static IEnumerable<string> SingleCopy(ClusterFile file, StatusInputs inputs)
+    {
+        if (inputs.Members.Voters is [var only] && (inputs.LastSeen?.Geometry.M ?? file.Rs.Parity) > 0)
+        {
+            yield return $"The metadata has a single copy, on node {only.Node}, and no object can be read without it: keep its folder on "
+                + "mirrored disks and run 's3d admin backup' regularly, or add metadata replicas on other hosts.";
+        }
     }
 
     private static IEnumerable<string> Restored(StatusInputs inputs)

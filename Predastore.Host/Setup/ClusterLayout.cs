@@ -33,7 +33,7 @@ internal sealed record ClusterLayout(int Data, int Parity, int Replicas)
         return Math.Max(0, Math.Min(Math.Min(Parity / shardsPerHost, (Replicas - 1) / 2), hosts - hostsToWrite));
     }
 
-    /// <summary>What the layout means for whoever runs the cluster, in one or two sentences.</summary>
+    /// <summary>What the layout means for whoever runs the cluster, in a few sentences.</summary>
     public string Explain(int hosts, int disksPerHost)
     {
         string size = Parity == 0 ? "" : FormattableString.Invariant($" Objects take {(double)(Data + Parity) / Data:0.##} times their size.");
@@ -44,7 +44,8 @@ internal sealed record ClusterLayout(int Data, int Parity, int Replicas)
             return "There is one copy of all data, so the loss of a disk loses objects. Use this only to try Predastore.";
         string disks = Parity == 1 ? "one disk" : $"{Parity} disks";
         return hosts == 1
-            ? $"Objects survive the loss of {disks}, but not of the host.{size}"
+            ? $"Objects survive the loss of {disks}, but not of the host.{size} The metadata has a single copy, in the node's own folder, "
+                + "and no object can be read without it: keep that folder on mirrored disks, and run 's3d admin backup' regularly."
             : $"Objects survive the loss of {disks}, but requests fail while a host is down. With three hosts or more the cluster goes on.{size}";
     }
 }

@@ -95,7 +95,8 @@ public static class IdentityFile
         if (found.ClusterId != clusterId)
         {
             throw new IdentityException(IdentityFault.ForeignCluster,
-                $"{dataPath} belongs to cluster {found.ClusterId}, but this node belongs to {clusterId}: give this node its own path");
+                $"{dataPath} belongs to cluster {found.ClusterId}, but this node belongs to {clusterId}: give this node its own path. "
+                + "If the disk is right, the metadata folders are not: mount or restore those of its cluster");
         }
         if (found.Kind != kind)
         {
@@ -108,6 +109,24 @@ public static class IdentityFile
                 $"{dataPath} belongs to {Describe(kind)} {found.Number}, but the cluster file uses it for {number}: correct the path or the id");
         }
         return found;
+    }
+
+    /// <summary>
+    /// Why a data path that is in use is not what it was, or null. A file that is there and cannot be read now proves nothing: the
+    /// process may only lack descriptors.
+    /// </summary>
+    public static string? WhyGone(IDisk disk, string dataPath, Func<DiskIdentity, bool> isSame)
+    {
+        try
+        {
+            return TryRead(disk, dataPath) is not { } found ? $"{Path.Combine(dataPath, Name)} is gone"
+                : isSame(found) ? null
+                : $"{dataPath} is another disk now";
+        }
+        catch (IOException)
+        {
+            return null;
+        }
     }
 
     /// <summary>Writes the identity durably, replacing an older one atomically; creates the data path if missing.</summary>

@@ -27,6 +27,9 @@ public sealed class RocksKvFactory : IOrderedKvFactory
     /// <summary>A factory that makes directories durable through <paramref name="disk"/>, which must be the real one.</summary>
     public RocksKvFactory(IDisk disk) => _disk = disk;
 
+    /// <summary>A file that every database has from its first opening on.</summary>
+    public static string MarkOf(string directory) => Path.Combine(directory, "CURRENT");
+
     /// <inheritdoc/>
     /// <exception cref="KvException">With the kind of failure.</exception>
     public IOrderedKv Open(string directory, OrderedKvOptions options)

@@ -56,6 +56,7 @@ public sealed partial class SegmentStore
             }
             WriteHeaders(group, results);
             SyncSegments(group, results);
+            RejectIfVanished(group, results);
             WriteRows(group, results);
         }
         return results;

@@ -50,6 +50,7 @@ public sealed partial class SegmentStore : IDisposable
     private ulong _commitSequence;
     private long _shards;
     private volatile string? _failure;
+    private volatile bool _failedForSpace;
     private int _disposed;
 
     private SegmentStore(IDisk disk, IOrderedKv index, SegmentStoreOptions options)
@@ -76,15 +77,24 @@ public sealed partial class SegmentStore : IDisposable
             return _reservations.GetValueOrDefault(id);
     }
 
-    /// <summary>Numbers for status and metrics.</summary>
+    /// <summary>Numbers for status and metrics. If the file system does not answer, the space is the last known one.</summary>
     public StoreStats Stats()
     {
         lock (_lock)
         {
             var all = _segments.Values;
             var live = all.Sum(s => s.LiveBytes);
+            try
+            {
+                RefreshSpace();
+            }
+            catch (IOException)
+            {
+                // The folder may be gone, which LookForFiles reports.
+            }
+
             return new StoreStats(
-                RefreshSpace(),
+                _space,
                 _lastSpace,
                 all.Count,
                 all.Count(s => s.Fence is not null),
@@ -116,11 +126,18 @@ public sealed partial class SegmentStore : IDisposable
     {
         ObjectDisposedException.ThrowIf(Volatile.Read(ref _disposed) != 0, this);
         if (_failure is { } cause)
-            throw new StoreFailedException($"storage {_options.StorageId} takes no writes until it is reopened: {cause}");
+        {
+            throw new StoreFailedException($"storage {_options.StorageId} takes no writes until it is reopened: {cause}")
+            {
+                NoSpace = _failedForSpace && _vanished is null,
+            };
+        }
     }
 
     private StoreFailedException Fail(string what, Exception e)
     {
+        if (_failure is null)
+            _failedForSpace = e is DiskFullException or KvException { Failure: KvFailure.NoSpace };
         _failure ??= $"{what}: {e.Message}";
         return new StoreFailedException($"storage {_options.StorageId}, {what}: {e.Message}", e);
     }

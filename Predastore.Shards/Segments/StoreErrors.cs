@@ -27,7 +27,11 @@ public sealed class SegmentFencedException(string message, Exception? inner = nu
 public sealed class ExtentDamagedException(string message, Exception? inner = null) : SegmentStoreException(message, inner);
 
 /// <summary>The index failed; the store takes no writes until it is opened anew.</summary>
-public sealed class StoreFailedException(string message, Exception? inner = null) : SegmentStoreException(message, inner);
+public sealed class StoreFailedException(string message, Exception? inner = null) : SegmentStoreException(message, inner)
+{
+    /// <summary>True if the index only lacked space. The disk is then full, and not broken.</summary>
+    public bool NoSpace { get; init; }
+}
 
 /// <summary>The index is missing or damaged while segments are there: a rebuild makes a new one.</summary>
 public sealed class IndexLostException(string message, Exception? inner = null) : SegmentStoreException(message, inner);

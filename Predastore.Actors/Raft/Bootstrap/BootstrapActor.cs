@@ -26,7 +26,7 @@ public sealed class BootstrapActor : ReceiveActor, IWithTimers
     {
         _replica = replica;
         RaftReplicaSettings settings = replica.Settings;
-        _state = new BootstrapState(replica.Self, settings.DbNodes, settings.DataPath, settings.AcceptLoss);
+        _state = new BootstrapState(replica.Self, settings.DbNodes, settings.DataPath, settings.AcceptLoss, settings.UsedDisk);
         _peers = settings.DbNodes.Where(node => node != settings.Node).ToDictionary(node => node, node =>
             Context.ActorSelection(new RootActorPath(settings.ControlAddress(node)!) / "user" / Name));
         Receive<BootstrapProbe>(_ => Sender.Tell(Answer()));
@@ -58,6 +58,10 @@ public sealed class BootstrapActor : ReceiveActor, IWithTimers
         {
             answer.ClusterId = ByteString.CopyFrom(identity.ClusterId.ToByteArray(bigEndian: true));
             answer.Configuration = identity.Initial.ToWire();
+        }
+        else if (_replica.Settings.UsedDisk is not null)
+        {
+            answer.From.Incarnation = 0;
         }
 
         return answer;
@@ -114,6 +118,7 @@ public sealed class BootstrapActor : ReceiveActor, IWithTimers
     {
         try
         {
+            _replica.Group.Publish(_replica.Group.Status with { Reason = "" });
             _replica.Join(clusterId, initial);
         }
         catch (IOException error)

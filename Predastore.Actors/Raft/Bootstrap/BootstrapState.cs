@@ -33,8 +33,12 @@ internal abstract record BootstrapDecision
 /// because adopting is durable before it is told; (3) a quorum needs a majority of the first configuration by incarnation, so two
 /// first configurations that share peers can never both have one.
 /// </para>
+/// <para>
+/// An empty replica beside a disk of a cluster answers without its incarnation. So nobody, also no older program, can put it into a
+/// first configuration.
+/// </para>
 /// </summary>
-internal sealed class BootstrapState(ReplicaId self, IEnumerable<uint> configured, string folder, bool acceptLoss)
+internal sealed class BootstrapState(ReplicaId self, IEnumerable<uint> configured, string folder, bool acceptLoss, UsedDisk? usedDisk)
 {
     private readonly SortedSet<uint> _configured = [.. configured];
     private readonly SortedDictionary<uint, Heard> _heard = [];
@@ -48,7 +52,7 @@ internal sealed class BootstrapState(ReplicaId self, IEnumerable<uint> configure
     public void Hear(BootstrapAnswer answer)
     {
         var from = ReplicaId.From(answer.From);
-        if (from.Node == self.Node || from.Incarnation == 0 || !_configured.Contains(from.Node))
+        if (from.Node == self.Node || !_configured.Contains(from.Node))
             return;
         _heard[from.Node] = answer.ClusterId.Length switch
         {
@@ -96,6 +100,20 @@ internal sealed class BootstrapState(ReplicaId self, IEnumerable<uint> configure
         }
 
         bool all = _configured.All(node => node == self.Node || _heard.ContainsKey(node));
+        if (usedDisk is not null)
+        {
+            return all
+                ? new BootstrapDecision.Refuse(usedDisk.Refusal(folder))
+                : new BootstrapDecision.Wait($"node {self.Node} waits for a node that has the metadata. If none has, {usedDisk.Refusal(folder)}");
+        }
+
+        if (_heard.Values.FirstOrDefault(heard => heard.From.Incarnation == 0) is { } used)
+        {
+            return new BootstrapDecision.Wait(
+                $"the metadata folder is empty ({folder}): mount it, or restore it. The disks of node {used.From.Node} belong to a cluster, "
+                + "so no new one is created");
+        }
+
         return all && _configured.Min == self.Node
             ? new BootstrapDecision.Create(new Membership([self, .. _heard.Values.Select(heard => heard.From)], []))
             : new BootstrapDecision.Wait();

@@ -75,6 +75,30 @@ public sealed class IdentitySpecs : IDisposable
     }
 
     [Fact]
+    public void Replaced_disk_should_be_taken_back_by_its_node_from_its_feature_level_on()
+    {
+        _bench.Put(_bench.Bucket(), "k");
+        Register(1, "mount point", empty: true);
+        for (uint level = 2; level <= Feature.DiskReturns; level++)
+        {
+            Assert.Equal(ResultCode.ResultRefused, Return(1).Code);
+            _bench.Execute(new Command { FeatureLevel = level, RaiseLevel = new RaiseLevel { Level = level } });
+        }
+
+        Assert.Equal(ResultCode.ResultRefused, Return(7).Code);
+        StorageRow back = Return(1).Storage;
+        Assert.Equal((Bench.Bytes("disk 1"), StorageState.StorageHealing, _bench.Index), (back.DiskUuid, back.State, back.Renewed));
+        Assert.Equal(Bench.Bytes("mount point"), Assert.Single(back.FormerUuids));
+
+        CommandResult Return(uint node)
+        {
+            Command command = Bench.Register(1, "disk 1", empty: false);
+            (command.RegisterStorage.Node, command.RegisterStorage.LevelMin, command.RegisterStorage.LevelMax) = (node, 1, FeatureLevels.Max);
+            return _bench.Execute(command);
+        }
+    }
+
+    [Fact]
     public void Disk_that_kept_its_identity_and_lost_what_it_held_should_be_healed()
     {
         Assert.Equal(StorageState.StorageNormal, Register(1, "disk 1", empty: true).Storage.State);

@@ -47,16 +47,10 @@ public sealed class SmallDisk : IDisposable
 
     /// <summary>Mounts at a folder, which is made.</summary>
     /// <exception cref="IOException">It was refused.</exception>
-    public static SmallDisk Mount(string path, long bytes)
-    {
-        Directory.CreateDirectory(path);
-        if (Run("mount", "-t", "tmpfs", "-o", $"size={bytes},mode=0700", "tmpfs", path) is { } why)
-            throw new IOException(why);
-        var disk = new SmallDisk(path);
-        lock (Mounted)
-            Mounted.Add(disk);
-        return disk;
-    }
+    public static SmallDisk Mount(string path, long bytes) => Mount(path, "-t", "tmpfs", "-o", $"size={bytes},mode=0700", "tmpfs");
+
+    /// <summary>Mounts this file system at a second folder. It can be unmounted there and mounted again, and keeps its files.</summary>
+    public SmallDisk MountAt(string path) => Mount(path, "--bind", _path);
 
     /// <summary>Takes what is free to the last block, as a foreign program does that knows no reserve.</summary>
     public void FillUp()
@@ -74,7 +68,10 @@ public sealed class SmallDisk : IDisposable
         }
     }
 
-    /// <summary>Gives back what <see cref="FillUp"/> took.</summary>
+    /// <summary>Takes what is free, but for some bytes.</summary>
+    public void FillUp(long leftBytes) => File.WriteAllBytes(Ballast, new byte[new DriveInfo(_path).AvailableFreeSpace - leftBytes]);
+
+    /// <summary>Gives back what <see cref="FillUp()"/> took.</summary>
     public void Free() => File.Delete(Ballast);
 
     public void Dispose()
@@ -85,6 +82,17 @@ public sealed class SmallDisk : IDisposable
         // Lazily: what a process that is being killed still has open must not keep it.
         if (Run("umount", "-l", _path) is { } why)
             throw new IOException(why);
+    }
+
+    private static SmallDisk Mount(string path, params string[] what)
+    {
+        Directory.CreateDirectory(path);
+        if (Run("mount", [.. what, path]) is { } why)
+            throw new IOException(why);
+        var disk = new SmallDisk(path);
+        lock (Mounted)
+            Mounted.Add(disk);
+        return disk;
     }
 
     private static SmallDisk[] Left()

@@ -1,0 +1,71 @@
+using Predastore.Shards.Disk;
+
+namespace Predastore.Actors.Raft.Bootstrap;
+
+/// <summary>
+/// Ends a replica whose folder vanishes while it runs. Its open journal would go on taking votes and entries that no later start
+/// finds. So the replica opens its journal through this class, which looks for the folder after every sync. Thread-safe.
+/// </summary>
+internal sealed class FolderWatch(IDisk disk, IOrderedKvFactory databases, string folder) : IOrderedKvFactory, IDisposable
+{
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
+
+    private volatile RaftReplica? _replica;
+    private ITimer? _timer;
+
+    /// <summary>Begins to watch. An idle replica writes nothing, so a timer looks as well.</summary>
+    public void Start(RaftReplica replica, TimeProvider time)
+    {
+        _replica = replica;
+        _timer = time.CreateTimer(_ => Look(ReplicaFolder.JournalOf(folder)), null, Interval, Interval);
+    }
+
+    public IOrderedKv Open(string directory, OrderedKvOptions options)
+    {
+        Require(directory);
+        return new Journal(this, databases.Open(directory, options), RocksKvFactory.MarkOf(directory));
+    }
+
+    public void Delete(string directory) => databases.Delete(directory);
+
+    public void Dispose() => _timer?.Dispose();
+
+    private void Require(string path)
+    {
+        if (Look(path) is { } why)
+            throw new KvException(KvFailure.Io, why);
+    }
+
+    private string? Look(string path)
+    {
+        if (_replica is not { Identity: { } identity } replica)
+            return null;
+        if (replica.Refused.IsCompleted)
+            return replica.Group.Status.Reason;
+        string? gone = IdentityFile.WhyGone(disk, folder, found => found.Incarnation == identity.Id.Incarnation)
+            ?? (disk.Exists(path) ? null : $"{path} is gone");
+        if (gone is null)
+            return null;
+        string why = $"the metadata folder has vanished while the node ran ({gone}): mount it, or restore it, and start the node again";
+        replica.Refuse(why);
+        return why;
+    }
+
+    private sealed class Journal(FolderWatch watch, IOrderedKv inner, string mark) : IOrderedKv
+    {
+        public byte[]? Get(ReadOnlySpan<byte> key) => inner.Get(key);
+
+        public void Write(KvBatch batch, bool sync)
+        {
+            inner.Write(batch, sync);
+            if (sync)
+                watch.Require(mark);
+        }
+
+        public void Flush() => inner.Flush();
+
+        public IKvView View() => inner.View();
+
+        public void Dispose() => inner.Dispose();
+    }
+}

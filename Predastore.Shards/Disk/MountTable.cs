@@ -1,0 +1,85 @@
+using System.Text.RegularExpressions;
+
+namespace Predastore.Shards.Disk;
+
+/// <summary>Where a folder lies.</summary>
+/// <param name="MountPoint">Where its file system is mounted.</param>
+/// <param name="Inner">Its path inside that file system. A bind mount, such as the volume of a container, does not change it.</param>
+public sealed record FolderPlace(string MountPoint, string Inner)
+{
+    /// <summary>
+    /// True if the folder is now the bare mount point of the file system that it was on. In a container the mount point stays, and
+    /// only the path inside the file system grows, from <c>/</c> to <c>/mnt/disk1</c>.
+    /// </summary>
+    public bool IsBeneath(FolderPlace before) => Inner != before.Inner
+        && (MountPoint.Length < before.MountPoint.Length || Inner.EndsWith(before.Inner.TrimEnd('/'), StringComparison.Ordinal));
+}
+
+/// <summary>The file systems that are mounted at one moment, and those that should be.</summary>
+/// <param name="mountInfo">The text of <c>/proc/self/mountinfo</c>.</param>
+/// <param name="fstab">The text of <c>/etc/fstab</c>.</param>
+public sealed partial class MountTable(string mountInfo, string fstab)
+{
+    private const int LinksMax = 40;
+
+    /// <summary>The table of this process. It is empty on systems other than Linux.</summary>
+    public static MountTable Read() => new(TextOf("/proc/self/mountinfo"), TextOf("/etc/fstab"));
+
+    /// <summary>Where a folder lies, or would lie if it were made. Null if the table does not tell.</summary>
+    public FolderPlace? PlaceOf(string folder)
+    {
+        string path = Resolve(folder, LinksMax);
+
+        // Fields: id, parent, device, root, mount point, ..., "-", type. Of two mounts at one place the later one hides the other.
+        string[]? mount = Lines(mountInfo)
+            .Where(fields => fields.Length > 4 && Holds(fields[4], path) && TypeOf(fields) != "autofs")
+            .OrderBy(fields => fields[4].Length).LastOrDefault();
+        return mount is null ? null : new FolderPlace(mount[4], Path.GetFullPath($"{mount[3]}/{path[mount[4].Length..]}/."));
+
+        static string? TypeOf(string[] fields) => fields.SkipWhile(field => field != "-").ElementAtOrDefault(1);
+    }
+
+    /// <summary>The mount point that <c>/etc/fstab</c> names for a folder, if nothing is mounted there; else null.</summary>
+    public string? MissingMountOf(string folder)
+    {
+        string path = Resolve(folder, LinksMax);
+        int mounted = PlaceOf(folder)?.MountPoint.Length ?? int.MaxValue;
+        return Lines(fstab).Where(fields => fields.Length > 2 && !fields[0].StartsWith('#')).Select(fields => fields[1].TrimEnd('/'))
+            .FirstOrDefault(point => point.Length > mounted && Holds(point, path));
+    }
+
+    private static bool Holds(string mountPoint, string path)
+        => $"{path}/".StartsWith($"{mountPoint.TrimEnd('/')}/", StringComparison.Ordinal);
+
+    private static IEnumerable<string[]> Lines(string text) => text.Split('\n').Select(line => line
+        .Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries)
+        .Select(field => Octal().Replace(field, escape => $"{(char)Convert.ToInt32(escape.Value[1..], 8)}")).ToArray());
+
+    // Follows symbolic links, also where their target does not exist.
+    private static string Resolve(string path, int linksLeft)
+    {
+        path = Path.TrimEndingDirectorySeparator(Path.GetFullPath(path));
+        if (Path.GetDirectoryName(path) is not { } parent)
+            return path;
+        parent = Resolve(parent, linksLeft);
+        path = Path.Combine(parent, Path.GetFileName(path));
+        return linksLeft > 0 && new FileInfo(path).LinkTarget is { } target
+            ? Resolve(Path.GetFullPath(target, parent), linksLeft - 1)
+            : path;
+    }
+
+    private static string TextOf(string path)
+    {
+        try
+        {
+            return File.ReadAllText(path);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return "";
+        }
+    }
+
+    [GeneratedRegex(@"\\[0-7]{3}")]
+    private static partial Regex Octal();
+}

@@ -1,0 +1,31 @@
+using Predastore.Cluster.Tests.Harness;
+using Predastore.Shards.Disk;
+using Xunit.Abstractions;
+
+namespace Predastore.Cluster.Tests.Disks;
+
+/// <summary>All metadata folders are empty, and the last node has a disk of a cluster.</summary>
+public sealed class EmptyMetadataSpecs(ITestOutputHelper output)
+{
+    private const string Advice = "the metadata folder is empty: mount it, or restore it";
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public async Task Empty_metadata_beside_a_used_disk_should_found_no_cluster(int nodes)
+    {
+        await using S3Cluster cluster = await S3Cluster.CreateAsync(new ClusterShape(nodes, 1, nodes - 1), output);
+        await cluster.RunAsync(async () =>
+        {
+            var used = new DiskIdentity(Guid.NewGuid(), IdentityKind.Storage, (uint)nodes, Guid.NewGuid(), Incarnation: 0, Boots: 7);
+            IdentityFile.Write(new FileDisk(), cluster.Files.StorageFolder(nodes), used);
+            foreach (int node in cluster.Nodes)
+                cluster.StartNode(node);
+
+            Assert.Contains(Advice, await cluster.FailureAsync(nodes), StringComparison.Ordinal);
+            Assert.All(cluster.Nodes, node => Assert.Null(IdentityFile.TryRead(new FileDisk(), cluster.Files.DbFolder(node))));
+            Assert.Equal(used, IdentityFile.TryRead(new FileDisk(), cluster.Files.StorageFolder(nodes)));
+            Assert.Equal(nodes > 1, Directory.Exists(cluster.Files.DbFolder(nodes)));
+        });
+    }
+}
