@@ -45,7 +45,7 @@ internal static class LifecycleDecider
 
     /// <summary>True if an upload that was never completed is to be aborted.</summary>
     public static bool Aborts(LifecycleRules rules, UploadRow upload, LifecycleClock clock, long nowMs) => rules.Rules.Any(rule =>
-        rule is { Enabled: true, AbortDays: > 0 } && upload.Key.StartsWith(rule.Prefix, StringComparison.Ordinal) && clock.After(upload.CreatedMs, rule.AbortDays) <= nowMs);
+        LifecycleOf.Aborts(rule, upload) && clock.After(upload.CreatedMs, rule.AbortDays) <= nowMs);
 
     private static LifecycleStep Expires(LifecycleRule rule, in FoundVersion found, LifecycleClock clock, long nowMs)
     {

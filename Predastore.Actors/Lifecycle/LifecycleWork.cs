@@ -28,7 +28,10 @@ internal sealed partial class LifecycleWork(MaintenanceParts parts, LifecycleClo
             page = await parts.QueryAsync(new Query { ListBuckets = new ListBuckets { After = after, Limit = PageRows } }, cancel).ConfigureAwait(false);
             foreach (BucketRow bucket in page.Buckets)
             {
-                if (LifecycleOf.Rules(bucket) is { } rules && rules.Rules.Any(rule => rule.Enabled))
+                LifecycleRules? rules = LifecycleOf.Rules(bucket, out IReadOnlyList<int> unclear);
+                if (unclear.Count > 0)
+                    Unclear(log, bucket.Name, unclear);
+                if (rules is not null && rules.Rules.Any(rule => rule.Enabled))
                     await new BucketWalk(parts, clock, bucket, rules, log).RunAsync(cancel).ConfigureAwait(false);
             }
 
@@ -39,6 +42,10 @@ internal sealed partial class LifecycleWork(MaintenanceParts parts, LifecycleClo
 
     [LoggerMessage(1, LogLevel.Information, "Lifecycle rules of bucket {Bucket}: {Deleted} versions deleted, {Moved} got another storage class, {Aborted} uploads aborted")]
     private static partial void Done(ILogger log, string bucket, int deleted, int moved, int aborted);
+
+    [LoggerMessage(2, LogLevel.Warning, "Bucket {Bucket} has lifecycle rules with unclear conditions, so they are not carried out in "
+        + "full. Their numbers: {Rules}. Put the lifecycle configuration again: the answer says what is wrong")]
+    private static partial void Unclear(ILogger log, string bucket, IReadOnlyList<int> rules);
 
     /// <summary>One walk over one bucket.</summary>
     private sealed class BucketWalk(MaintenanceParts parts, LifecycleClock clock, BucketRow bucket, LifecycleRules rules, ILogger log)

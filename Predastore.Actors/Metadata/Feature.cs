@@ -14,4 +14,10 @@ public static class Feature
 
     /// <summary>The headers that began a multipart upload in its row, so that policies judge its parts by them.</summary>
     public const uint UploadHeaders = 3;
+
+    /// <summary>The document of a bucket which says that a client has switched MFA delete off.</summary>
+    public const uint MfaDeleteOff = 3;
+
+    /// <summary>Websites that redirect to a host name with a path.</summary>
+    public const uint RedirectPaths = 3;
 }

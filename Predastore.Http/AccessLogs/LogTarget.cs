@@ -28,12 +28,15 @@ internal sealed record LogTarget(string Bucket, string Prefix, LogKeys Keys, IRe
 
     private const int GrantsMax = 100;
 
-    /// <summary>Reads a BucketLoggingStatus document.</summary>
+    /// <summary>Reads a stored BucketLoggingStatus document.</summary>
+    /// <exception cref="S3Exception">MalformedXML, InvalidArgument.</exception>
+    public static LogTarget? Read(byte[] document) => Of(XmlNode.ParseLoose(document, "BucketLoggingStatus"));
+
+    /// <summary>What a BucketLoggingStatus element says.</summary>
     /// <returns>Null if it switches the log off.</returns>
     /// <exception cref="S3Exception">MalformedXML, InvalidArgument.</exception>
-    public static LogTarget? Read(byte[] document)
+    public static LogTarget? Of(XmlNode root)
     {
-        XmlNode root = XmlNode.Parse(document, "BucketLoggingStatus");
         if (root["LoggingEnabled"] is not { } enabled)
             return root.Children.Count == 0 ? null : throw S3Error.MalformedXml.Because("BucketLoggingStatus can only have LoggingEnabled.");
         string bucket = enabled.TextOf("TargetBucket") is { Length: > 0 } name ? name : throw S3Error.MalformedXml.Because("LoggingEnabled needs a TargetBucket.");

@@ -8,11 +8,18 @@ namespace Predastore.Http.Encryption;
 /// <param name="BlocksCustomerKeys">True to refuse new objects under keys of clients.</param>
 public sealed record DefaultEncryption(string? KeyId, bool HasBucketKey, bool BlocksCustomerKeys)
 {
-    /// <summary>Reads a ServerSideEncryptionConfiguration document.</summary>
+    private const string Root = "ServerSideEncryptionConfiguration";
+
+    /// <summary>Throws unless the document of a request can be stored.</summary>
     /// <exception cref="S3Exception">MalformedXML, InvalidArgument, NotImplemented.</exception>
-    public static DefaultEncryption Read(byte[] document)
+    public static void Check(byte[] document) => Read(XmlNode.Parse(document, Root));
+
+    /// <summary>Reads a stored document.</summary>
+    /// <exception cref="S3Exception">MalformedXML, InvalidArgument, NotImplemented.</exception>
+    public static DefaultEncryption Read(byte[] document) => Read(XmlNode.ParseLoose(document, Root));
+
+    private static DefaultEncryption Read(XmlNode root)
     {
-        XmlNode root = XmlNode.Parse(document, "ServerSideEncryptionConfiguration");
         XmlNode? rule = root.All("Rule").ToArray() is [XmlNode only] ? only : null;
         (XmlNode? apply, XmlNode? blocked) = (rule?["ApplyServerSideEncryptionByDefault"], rule?["BlockedEncryptionTypes"]);
         if (apply is null && blocked is null)

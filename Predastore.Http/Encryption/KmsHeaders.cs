@@ -34,9 +34,10 @@ internal sealed record KmsHeaders(string KeyId, byte[] Context, bool HasBucketKe
         string? method = request.Header(Method);
         if (method is null)
             return settings?.KeyId is { } keyId ? new KmsHeaders(keyId, [], IsTrue(request, settings.HasBucketKey)) : null;
-        return method == Kms
-            ? new KmsHeaders(KeyName.Checked(request.Header(KeyIdHeader) ?? KeyName.Default), ReadContext(request), IsTrue(request, false))
-            : null;
+        if (method != Kms)
+            return null;
+        string named = KeyName.Checked(request.Header(KeyIdHeader) ?? KeyName.Default);
+        return new KmsHeaders(named, ReadContext(request), IsTrue(request, settings?.HasBucketKey ?? false));
     }
 
     /// <summary>The encryption context of a request; empty for none.</summary>

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Text.Json;
 using Predastore.Http.Protocol;
 
@@ -33,7 +34,7 @@ internal sealed class FormPolicy
             throw Invalid("it is not valid base64");
         try
         {
-            using var document = JsonDocument.Parse(json.AsMemory(0, length), Lenient);
+            using var document = JsonDocument.Parse(ToJson(json.AsSpan(0, length)), Lenient);
             return Read(document.RootElement);
         }
         catch (JsonException error)
@@ -60,6 +61,21 @@ internal sealed class FormPolicy
         string[] extra = [.. fields.Names.Where(NeedsCondition).Except(_conditions.Select(condition => condition.FieldName).OfType<string>(), StringComparer.OrdinalIgnoreCase)];
         if (extra.Length > 0)
             throw Denied($"Extra input fields: {string.Join(", ", extra)}");
+    }
+
+    // A policy may have two escapes that JSON has not: \$ and \v.
+    private static ReadOnlyMemory<byte> ToJson(ReadOnlySpan<byte> policy)
+    {
+        var json = new ArrayBufferWriter<byte>();
+        while (policy.IndexOf((byte)'\\') is >= 0 and int at && at + 1 < policy.Length)
+        {
+            json.Write(policy[..at]);
+            json.Write(policy[at + 1] switch { (byte)'$' => "$"u8, (byte)'v' => "\\u000b"u8, _ => policy.Slice(at, 2) });
+            policy = policy[(at + 2)..];
+        }
+
+        json.Write(policy);
+        return json.WrittenMemory;
     }
 
     private static bool NeedsCondition(string field)

@@ -3,7 +3,6 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Xml.Linq;
 using Predastore.Actors.Lifecycle;
-using Predastore.Actors.Metadata;
 using Predastore.Http.Protocol;
 
 namespace Predastore.Http.Lifecycle;
@@ -14,19 +13,16 @@ internal static class LifecycleDocument
     private const int RulesMax = 1000;
     private const int IdMax = 255;
     private static readonly string[] Classes = ["STANDARD_IA", "ONEZONE_IA", "INTELLIGENT_TIERING", "GLACIER", "GLACIER_IR", "DEEP_ARCHIVE", "STANDARD"];
-    private static readonly string[] Conditions = ["Prefix", "Tag", "ObjectSizeGreaterThan", "ObjectSizeLessThan"];
-    private static readonly string[] RuleParts =
-        ["ID", "Status", "Prefix", "Filter", "Expiration", "Transition", "NoncurrentVersionExpiration", "NoncurrentVersionTransition", "AbortIncompleteMultipartUpload"];
 
     /// <summary>The rules.</summary>
-    /// <exception cref="S3Exception">MalformedXML, InvalidArgument, InvalidRequest.</exception>
+    /// <exception cref="S3Exception">MalformedXML, InvalidArgument, InvalidRequest, NotImplemented.</exception>
     public static LifecycleRules Read(byte[] document)
     {
         XmlNode root = XmlNode.Parse(document, "LifecycleConfiguration");
         var rules = new LifecycleRules();
-        rules.Rules.AddRange(root.All("Rule").Select(ReadRule));
-        if (rules.Rules.Count is 0 or > RulesMax || root.Children.Any(child => child.Name != "Rule"))
-            throw S3Error.MalformedXml.Because($"LifecycleConfiguration must have 1 to {RulesMax} elements Rule, and no others.");
+        rules.Rules.AddRange(root.All("Rule").Select((rule, index) => ReadRule(rule, index)));
+        if (rules.Rules.Count is 0 or > RulesMax)
+            throw S3Error.MalformedXml.Because($"LifecycleConfiguration must have 1 to {RulesMax} elements Rule.");
         string[] ids = [.. rules.Rules.Select(rule => rule.Id).Where(id => id.Length > 0)];
         if (ids.Distinct().Count() != ids.Length)
             throw S3Error.InvalidArgument.Because("Rule ID must be unique. Found same ID for more than one rule");
@@ -38,8 +34,7 @@ internal static class LifecycleDocument
     {
         if (rules.Rules.All(rule => rule.Id.Length > 0))
             return document;
-        using var text = new MemoryStream(document);
-        XDocument parsed = XDocument.Load(text, LoadOptions.PreserveWhitespace);
+        XDocument parsed = StoredRules.Load(document);
         foreach ((XElement element, LifecycleRule rule) in parsed.Root!.Elements().Where(element => element.Name.LocalName == "Rule").Zip(rules.Rules))
         {
             if (rule.Id.Length > 0)
@@ -49,15 +44,32 @@ internal static class LifecycleDocument
             element.AddFirst(new XElement(element.Name.Namespace + "ID", rule.Id));
         }
 
-        return Encoding.UTF8.GetBytes(parsed.ToString(SaveOptions.DisableFormatting));
+        // A prefix may have control characters, as a key may. They must stay what they are.
+        var text = new StringBuilder();
+        var settings = new System.Xml.XmlWriterSettings
+        {
+            OmitXmlDeclaration = true, CheckCharacters = false, NewLineHandling = System.Xml.NewLineHandling.Entitize,
+        };
+        using (var writer = System.Xml.XmlWriter.Create(text, settings))
+            parsed.Root.Save(writer);
+        return Encoding.UTF8.GetBytes(text.ToString());
+    }
+
+    // Among a thousand rules the client has to find the one that is wrong.
+    private static LifecycleRule ReadRule(XmlNode node, int index)
+    {
+        try
+        {
+            return ReadRule(node);
+        }
+        catch (S3Exception error)
+        {
+            throw new S3Exception(error.Error with { Message = $"Rule {index + 1}: {error.Message}" }, error.Details);
+        }
     }
 
     private static LifecycleRule ReadRule(XmlNode node)
     {
-        XmlNode? filter = node["Filter"], both = filter?["And"];
-        RequireKnown(node, RuleParts);
-        RequireKnown(filter, [.. Conditions, "And"]);
-        RequireKnown(both, Conditions);
         var rule = new LifecycleRule
         {
             Id = node.TextOf("ID") ?? "",
@@ -67,30 +79,12 @@ internal static class LifecycleDocument
                 "Disabled" => false,
                 _ => throw S3Error.MalformedXml.Because("Status must be Enabled or Disabled."),
             },
-            Prefix = node.TextOf("Prefix") ?? filter?.TextOf("Prefix") ?? both?.TextOf("Prefix") ?? "",
         };
         if (rule.Id.Length > IdMax)
             throw S3Error.InvalidArgument.Because($"ID length should not exceed allowed limit of {IdMax}");
-        if (filter is not null && node["Prefix"] is not null)
-            throw S3Error.MalformedXml.Because("A rule has Prefix or Filter, not both.");
-        foreach (XmlNode part in ((XmlNode?[])[filter, both]).OfType<XmlNode>())
-        {
-            rule.Tags.AddRange(part.All("Tag").Select(tag => new Pair { Name = tag.TextOf("Key") ?? "", Value = tag.TextOf("Value") ?? "" }));
-            if (part.TextOf("ObjectSizeGreaterThan") is { } above)
-                rule.SizeAbove = Size(above);
-            if (part.TextOf("ObjectSizeLessThan") is { } below)
-                rule.SizeBelow = Size(below);
-        }
-
+        LifecycleFilter.Read(node, rule);
         ReadActions(node, rule);
         return rule;
-    }
-
-    // If a misspelt condition were passed over, the rule would delete objects that it was not meant for.
-    private static void RequireKnown(XmlNode? node, params string[] names)
-    {
-        if (node?.Children.FirstOrDefault(child => !names.Contains(child.Name)) is { } unknown)
-            throw S3Error.MalformedXml.Because($"{node.Name} cannot have the element {unknown.Name}. It may have {string.Join(", ", names)}.");
     }
 
     private static void ReadActions(XmlNode node, LifecycleRule rule)
@@ -99,14 +93,20 @@ internal static class LifecycleDocument
         {
             rule.ExpireDays = Days(expiration, "Days", isNeeded: false);
             rule.ExpireDateMs = Date(expiration);
-            rule.ExpireMarker = expiration.TextOf("ExpiredObjectDeleteMarker") == "true";
+            rule.ExpireMarker = expiration.TextOf("ExpiredObjectDeleteMarker") switch
+            {
+                null or "false" => false,
+                "true" => true,
+                _ => throw S3Error.MalformedXml.Because("ExpiredObjectDeleteMarker must be true or false."),
+            };
+            if (rule is { ExpireMarker: true, Tags.Count: > 0 })
+                throw S3Error.InvalidRequest.Because("ExpiredObjectDeleteMarker cannot be specified with Tags: a delete marker has none.");
             if ((rule.ExpireDays > 0 ? 1 : 0) + (rule.ExpireDateMs > 0 ? 1 : 0) + (expiration["ExpiredObjectDeleteMarker"] is not null ? 1 : 0) != 1)
                 throw S3Error.MalformedXml.Because("Expiration must have one of Days, Date and ExpiredObjectDeleteMarker.");
         }
 
         if (node["NoncurrentVersionExpiration"] is { } noncurrent)
         {
-            RequireKnown(noncurrent, "NoncurrentDays", "NewerNoncurrentVersions");
             rule.NoncurrentDays = Days(noncurrent, "NoncurrentDays", isNeeded: true);
             rule.NewerNoncurrent = Days(noncurrent, "NewerNoncurrentVersions", isNeeded: false);
         }
@@ -116,6 +116,8 @@ internal static class LifecycleDocument
             rule.AbortDays = Days(abort, "DaysAfterInitiation", isNeeded: true);
             if (rule.Tags.Count > 0)
                 throw S3Error.InvalidRequest.Because("AbortIncompleteMultipartUpload cannot be specified with Tags.");
+            if (rule.HasSizeAbove || rule.HasSizeBelow)
+                throw S3Error.InvalidRequest.Because("AbortIncompleteMultipartUpload cannot be specified with an object size.");
         }
 
         rule.Transitions.AddRange(node.All("Transition").Select(transition => ReadTransition(transition, "Days")));
@@ -129,24 +131,23 @@ internal static class LifecycleDocument
         string storageClass = node.TextOf("StorageClass") ?? "";
         if (!Classes.Contains(storageClass))
             throw S3Error.MalformedXml.Because($"StorageClass must be one of {string.Join(", ", Classes)}.");
-        return new Transition
+        var transition = new Transition
         {
             StorageClass = storageClass, DateMs = Date(node), NewerNoncurrent = Days(node, "NewerNoncurrentVersions", isNeeded: false),
             Days = node.TextOf(days) is { } text ? Number(text, days, 0) : 0,
         };
+        return transition is { Days: > 0, DateMs: > 0 }
+            ? throw S3Error.MalformedXml.Because("Transition may have Days or Date, not both.")
+            : transition;
     }
 
     private static uint Days(XmlNode node, string name, bool isNeeded) => node.TextOf(name) is { } text ? Number(text, name, 1)
-        : isNeeded ? throw S3Error.MalformedXml.Because($"{node.Name} needs the element {name}.") : 0u;
+        : isNeeded ? throw S3Error.MalformedXml.Because($"{node.Name} needs the element {name}, with 1 or more.") : 0u;
 
     private static uint Number(string text, string name, uint min)
         => uint.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out uint number) && number >= min && number <= int.MaxValue
             ? number
             : throw S3Error.InvalidArgument.With("ArgumentName", name, $"'{name}' must be a whole number of at least {min}");
-
-    private static ulong Size(string text) => ulong.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out ulong size)
-        ? size
-        : throw S3Error.InvalidArgument.Because("A size must be a number of bytes.");
 
     private static long Date(XmlNode node)
     {

@@ -87,7 +87,10 @@ internal static class AccessDocuments
     public static Grant ReadGrantee(IAccounts accounts, XmlNode grantee, string permission)
     {
         string? id = grantee.TextOf("ID"), uri = grantee.TextOf("URI"), email = grantee.TextOf("EmailAddress");
-        return (grantee.Type, id, uri, email) switch
+        string? type = grantee.Type ?? grantee.TextOf("Type") ?? grantee.TextOf("type");
+        if (type is null && new[] { id, uri, email }.Count(text => text is { Length: > 0 }) > 1)
+            throw S3Error.MalformedAcl.Because("A Grantee without an xsi:type may have only one of ID, URI and EmailAddress.");
+        return (type, id, uri, email) switch
         {
             ("CanonicalUser" or null, { } text, _, _) => ById(accounts, text, permission),
             ("Group" or null, _, { } text, _) => ByUri(text, permission),

@@ -8,7 +8,7 @@ namespace Predastore.Http.Operations;
 /// <param name="name">Name of the bucket's document.</param>
 /// <param name="missing">What a bucket without it answers.</param>
 /// <param name="check">Throws if the document is refused.</param>
-internal sealed class BucketDocument(string name, S3Error missing, Action<byte[]> check)
+internal sealed class BucketDocument(string name, S3Error missing, Action<S3Request, byte[]> check)
 {
     public async Task GetAsync(S3Request request)
         => await BucketRights.WriteAsync(request, await request.BucketAsync(), name, "application/xml", missing);
@@ -18,7 +18,7 @@ internal sealed class BucketDocument(string name, S3Error missing, Action<byte[]
         BucketRow bucket = await request.BucketAsync();
         BucketRights.RequireLevel(request);
         byte[] document = await request.ReadDocumentAsync(S3Request.DocumentBytesMax);
-        check(document);
+        check(request, document);
         await BucketRights.PutAsync(request, bucket, name, document);
         await request.Empty(StatusCodes.Status200OK);
     }

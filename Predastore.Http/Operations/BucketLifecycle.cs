@@ -11,9 +11,13 @@ namespace Predastore.Http.Operations;
 internal static class BucketLifecycle
 {
     /// <summary>Name of the bucket's document.</summary>
-    public const string Document = "lifecycle";
+    public const string Document = LifecycleOf.ClientDocument;
 
     private const string MinimumHeader = "x-amz-transition-default-minimum-object-size";
+    private const string DefaultMinimum = "all_storage_classes_128K";
+
+    // The document and the rules that are made of it go into one entry of the log, which has at most 256 KiB.
+    private const int StoredBytesMax = 252 << 10;
 
     public static async Task GetAsync(S3Request request)
     {
@@ -37,6 +41,13 @@ internal static class BucketLifecycle
             { } known when known is "all_storage_classes_128K" or "varies_by_storage_class" => known,
             _ => throw S3Error.InvalidArgument.With("ArgumentName", MinimumHeader, $"{MinimumHeader} must be all_storage_classes_128K or varies_by_storage_class"),
         };
+        if (kept.Length + rules.CalculateSize() is > StoredBytesMax and int bytes)
+        {
+            throw S3Error.EntityTooLarge.Because(
+                $"The lifecycle rules of a bucket may take {StoredBytesMax} bytes, and these take {bytes}. IDs, prefixes and tags count "
+                + "twice. Use fewer rules, shorter IDs, or less white space.");
+        }
+
         await BucketRights.ExecuteAsync(request, new UpdateBucket
         {
             Name = bucket.Name, BucketId = bucket.Id,
@@ -61,13 +72,25 @@ internal static class BucketLifecycle
     // Terraform waits until the store shows what it has set.
     private static void ShowMinimum(S3Request request, LifecycleRules? rules)
     {
-        if (rules?.TransitionMinimum is { Length: > 0 } minimum)
-            request.Response.Headers[MinimumHeader] = minimum;
+        if (rules is not null)
+            request.Response.Headers[MinimumHeader] = rules.TransitionMinimum.Length > 0 ? rules.TransitionMinimum : DefaultMinimum;
+    }
+
+    /// <summary>Says when an upload will be aborted.</summary>
+    public static void WriteAbort(S3Request request, BucketRow bucket, UploadRow upload)
+    {
+        if (request.Rules.Of(bucket).Lifecycle is not { } rules || LifecycleOf.AbortOf(rules, upload) is not { } abort)
+            return;
+        request.Response.Headers["x-amz-abort-date"] = HttpDate.Format(abort.AtMs);
+        request.Response.Headers["x-amz-abort-rule-id"] = Uri.EscapeDataString(abort.Rule);
     }
 
     /// <summary>Says when an object will expire.</summary>
     public static void WriteExpiry(S3Request request, BucketRow bucket, VersionRow version)
     {
+        // Expiration is only for the current version. AWS says nothing of it where a request names a version.
+        if (request.Target.Has("versionId"))
+            return;
         if (request.Rules.Of(bucket).Lifecycle is { } rules && LifecycleOf.ExpiryOf(rules, version) is { } expiry)
             request.Response.Headers["x-amz-expiration"] = $"expiry-date=\"{HttpDate.Format(expiry.AtMs)}\", rule-id=\"{Uri.EscapeDataString(expiry.Rule)}\"";
     }

@@ -32,7 +32,7 @@ internal static class BucketLogging
         byte[] document = await request.ReadDocumentAsync(S3Request.DocumentBytesMax);
         if (document.Length == 0)
             throw new S3Exception(S3Error.MissingRequestBody);
-        if (LogTarget.Read(document) is { } target)
+        if (LogTarget.Of(XmlNode.Parse(document, Root)) is { } target)
         {
             BucketRights.RequireLevel(request);
             await RequireTargetAsync(request, bucket, target);

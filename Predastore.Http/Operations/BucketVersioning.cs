@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Protocol;
@@ -7,6 +8,9 @@ namespace Predastore.Http.Operations;
 /// <summary>GET and PUT bucket?versioning. Once on it can be suspended, and never be off again.</summary>
 internal static class BucketVersioning
 {
+    // The bucket has this empty document once a client has said that MFA delete is off. Terraform expects to read that back.
+    private const string MfaDeleteOff = "mfaDeleteOff";
+
     public static async Task GetAsync(S3Request request)
     {
         BucketRow bucket = await request.BucketAsync();
@@ -15,7 +19,7 @@ internal static class BucketVersioning
             xml.Declaration().Root("VersioningConfiguration");
             if (bucket.Versioning != Versioning.Off)
                 xml.Element("Status", bucket.Versioning == Versioning.Enabled ? "Enabled" : "Suspended");
-            xml.Close();
+            xml.Element("MfaDelete", bucket.Documents.ContainsKey(MfaDeleteOff) ? "Disabled" : null).Close();
         });
     }
 
@@ -23,10 +27,11 @@ internal static class BucketVersioning
     {
         BucketRow bucket = await request.BucketAsync();
         XmlNode root = await request.ReadXmlAsync("VersioningConfiguration");
-
-        // An SDK for Java writes the second name.
-        if ((root.TextOf("MfaDelete") ?? root.TextOf("MFADelete")) == "Enabled")
+        string[] mfaDelete = [.. root.All("MfaDelete").Concat(root.All("MFADelete")).Select(node => node.Text)];
+        if (mfaDelete.Contains("Enabled"))
             throw S3Error.NotImplemented.Because("MFA delete is not implemented.");
+        if (mfaDelete.Any(text => text is not ("Disabled" or "")))
+            throw S3Error.MalformedXml.Because("MfaDelete must be Enabled or Disabled.");
         var update = new UpdateBucket
         {
             Name = bucket.Name,
@@ -39,6 +44,8 @@ internal static class BucketVersioning
                 _ => throw new S3Exception(S3Error.MalformedXml),
             },
         };
+        if (mfaDelete.Contains("Disabled") && request.Store.FeatureLevel >= Feature.MfaDeleteOff)
+            update.PutDocuments[MfaDeleteOff] = ByteString.Empty;
         CommandResult result = await request.Store.ExecuteAsync(new Command { UpdateBucket = update }, request.Cancel);
         if (result.Code == ResultCode.ResultInvalidState)
             throw S3Error.InvalidBucketState.Because("An Object Lock configuration is present on this bucket, so the versioning state cannot be changed.");

@@ -47,6 +47,14 @@ internal static class CompleteMultipartUpload
         else
             complete.Parts.AddRange(parts);
         CommandResult result = await request.Store.ExecuteAsync(new Command { CompleteUpload = complete }, request.Cancel);
+        bool lacksKey = result.Code == ResultCode.ResultInvalidRequest && !complete.CustomerKey
+            && await KeylessCompletion.IsAllowedAsync(request);
+        if (lacksKey)
+        {
+            var again = new CompleteUpload(complete) { CustomerKey = true };
+            result = await request.Store.ExecuteAsync(new Command { CompleteUpload = again }, request.Cancel);
+        }
+
         Results.Require(result.Code, result.Message);
 
         ObjectHeaders.WriteNewVersionId(request, result.Version);
@@ -57,7 +65,9 @@ internal static class CompleteMultipartUpload
             xml.Declaration().Root("CompleteMultipartUploadResult")
                 .Element("Location", ObjectHeaders.Url(request))
                 .Element("Bucket", request.Bucket).Element("Key", request.Key).Element("ETag", ETags.Quote(result.Version.Etag));
-            if (result.Version.Checksum is { Algorithm: not ChecksumAlgorithm.ChecksumNone } checksum)
+
+            // The checksum is that of the plain bytes, so it is only for a caller who has their key.
+            if (!lacksKey && result.Version.Checksum is { Algorithm: not ChecksumAlgorithm.ChecksumNone } checksum)
             {
                 xml.Element(ChecksumNames.Element(checksum.Algorithm), ChecksumNames.Text(checksum, result.Version.Parts))
                     .Element("ChecksumType", ChecksumNames.Name(checksum.Type));
@@ -85,7 +95,7 @@ internal static class CompleteMultipartUpload
     {
         long length = BodyHeaders.Length(request.Http.Request, request.Auth.Payload);
         if (length > DocumentBytesMax)
-            throw new S3Exception(S3Error.MalformedXml);
+            throw S3Error.MalformedXml.Because($"The list of parts has {length} bytes, and may have at most {DocumentBytesMax}.");
         var expected = new BodyExpectations(
             length, null, request.Auth.PayloadSha256, ChecksumAlgorithm.ChecksumCrc64Nvme, null, null) { LengthMax = DocumentBytesMax };
         await using VerifiedBody body = BodyHeaders.Open(request.Http.Request, request.Auth, expected);
@@ -98,7 +108,9 @@ internal static class CompleteMultipartUpload
     {
         XmlNode root = XmlNode.Parse(document, "CompleteMultipartUpload");
         List<CompletePart> parts = [.. root.All("Part").Select(part => Part(request, part))];
-        return parts.Count is > 0 and <= Multipart.PartsMax ? parts : throw new S3Exception(S3Error.MalformedXml);
+        return parts.Count is > 0 and <= Multipart.PartsMax
+            ? parts
+            : throw S3Error.MalformedXml.Because($"CompleteMultipartUpload must have 1 to {Multipart.PartsMax} elements Part.");
     }
 
     private static CompletePart Part(S3Request request, XmlNode node)

@@ -1,6 +1,7 @@
 using Predastore.Actors.Metadata;
 using Predastore.Http.Encryption;
 using Predastore.Http.Protocol;
+using Predastore.Http.Rights;
 
 namespace Predastore.Http.Operations;
 
@@ -19,6 +20,7 @@ internal static class CreateMultipartUpload
             Retention = described.Retention,
             LegalHold = described.LegalHold,
             LegalHoldKnown = described.LegalHoldKnown,
+            FirstHeaders = UploadFacts.HeadersOf(request),
         };
         upload.Tags.AddRange(described.Tags);
         SetChecksum(request, upload);
@@ -33,6 +35,7 @@ internal static class CreateMultipartUpload
             request.Response.Headers["x-amz-checksum-type"] = ChecksumNames.Name(upload.ChecksumType);
         }
 
+        BucketLifecycle.WriteAbort(request, bucket, result.Upload);
         ServerSideEncryption.Write(request, upload.InnerSeal);
         await request.WriteAsync(xml => xml.Declaration().Root("InitiateMultipartUploadResult")
             .Element("Bucket", request.Bucket).Element("Key", request.Key)

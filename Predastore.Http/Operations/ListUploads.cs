@@ -12,7 +12,7 @@ internal static class ListParts
 
     public static async Task RunAsync(S3Request request)
     {
-        await request.BucketAsync();
+        BucketRow bucket = await request.BucketAsync();
         uint marker = Number(request, "part-number-marker", 0);
         uint limit = Math.Min(Number(request, "max-parts", PageMax), PageMax);
         QueryResult page = await request.Store.QueryAsync(
@@ -29,6 +29,7 @@ internal static class ListParts
             },
             request.Cancel);
         Results.Require(page.Code, page.Message);
+        BucketLifecycle.WriteAbort(request, bucket, page.Upload);
         await request.WriteAsync(xml =>
         {
             xml.Declaration().Root("ListPartsResult").Element("Bucket", request.Bucket).Element("Key", request.Key)

@@ -4,6 +4,7 @@ using Predastore.Actors.Metadata;
 using Predastore.Http.Auth;
 using Predastore.Http.Protocol;
 using Predastore.Http.Rights;
+using Predastore.Http.Websites;
 
 namespace Predastore.Http.Operations;
 
@@ -30,7 +31,7 @@ internal static class ObjectHeaders
             ContentLanguage = HeaderText.Checked(request, "Content-Language"),
             Expires = HeaderText.Checked(request, "Expires"),
             StorageClass = request.Header("x-amz-storage-class") ?? "",
-            WebsiteRedirect = HeaderText.Checked(request, "x-amz-website-redirect-location"),
+            WebsiteRedirect = RedirectLocation.Checked(HeaderText.Checked(request, "x-amz-website-redirect-location")),
         };
         WantedAccess access = AccessHeaders.Read(request);
         (attributes.Acl, attributes.Grants) = (access.Canned, access.Grants);

@@ -10,10 +10,12 @@ namespace Predastore.Http.Operations;
 internal static class OperationTable
 {
     private static readonly BucketDocument Encryption = new(
-        BucketRules.EncryptionSettings, S3Error.NoSuchEncryptionConfiguration, static document => DefaultEncryption.Read(document));
+        BucketRules.EncryptionSettings, S3Error.NoSuchEncryptionConfiguration,
+        static (_, document) => DefaultEncryption.Check(document));
 
     private static readonly BucketDocument Website = new(
-        BucketRules.WebsiteSettings, S3Error.NoSuchWebsiteConfiguration, static document => WebsiteDocument.Read(document));
+        BucketRules.WebsiteSettings, S3Error.NoSuchWebsiteConfiguration,
+        static (request, document) => WebsiteDocument.Check(document, request.Store.FeatureLevel));
 
     private static readonly FrozenDictionary<S3Operation, Func<S3Request, Task>> Table =
         new Dictionary<S3Operation, Func<S3Request, Task>>

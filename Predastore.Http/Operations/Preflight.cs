@@ -12,9 +12,10 @@ internal static class Preflight
     {
         if (request.Header("Origin") is not { } origin)
             throw S3Error.BadRequest.Because("Insufficient information. Origin request header needed.");
-        if (request.Header("Access-Control-Request-Method") is not { } method)
+        string? method = request.Header("Access-Control-Request-Method");
+        IReadOnlyList<CorsRule> rules = await FindRulesAsync(request, method ?? HttpMethods.Options);
+        if (method is null)
             throw S3Error.BadRequest.Because("Insufficient information. Access-Control-Request-Method request header needed.");
-        IReadOnlyList<CorsRule> rules = await FindRulesAsync(request, method);
 
         // Browsers compare names without case, and the names that S3 answers with have none.
         string[] headers = (request.Header("Access-Control-Request-Headers") ?? "").ToLowerInvariant()

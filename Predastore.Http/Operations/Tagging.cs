@@ -30,6 +30,8 @@ internal static class Tagging
                 throw S3Error.InvalidTag.Because("System tags cannot be added/updated by requester");
             if (tag.Value.Length > ValueMax)
                 throw S3Error.InvalidTag.Because("The TagValue you have provided is invalid");
+            if (tag.Name.Any(IsUnprintable) || tag.Value.Any(IsUnprintable))
+                throw S3Error.InvalidTag.Because("The key and the value of a tag cannot have control characters.");
         }
     }
 
@@ -51,9 +53,20 @@ internal static class Tagging
     /// <summary>Writes a Tagging document, in the order of the names.</summary>
     public static void Write(S3XmlWriter xml, IEnumerable<Pair> tags)
     {
-        xml.Declaration().Root("Tagging").Open("TagSet");
-        foreach (Pair tag in tags.OrderBy(tag => tag.Name, StringComparer.Ordinal))
-            xml.Open("Tag").Element("Key", tag.Name).Element("Value", tag.Value).Close();
+        WriteTags(xml.Declaration().Root("Tagging").Open("TagSet"), tags);
         xml.Close().Close();
     }
+
+    /// <summary>Writes an element Tag for each, in the order of the names.</summary>
+    public static void WriteTags(S3XmlWriter xml, IEnumerable<Pair> tags)
+    {
+        foreach (Pair tag in tags.OrderBy(tag => tag.Name, StringComparer.Ordinal))
+            xml.Open("Tag").Element("Key", Readable(tag.Name)).Element("Value", Readable(tag.Value)).Close();
+    }
+
+    private static bool IsUnprintable(char c) => char.IsControl(c) || c >= '\uFFFE';
+
+    // Earlier versions stored characters that XML cannot carry. One of them would make all tags of the answer unreadable.
+    private static string Readable(string text)
+        => string.Concat(text.Select(c => System.Xml.XmlConvert.IsXmlChar(c) || char.IsSurrogate(c) ? c : '\uFFFD'));
 }

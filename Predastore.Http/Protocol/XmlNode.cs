@@ -33,6 +33,15 @@ public sealed class XmlNode
     /// <summary>The value of an <c>xsi:type</c> attribute; null if there is none.</summary>
     public string? Type { get; private set; }
 
+    /// <summary>Name of an attribute without a namespace, of which S3's documents have none; null if there is none.</summary>
+    public string? Attribute { get; private init; }
+
+    /// <summary>Line of its name in the document, from 1.</summary>
+    public int Line { get; private init; }
+
+    /// <summary>Column of its name in the document, from 1.</summary>
+    public int Column { get; private init; }
+
     public IReadOnlyList<XmlNode> Children => _children;
 
     /// <summary>The first child of that name.</summary>
@@ -44,13 +53,18 @@ public sealed class XmlNode
     /// <summary>All children of that name.</summary>
     public IEnumerable<XmlNode> All(string name) => _children.Where(child => child.Name == name);
 
-    /// <summary>Reads a document whose root must have one of the names.</summary>
-    /// <exception cref="S3Exception">MalformedXML.</exception>
-    public static XmlNode Parse(ReadOnlyMemory<byte> document, params ReadOnlySpan<string> roots) => ParseLoose(document, roots);
+    /// <summary>Reads the document of a request. It may only have the elements that <see cref="DocumentShapes"/> lists.</summary>
+    /// <exception cref="S3Exception">MalformedXML, NotImplemented.</exception>
+    public static XmlNode Parse(ReadOnlyMemory<byte> document, string root)
+    {
+        XmlNode node = ParseLoose(document, root);
+        DocumentShapes.All[root].Check(node);
+        return node;
+    }
 
     /// <summary>Reads a document whatever its elements are: one that is stored already, or that another store wrote.</summary>
     /// <exception cref="S3Exception">MalformedXML.</exception>
-    public static XmlNode ParseLoose(ReadOnlyMemory<byte> document, params ReadOnlySpan<string> roots)
+    public static XmlNode ParseLoose(ReadOnlyMemory<byte> document, string root)
     {
         var settings = new XmlReaderSettings
         {
@@ -66,10 +80,14 @@ public sealed class XmlNode
             CheckTags(document.Span);
             using var stream = new MemoryStream(document.ToArray(), writable: false);
             using var reader = XmlReader.Create(stream, settings);
-            XmlNode root = Read(reader);
-            if (!roots.Contains(RootNames.Proper(root.Name)))
-                throw new S3Exception(S3Error.MalformedXml);
-            return root;
+            XmlNode node = Read(reader);
+            return RootNames.Proper(node.Name) == root
+                ? node
+                : throw S3Error.MalformedXml.Because($"The root element of the document must be {root}.");
+        }
+        catch (XmlException error) when (error.LineNumber > 0)
+        {
+            throw S3Error.MalformedXml.Because($"Line {error.LineNumber}, column {error.LinePosition}: the XML is not well-formed.");
         }
         catch (Exception error) when (error is XmlException or InvalidOperationException or ArgumentException)
         {
@@ -89,6 +107,16 @@ public sealed class XmlNode
         }
     }
 
+    // Some SDKs write xsi:type without its namespace.
+    private static string? PlainAttribute(XmlReader reader)
+    {
+        string? found = null;
+        while (found is null && reader.MoveToNextAttribute())
+            found = reader.NamespaceURI.Length == 0 && reader.LocalName != "type" ? reader.LocalName : null;
+        reader.MoveToElement();
+        return found;
+    }
+
     private static XmlNode Read(XmlReader reader)
     {
         var stack = new Stack<XmlNode>();
@@ -100,10 +128,13 @@ public sealed class XmlNode
             {
                 case XmlNodeType.Element:
                     if (++elements > ElementsMax || stack.Count >= DepthMax)
-                        throw new S3Exception(S3Error.MalformedXml);
+                        throw S3Error.MalformedXml.Because($"A document has at most {ElementsMax} elements, in {DepthMax} levels.");
                     var node = new XmlNode(reader.LocalName)
                     {
                         Type = reader.GetAttribute("type", "http://www.w3.org/2001/XMLSchema-instance"),
+                        Line = ((IXmlLineInfo)reader).LineNumber,
+                        Column = ((IXmlLineInfo)reader).LinePosition,
+                        Attribute = PlainAttribute(reader),
                     };
                     if (stack.TryPeek(out XmlNode? parent))
                         parent._children.Add(node);

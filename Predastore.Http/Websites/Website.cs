@@ -1,3 +1,5 @@
+using Predastore.Http.Protocol;
+
 namespace Predastore.Http.Websites;
 
 /// <summary>How a bucket is served as a website.</summary>
@@ -25,12 +27,17 @@ internal sealed record RoutingRule(string Prefix, int Status, Redirect To);
 
 /// <summary>Another address. What is null stays as the client asked for it.</summary>
 /// <param name="Protocol">http or https.</param>
-/// <param name="Host">Host name.</param>
+/// <param name="Host">Host name, which may have a port and a path.</param>
 /// <param name="Key">The whole key.</param>
 /// <param name="Prefix">What replaces the prefix of the rule.</param>
 /// <param name="Code">Status of the answer.</param>
 internal sealed record Redirect(string? Protocol, string? Host, string? Key, string? Prefix, int Code)
 {
-    /// <summary>The key that a path is sent to.</summary>
-    public string KeyFor(string path, string prefix) => Key ?? (Prefix is null ? path : Prefix + path[prefix.Length..]);
+    /// <summary>What follows the host in the new URL. The part that the visitor wrote stays a key, whatever its characters.</summary>
+    public string TargetFor(string path, string prefix) => this switch
+    {
+        { Key: { } key } => RedirectLocation.OfSettings(key),
+        { Prefix: { } start } => RedirectLocation.OfSettings(start) + PercentCoding.Encode(path[prefix.Length..], keepSlash: true),
+        _ => PercentCoding.Encode(path, keepSlash: true),
+    };
 }

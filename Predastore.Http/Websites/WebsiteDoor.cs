@@ -72,7 +72,9 @@ internal sealed class WebsiteDoor(Func<HttpContext, ResourceName, Func<VersionRo
             return false;
         http.Response.OnStarting(() =>
         {
-            http.Response.StatusCode = status;
+            // An error page that is a redirect keeps its status, or browsers would not follow it.
+            if (http.Response.StatusCode != StatusCodes.Status301MovedPermanently)
+                http.Response.StatusCode = status;
             return Task.CompletedTask;
         });
         return await TryAsync(http, name with { Key = page }, version => IsRedirected(http, version));
@@ -115,7 +117,7 @@ internal sealed class WebsiteDoor(Func<HttpContext, ResourceName, Func<VersionRo
     {
         string host = to.Host ?? http.Request.Host.Value ?? "";
         http.Response.StatusCode = to.Code;
-        http.Response.Headers.Location = $"{to.Protocol ?? http.Request.Scheme}://{host}/{PercentCoding.Encode(to.KeyFor(path, prefix), keepSlash: true)}";
+        http.Response.Headers.Location = $"{to.Protocol ?? http.Request.Scheme}://{host}/{to.TargetFor(path, prefix)}";
     }
 
     private static async Task WriteAsync(HttpContext http, S3Exception error, ResourceName name)

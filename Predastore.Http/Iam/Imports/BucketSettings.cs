@@ -22,7 +22,7 @@ internal static class BucketSettings
     {
         ["versioning"] = (bucket, document, update) =>
         {
-            update.Versioning = XmlNode.Parse(document, "VersioningConfiguration").TextOf("Status") switch
+            update.Versioning = XmlNode.ParseLoose(document, "VersioningConfiguration").TextOf("Status") switch
             {
                 "Enabled" => Versioning.Enabled,
                 "Suspended" => Versioning.Suspended,
@@ -48,7 +48,7 @@ internal static class BucketSettings
         },
         ["encryption"] = (bucket, document, update) =>
         {
-            DefaultEncryption.Read(document);
+            DefaultEncryption.Check(document);
             return Put(bucket, update, BucketRules.EncryptionSettings, document);
         },
         ["notification"] = (_, _, _) => throw S3Error.NotImplemented.Because(

@@ -64,7 +64,7 @@ internal static class MinioBuckets
         try
         {
             string text = TextFile.Decode(file.Bytes);
-            XmlNode document = XmlNode.Parse(Encoding.UTF8.GetBytes(text), root);
+            XmlNode document = XmlNode.ParseLoose(Encoding.UTF8.GetBytes(text), root);
             if (document["ExcludedPrefixes"] is not null || document.TextOf("ExcludeFolders") == "true")
                 import.Lose("bucket", bucket, "Some keys are excluded from versioning. Here all have versions");
             if (file.Name == "lifecycle.xml")

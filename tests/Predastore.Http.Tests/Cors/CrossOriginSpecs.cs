@@ -91,6 +91,8 @@ public sealed class CrossOriginSpecs : IAsyncLifetime
         Assert.Equal("400 BadRequest", (await SendAsync("OPTIONS", "k")).ToString());
         Assert.Equal("400 BadRequest", (await SendAsync("OPTIONS", "k", ("Origin", "startend"))).ToString());
         Assert.Equal("400 BadRequest", (await SendAsync("OPTIONS", "k", ("Access-Control-Request-Method", "GET"))).ToString());
+        await _door.DoneAsync("DELETE", query: "cors");
+        Assert.Equal("403 AccessForbidden", (await SendAsync("OPTIONS", "k", ("Origin", "startend"))).ToString());
     }
 
     [Fact]

@@ -226,6 +226,29 @@ public sealed class CustomerKeySpecs : IAsyncLifetime
         Assert.Equal(HttpStatusCode.BadRequest, (await TestDoor.RefusedAsync(() => _s3.GetObjectAsync(Get("k", OtherKey)))).Status);
     }
 
+    [Fact]
+    public async Task Upload_without_an_algorithm_should_complete_without_the_key_though_its_parts_have_checksums()
+    {
+        string upload = (await _s3.InitiateMultipartUploadAsync(new InitiateMultipartUploadRequest
+        {
+            BucketName = _bucket,
+            Key = "k",
+            ServerSideEncryptionCustomerMethod = ServerSideEncryptionCustomerMethod.AES256,
+            ServerSideEncryptionCustomerProvidedKey = Key,
+        })).UploadId;
+        UploadPartResponse part = await PartAsync(upload, 1, Key, ChecksumAlgorithm.CRC32);
+        Assert.NotNull(part.ChecksumCRC32);
+
+        CompleteMultipartUploadResponse completed = await _s3.CompleteMultipartUploadAsync(new CompleteMultipartUploadRequest
+        {
+            BucketName = _bucket, Key = "k", UploadId = upload, PartETags = [new PartETag { PartNumber = 1, ETag = part.ETag }],
+        });
+
+        Assert.Null(completed.ChecksumCRC32);
+        using GetObjectResponse read = await _s3.GetObjectAsync(Get("k", Key));
+        Assert.Equal(Body, await BytesAsync(read));
+    }
+
     private static string? KeyOf(string? name) => name switch { null => null, "own" => Key, _ => OtherKey };
 
     private static string Md5(string key) => Convert.ToBase64String(MD5.HashData(Convert.FromBase64String(key)));
@@ -248,8 +271,9 @@ public sealed class CustomerKeySpecs : IAsyncLifetime
 
     private Task<PutObjectResponse> PutAsync(string name, string? key) => _s3.PutObjectAsync(Put(_bucket, name, key));
 
-    private Task<UploadPartResponse> PartAsync(string upload, int number, string? key) => _s3.UploadPartAsync(new UploadPartRequest
+    private Task<UploadPartResponse> PartAsync(string upload, int number, string? key, ChecksumAlgorithm? checksum = null) => _s3.UploadPartAsync(new()
     {
+        ChecksumAlgorithm = checksum,
         BucketName = _bucket,
         Key = "k",
         UploadId = upload,

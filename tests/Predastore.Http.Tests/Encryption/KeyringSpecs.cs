@@ -76,6 +76,7 @@ public sealed class KeyringSpecs(IamDoor door) : IClassFixture<IamDoor>
         Assert.Equal(200, (await (door.Door.Call("PUT", $"/{bucket}", document) with { Query = ["encryption"], Headers = [("Content-MD5", Convert.ToBase64String(MD5.HashData(document)))] }).SendAsync()).Status);
         Assert.Equal((key, "true"), Of(await PutAsync($"/{bucket}/k")));
         Assert.Equal((key, "true"), Of(await PutAsync($"/{bucket}/copy", body: [], ("x-amz-copy-source", $"/{bucket}/k"))));
+        Assert.Equal((key, "true"), Of(await PutAsync($"/{bucket}/named", [1], (Method, "aws:kms"), (KeyId, key))));
         RawAnswer plain = await PutAsync($"/{bucket}/plain", [1], (Method, "AES256"));
         Assert.Equal("AES256", plain.Headers[Method]);
         Assert.DoesNotContain(KeyId, plain.Headers.Keys);

@@ -20,8 +20,8 @@ public sealed class NotificationSpecs : EventDoor
         { Rule() + Rule(more: Pictures), "1 and 2 overlap" },
         { Rule(more: "<Id>a</Id>") + Rule("other", "<Id>a</Id>"), "have the id a" },
         { Rule(more: "<Event>s3:ObjectAccessed:*</Event>"), "is not supported" },
-        { Rule(more: Pictures + Pictures), "at most one FilterRule" },
-        { Rule(more: "<Filter><Key/></Filter>"), "Filter cannot have Key" },
+        { Rule(more: Pictures + Pictures), "has the element Filter twice" },
+        { Rule(more: "<Filter><Key/></Filter>"), "Filter cannot have the element Key" },
     };
 
     [Fact]

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 using Predastore.Http.Tests.Wire;
 
@@ -7,6 +8,11 @@ namespace Predastore.Http.Tests.Lifecycle;
 public sealed class LifecycleSpecs(DoorFixture fixture) : IClassFixture<DoorFixture>
 {
     private const string Day = "<Expiration><Days>1</Days></Expiration>";
+    private const string Tag = "<Tag><Key>a</Key><Value>1</Value></Tag>";
+    private const string Small = "<ObjectSizeLessThan>9</ObjectSizeLessThan>";
+    private const string Markers = "<ExpiredObjectDeleteMarker>true</ExpiredObjectDeleteMarker>";
+    private const string Abort =
+        "<AbortIncompleteMultipartUpload><DaysAfterInitiation>2</DaysAfterInitiation></AbortIncompleteMultipartUpload>";
 
     [Fact]
     public async Task Rules_should_come_back_as_they_were_put_with_an_id_for_each()
@@ -33,6 +39,17 @@ public sealed class LifecycleSpecs(DoorFixture fixture) : IClassFixture<DoorFixt
     [InlineData("<Expiration/>", "MalformedXML")]
     [InlineData("<Filter><Prefix>a</Prefix></Filter>", "InvalidRequest")]
     [InlineData("<Transition><Days>1</Days><StorageClass>ATTIC</StorageClass></Transition>", "MalformedXML")]
+    [InlineData("<Filter><Prefix/><And><Prefix>tmp/</Prefix></And></Filter>" + Day, "MalformedXML")]
+    [InlineData("<Filter><Prefix>a/</Prefix><And><Prefix>b/</Prefix></And></Filter>" + Day, "MalformedXML")]
+    [InlineData("<Filter>tmp/</Filter>" + Day, "MalformedXML")]
+    [InlineData("<Filter>" + Small + "<And>" + Small + "</And></Filter>" + Day, "MalformedXML")]
+    [InlineData("<Filter><And>" + Tag + Tag + "</And></Filter>" + Day, "InvalidRequest")]
+    [InlineData("<Filter><Tag><Value>1</Value></Tag></Filter>" + Day, "MalformedXML")]
+    [InlineData("<Filter><And><ObjectSizeGreaterThan>9</ObjectSizeGreaterThan>" + Small + "</And></Filter>" + Day, "InvalidRequest")]
+    [InlineData("<Filter>" + Small + "</Filter>" + Abort, "InvalidRequest")]
+    [InlineData("<Filter>" + Tag + "</Filter><Expiration>" + Markers + "</Expiration>", "InvalidRequest")]
+    [InlineData("<Expiration><ExpiredObjectDeleteMarker>yes</ExpiredObjectDeleteMarker></Expiration>", "MalformedXML")]
+    [InlineData("<Transition><Days>1</Days><Date>2030-01-01T00:00:00Z</Date><StorageClass>GLACIER</StorageClass></Transition>", "MalformedXML")]
     [InlineData("<ID>same</ID>" + Day, "InvalidArgument")]
     public async Task Rules_that_make_no_sense_should_be_refused(string rule, string code)
         => Assert.Equal("400 " + code, await SendAsync("PUT", body: Rules(rule, $"<ID>same</ID>{Day}")));
@@ -42,6 +59,7 @@ public sealed class LifecycleSpecs(DoorFixture fixture) : IClassFixture<DoorFixt
     {
         const string Header = "x-amz-transition-default-minimum-object-size";
         S3Call put = Call("PUT", body: Rules(Day));
+        Assert.Equal("all_storage_classes_128K", (await put.SendAsync()).Headers[Header]);
         foreach (string value in (string[])["varies_by_storage_class", "all_storage_classes_128K"])
         {
             Assert.Equal(value, (await (put with { Headers = [.. put.Headers, (Header, value)] }).SendAsync()).Headers[Header]);
@@ -49,6 +67,42 @@ public sealed class LifecycleSpecs(DoorFixture fixture) : IClassFixture<DoorFixt
         }
 
         Assert.Equal("InvalidArgument", (await (put with { Headers = [.. put.Headers, (Header, "1")] }).SendAsync()).Code);
+        Assert.Equal("204 ", await SendAsync("DELETE"));
+    }
+
+    [Fact]
+    public async Task Headers_should_name_a_rule_only_where_it_will_act()
+    {
+        const string Path = $"/{DoorFixture.Bucket}/old/k";
+        Assert.Equal("200 ", await SendAsync("PUT", body: Rules($"<ID>r</ID><Prefix>old/</Prefix>{Day}{Abort}")));
+        await fixture.Door.Call("PUT", Path).SendAsync();
+        RawAnswer named = await (fixture.Door.Call("HEAD", Path) with { Query = ["versionId=null"] }).SendAsync();
+        Assert.Equal((200, false), (named.Status, named.Headers.ContainsKey("x-amz-expiration")));
+
+        RawAnswer begun = await (fixture.Door.Call("POST", Path) with { Query = ["uploads"] }).SendAsync();
+        RawAnswer parts = await (fixture.Door.Call("GET", Path) with { Query = [$"uploadId={begun.Element("UploadId")}"] }).SendAsync();
+        foreach (RawAnswer answer in (RawAnswer[])[begun, parts])
+        {
+            Assert.Equal("r", answer.Headers["x-amz-abort-rule-id"]);
+            var due = DateTimeOffset.Parse(answer.Headers["x-amz-abort-date"], CultureInfo.InvariantCulture);
+            Assert.InRange((due - DateTimeOffset.UtcNow).TotalDays, 1.9, 3);
+        }
+
+        RawAnswer other = await (fixture.Door.Call("POST", $"/{DoorFixture.Bucket}/new") with { Query = ["uploads"] }).SendAsync();
+        Assert.DoesNotContain("x-amz-abort-rule-id", other.Headers.Keys);
+        Assert.Equal("204 ", await SendAsync("DELETE"));
+    }
+
+    [Theory]
+    [InlineData(10, "200 ", "")]
+    [InlineData(90, "400 EntityTooLarge", "may take 258048 bytes")]
+    public async Task Thousand_rules_should_be_stored_or_refused_with_the_limit(int prefixChars, string outcome, string words)
+    {
+        string prefix = new('p', prefixChars);
+        string[] rules = [.. Enumerable.Range(0, 1000).Select(i => $"<ID>{i}</ID><Filter><Prefix>{prefix}{i}</Prefix></Filter>{Day}")];
+        RawAnswer answer = await Call("PUT", body: Rules(rules)).SendAsync();
+        Assert.Equal(outcome, $"{answer.Status} {answer.Code}");
+        Assert.Contains(words, answer.Body, StringComparison.Ordinal);
         Assert.Equal("204 ", await SendAsync("DELETE"));
     }
 

@@ -7,6 +7,8 @@ namespace Predastore.Http.Tests.Websites;
 public sealed class WebsiteSpecs : IAsyncLifetime
 {
     private const string Site = "<IndexDocument><Suffix>index.html</Suffix></IndexDocument><ErrorDocument><Key>lost.html</Key></ErrorDocument>";
+    private const string Redirect = Site + "<RoutingRules><RoutingRule><Redirect>";
+    private const string End = "</Redirect></RoutingRule></RoutingRules>";
 
     private WireDoor? _door;
 
@@ -59,6 +61,9 @@ public sealed class WebsiteSpecs : IAsyncLifetime
         "/old/x", "302 http://site.web.test/new/x")]
     [InlineData(Site + "<RoutingRules><RoutingRule><Condition><HttpErrorCodeReturnedEquals>404</HttpErrorCodeReturnedEquals></Condition><Redirect><HostName>other.test</HostName><ReplaceKeyWith>r</ReplaceKeyWith></Redirect></RoutingRule></RoutingRules>",
         "/nowhere", "301 http://other.test/r")]
+    [InlineData("<RedirectAllRequestsTo><HostName>app.test/log in</HostName></RedirectAllRequestsTo>", "/a", "301 http://app.test/log%20in/a")]
+    [InlineData(Redirect + "<ReplaceKeyPrefixWith>#/</ReplaceKeyPrefixWith>" + End, "/a%23%3F", "301 http://site.web.test/#/a%23%3F")]
+    [InlineData(Redirect + "<ReplaceKeyWith>ü?to=%2F&amp;5%</ReplaceKeyWith>" + End, "/a", "301 http://site.web.test/%C3%BC?to=%2F&5%25")]
     public async Task Redirects_should_go_where_the_settings_say(string settings, string path, string expected)
     {
         await PutAsync(settings);
@@ -73,6 +78,31 @@ public sealed class WebsiteSpecs : IAsyncLifetime
         await OkAsync(Door.Call("PUT", "/site/moved") with { Headers = [("x-amz-website-redirect-location", "https://example.org/")] });
         RawAnswer moved = await Browse("/moved").SendAsync();
         Assert.Equal((301, "https://example.org/", ""), (moved.Status, moved.Headers["Location"], moved.Body));
+    }
+
+    [Fact]
+    public async Task Error_page_that_is_a_redirect_should_redirect()
+    {
+        await PutAsync(Site);
+        await OkAsync(Door.Call("PUT", "/site/lost.html") with { Headers = [("x-amz-website-redirect-location", "/a.txt")] });
+        RawAnswer moved = await Browse("/nowhere").SendAsync();
+        Assert.Equal((301, "/a.txt"), (moved.Status, moved.Headers["Location"]));
+    }
+
+    [Theory]
+    [InlineData("javascript:1")]
+    [InlineData("example.org")]
+    public async Task Redirect_of_an_object_should_be_a_path_or_a_url(string location)
+    {
+        S3Call put = Door.Call("PUT", "/site/moved") with { Headers = [("x-amz-website-redirect-location", location)] };
+        Assert.Equal("400 InvalidRedirectLocation", (await put.SendAsync()).ToString());
+    }
+
+    [Fact]
+    public async Task Host_with_a_path_should_wait_for_the_end_of_an_upgrade()
+    {
+        Door.Store.FeatureLevel = 2;
+        Assert.Equal(501, (await Settings(Redirect + "<HostName>app.test/login</HostName>" + End).SendAsync()).Status);
     }
 
     [Fact]
@@ -92,6 +122,11 @@ public sealed class WebsiteSpecs : IAsyncLifetime
     [InlineData("<RedirectAllRequestsTo><HostName>a b</HostName></RedirectAllRequestsTo>", "InvalidRequest")]
     [InlineData("<RedirectAllRequestsTo><HostName>a</HostName><Protocol>ftp</Protocol></RedirectAllRequestsTo>", "InvalidRequest")]
     [InlineData(Site + "<RoutingRules><RoutingRule><Redirect><HttpRedirectCode>200</HttpRedirectCode></Redirect></RoutingRule></RoutingRules>", "InvalidRequest")]
+    [InlineData(Site + "<RoutingRules/>", "MalformedXML")]
+    [InlineData(Redirect + End, "MalformedXML")]
+    [InlineData(Redirect + "<HostName>https://app.test</HostName>" + End, "InvalidRequest")]
+    [InlineData(Redirect + "<HostName>/app.test</HostName>" + End, "InvalidRequest")]
+    [InlineData("<IndexDocument><Suffix>i</Suffix></IndexDocument><ErrorDocument><Key/></ErrorDocument>", "InvalidArgument")]
     public async Task Settings_that_make_no_sense_should_be_refused(string settings, string code)
         => Assert.Equal(code, (await Settings(settings).SendAsync()).Code);
 
