@@ -153,8 +153,10 @@ public sealed class Identities(FixedAccounts file, IObjectStore store, MasterKey
         return now.Secret == caller.Secret ? now : throw new S3Exception(S3Error.SignatureDoesNotMatch);
     }
 
+    // Presigned URLs of version 2 have the name in lower case.
     private static string? TokenOf(RawTarget target, IHeaderDictionary headers)
-        => headers["x-amz-security-token"].ToString() is { Length: > 0 } token ? token : target["X-Amz-Security-Token"];
+        => headers["x-amz-security-token"].ToString() is { Length: > 0 } token ? token
+            : target["X-Amz-Security-Token"] ?? target["x-amz-security-token"];
 
     private Task<AccessKey?> ReadSessionAsync(string token, string id, CancellationToken cancel)
     {
@@ -166,20 +168,21 @@ public sealed class Identities(FixedAccounts file, IObjectStore store, MasterKey
 
     private async Task<AccessKey?> ReadAsync(Session session, CancellationToken cancel)
     {
-        var query = new FindIdentities { WithReferences = true, Names = { new IdentityName { Kind = session.Kind, Id = session.Principal } } };
-        query.Names.AddRange(session.PolicyIds.Select(id => new IdentityName { Kind = IdentityType.IdentityPolicy, Id = id }));
-        QueryResult found = await store.QueryAsync(new Query { FindIdentities = query }, cancel);
+        QueryResult found = await store.QueryAsync(new Query { FindIdentities = SessionGrounds.QueryOf(session) }, cancel);
         var rows = new PrincipalBuilder(found.Identities);
-        if (rows.Session(session) is not { } principal)
+        AccessKey? maker = session.Key is { Id: var id } ? file.FindKey(id) ?? Make(id, rows, found.ReadIndex) : null;
+        if (session.Key != (maker is null ? null : SessionGrounds.Of(maker, rows))
+            || AccountOf(session.Account, rows) is not { } account
+            || rows.Session(session, maker?.Principal.SessionPolicies) is not { } principal)
         {
             _keys.TryRemove(session.Token, out _);
             return null;
         }
 
-        Account account = AccountOf(session.Account, rows);
         var key = new AccessKey(session.Id, session.Secret, account)
         {
-            Principal = principal with { CanonicalId = account.CanonicalId }, ReadAt = found.ReadIndex, ExpiresMs = session.ExpiresMs, Session = session,
+            Principal = principal with { CanonicalId = account.CanonicalId }, ReadAt = found.ReadIndex, Session = session,
+            ExpiresMs = maker is { ExpiresMs: > 0 } ? Math.Min(maker.ExpiresMs, session.ExpiresMs) : session.ExpiresMs,
             Limits = rows.Find(session.Kind, session.Principal) is { } row ? Limits.LimitsOf.Find(row.Documents) : null,
         };
         Keep(session.Token, key);
@@ -214,7 +217,7 @@ public sealed class Identities(FixedAccounts file, IObjectStore store, MasterKey
             {
                 var query = new FindIdentities { WithReferences = true };
                 query.Names.AddRange(asked.Keys.Select(id => new IdentityName { Kind = IdentityType.IdentityKey, Id = id }));
-                QueryResult found = await store.QueryAsync(new Query { FindIdentities = query }, CancellationToken.None);
+                QueryResult found = await FindWithAccountsAsync(query);
                 var rows = new PrincipalBuilder(found.Identities);
                 foreach ((string id, TaskCompletionSource<AccessKey?> answer) in asked)
                     Answer(id, answer, rows, found.ReadIndex);
@@ -225,6 +228,25 @@ public sealed class Identities(FixedAccounts file, IObjectStore store, MasterKey
                     answer.TrySetException(error);
             }
         }
+    }
+
+    // The references of a root's key do not lead to its account, because its owner has the same id.
+    private async Task<QueryResult> FindWithAccountsAsync(FindIdentities query)
+    {
+        QueryResult found = await store.QueryAsync(new Query { FindIdentities = query }, CancellationToken.None);
+        string[] missing = [.. found.Identities
+            .Where(row => row.Kind == IdentityType.IdentityKey && file.FindAccount(row.Account) is null)
+            .Select(row => row.Account)
+            .Except(found.Identities.Where(row => row.Kind == IdentityType.IdentityAccount).Select(row => row.Id))];
+        if (missing.Length == 0)
+            return found;
+        var accounts = new FindIdentities
+        {
+            Names = { missing.Select(id => new IdentityName { Kind = IdentityType.IdentityAccount, Id = id }) },
+        };
+        QueryResult all = found.Clone();
+        all.Identities.AddRange(await store.FindIdentitiesAsync(accounts, CancellationToken.None));
+        return all;
     }
 
     private void Answer(string id, TaskCompletionSource<AccessKey?> answer, PrincipalBuilder rows, ulong readAt)
@@ -249,7 +271,8 @@ public sealed class Identities(FixedAccounts file, IObjectStore store, MasterKey
     {
         if (rows.Find(IdentityType.IdentityKey, id) is not { Inactive: false } key || IsOver(key.ExpiresMs))
             return null;
-        Account account = AccountOf(key.Account, rows);
+        if (AccountOf(key.Account, rows) is not { } account)
+            return null;
         PolicyPrincipal principal;
         if (key.Owner == key.Account)
             principal = PolicyPrincipal.Root(account.Id);
@@ -280,8 +303,8 @@ public sealed class Identities(FixedAccounts file, IObjectStore store, MasterKey
 
     private bool IsOver(long expiresMs) => expiresMs > 0 && expiresMs <= time.GetUtcNow().ToUnixTimeMilliseconds();
 
-    private Account AccountOf(string id, PrincipalBuilder rows)
-        => file.FindAccount(id) ?? (rows.Find(IdentityType.IdentityAccount, id) is { } row ? AccountOf(row) : new Account(id, id, CanonicalIds.Of(id)));
+    private Account? AccountOf(string id, PrincipalBuilder rows)
+        => file.FindAccount(id) ?? (rows.Find(IdentityType.IdentityAccount, id) is { } row ? AccountOf(row) : null);
 
     private static Account AccountOf(IdentityRow row) => new(row.Id, row.Name, row.CanonicalId, row.Email.Length > 0 ? row.Email : null);
 

@@ -4,9 +4,14 @@ using Predastore.Actors.Objects;
 
 namespace Predastore.Http.Iam;
 
-/// <summary>Queries about identities that take several answers.</summary>
+/// <summary>Queries about identities.</summary>
 internal static class IdentityQueries
 {
+    /// <summary>The rows that a query names, for callers who change none of them.</summary>
+    public static async Task<IList<IdentityRow>> FindIdentitiesAsync(
+        this IObjectStore store, FindIdentities query, CancellationToken cancel)
+        => (await store.QueryAsync(new Query { FindIdentities = query }, cancel)).Identities;
+
     /// <summary>All rows that a query asks for, page by page.</summary>
     public static async IAsyncEnumerable<IdentityRow> ListIdentitiesAsync(
         this IObjectStore store, ListIdentities query, [EnumeratorCancellation] CancellationToken cancel)

@@ -1,3 +1,6 @@
+using System.Buffers;
+using System.Text;
+using System.Text.Json;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
 using Predastore.Http.Policies;
@@ -7,6 +10,8 @@ namespace Predastore.Http.Iam;
 /// <summary>Users and roles that a policy names.</summary>
 internal static class PolicyPrincipals
 {
+    private const int NamesAtOnce = 50;
+
     /// <summary>Their ids now, and the first ARN that nobody has.</summary>
     /// <param name="store">Where identities are.</param>
     /// <param name="policy">The policy.</param>
@@ -46,7 +51,78 @@ internal static class PolicyPrincipals
         return (ids, missing);
     }
 
+    /// <summary>
+    /// The ARNs that the users and roles of some policies have now, by their ids. Those that are gone are left out.
+    /// </summary>
+    public static async Task<Dictionary<string, string>> ArnsAsync(
+        IObjectStore store, IEnumerable<PrincipalIds?> policies, CancellationToken cancel)
+    {
+        var arns = new Dictionary<string, string>(StringComparer.Ordinal);
+        foreach (string[] some in policies.SelectMany(ids => ToMap(ids).Values).Distinct().Chunk(NamesAtOnce))
+        {
+            var query = new FindIdentities();
+            query.Names.AddRange(some.Select(id => new IdentityName
+            {
+                Kind = id.StartsWith("AROA", StringComparison.Ordinal) ? IdentityType.IdentityRole : IdentityType.IdentityUser,
+                Id = id,
+            }));
+            QueryResult found = await store.QueryAsync(new Query { FindIdentities = query }, cancel);
+            foreach (IdentityRow row in found.Identities.Where(row => row.Id.Length > 0))
+                arns[row.Id] = Arns.Of(row);
+        }
+
+        return arns;
+    }
+
+    /// <summary>
+    /// A saved policy as it reads now: a user or role that was deleted shows as its unique id, and one that was renamed by its
+    /// new ARN. All other bytes stay.
+    /// </summary>
+    /// <param name="text">As it was saved.</param>
+    /// <param name="ids">What was saved beside it.</param>
+    /// <param name="arns">From <see cref="ArnsAsync"/>.</param>
+    public static byte[] Show(ReadOnlySpan<byte> text, PrincipalIds? ids, Dictionary<string, string> arns)
+    {
+        Dictionary<string, string> changed = ToMap(ids)
+            .Where(named => !IsStill(named.Key, arns.GetValueOrDefault(named.Value)))
+            .ToDictionary(named => named.Key, named => arns.GetValueOrDefault(named.Value, named.Value));
+        if (changed.Count == 0)
+            return text.ToArray();
+
+        // Only a principal has a member named AWS. The same ARN in a condition means the name, and stays.
+        int start = text.StartsWith(Encoding.UTF8.Preamble) ? Encoding.UTF8.Preamble.Length : 0, copied = 0;
+        var shown = new ArrayBufferWriter<byte>();
+        var reader = new Utf8JsonReader(text[start..]);
+        for (bool isPrincipal = false; reader.Read();)
+        {
+            if (reader.TokenType == JsonTokenType.PropertyName)
+                isPrincipal = reader.ValueTextEquals("AWS"u8);
+            if (!isPrincipal || reader.TokenType != JsonTokenType.String
+                || !changed.TryGetValue(reader.GetString()!, out string? now))
+                continue;
+            shown.Write(text[copied..(start + (int)reader.TokenStartIndex + 1)]);
+            shown.Write(JsonEncodedText.Encode(now).EncodedUtf8Bytes);
+            copied = start + (int)reader.BytesConsumed - 1;
+        }
+
+        return [.. shown.WrittenSpan, .. text[copied..]];
+    }
+
+    /// <summary>A role as the resource of a request to assume it.</summary>
+    public static AccessTarget TargetOf(IdentityRow role) => new()
+    {
+        Owner = role.Account,
+        Policy = Policy.Compile(
+            PolicyTexts.Read(role.Document.Span, PolicyKind.Trust), $"the trust policy of {Arns.Of(role)}", role.Account,
+            ToMap(role.Principals)),
+    };
+
     /// <summary>As <see cref="Policy.Compile"/> wants them.</summary>
     public static IReadOnlyDictionary<string, string> ToMap(PrincipalIds? ids)
         => (ids?.Items ?? []).ToDictionary(item => item.Name, item => item.Value, StringComparer.Ordinal);
+
+    // An ARN without an account was looked up by its name alone.
+    private static bool IsStill(string written, string? now) => written == now
+        || (now is not null && written.Contains(":::", StringComparison.Ordinal)
+            && now.EndsWith(written[written.LastIndexOf('/')..], StringComparison.OrdinalIgnoreCase));
 }

@@ -21,30 +21,29 @@ internal sealed class PrincipalBuilder(IEnumerable<IdentityRow> rows)
         Boundary = user.Boundary.Length > 0 ? Attached(user.Boundary) : null,
     };
 
-    /// <summary>Whoever a session is for; null if he is gone, or if his sessions of that time were ended.</summary>
-    public PolicyPrincipal? Session(Session session)
+    /// <summary>Whoever a session is for; null if he is gone, or if the session was ended.</summary>
+    /// <param name="session">The session.</param>
+    /// <param name="keyBound">
+    /// The policy of the key that made it; null for none. It does not bound a role, which has rights of its own.
+    /// </param>
+    public PolicyPrincipal? Session(Session session, IReadOnlyList<Policy>? keyBound)
     {
-        PolicyPrincipal principal;
-        if (session.Kind == IdentityType.IdentityAccount)
-            principal = PolicyPrincipal.Root(session.Account);
-        else if (Find(session.Kind, session.Principal) is not { } row || row.SessionsFromMs > session.IssuedMs)
+        if (!SessionGrounds.Hold(session, this))
             return null;
-        else if (row.Kind == IdentityType.IdentityUser)
-            principal = User(row);
-        else
-            principal = PolicyPrincipal.RoleSession(row.Account, row.Path, row.Name, row.Id, session.Name) with
-            {
-                Tags = row.Tags.ToDictionary(tag => tag.Name, tag => tag.Value, StringComparer.OrdinalIgnoreCase),
-                Policies = PoliciesOf(row),
-                Boundary = row.Boundary.Length > 0 ? Attached(row.Boundary) : null,
-            };
-        return session.Policy is null && session.PolicyIds.Count == 0 ? principal : principal with
+        PolicyPrincipal principal = Find(session.Kind, session.Principal) switch
         {
-            SessionPolicies =
-            [
-                .. session.PolicyIds.Select(Attached),
-                .. session.Policy is { } text ? [Compile(Encoding.UTF8.GetBytes(text), $"the policy of session {session.Name}")] : (Policy[])[],
-            ],
+            { Kind: IdentityType.IdentityUser } user => User(user),
+            { Kind: IdentityType.IdentityRole } role => RoleSession(role, session),
+            _ => PolicyPrincipal.Root(session.Account),
+        };
+        List<IReadOnlyList<Policy>> bounds = [.. session.AllBounds().Select(bound => PoliciesOf(bound, session.Name))];
+        if (keyBound is not null && session.Kind != IdentityType.IdentityRole)
+            bounds.Add(keyBound);
+        return principal with
+        {
+            SessionPolicies = bounds.FirstOrDefault(),
+            InheritedBounds = [.. bounds.Skip(1)],
+            TokenIssueTime = DateTimeOffset.FromUnixTimeMilliseconds(session.IssuedMs),
         };
     }
 
@@ -63,6 +62,36 @@ internal sealed class PrincipalBuilder(IEnumerable<IdentityRow> rows)
     /// <summary>A policy of an identity that was saved.</summary>
     public static Policy Compile(ReadOnlySpan<byte> text, string name) => Policy.Compile(PolicyTexts.Read(text, PolicyKind.Identity), name);
 
+    private PolicyPrincipal RoleSession(IdentityRow role, Session session)
+    {
+        var tags = role.Tags.ToDictionary(tag => tag.Name, tag => tag.Value, StringComparer.OrdinalIgnoreCase);
+        foreach (SessionTag tag in session.Tags ?? [])
+            tags[tag.Key] = tag.Value;
+        return PolicyPrincipal.RoleSession(role.Account, role.Path, role.Name, role.Id, session.Name) with
+        {
+            Tags = tags,
+            Policies = PoliciesOf(role),
+            Boundary = role.Boundary.Length > 0 ? Attached(role.Boundary) : null,
+            SourceIdentity = session.SourceIdentity,
+            FederatedProvider = session.Provider,
+            Claims = session.Claims is { } claims ? new KeptClaims(claims) : null,
+        };
+    }
+
+    private Policy[] PoliciesOf(SessionBound bound, string session) =>
+    [
+        .. bound.PolicyIds.Select(Attached),
+        .. bound.Policy is { } text ? [Compile(Encoding.UTF8.GetBytes(text), $"the policy of session {session}")] : (Policy[])[],
+    ];
+
     private IEnumerable<Policy> OwnPolicies(IdentityRow identity)
         => identity.Policies.Select(Attached).Concat(identity.Inline.Select(inline => Compile(inline.Text.Span, $"{inline.Name} of {Arns.Of(identity)}")));
+
+    private sealed class KeptClaims(IReadOnlyDictionary<string, string[]> claims) : IRequestKeys
+    {
+        private readonly Dictionary<string, string[]> _values = new(claims, StringComparer.OrdinalIgnoreCase);
+
+        public KeyValues Find(ConditionKey key)
+            => _values.TryGetValue(key.ToString(), out string[]? values) ? new KeyValues(values) : default;
+    }
 }

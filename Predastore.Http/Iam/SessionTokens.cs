@@ -14,7 +14,10 @@ internal static class SessionTokens
     private const int NonceBytes = 12;
     private const int TagBytes = 16;
     private const int TextBytesMax = 64 << 10;
-    private const byte Version = 1;
+    private const byte FirstVersion = 1;
+
+    /// <summary>Of sessions with grounds. A program that would pass over their members refuses the token.</summary>
+    private const byte GroundedVersion = 2;
 
     /// <summary>The session with its token.</summary>
     public static Session Seal(MasterKeys masters, Session session)
@@ -24,7 +27,7 @@ internal static class SessionTokens
             JsonSerializer.Serialize(deflate, session, SessionJson.Default.Session);
         byte[] plain = packed.ToArray(), key = RandomNumberGenerator.GetBytes(KeyBytes), wrapped = masters.WrapSecret(key);
         byte[] token = new byte[2 + wrapped.Length + NonceBytes + TagBytes + plain.Length];
-        (token[0], token[1]) = (Version, (byte)wrapped.Length);
+        (token[0], token[1]) = (VersionOf(session), (byte)wrapped.Length);
         wrapped.CopyTo(token, 2);
         Span<byte> rest = token.AsSpan(2 + wrapped.Length);
         RandomNumberGenerator.Fill(rest[..NonceBytes]);
@@ -38,7 +41,8 @@ internal static class SessionTokens
     public static Session? Open(MasterKeys masters, string text)
     {
         byte[] token = new byte[text.Length];
-        if (!Convert.TryFromBase64String(text, token, out int length) || length < 2 || token[0] != Version || length < 2 + token[1] + NonceBytes + TagBytes)
+        if (!Convert.TryFromBase64String(text, token, out int length) || length < 2
+            || length < 2 + token[1] + NonceBytes + TagBytes)
             return null;
         ReadOnlySpan<byte> rest = token.AsSpan(2 + token[1], length - 2 - token[1]);
         byte[] plain = new byte[rest.Length - NonceBytes - TagBytes];
@@ -58,6 +62,9 @@ internal static class SessionTokens
         using var deflate = new DeflateStream(new MemoryStream(plain), CompressionMode.Decompress);
         using var packed = new MemoryStream(TextBytesMax);
         deflate.CopyTo(packed);
-        return JsonSerializer.Deserialize(packed.ToArray(), SessionJson.Default.Session) is { } session ? session with { Token = text } : null;
+        Session? session = JsonSerializer.Deserialize(packed.ToArray(), SessionJson.Default.Session);
+        return session is not null && token[0] == VersionOf(session) ? session with { Token = text } : null;
     }
+
+    private static byte VersionOf(Session session) => session.Grounds is null ? FirstVersion : GroundedVersion;
 }

@@ -10,7 +10,14 @@ namespace Predastore.Http.Operations;
 internal static class BucketPolicy
 {
     public static async Task GetAsync(S3Request request)
-        => await BucketRights.WriteAsync(request, await FindAsync(request), BucketRules.PolicyDocument, "application/json", S3Error.NoSuchBucketPolicy);
+    {
+        BucketRow bucket = await FindAsync(request);
+        byte[] policy = await BucketPolicies.ShowAsync(request.Store, bucket, request.Cancel)
+            ?? throw S3Error.NoSuchBucketPolicy.With("BucketName", bucket.Name);
+        request.Response.ContentType = "application/json";
+        request.Response.ContentLength = policy.Length;
+        await request.Response.BodyWriter.WriteAsync(policy, request.Cancel);
+    }
 
     public static async Task PutAsync(S3Request request)
     {

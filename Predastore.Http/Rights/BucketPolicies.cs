@@ -46,6 +46,18 @@ internal static class BucketPolicies
         }
     }
 
+    /// <summary>The policy of a bucket as it reads now (see <see cref="PolicyPrincipals.Show"/>); null if it has none.</summary>
+    public static async Task<byte[]?> ShowAsync(IObjectStore store, BucketRow bucket, CancellationToken cancel)
+    {
+        if (!bucket.Documents.TryGetValue(BucketRules.PolicyDocument, out ByteString? text))
+            return null;
+        PrincipalIds? ids = bucket.Documents.TryGetValue(BucketRules.PrincipalsDocument, out ByteString? saved)
+            ? PrincipalIds.Parser.ParseFrom(saved)
+            : null;
+        Dictionary<string, string> arns = await PolicyPrincipals.ArnsAsync(store, [ids], cancel);
+        return PolicyPrincipals.Show(text.Span, ids, arns);
+    }
+
     /// <summary>The change that removes the policy.</summary>
     public static UpdateBucket Remove(BucketRow bucket) => new()
     {

@@ -22,6 +22,7 @@ internal static class AccountActions
         ["ImportAccessKey"] = ImportKeyAsync,
         ["FindAccessKey"] = FindKeyAsync,
         ["EndSessions"] = EndSessionsAsync,
+        ["ListKeysToReview"] = KeyReview.ListAsync,
     };
 
     private static async Task<object?[]> CreateAsync(IamCall call)
@@ -64,6 +65,13 @@ internal static class AccountActions
         var buckets = new Query { ListBuckets = new ListBuckets { Owner = id, Limit = 1 } };
         if ((await call.Identities.Store.QueryAsync(buckets, call.Cancel)).Buckets.Count > 0)
             throw IamError.DeleteConflict($"The account {id} still has buckets. Delete them first.");
+        await IamApi.ChangeAsync(call, id, async inside =>
+        {
+            inside.RequireNothing($"keys and providers of account {id}");
+            foreach (IdentityType kind in (IdentityType[])[IdentityType.IdentityKey, IdentityType.IdentityProvider])
+                (await inside.ReferringAsync(kind, "")).ForEach(inside.Delete);
+        });
+        (await call.FindAsync(IdentityType.IdentitySettings, [id])).ForEach(call.Delete);
         call.Delete(account);
         return [];
     }
@@ -100,9 +108,11 @@ internal static class AccountActions
         call.RequireNothing();
         (string id, string secret) = GivenKey(call);
         IdentityRow owner = await OwnerAsync(call);
+        if ((await call.KeysOfAsync(owner.Id)).Count(other => other.Id != id) >= KeyActions.KeysMax)
+            throw IamError.Limit($"A user can have {KeyActions.KeysMax} access keys. Remove one first.");
         (IdentityRow key, _) = KeyActions.New(call, owner, id, secret);
         key.Inactive = call["Status"] == "Inactive";
-        key.Description = call["Description"] ?? "";
+        key.Description = call.Description();
         key.ExpiresMs = call["Expires"] is not { } text ? 0
             : DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out DateTimeOffset expires) ? expires.ToUnixTimeMilliseconds()
             : throw IamError.Invalid("Expires must be a time such as 2027-01-31T00:00:00Z.");
@@ -132,12 +142,32 @@ internal static class AccountActions
 
     private static async Task<object?[]> EndSessionsAsync(IamCall call)
     {
-        IdentityRow row = call["RoleName"] is { } role
-            ? await call.FindAsync(IdentityType.IdentityRole, role)
-            : await call.FindAsync(IdentityType.IdentityUser, call.Needed("UserName"));
-        row.SessionsFromMs = call.NowMs;
-        call.Put(row);
+        bool isRoot = call["Root"] == "true";
+        if (new[] { call["UserName"] is not null, call["RoleName"] is not null, isRoot }.Count(given => given) != 1)
+            throw IamError.Invalid("Say whose sessions end: those of one user, of one role, or of the root.");
+        if (!isRoot)
+        {
+            End(call, call["RoleName"] is { } role
+                ? await call.FindAsync(IdentityType.IdentityRole, role)
+                : await call.FindAsync(IdentityType.IdentityUser, call.Needed("UserName")));
+            return [];
+        }
+
+        string root = Arns.Of(IdentityType.IdentityAccount, call.Account, "", call.Account);
+        call.Require(root);
+        call.RequireLevel(Feature.SessionFacts, "Ending the sessions of a root");
+        await IamApi.ChangeAsync(call, "", async accounts =>
+        {
+            accounts.RequireNothing(root);
+            End(accounts, await SettingsAsync(accounts, call.Account));
+        });
         return [];
+
+        static void End(IamCall call, IdentityRow row)
+        {
+            SessionGrounds.End(row, call.NowMs);
+            call.Put(row);
+        }
     }
 
     private static async Task<IdentityRow> OwnerAsync(IamCall call)

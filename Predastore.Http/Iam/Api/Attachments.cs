@@ -16,18 +16,22 @@ internal static class Attachments
     /// <summary>Each for a kind of identity.</summary>
     public static IEnumerable<KeyValuePair<string, IamAction>> All =>
         Of("User", IdentityType.IdentityUser).Concat(Of("Group", IdentityType.IdentityGroup)).Concat(Of("Role", IdentityType.IdentityRole))
-            .Concat(Boundaries("User", IdentityType.IdentityUser)).Concat(Boundaries("Role", IdentityType.IdentityRole));
+            .Concat(BoundariesOf("User", IdentityType.IdentityUser)).Concat(BoundariesOf("Role", IdentityType.IdentityRole));
 
     /// <summary>A policy by its ARN, one of the account or a built-in one.</summary>
     /// <exception cref="IamError">NoSuchEntity.</exception>
     public static async Task<IdentityRow> FindPolicyAsync(IamCall call, string arn)
+        => await PeekPolicyAsync(call, arn) ?? throw IamError.NoSuchEntity($"Policy {arn}");
+
+    /// <summary>The same; null if there is none.</summary>
+    public static async Task<IdentityRow?> PeekPolicyAsync(IamCall call, string arn)
     {
         if (BuiltInPolicies.Find(arn) is { } builtIn)
             return RowOf(builtIn);
         return Arns.TryParse(arn, out IdentityType kind, out string account, out string name) && kind == IdentityType.IdentityPolicy && account == call.Account
             && await call.PeekAsync(kind, name) is { } row && ArnOf(row) == arn
             ? row
-            : throw IamError.NoSuchEntity($"Policy {arn}");
+            : null;
     }
 
     public static IdentityRow RowOf(BuiltInPolicy policy) => new()
@@ -65,7 +69,7 @@ internal static class Attachments
             IdentityRow row = await FindAsync(call);
             List<IdentityRow> policies = await call.FindAsync(IdentityType.IdentityPolicy, row.Policies);
             policies.AddRange(row.Policies.Select(BuiltInPolicies.Find).OfType<BuiltInPolicy>().Select(RowOf));
-            return Paging.List(call, "AttachedPolicies", policies,
+            return Paging.List(call, "AttachedPolicies", policies.FindAll(policy => Paging.HasPath(call, policy)),
                 policy => new object[] { new XElement("PolicyName", policy.Name), new XElement("PolicyArn", ArnOf(policy)) });
         });
         yield return new($"Put{name}Policy", async call =>
@@ -114,7 +118,7 @@ internal static class Attachments
     /// <summary>Bytes of all inline policies of one identity.</summary>
     private const int PolicyBytesMax = 64 << 10;
 
-    private static IEnumerable<KeyValuePair<string, IamAction>> Boundaries(string name, IdentityType kind)
+    private static IEnumerable<KeyValuePair<string, IamAction>> BoundariesOf(string name, IdentityType kind)
     {
         yield return new($"Put{name}PermissionsBoundary", async call =>
         {

@@ -26,13 +26,16 @@ internal static class GroupActions
         ["GetGroup"] = async call =>
         {
             IdentityRow group = await FindAsync(call);
+            List<IdentityRow> users = await call.ReferringAsync(IdentityType.IdentityUser, group.Id);
+            Boundaries boundaries = await Boundaries.FindAsync(call, users);
             return [new XElement("Group", Content(group)),
-                .. Paging.List(call, "Users", await call.ReferringAsync(IdentityType.IdentityUser, group.Id), user => UserActions.Show(user, "x").Elements())];
+                .. Paging.List(call, "Users", users, user => UserActions.Content(user, boundaries))];
         },
         ["ListGroups"] = async call =>
         {
             call.Require(Arns.Of(IdentityType.IdentityGroup, call.Account, "/", ""));
-            return await Paging.ListAsync(call, "Groups", new ListIdentities { Kind = IdentityType.IdentityGroup }, Content);
+            (List<IdentityRow> groups, IEnumerable<XElement> end) = await Paging.PageAsync(call, IdentityType.IdentityGroup);
+            return [IamXml.List("Groups", groups, Content), .. end];
         },
         ["ListGroupsForUser"] = async call =>
         {

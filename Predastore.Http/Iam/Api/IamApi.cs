@@ -9,6 +9,10 @@ internal sealed class IamApi(Identities identities)
 {
     private const int AttemptsMax = 30;
     private const int PauseMsMax = 20;
+
+    /// <summary>A change is one entry of the metadata's log, which holds 256 KiB.</summary>
+    private const int ChangeBytesMax = 255 << 10;
+
     private static readonly TimeSpan TurnMax = TimeSpan.FromSeconds(20);
 
     public Identities Identities => identities;
@@ -20,6 +24,8 @@ internal sealed class IamApi(Identities identities)
     {
         if (!IamActions.All.TryGetValue(action, out IamAction? run))
             throw new IamError("InvalidAction", 400, $"There is no action {action} here.");
+        if (caller.Key?.Session is { IsBarredFromIam: true })
+            throw IamError.Denied("A session of GetSessionToken cannot call IAM. Sign with a lasting key, or assume a role.");
         return await RunAsync(caller, action, parameters, run, cancel);
     }
 
@@ -65,7 +71,26 @@ internal sealed class IamApi(Identities identities)
                 turn.Release();
         }
 
-        throw new IamError("ConcurrentModification", 409, $"The account {caller.Account} is being changed by many at once. Send the request again.");
+        throw Crowded(caller.Account);
+    }
+
+    /// <summary>
+    /// Makes a change of another account's rows, as a step of a call. It is in force even if the call then fails.
+    /// </summary>
+    /// <exception cref="IamError">It was refused.</exception>
+    public static async Task ChangeAsync(IamCall call, string account, Func<IamCall, Task> change)
+    {
+        // It takes no turn: accounts share turns, and the call may hold that very one.
+        for (int attempt = 1; attempt <= AttemptsMax; attempt++)
+        {
+            IamCall step = call.In(account);
+            await change(step);
+            if (!step.IsTorn && await TryCommitAsync(step))
+                return;
+            await Task.Delay(RandomNumberGenerator.GetInt32(PauseMsMax), call.Cancel);
+        }
+
+        throw Crowded(account);
     }
 
     /// <exception cref="IamError">The cluster is being upgraded.</exception>
@@ -77,11 +102,21 @@ internal sealed class IamApi(Identities identities)
         throw new IamError("NotImplemented", 501, $"The cluster is being upgraded, and its older nodes know no users. {why}");
     }
 
-    private async Task<bool> TryCommitAsync(IamCall call)
+    private static IamError Crowded(string account)
+        => new("ConcurrentModification", 409, $"The account {account} is being changed by many at once. Send the request again.");
+
+    private static async Task<bool> TryCommitAsync(IamCall call)
     {
         if (call.Change is not { } change)
             return true;
-        CommandResult result = await identities.Store.ExecuteAsync(new Command { ChangeIdentities = change }, call.Cancel);
+        if (change.CalculateSize() is > ChangeBytesMax and int size)
+        {
+            throw IamError.Limit(
+                $"{call.Action} would write {size} bytes of identities and policies, and {ChangeBytesMax} are allowed. "
+                + "Delete policies or versions first, or change fewer identities at once.");
+        }
+
+        CommandResult result = await call.Identities.Store.ExecuteAsync(new Command { ChangeIdentities = change }, call.Cancel);
         switch (result.Code)
         {
             case ResultCode.ResultOk:

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using Google.Protobuf;
 using Predastore.Actors.Client;
 using Predastore.Actors.Metadata;
+using Predastore.Http.Auth;
 using Predastore.Http.Policies;
 
 namespace Predastore.Http.Iam.Api;
@@ -14,7 +15,12 @@ namespace Predastore.Http.Iam.Api;
 /// <param name="From">His address.</param>
 /// <param name="RequestId">Of his request.</param>
 /// <param name="Keys">Condition keys of his request.</param>
-internal sealed record IamCaller(PolicyPrincipal Principal, string Account, string Name, string From, string RequestId, IRequestKeys Keys);
+internal sealed record IamCaller(
+    PolicyPrincipal Principal, string Account, string Name, string From, string RequestId, IRequestKeys Keys)
+{
+    /// <summary>The key or session that signed the call; null for an administrator, and for a call without a signature.</summary>
+    public AccessKey? Key { get; init; }
+}
 
 /// <summary>
 /// One try of one call: it reads rows of one account, says what is to change, and is tried again if the account has changed meanwhile. An action
@@ -70,6 +76,15 @@ internal sealed class IamCall(Identities identities, IamCaller caller, string ac
     /// <summary>A parameter; null if it is absent or empty.</summary>
     public string? this[string name] => parameters.TryGetValue(name, out string? value) && value.Length > 0 ? value : null;
 
+    /// <summary>True if the call has a parameter, also an empty one.</summary>
+    public bool Has(string name) => parameters.ContainsKey(name);
+
+    /// <summary>A parameter that is one of some words; null if it is absent.</summary>
+    /// <exception cref="IamError">ValidationError.</exception>
+    public string? OneOf(string name, params string[] words) => this[name] is { } word && !words.Contains(word)
+        ? throw IamError.Invalid($"{name} must be one of: {string.Join(", ", words)}.")
+        : this[name];
+
     /// <exception cref="IamError">ValidationError.</exception>
     public string Needed(string name) => this[name] ?? throw IamError.Invalid($"{action} needs the parameter {name}.");
 
@@ -110,34 +125,73 @@ internal sealed class IamCall(Identities identities, IamCaller caller, string ac
     }
 
     /// <summary>The tags of a call.</summary>
-    /// <exception cref="IamError">ValidationError, LimitExceeded.</exception>
+    /// <exception cref="IamError">ValidationError, InvalidInput.</exception>
     public List<Pair> Tags()
     {
         var tags = new List<Pair>();
         for (int at = 1; parameters.TryGetValue($"Tags.member.{at}.Key", out string? key); at++)
             tags.Add(new Pair { Name = key, Value = parameters.GetValueOrDefault($"Tags.member.{at}.Value", "") });
-        if (tags.Exists(tag => tag.Name.Length is 0 or > 128 || tag.Value.Length > 256 || tag.Name.StartsWith("aws:", StringComparison.OrdinalIgnoreCase)))
-            throw IamError.Invalid("A tag must have a key of 1 to 128 characters that does not begin with aws:, and a value of at most 256.");
-        return tags.DistinctBy(tag => tag.Name.ToLowerInvariant()).Count() == tags.Count ? tags : throw IamError.Invalid("A tag is given twice.");
+        return IamText.Checked(tags);
     }
 
-    /// <summary>Denies unless the caller may do this action to a resource.</summary>
+    /// <summary>
+    /// Denies unless the caller may do this action to a resource. Tags for something new need the right to tag as well.
+    /// </summary>
     /// <exception cref="IamError">AccessDenied.</exception>
-    public void Require(string resource) => Require("iam:" + action, resource);
-
-    /// <summary>Denies unless the caller may do an action to a resource.</summary>
-    /// <exception cref="IamError">AccessDenied.</exception>
-    public void Require(string right, string resource)
+    public void Require(string resource)
     {
-        IsDecided = true;
-        if (_target.Length == 0)
-            _target = resource;
-        Decision decision = PolicyEngine.Decide(new AccessRequest(caller.Principal, right, resource, caller.Keys), new AccessTarget { Owner = Account });
-        if (!decision.IsAllowed)
-            throw IamError.Denied($"User: {caller.Principal.Arn} is not authorized to perform: {right} on resource: {resource}");
+        Require("iam:" + action, resource, new IamFacts(this));
+        if (IamFacts.CreatesWithTags(action) && Has("Tags.member.1.Key"))
+            Require("iam:Tag" + action["Create".Length..], resource, new IamFacts(this));
     }
 
-    /// <summary>The action needs no right: everybody may ask who he is.</summary>
+    /// <summary>Denies unless the caller may do this action to an identity under that ARN.</summary>
+    /// <param name="resource">The ARN.</param>
+    /// <param name="row">The identity; null if there is none.</param>
+    /// <exception cref="IamError">AccessDenied.</exception>
+    public async Task RequireAsync(string resource, IdentityRow? row)
+    {
+        string? boundary = row is not null && IamFacts.NeedsBoundary(action)
+            ? (await Boundaries.FindAsync(this, row)).ArnOf(row)
+            : null;
+        Require("iam:" + action, resource, new IamFacts(this, row, boundary));
+    }
+
+    /// <summary>Denies unless the policies allow a request.</summary>
+    /// <exception cref="IamError">AccessDenied.</exception>
+    public void Require(AccessRequest request, AccessTarget target)
+    {
+        if (!Decide(request, target).IsAllowed)
+            throw IamError.NotAuthorized(request.Principal, request.Action, request.Resource);
+    }
+
+    /// <summary>For an action that needs no right: denies if a policy denies it.</summary>
+    /// <exception cref="IamError">AccessDenied.</exception>
+    public void RequireNoDeny(string right, string resource, IRequestKeys keys)
+    {
+        var request = new AccessRequest(caller.Principal, right, resource, keys);
+        if (Decide(request, new AccessTarget { Owner = Account }).Reason == DecisionReason.ExplicitDeny)
+            throw IamError.NotAuthorized(caller.Principal, right, resource);
+    }
+
+    /// <summary>Refuses what older nodes would not heed.</summary>
+    /// <param name="level">The feature level from which all nodes do.</param>
+    /// <param name="what">The subject of a sentence.</param>
+    /// <exception cref="IamError">NotImplemented.</exception>
+    public void RequireLevel(uint level, string what)
+    {
+        if (identities.Store.FeatureLevel < level)
+        {
+            throw new IamError(
+                "NotImplemented", 501,
+                $"{what} needs feature level {level}. An administrator finishes the upgrade with 's3d admin upgrade finish'.");
+        }
+    }
+
+    /// <summary>The same call about the rows of another account, with a change of its own. "" is the list of accounts.</summary>
+    public IamCall In(string account) => new(identities, caller with { Account = account }, action, parameters, cancel);
+
+    /// <summary>The action needs no right, because only administrators of the cluster or the store itself can call it.</summary>
     /// <param name="target">What the audit calls the thing that is changed.</param>
     public void RequireNothing(string target = "") => (IsDecided, _target) = (true, target);
 
@@ -146,7 +200,7 @@ internal sealed class IamCall(Identities identities, IamCaller caller, string ac
     public async Task<IdentityRow> FindAsync(IdentityType kind, string name)
     {
         IdentityRow? row = await PeekAsync(kind, name);
-        Require(row is null ? Arns.Of(kind, Account, "/", name) : Arns.Of(row));
+        await RequireAsync(row is null ? Arns.Of(kind, Account, "/", name) : Arns.Of(row), row);
         return row ?? throw IamError.NoSuchEntity($"The {Arns.NameOf(kind)} {name}");
     }
 
@@ -164,8 +218,13 @@ internal sealed class IamCall(Identities identities, IamCaller caller, string ac
     }
 
     /// <summary>Identities by id; those that are gone are left out.</summary>
-    public Task<List<IdentityRow>> FindAsync(IdentityType kind, IEnumerable<string> ids)
-        => FindAsync([.. ids.Select(id => new IdentityName { Kind = kind, Id = id })]);
+    public async Task<List<IdentityRow>> FindAsync(IdentityType kind, IEnumerable<string> ids)
+    {
+        var found = new List<IdentityRow>();
+        foreach (string[] some in ids.Chunk(NamesAtOnce))
+            found.AddRange(await FindAsync([.. some.Select(id => new IdentityName { Kind = kind, Id = id })]));
+        return found;
+    }
 
     /// <summary>One page of the identities of a kind.</summary>
     public async Task<QueryResult> ListAsync(ListIdentities query)
@@ -213,6 +272,17 @@ internal sealed class IamCall(Identities identities, IamCaller caller, string ac
     public static string NewId(string prefix) => prefix + RandomNumberGenerator.GetString(UniqueCharacters, prefix.StartsWith("AKIA", StringComparison.Ordinal) ? 16 : 17);
 
     public static string Fold(string name) => name.ToLowerInvariant();
+
+    private void Require(string right, string resource, IamFacts facts)
+        => Require(new AccessRequest(caller.Principal, right, resource, facts), new AccessTarget { Owner = Account });
+
+    private Decision Decide(AccessRequest request, AccessTarget target)
+    {
+        IsDecided = true;
+        if (_target.Length == 0)
+            _target = request.Resource;
+        return PolicyEngine.Decide(request, target);
+    }
 
     private async Task<List<IdentityRow>> FindAsync(params IdentityName[] names)
     {

@@ -24,5 +24,13 @@ public sealed class IamError(string code, int status, string message) : Exceptio
 
     public static IamError Denied(string message) => new("AccessDenied", 403, message);
 
+    public static IamError NotAuthorized(PolicyPrincipal caller, string right, string resource)
+    {
+        string who = caller.Account.Length > 0 ? $"User: {caller.Arn}" : "The caller";
+        return Denied($"{who} is not authorized to perform: {right} on resource: {resource}");
+    }
+
+    public static IamError InvalidInput(string message) => new("InvalidInput", 400, message);
+
     public static IamError Malformed(PolicyException error) => new("MalformedPolicyDocument", 400, error.Message);
 }

@@ -26,7 +26,7 @@ internal sealed partial class IdentityDoor(Identities identities, Authenticator 
     private static readonly XNamespace Sts = "https://sts.amazonaws.com/doc/2011-06-15/";
 
     private readonly IamApi _api = new(identities);
-    private readonly StsActions _sts = new(identities, log);
+    private readonly StsActions _sts = new(new WebIdentities(identities.Store, identities.Time, log));
 
     /// <summary>True for a request that is for this door and no operation of S3.</summary>
     public static bool IsFor(HttpRequest request, RawTarget target, ResourceName name)
@@ -43,13 +43,17 @@ internal sealed partial class IdentityDoor(Identities identities, Authenticator 
             FrozenDictionary<string, string> form = Parse(target, body);
             string action = form.GetValueOrDefault("Action", "");
             RequestRecord.Of(http)?.Call = AuditedCall.OfIam(action, form);
-            bool isSts = StsActions.Names.Contains(action);
+            bool isSts = StsActions.Names.Contains(action)
+                || (form.GetValueOrDefault("Version") == StsActions.Version && !IamActions.All.ContainsKey(action));
             ns = isSts ? Sts : Iam;
+            if (isSts && !StsActions.Names.Contains(action))
+                throw new IamError("InvalidAction", 400,
+                    $"STS has no action {action} here. It has {string.Join(", ", StsActions.Names.Order())}.");
             AccessKey? key = StsActions.IsUnsigned(action) ? null : await AuthenticateAsync(http, target, body, isSts ? "sts" : "iam");
             RequestRecord.Of(http)?.Caller = key;
             IamCaller caller = CallerOf(http, key, id);
             object?[] content = isSts
-                ? await _sts.RunAsync(_api, caller, key, action, form, http.RequestAborted)
+                ? await _sts.RunAsync(_api, caller, action, form, http.RequestAborted)
                 : await _api.RunAsync(caller, action, form, http.RequestAborted);
             var answer = new XElement(action + "Response");
 
@@ -123,8 +127,11 @@ internal sealed partial class IdentityDoor(Identities identities, Authenticator 
     {
         foreach (XElement element in answer.DescendantsAndSelf())
             element.Name = ns + element.Name.LocalName;
+        foreach (XText part in answer.DescendantNodes().OfType<XText>())
+            part.Value = IamText.ForXml(part.Value);
         using var text = new MemoryStream();
-        await using (XmlWriter writer = XmlWriter.Create(text, new XmlWriterSettings { Async = true, OmitXmlDeclaration = true, CheckCharacters = false, Encoding = new UTF8Encoding(false) }))
+        await using (XmlWriter writer = XmlWriter.Create(
+            text, new XmlWriterSettings { Async = true, OmitXmlDeclaration = true, Encoding = new UTF8Encoding(false) }))
             answer.Save(writer);
         http.Response.StatusCode = status;
         http.Response.ContentType = "text/xml";
@@ -142,7 +149,11 @@ internal sealed partial class IdentityDoor(Identities identities, Authenticator 
     private IamCaller CallerOf(HttpContext http, AccessKey? key, string id)
     {
         PolicyPrincipal principal = key?.Principal ?? PolicyPrincipal.Anonymous;
-        return new IamCaller(principal, principal.Account, principal.Arn, GeneralFacts.AddressOf(http) ?? "", id, new Facts(http, identities.Time, region));
+        return new IamCaller(principal, principal.Account, principal.Arn, GeneralFacts.AddressOf(http) ?? "", id,
+            new Facts(http, identities.Time, region))
+        {
+            Key = key,
+        };
     }
 
     private sealed class Facts(HttpContext http, TimeProvider time, string region) : IRequestKeys

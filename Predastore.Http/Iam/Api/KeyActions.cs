@@ -3,6 +3,7 @@ using System.Text;
 using System.Xml.Linq;
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
+using Predastore.Http.Auth;
 
 namespace Predastore.Http.Iam.Api;
 
@@ -20,28 +21,26 @@ internal static class KeyActions
         ["CreateAccessKey"] = CreateAsync,
         ["ListAccessKeys"] = async call =>
         {
-            IdentityRow owner = await OwnerAsync(call);
+            IdentityRow owner = await UserActions.CallerOrNamedAsync(call);
             return Paging.List(call, "AccessKeyMetadata", await call.KeysOfAsync(owner.Id), key => Content(key, owner));
         },
         ["UpdateAccessKey"] = async call =>
         {
             (_, IdentityRow key) = await FindAsync(call);
-            key.Inactive = call.Needed("Status") switch
-            {
-                "Active" => false,
-                "Inactive" => true,
-                _ => throw IamError.Invalid("Status must be Active or Inactive."),
-            };
-            call.Put(key);
+            SetStatus(call, key);
             return [];
         },
         ["GetAccessKeyLastUsed"] = async call =>
         {
             string id = call.Needed("AccessKeyId");
-            IdentityRow key = (await call.FindAsync(IdentityType.IdentityKey, [id])).Find(row => row.Account == call.Account)
-                ?? throw IamError.NoSuchEntity($"The Access Key with id {id}");
-            IdentityRow? user = (await call.FindAsync(IdentityType.IdentityUser, [key.Owner])).FirstOrDefault();
-            call.Require(user is null ? Arns.Of(IdentityType.IdentityAccount, call.Account, "", call.Account) : Arns.Of(user));
+            IdentityRow? key = (await call.FindAsync(IdentityType.IdentityKey, [id])).Find(row => row.Account == call.Account);
+            IdentityRow? user = key is null
+                ? null
+                : (await call.FindAsync(IdentityType.IdentityUser, [key.Owner])).FirstOrDefault();
+            await call.RequireAsync(
+                user is null ? Arns.Of(IdentityType.IdentityAccount, call.Account, "", call.Account) : Arns.Of(user), user);
+            if (key is null)
+                throw IamError.NoSuchEntity($"The Access Key with id {id}");
             return
             [
                 IamXml.Text("UserName", user?.Name),
@@ -72,6 +71,18 @@ internal static class KeyActions
         return (key, secret);
     }
 
+    /// <summary>
+    /// Disables or enables a key, as <c>Status</c> says. The sessions of a disabled key do not come back with it.
+    /// </summary>
+    /// <exception cref="IamError">ValidationError.</exception>
+    public static void SetStatus(IamCall call, IdentityRow key)
+    {
+        key.Inactive = (call.OneOf("Status", "Active", "Inactive") ?? call.Needed("Status")) == "Inactive";
+        if (key.Inactive && call.Identities.Store.FeatureLevel >= Feature.SessionFacts)
+            SessionGrounds.End(key, call.NowMs);
+        call.Put(key);
+    }
+
     /// <summary>Refuses a key of another store that could not work here.</summary>
     /// <exception cref="IamError">ValidationError, EntityAlreadyExists.</exception>
     public static void CheckImported(IamCall call, string id, string secret)
@@ -93,28 +104,32 @@ internal static class KeyActions
 
     private static async Task<object?[]> CreateAsync(IamCall call)
     {
-        IdentityRow owner = await OwnerAsync(call);
-        if (call.Caller.Principal.SessionPolicies is not null)
-            throw IamError.Denied("The key or session that signed this call may do less than its user. It cannot make a key that may do more.");
-        if ((await call.KeysOfAsync(owner.Id)).Count >= KeysMax)
-            throw IamError.Limit($"Cannot exceed quota for AccessKeysPerUser: {KeysMax}");
+        IdentityRow owner = await UserActions.CallerOrNamedAsync(call);
+        List<IdentityRow> keys = await call.KeysOfAsync(owner.Id);
         (IdentityRow key, string secret) = New(call, owner);
+        if (call.Caller.Key is { } maker)
+            KeepInside(key, maker, keys.Find(own => own.Id == maker.Id));
+        if (keys.Count >= KeysMax)
+            throw IamError.Limit($"Cannot exceed quota for AccessKeysPerUser: {KeysMax}");
         call.Put(key);
         return [new XElement("AccessKey", Content(key, owner), new XElement("SecretAccessKey", secret))];
     }
 
-    // Keys of the root are the root's alone: nobody gets to be the account by the right to make keys.
-    private static async Task<IdentityRow> OwnerAsync(IamCall call)
+    // A key passes its policy and its end on to a new key of the same owner. A key of another owner could do more.
+    private static void KeepInside(IdentityRow key, AccessKey maker, IdentityRow? sibling)
     {
-        IdentityRow owner = await UserActions.CallerOrNamedAsync(call);
-        if (owner.Kind == IdentityType.IdentityAccount && call.Caller.Principal.Kind != Policies.PrincipalKind.Root)
-            throw IamError.Denied("Only the root of an account may see and change its own keys.");
-        return owner;
+        if (maker.Session is { Kind: not IdentityType.IdentityRole })
+            throw IamError.Denied("A session of a user or root cannot make a lasting key. Sign with a lasting key.");
+        if (sibling is not null)
+            (key.Document, key.ExpiresMs) = (sibling.Document, sibling.ExpiresMs);
+        else if (maker.Principal.SessionPolicies is not null)
+            throw IamError.Denied(
+                "The key or session that signed this call has a policy. It cannot make a key for somebody else.");
     }
 
     private static async Task<(IdentityRow Owner, IdentityRow Key)> FindAsync(IamCall call)
     {
-        IdentityRow owner = await OwnerAsync(call);
+        IdentityRow owner = await UserActions.CallerOrNamedAsync(call);
         string id = call.Needed("AccessKeyId");
         return (owner, (await call.FindAsync(IdentityType.IdentityKey, [id])).Find(key => key.Owner == owner.Id)
             ?? throw IamError.NoSuchEntity($"The Access Key with id {id}"));

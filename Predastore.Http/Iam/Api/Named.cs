@@ -6,8 +6,6 @@ namespace Predastore.Http.Iam.Api;
 /// <summary>What users, groups, roles and policies have in common: names, paths, tags.</summary>
 internal static class Named
 {
-    private const int TagsMax = 50;
-
     /// <exception cref="IamError">EntityAlreadyExists.</exception>
     public static async Task RequireFreeAsync(IamCall call, IdentityType kind, string name)
     {
@@ -30,7 +28,7 @@ internal static class Named
         IdentityRow row = await call.FindAsync(kind, call.Needed(parameter));
         string name = call[newParameter] is null ? row.Name : call.NeededName(newParameter, max);
         string path = call["NewPath"] is null ? row.Path : call.Path("NewPath");
-        call.Require(Arns.Of(kind, call.Account, path, name));
+        await call.RequireAsync(Arns.Of(kind, call.Account, path, name), row);
         if (IamCall.Fold(name) != row.Folded)
             await RequireFreeAsync(call, kind, name);
         (row.Name, row.Path) = (name, path);
@@ -50,8 +48,8 @@ internal static class Named
                 row.Tags.Add(tag);
             }
 
-            if (row.Tags.Count > TagsMax)
-                throw IamError.Limit($"Cannot have more than {TagsMax} tags.");
+            if (row.Tags.Count > IamText.TagsMax)
+                throw IamError.Limit($"Cannot have more than {IamText.TagsMax} tags.");
             call.Put(row);
             return [];
         });
@@ -70,11 +68,6 @@ internal static class Named
                 tag => new object[] { new XElement("Key", tag.Name), new XElement("Value", tag.Value) });
         });
     }
-
-    /// <summary>The boundary of a user or role; null for none.</summary>
-    public static XElement? Boundary(IdentityRow row) => row.Boundary.Length == 0 ? null : new XElement(
-        "PermissionsBoundary", new XElement("PermissionsBoundaryType", "Policy"),
-        new XElement("PermissionsBoundaryArn", BuiltInPolicies.Find(row.Boundary)?.Arn ?? row.Boundary));
 
     private static void Remove(IdentityRow row, string key)
     {

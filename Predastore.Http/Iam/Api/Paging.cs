@@ -10,33 +10,42 @@ internal static class Paging
     private const int PageDefault = 100;
     private const int PageMax = 1000;
 
-    /// <summary>A page of the rows of a kind whose path begins as the call says.</summary>
-    public static async Task<object[]> ListAsync(
-        IamCall call, string name, ListIdentities query, Func<IdentityRow, object?> show, Func<IdentityRow, bool>? fits = null)
+    /// <summary>A page of the rows of a kind whose path begins as the call says, and the elements that end it.</summary>
+    public static async Task<(List<IdentityRow> Page, IEnumerable<XElement> End)> PageAsync(IamCall call, IdentityType kind)
     {
         int limit = call.Number("MaxItems", PageDefault, 1, PageMax);
-        string path = call["PathPrefix"] ?? "/";
-        query.After = call["Marker"] is { } marker ? Read(marker) : "";
+        var query = new ListIdentities { Kind = kind, After = call["Marker"] is { } marker ? Read(marker) : "" };
         var rows = new List<IdentityRow>();
         QueryResult page;
         do
         {
             query.Limit = (uint)(limit - rows.Count);
             page = await call.ListAsync(query);
-            rows.AddRange(page.Identities.Where(row => (row.Path.Length == 0 || row.Path.StartsWith(path, StringComparison.Ordinal)) && (fits is null || fits(row))));
+            rows.AddRange(page.Identities.Where(row => HasPath(call, row)));
             query.After = page.NextAfter;
         }
         while (page.Truncated && rows.Count < limit);
-        return [IamXml.List(name, rows, show), .. End(page.Truncated ? page.NextAfter : null)];
+        return (rows, End(page.Truncated ? page.NextAfter : null));
     }
+
+    /// <summary>True if the path of a row begins as <c>PathPrefix</c> says.</summary>
+    public static bool HasPath(IamCall call, IdentityRow row)
+        => row.Path.Length == 0 || row.Path.StartsWith(call["PathPrefix"] ?? "/", StringComparison.Ordinal);
 
     /// <summary>A page of what is there in whole.</summary>
     public static object[] List<T>(IamCall call, string name, IReadOnlyList<T> all, Func<T, object?> show)
     {
+        (T[] page, IEnumerable<XElement> end) = Cut(call, all);
+        return [IamXml.List(name, page, show), .. end];
+    }
+
+    /// <summary>The items of that page, and the elements that end it.</summary>
+    public static (T[] Page, IEnumerable<XElement> End) Cut<T>(IamCall call, IReadOnlyList<T> all)
+    {
         int limit = call.Number("MaxItems", PageDefault, 1, PageMax);
         int from = call["Marker"] is { } marker && int.TryParse(Read(marker), out int at) && at >= 0 ? Math.Min(at, all.Count) : 0;
         int end = Math.Min(all.Count, from + limit);
-        return [IamXml.List(name, all.Skip(from).Take(end - from), show), .. End(end < all.Count ? $"{end}" : null)];
+        return ([.. all.Skip(from).Take(end - from)], End(end < all.Count ? $"{end}" : null));
     }
 
     private static IEnumerable<XElement> End(string? next)

@@ -12,13 +12,19 @@ internal static class PolicyActions
     private const int NameMax = 128;
     private const int VersionsMax = 5;
 
+    /// <summary>Of all versions of a policy, with their white space: they are one row.</summary>
+    private const int VersionsBytesMax = 192 << 10;
+
+    private const string AsPermissions = "PermissionsPolicy", AsBoundary = "PermissionsBoundary";
+
     public static readonly IReadOnlyDictionary<string, IamAction> All = new Dictionary<string, IamAction>
     {
         ["CreatePolicy"] = CreateAsync,
         ["GetPolicy"] = async call =>
         {
             IdentityRow policy = await NamedAsync(call);
-            return [new XElement("Policy", await ContentAsync(call, policy), policy.Tags.Count > 0 ? IamXml.Tags(policy.Tags) : null)];
+            object?[] content = Content(policy, await UsersAsync(call, policy.Id));
+            return [new XElement("Policy", content, policy.Tags.Count > 0 ? IamXml.Tags(policy.Tags) : null)];
         },
         ["DeletePolicy"] = async call =>
         {
@@ -31,18 +37,7 @@ internal static class PolicyActions
             return [];
         },
         ["ListPolicies"] = ListAsync,
-        ["ListEntitiesForPolicy"] = async call =>
-        {
-            IdentityRow policy = await NamedAsync(call);
-            List<IdentityRow> users = await UsersAsync(call, policy.Id);
-            string? filter = call["EntityFilter"];
-            return [Of("PolicyGroups", "Group", IdentityType.IdentityGroup), Of("PolicyUsers", "User", IdentityType.IdentityUser),
-                Of("PolicyRoles", "Role", IdentityType.IdentityRole), IamXml.Flag("IsTruncated", false)];
-
-            XElement Of(string name, string kind, IdentityType type) => IamXml.List(
-                name, users.Where(row => row.Kind == type && (filter is null || filter == kind)),
-                row => new object[] { new XElement(kind + "Name", row.Name), new XElement(kind + "Id", row.Id) });
-        },
+        ["ListEntitiesForPolicy"] = ListEntitiesAsync,
         ["CreatePolicyVersion"] = async call =>
         {
             IdentityRow policy = await OwnAsync(call);
@@ -50,6 +45,13 @@ internal static class PolicyActions
                 throw IamError.Limit("A managed policy can have up to 5 versions. Before you create a new version, you must delete an existing version.");
             var version = new PolicyVersion { Number = ++policy.LastVersion, CreatedMs = call.NowMs, Text = Checked(call.Needed("PolicyDocument"), PolicyKind.Identity) };
             policy.Versions.Add(version);
+            if (SizeOf(policy) is > VersionsBytesMax and int size)
+            {
+                throw IamError.Limit(
+                    $"The versions of {policy.Name} would have {size} bytes, and {VersionsBytesMax} are allowed. "
+                    + "Delete a version first, or leave out the white space.");
+            }
+
             if (call["SetAsDefault"] == "true")
                 policy.DefaultVersion = version.Number;
             call.Put(policy);
@@ -113,10 +115,10 @@ internal static class PolicyActions
         }
     }
 
-    /// <summary>Puts a new text in force. If the policy has too many versions, the oldest one goes.</summary>
+    /// <summary>Puts a new text in force. If the policy has too many versions, or too large ones, the oldest go.</summary>
     public static void Renew(IdentityRow policy, ByteString text, long nowMs)
     {
-        if (policy.Versions.Count >= VersionsMax)
+        while (policy.Versions.Count >= VersionsMax || SizeOf(policy) + text.Length > VersionsBytesMax)
             policy.Versions.Remove(policy.Versions.First(version => version.Number != policy.DefaultVersion));
         policy.Versions.Add(new PolicyVersion { Number = ++policy.LastVersion, CreatedMs = nowMs, Text = text });
         policy.DefaultVersion = policy.LastVersion;
@@ -125,9 +127,12 @@ internal static class PolicyActions
     private static async Task<IdentityRow> NamedAsync(IamCall call)
     {
         string arn = call.Needed("PolicyArn");
-        call.Require(arn);
-        return await Attachments.FindPolicyAsync(call, arn);
+        IdentityRow? policy = await Attachments.PeekPolicyAsync(call, arn);
+        await call.RequireAsync(arn, policy);
+        return policy ?? throw IamError.NoSuchEntity($"Policy {arn}");
     }
+
+    private static int SizeOf(IdentityRow policy) => policy.Versions.Sum(version => version.Text.Length);
 
     private static async Task<object?[]> CreateAsync(IamCall call)
     {
@@ -135,31 +140,49 @@ internal static class PolicyActions
         call.Require(Arns.Of(IdentityType.IdentityPolicy, call.Account, path, name));
         await Named.RequireFreeAsync(call, IdentityType.IdentityPolicy, name);
         IdentityRow policy = call.New(IdentityType.IdentityPolicy, "ANPA", name);
-        (policy.Path, policy.Description) = (path, call["Description"] ?? "");
+        (policy.Path, policy.Description) = (path, call.Description());
         (policy.DefaultVersion, policy.LastVersion) = (1, 1);
         policy.Versions.Add(new PolicyVersion { Number = 1, CreatedMs = call.NowMs, Text = Checked(call.Needed("PolicyDocument"), PolicyKind.Identity) });
         policy.Tags.AddRange(call.Tags());
         call.Put(policy);
-        return [new XElement("Policy", Content(policy, 0), policy.Tags.Count > 0 ? IamXml.Tags(policy.Tags) : null)];
+        return [new XElement("Policy", Content(policy, []), policy.Tags.Count > 0 ? IamXml.Tags(policy.Tags) : null)];
     }
 
     private static async Task<object?[]> ListAsync(IamCall call)
     {
         call.Require(Arns.Of(IdentityType.IdentityPolicy, call.Account, "/", ""));
-        string scope = call["Scope"] ?? "All";
-        bool attached = call["OnlyAttached"] == "true";
-        Dictionary<string, int> counts = await CountsAsync(call);
+        string scope = call.OneOf("Scope", "All", "AWS", "Local") ?? "All";
+        string? usage = call.OneOf("PolicyUsageFilter", AsPermissions, AsBoundary);
+        bool onlyUsed = usage is not null || call["OnlyAttached"] == "true";
+        List<IdentityRow> users = await UsersAsync(call, "");
         List<IdentityRow> all = scope == "AWS" ? [] : await call.ReferringAsync(IdentityType.IdentityPolicy, "");
         if (scope != "Local")
             all.AddRange(BuiltInPolicies.All.Select(Attachments.RowOf));
-        string path = call["PathPrefix"] ?? "/";
-        return Paging.List(call, "Policies", [.. all.Where(row => row.Path.StartsWith(path, StringComparison.Ordinal) && (!attached || counts.ContainsKey(row.Id)))],
-            row => Content(row, counts.GetValueOrDefault(row.Id)));
+        all.RemoveAll(policy => !Paging.HasPath(call, policy) || (onlyUsed && !users.Exists(user => Uses(user, policy, usage))));
+        return Paging.List(call, "Policies", all, policy => Content(policy, users));
     }
 
-    // How many users, groups and roles have each policy.
-    private static async Task<Dictionary<string, int>> CountsAsync(IamCall call)
-        => (await UsersAsync(call, "")).SelectMany(row => row.Policies).GroupBy(id => id).ToDictionary(group => group.Key, group => group.Count());
+    private static async Task<object?[]> ListEntitiesAsync(IamCall call)
+    {
+        IdentityRow policy = await NamedAsync(call);
+        string? kind = call.OneOf("EntityFilter", "User", "Role", "Group", "LocalManagedPolicy", "AWSManagedPolicy");
+        string? usage = call.OneOf("PolicyUsageFilter", AsPermissions, AsBoundary);
+        List<IdentityRow> users = await UsersAsync(call, policy.Id);
+        users.RemoveAll(row => !Uses(row, policy, usage) || !Paging.HasPath(call, row) || (kind is not null && !Is(row, kind)));
+        (IdentityRow[] page, IEnumerable<XElement> end) = Paging.Cut(call, users);
+        return [Of("Group"), Of("User"), Of("Role"), .. end];
+
+        XElement Of(string name) => IamXml.List(
+            $"Policy{name}s", page.Where(row => Is(row, name)),
+            row => new object[] { new XElement(name + "Name", row.Name), new XElement(name + "Id", row.Id) });
+
+        static bool Is(IdentityRow row, string name)
+            => string.Equals(Arns.NameOf(row.Kind), name, StringComparison.OrdinalIgnoreCase);
+    }
+
+    // Without a usage, either counts.
+    private static bool Uses(IdentityRow row, IdentityRow policy, string? usage)
+        => (usage != AsBoundary && row.Policies.Contains(policy.Id)) || (usage != AsPermissions && row.Boundary == policy.Id);
 
     private static async Task<List<IdentityRow>> UsersAsync(IamCall call, string policy)
     {
@@ -169,14 +192,13 @@ internal static class PolicyActions
         return found;
     }
 
-    private static async Task<object?[]> ContentAsync(IamCall call, IdentityRow policy)
-        => Content(policy, (await UsersAsync(call, policy.Id)).Count(row => row.Policies.Contains(policy.Id)));
-
-    private static object?[] Content(IdentityRow policy, int attachments) =>
+    private static object?[] Content(IdentityRow policy, List<IdentityRow> users) =>
     [
         new XElement("PolicyName", policy.Name), new XElement("PolicyId", policy.Id), new XElement("Arn", Attachments.ArnOf(policy)),
-        new XElement("Path", policy.Path), new XElement("DefaultVersionId", $"v{policy.DefaultVersion}"), new XElement("AttachmentCount", attachments),
-        new XElement("PermissionsBoundaryUsageCount", 0), IamXml.Flag("IsAttachable", true), IamXml.Text("Description", policy.Description),
+        new XElement("Path", policy.Path), new XElement("DefaultVersionId", $"v{policy.DefaultVersion}"),
+        new XElement("AttachmentCount", users.Count(user => Uses(user, policy, AsPermissions))),
+        new XElement("PermissionsBoundaryUsageCount", users.Count(user => Uses(user, policy, AsBoundary))),
+        IamXml.Flag("IsAttachable", true), IamXml.Text("Description", policy.Description),
         IamXml.Time("CreateDate", policy.CreatedMs), IamXml.Time("UpdateDate", policy.Versions.Max(version => version.CreatedMs)),
     ];
 

@@ -26,9 +26,7 @@ internal static class ShortActions
         },
         ["SetKeyStatus"] = async call =>
         {
-            IdentityRow key = await KeyAsync(call);
-            key.Inactive = call.Needed("Status") == "Inactive";
-            call.Put(key);
+            KeyActions.SetStatus(call, await KeyAsync(call));
             return [];
         },
         ["AddGroup"] = async call =>
@@ -38,9 +36,9 @@ internal static class ShortActions
             await Named.RequireFreeAsync(call, IdentityType.IdentityGroup, name);
             IdentityRow group = call.New(IdentityType.IdentityGroup, "AGPA", name);
             group.Path = "/";
-            await GiveRightsAsync(call, group);
+            XElement remarks = await GiveRightsAsync(call, group);
             call.Put(group);
-            return [];
+            return [remarks];
         },
         ["RemoveGroup"] = async call =>
         {
@@ -58,9 +56,9 @@ internal static class ShortActions
         ["GrantRights"] = async call =>
         {
             IdentityRow row = await HolderAsync(call);
-            await GiveRightsAsync(call, row);
+            XElement remarks = await GiveRightsAsync(call, row);
             call.Put(row);
-            return [];
+            return [remarks];
         },
         ["RevokePolicy"] = async call =>
         {
@@ -84,11 +82,11 @@ internal static class ShortActions
         user.Path = "/";
         foreach (string group in call.Members("Groups"))
             user.Groups.Add((await call.PeekAsync(IdentityType.IdentityGroup, group) ?? throw IamError.NoSuchEntity($"The group {group}")).Id);
-        await GiveRightsAsync(call, user);
+        XElement remarks = await GiveRightsAsync(call, user);
         call.Put(user);
         (IdentityRow key, string secret) = KeyActions.New(call, user);
         call.Put(key);
-        return Secret(name, key, secret);
+        return [.. Secret(name, key, secret), remarks];
     }
 
     private static async Task<object?[]> RemoveUserAsync(IamCall call)
@@ -113,7 +111,7 @@ internal static class ShortActions
         if (id is not null && (await call.FindAsync(IdentityType.IdentityKey, [id])).Count > 0)
             throw IamError.Exists($"The access key {id}");
         (IdentityRow key, string secret) = KeyActions.New(call, owner, id, given);
-        key.Description = call["Description"] ?? "";
+        key.Description = call.Description();
         if (Buckets(call) is { } policy)
             key.Document = policy;
         call.Put(key);
@@ -126,7 +124,7 @@ internal static class ShortActions
     private static async Task<IdentityRow> KeyAsync(IamCall call)
     {
         string id = call.Needed("AccessKeyId");
-        call.RequireNothing();
+        call.RequireNothing($"access key {id}");
         return (await call.FindAsync(IdentityType.IdentityKey, [id])).Find(key => key.Account == call.Account)
             ?? throw IamError.NoSuchEntity($"The access key {id} in account {call.Account}");
     }
@@ -142,21 +140,32 @@ internal static class ShortActions
         return await call.PeekAsync(IdentityType.IdentityPolicy, name) ?? await Attachments.FindPolicyAsync(call, Arns.BuiltInPolicy + name);
     }
 
-    private static async Task GiveRightsAsync(IamCall call, IdentityRow row)
+    // Returns what the policies that it attaches say in vain.
+    private static async Task<XElement> GiveRightsAsync(IamCall call, IdentityRow row)
     {
-        foreach (string policy in call.Members("Policies"))
+        var policies = new List<IdentityRow>();
+        foreach (string name in call.Members("Policies"))
+            policies.Add(await PolicyAsync(call, name));
+        row.Policies.AddRange([.. policies.Select(policy => policy.Id).Except(row.Policies)]);
+
+        NamedPolicy? old = row.Inline.FirstOrDefault(inline => inline.Name == BucketRights);
+        if (Buckets(call, old) is { } text)
         {
-            if (await PolicyAsync(call, policy) is var found && !row.Policies.Contains(found.Id))
-                row.Policies.Add(found.Id);
+            if (old is null)
+                row.Inline.Add(new NamedPolicy { Name = BucketRights, Text = text });
+            else
+                old.Text = text;
         }
 
-        if (Buckets(call, row.Inline.FirstOrDefault(inline => inline.Name == BucketRights)) is not { } text)
-            return;
-        if (row.Inline.FirstOrDefault(inline => inline.Name == BucketRights) is { } old)
-            old.Text = text;
-        else
-            row.Inline.Add(new NamedPolicy { Name = BucketRights, Text = text });
+        return Remarks(policies);
     }
+
+    private static XElement Remarks(params IEnumerable<IdentityRow> policies) => IamXml.List(
+        "Remarks",
+        policies.SelectMany(
+            policy => PolicyRules.FindIdle(PolicyTexts.Read(PolicyTexts.Default(policy).Text.Span, PolicyKind.Identity))
+            .Select(remark => $"{remark.Text} ({policy.Name}, line {remark.Place.Line}, column {remark.Place.Column})")),
+        remark => remark);
 
     // A policy for the buckets that the call names, and for those of the policy before; null if it names none.
     private static ByteString? Buckets(IamCall call, NamedPolicy? before = null)
@@ -215,7 +224,6 @@ internal static class ShortActions
         ByteString text = PolicyActions.Checked(call.Needed("PolicyDocument"), PolicyKind.Identity);
         PolicyActions.Renew(policy, text, call.NowMs);
         call.Put(policy);
-        IReadOnlyList<PolicyRemark> idle = PolicyRules.FindIdle(PolicyDocument.Parse(text.Span, PolicyKind.Identity));
-        return [new XElement("Arn", Arns.Of(policy)), IamXml.List("Remarks", idle, remark => remark.ToString())];
+        return [new XElement("Arn", Arns.Of(policy)), Remarks(policy)];
     }
 }

@@ -5,7 +5,7 @@ using static Predastore.Host.Commands.Admin.Identities.IdentityVerb;
 
 namespace Predastore.Host.Commands.Admin.Identities;
 
-/// <summary><c>s3d admin account, user, key, group, policy</c>: who may use the store.</summary>
+/// <summary><c>s3d admin account, user, key, session, group, policy</c>: who may use the store.</summary>
 internal static class IdentityCommands
 {
     public static IEnumerable<Command> Create(CommandContext context)
@@ -20,7 +20,8 @@ internal static class IdentityCommands
             Make("public-access", "Block public access to all buckets of an account, whatever their settings say, or let the buckets decide.", "SetPublicAccess",
                 [(Needed("--id", "The account.", "ID"), "AccountId"), (Needed("--block", "all or none.", "WHAT"), "Block")],
                 Done("It applies from the next request on.")).Create(context),
-            Make("remove", "Remove an account that has no buckets and no users.", "DeleteAccount",
+            Make("remove", "Remove an account that has no buckets and no users. Its keys and sessions stop working.",
+                "DeleteAccount",
                 [(Needed("--id", "The account.", "ID"), "AccountId")], Done("The account is removed.")).Create(context),
         };
         yield return new Command("user", "The users of an account.")
@@ -36,13 +37,25 @@ internal static class IdentityCommands
             Make("list", "List the keys of a user.", "ListAccessKeys", [(Optional("--user", "The user. Without it, the keys of the account itself."), "UserName")],
                 Table("AccessKeyMetadata", ("Access key", "AccessKeyId"), ("Status", "Status"), ("Created", "CreateDate"), ("Last used", "LastUsed"), ("Description", "Description"))).Create(context),
             Make("add", "Add a key and show its secret. With --may-read or --may-write the key may do less than its user.", "AddKey",
-                [(Optional("--user", "The user. Without it, the key may do everything in the account."), "UserName"), .. Rights(),
+                [(Optional("--user", "The user. Without it, the key is one of the account's root."), "UserName"), .. Rights(),
                     (Optional("--description", "What the key is for.", "TEXT"), "Description"),
                     (Optional("--id", "The id of a key that programs use already. It needs --secret-file.", "ID"), "AccessKeyId"),
                     (new Option<FileInfo>("--secret-file") { Description = "The secret of that key.", HelpName = "FILE" }, "SecretAccessKey")], ShowKey).Create(context),
             Make("disable", "Stop a key at once. It can be enabled again.", "SetKeyStatus", [(Id(), "AccessKeyId")], Done("The key is disabled."), ("Status", "Inactive")).Create(context),
             Make("enable", "Let a disabled key work again.", "SetKeyStatus", [(Id(), "AccessKeyId")], Done("The key is enabled."), ("Status", "Active")).Create(context),
             Make("remove", "Remove a key. It stops working at once.", "RemoveKey", [(Id(), "AccessKeyId")], Done("The key is removed.")).Create(context),
+            Make("review", "List the keys of all accounts that could do more in version 0.2.0 than they were given.",
+                "ListKeysToReview", [],
+                ShowReview).Create(context),
+        };
+        yield return new Command("session", "Temporary credentials from STS.")
+        {
+            Make("end", "End all sessions of a user, a role or a root, and the sessions that were made with them.", "EndSessions",
+                [
+                    (Optional("--user", "The user."), "UserName"), (Optional("--role", "The role."), "RoleName"),
+                    (new Option<bool>("--root") { Description = "The root of the account." }, "Root"),
+                ],
+                Done("The sessions are ended. Whoever still has a key can get a new one.")).Create(context),
         };
         yield return new Command("group", "Groups of users that share policies.")
         {
@@ -59,7 +72,7 @@ internal static class IdentityCommands
                 Table("Policies", ("Policy", "PolicyName"), ("Used by", "AttachmentCount"), ("ARN", "Arn")), ("MaxItems", "1000")).Create(context),
             Make("set", "Add a policy, or give it a new text. The text applies from the next request on.", "SetPolicy",
                 [(Needed("--name", "The policy."), "PolicyName"), (new Option<FileInfo>("--file") { Description = "The policy as JSON.", HelpName = "FILE", Required = true }, "PolicyDocument")],
-                ShowRemarks).Create(context),
+                (console, result) => console.MarkupLineInterpolated($"{result["Arn"]?.ToString()} is in force.")).Create(context),
             Make("grant", "Give a user or group permissions besides those it has.", "GrantRights", [.. Holder(), .. Rights(), (Policies(), "Policies")], Done("Granted. It applies from the next request on.")).Create(context),
             Make("revoke", "Take a policy away from a user or group.", "RevokePolicy", [.. Holder(), (Needed("--policy", "The policy. What --may-read and --may-write gave is in bucket-rights."), "PolicyName")],
                 Done("Revoked. It applies from the next request on.")).Create(context),
@@ -75,10 +88,20 @@ internal static class IdentityCommands
 
     private static (Option Flag, string Parameter)[] Holder() => [(Optional("--user", "The user."), "UserName"), (Optional("--group", "The group, instead of a user."), "GroupName")];
 
-    private static void ShowRemarks(IAnsiConsole console, JsonObject result)
+    // Sentences do not fit the columns of a table.
+    private static void ShowReview(IAnsiConsole console, JsonObject result)
     {
-        console.MarkupLineInterpolated($"{result["Arn"]?.ToString()} is in force.");
-        foreach (JsonNode? remark in result["Remarks"]?.AsArray() ?? [])
-            console.MarkupLineInterpolated($"[yellow]! {remark?.ToString()}[/]");
+        JsonArray keys = result["Keys"]?.AsArray() ?? [];
+        foreach (JsonObject key in keys.OfType<JsonObject>())
+        {
+            string owner = key["UserName"] is { } user ? $"user {user}" : "the root";
+            console.WriteLine($"{key["AccessKeyId"]} of {owner} in account {key["AccountId"]}");
+            console.WriteLine(
+                $"  {key["Status"]}, made {key["CreateDate"]}, last used {key["LastUsed"] ?? "never, or not yet noted"}");
+            console.WriteLine($"  {key["Reason"]}");
+            console.WriteLine($"  {key["Advice"]}");
+        }
+
+        console.WriteLine(keys.Count == 0 ? "No key needs a review." : $"Keys to review: {keys.Count}.");
     }
 }

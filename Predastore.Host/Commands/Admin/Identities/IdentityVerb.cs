@@ -43,7 +43,12 @@ internal static class IdentityVerb
                     Add(values, parameter, flag, result);
                 return new IdentityCall { Account = result.GetValue(account), Action = action, Parameters = values };
             },
-            Show = (console, answer) => show(console, answer.Result),
+            Show = (console, answer) =>
+            {
+                show(console, answer.Result);
+                foreach (JsonNode? remark in answer.Result["Remarks"]?.AsArray() ?? [])
+                    console.MarkupLineInterpolated($"[yellow]! {remark?.ToString()}[/]");
+            },
         };
     }
 
@@ -109,6 +114,9 @@ internal static class IdentityVerb
                 break;
             case Option<FileInfo> file when result.GetValue(file) is { } path:
                 values[parameter] = ReadFile(path).TrimEnd('\n');
+                break;
+            case Option<bool> given when result.GetValue(given):
+                values[parameter] = "true";
                 break;
             case Option<string> one when result.GetValue(one) is { } value:
                 values[parameter] = value;
