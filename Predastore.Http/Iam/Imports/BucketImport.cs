@@ -2,6 +2,8 @@ using System.Text;
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Admin.Identities;
+using Predastore.Http.Encryption;
+using Predastore.Http.Encryption.Vault;
 using Predastore.Http.Operations;
 using Predastore.Http.Protocol;
 using Predastore.Http.Rights;
@@ -61,6 +63,9 @@ internal sealed class BucketImport(Identities identities, string region, string 
                 : throw S3Error.NotImplemented.Because("This store has no such setting."));
         }
 
+        if (update.PutDocuments.TryGetValue(BucketRules.EncryptionSettings, out ByteString? encryption)
+            && await KeyFaultAsync(DefaultEncryption.Read(encryption.ToByteArray()).KeyId, cancel) is { } fault)
+            losses.Add(ImportResult.Of(item, ImportOutcome.Lost, fault));
         if (item.QuotaBytes > 0 && item.QuotaBytes != bucket.Quota?.Bytes)
         {
             update.Quota = new Quota { Bytes = item.QuotaBytes, Objects = bucket.Quota?.Objects ?? 0 };
@@ -88,6 +93,19 @@ internal sealed class BucketImport(Identities identities, string region, string 
             update = await BucketPolicies.PutAsync(identities, identities.Store, _rules, bucket, text, locksOutRoot: false, cancel);
             return bucket.Documents.TryGetValue(BucketRules.PolicyDocument, out ByteString? old) && PolicyTexts.AreSame(text, old.Span);
         }
+    }
+
+    // The setting carries over all the same: without it, objects would be stored with less protection than their owner chose.
+    private async Task<string?> KeyFaultAsync(string? keyId, CancellationToken cancel)
+    {
+        string name = KeyName.Of(keyId ?? KeyName.Default);
+        if (name == KeyName.Default || name.StartsWith(VaultKeyring.Prefix, StringComparison.Ordinal))
+            return null;
+        var query = new FindIdentities { Names = { new IdentityName { Kind = IdentityType.IdentityEncryptionKey, Id = name } } };
+        IdentityRow key = (await identities.Store.QueryAsync(new Query { FindIdentities = query }, cancel)).Identities[0];
+        (string state, string verb) = key.Id.Length == 0 ? ("missing", "add") : ("disabled", "enable");
+        return key is { Id.Length: > 0, Inactive: false } ? null
+            : $"Its KMS key {name} is {state} here, so uploads fail. Before you copy, run 's3d admin encryption-key {verb} --name {name}'.";
     }
 
     private async Task ExecuteAsync(BucketRow bucket, UpdateBucket update, CancellationToken cancel)

@@ -71,7 +71,7 @@ internal static class MinioBuckets
                 return MinioLifecycle.Convert(text, loss => import.Lose("bucket", bucket, loss));
             return document.Children.Count > 0 ? text : null;
         }
-        catch (Exception error) when (error is S3Exception or TextFileException)
+        catch (Exception error) when (error is S3Exception or TextFileException or System.Xml.XmlException)
         {
             throw new MinioArchiveException($"{archive}: {file.Path} is not the XML that MinIO writes, with {root} as its root. Export it again, or mend the file and pack it again.");
         }

@@ -49,7 +49,10 @@ internal sealed class MinioPolicy(string? bucket = null)
         if (statements.Count == 0)
             return null;
         string text = Document(statements);
-        return Problem(text) is { } problem ? Refuse(problem, statements.Any(statement => TextOf(statement!["Effect"]) == "Deny")) : text;
+        if (Problem(text) is { } problem)
+            return Refuse(problem, statements.Any(statement => TextOf(statement!["Effect"]) == "Deny"));
+        _losses.AddRange(Parse(text).Statements.SelectMany(IdleConditions.Find).Select(idle => $"No effect here: {idle.Text}"));
+        return text;
     }
 
     private static string Document(JsonArray statements) => new JsonObject { ["Version"] = "2012-10-17", ["Statement"] = statements }.ToJsonString();
@@ -62,12 +65,15 @@ internal sealed class MinioPolicy(string? bucket = null)
         return deniesAll ? Nothing : null;
     }
 
+    private PolicyDocument Parse(string text)
+        => PolicyDocument.Parse(Encoding.UTF8.GetBytes(text), bucket is null ? PolicyKind.Identity : PolicyKind.Bucket);
+
     // Why this store does not take a policy; null if it does.
     private string? Problem(string text)
     {
         try
         {
-            PolicyDocument document = PolicyDocument.Parse(Encoding.UTF8.GetBytes(text), bucket is null ? PolicyKind.Identity : PolicyKind.Bucket);
+            PolicyDocument document = Parse(text);
             if (bucket is null)
                 PolicyRules.CheckIdentityPolicy(document);
             else
@@ -144,7 +150,7 @@ internal sealed class MinioPolicy(string? bucket = null)
                 string here = key.Equals("aws:userid", StringComparison.OrdinalIgnoreCase) ? "aws:username" : key;
                 if (IsKnown(here))
                 {
-                    if (!kept.TryAdd(here, ListOf(TextsOf(values).Select(WithUserName))))
+                    if (!kept.TryAdd(here, ListOf(ValuesOf(values).Select(WithUserName))))
                         throw new FormatException($"It has two conditions on {here}");
                     continue;
                 }
@@ -177,6 +183,12 @@ internal sealed class MinioPolicy(string? bucket = null)
         JsonArray list => [.. list.Select(item => TextOf(item) ?? throw new FormatException("It has something else where strings belong"))],
         _ => [TextOf(node) ?? throw new FormatException("It has something else where strings belong")],
     };
+
+    // MinIO exports the values of Null and of numeric conditions without quotes.
+    private static IEnumerable<string> ValuesOf(JsonNode? node) => (node is JsonArray list ? list.AsEnumerable() : node is null ? [] : [node])
+        .Select(value => value?.GetValueKind() is JsonValueKind.True or JsonValueKind.False or JsonValueKind.Number
+            ? value.ToJsonString()
+            : TextOf(value) ?? throw new FormatException("A value of its condition is no string, number or boolean"));
 
     private static JsonArray ListOf(IEnumerable<string> texts) => [.. texts.Select(text => JsonValue.Create(text))];
 }

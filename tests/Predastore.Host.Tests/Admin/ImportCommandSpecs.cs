@@ -62,6 +62,21 @@ public sealed class ImportCommandSpecs : IDisposable
         Assert.Empty(_asked);
     }
 
+    [Theory]
+    [InlineData(1048576)]
+    [InlineData(0, "--no-quotas")]
+    public async Task Quota_should_be_named_or_wait_for_the_copy(long bytes, params string[] flags)
+    {
+        using (ZipArchive zip = new(File.Create(_temp["buckets.zip"]), ZipArchiveMode.Create))
+        using (Stream to = zip.CreateEntry("full/quota.json").Open())
+            to.Write("""{"quota":1048576,"size":0,"rate":0,"requests":0,"quotatype":"hard"}"""u8);
+        await using RealDoor door = await StartAsync();
+        Assert.Equal(0, await RunAsync(door, ["--buckets", _temp["buckets.zip"], .. flags]));
+
+        Assert.Equal(bytes, Assert.IsType<ImportedBucket>(_asked.Single().Items.Single()).QuotaBytes);
+        Assert.Equal(bytes > 0, _runner.Out.ToString().Contains("bucket full: 1,048,576 bytes", StringComparison.Ordinal));
+    }
+
     private static string[] Command(RealDoor door, params string[] flags) => ["admin", "import", "minio", .. flags, "--endpoint", door.Address.ToString(), "--tls-ca", door.CaFile];
 
     private Task<int> RunAsync(RealDoor door, params string[] flags) => _runner.RunAsync(Command(door, flags));

@@ -21,10 +21,14 @@ internal static class ImportCommand
         Option<string?> buckets = IdentityVerb.Optional("--buckets", "What 'mc admin cluster bucket export ALIAS' wrote.", "FILE.zip");
         Option<bool> dryRun = new("--dry-run") { Description = "Change nothing, and say what would be made and what does not carry over." };
         Option<bool> replace = new("--replace") { Description = "Change what is there already and differs from MinIO. Without the flag it stays as it is." };
+        Option<bool> noQuotas = new("--no-quotas") { Description = "Leave the quotas out, so that buckets above their quota can be copied." };
         Option<string?> root = IdentityVerb.Optional("--root-user", "The root user of MinIO. His service accounts become keys that may do everything in the account.");
         Option<string?> account = IdentityVerb.Account();
         Option<bool> json = new("--json") { Description = "Print the answer as JSON." };
-        var command = new Command("minio", "Take over users, access keys, groups, policies and buckets of MinIO. It can be repeated.") { iam, buckets, dryRun, replace, root, account, json };
+        var command = new Command("minio", "Take over users, access keys, groups, policies and buckets of MinIO. It can be repeated.")
+        {
+            iam, buckets, dryRun, replace, noQuotas, root, account, json,
+        };
         var target = new TargetOptions();
         target.AddTo(command);
         command.SetAction((result, cancel) => CommandLine.GuardAsync(context, async () =>
@@ -32,12 +36,14 @@ internal static class ImportCommand
             StatusTarget whom = target.Read(result, context);
             MinioImport import = Read(result.GetValue(iam), result.GetValue(buckets), result.GetValue(root), context.Time.GetUtcNow());
             var request = new ImportRequest { Account = result.GetValue(account), DryRun = result.GetValue(dryRun), Replace = result.GetValue(replace) };
-            (List<ImportResult> results, StartupException? stopped) = await SendAsync(context, whom, request, import.Items, cancel);
+            IReadOnlyList<ImportedItem> items = !result.GetValue(noQuotas) ? import.Items
+                : [.. import.Items.Select(item => item is ImportedBucket bucket ? bucket with { QuotaBytes = 0 } : item)];
+            (List<ImportResult> results, StartupException? stopped) = await SendAsync(context, whom, request, items, cancel);
             var all = new ImportAnswer([.. results, .. import.Losses]);
             if (result.GetValue(json))
                 context.Out.WriteLine(JsonSerializer.Serialize(all, IdentityAdminJson.Default.ImportAnswer));
             else
-                ImportReport.Write(context.Out, all.Results, request.DryRun);
+                ImportReport.Write(context.Out, all.Results, [.. items.OfType<ImportedBucket>()], request.DryRun);
             return stopped is null ? ExitCode.Ok : throw stopped;
         }));
         return command;

@@ -96,6 +96,29 @@ public sealed class ImportSpecs(IamDoor door) : IClassFixture<IamDoor>, IDisposa
         Assert.Equal(ImportOutcome.Made, results.Single(result => result.Name == "three-group").Outcome);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Missing_encryption_key_should_be_told(bool dryRun)
+    {
+        ImportedItem[] items = [Bucket("my-key"), Bucket("")];
+        IReadOnlyList<ImportResult> results = await ImportAsync(new ImportRequest { Items = items, DryRun = dryRun });
+
+        Assert.Equal([ImportOutcome.Made, ImportOutcome.Lost, ImportOutcome.Made], results.Select(result => result.Outcome));
+        Assert.Contains("encryption-key add --name my-key", results[1].Reason, StringComparison.Ordinal);
+
+        ImportedBucket Bucket(string key) => new()
+        {
+            Name = $"five-{key}{(dryRun ? 1 : 2)}",
+            Settings = new Dictionary<string, string>
+            {
+                ["encryption"] = "<ServerSideEncryptionConfiguration><Rule><ApplyServerSideEncryptionByDefault>"
+                    + $"<SSEAlgorithm>aws:kms</SSEAlgorithm><KMSMasterKeyID>{key}</KMSMasterKeyID>"
+                    + "</ApplyServerSideEncryptionByDefault></Rule></ServerSideEncryptionConfiguration>",
+            },
+        };
+    }
+
     [Fact]
     public async Task Import_larger_than_a_command_should_be_done_in_parts()
     {

@@ -38,6 +38,29 @@ public sealed class MinioPolicySpecs(ITestOutputHelper output)
         ("s3:ListBucket", "s3:ListBucket", false), ("s3:ListBucket", "s3:ListBucketVersions", false), ("s3:PutBucketPolicy", "s3:PutBucketPolicy", false),
     ];
 
+    [Theory]
+    [InlineData("Deny", """{"Null":{"s3:x-amz-server-side-encryption":[true]}}""", """["true"]""")]
+    [InlineData("Deny", """{"Null":{"s3:prefix":false}}""", """["false"]""")]
+    [InlineData("Allow", """{"NumericLessThanEquals":{"s3:max-keys":[1000]}}""", """["1000"]""")]
+    public void Booleans_and_numbers_of_conditions_should_carry_over(string effect, string condition, string values)
+    {
+        var conversion = new MinioPolicy();
+        string? text = conversion.Convert(JsonElement.Parse(
+            $$"""{"Statement":[{"Effect":"{{effect}}","Action":["s3:*"],"Resource":["arn:aws:s3:::*"],"Condition":{{condition}} }]}"""));
+
+        Assert.Empty(conversion.Losses);
+        Assert.Contains(values, text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Condition_on_a_key_that_never_has_a_value_should_be_told()
+    {
+        var conversion = new MinioPolicy();
+        conversion.Convert(JsonElement.Parse(
+            """{"Statement":[{"Effect":"Deny","Action":"s3:*","Resource":"*","Condition":{"StringEquals":{"jwt:sub":["bob"]}}}]}"""));
+        Assert.Matches("jwt:sub .* never has a value", Assert.Single(conversion.Losses));
+    }
+
     [Fact]
     public void Policy_should_allow_what_it_allowed_and_never_more()
     {
