@@ -1,84 +1,130 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Net;
-using System.Text;
-using System.Text.RegularExpressions;
-using Predastore.Host.Admin;
+using System.Security.Cryptography;
+using Amazon.Runtime;
+using Amazon.S3;
+using Amazon.S3.Model;
 
 namespace Predastore.Host.Backups;
 
-/// <summary>A backup below <c>s3://BUCKET/PREFIX</c>, in the store that the variables of the AWS tools name.</summary>
-internal sealed partial class BackupBucket : IBackupPlace
+/// <summary>A backup below <c>s3://BUCKET/PREFIX</c>. An interrupted backup must begin again, so it outlasts minutes of trouble.</summary>
+internal sealed class BackupBucket : IBackupPlace
 {
     private const string Scheme = "s3://";
-    private const int Attempts = 5;
     private const int FileBytesMax = 1 << 30;
+    private const int PauseSecondsMax = 30;
 
-    private readonly StatusTarget _store;
-    private readonly string _path;
+    private static readonly TimeSpan AttemptMax = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan OutageMax = TimeSpan.FromMinutes(10);
+
+    // If the store has never answered, its address is probably wrong.
+    private static readonly TimeSpan FirstAnswerMax = TimeSpan.FromSeconds(30);
+
+    private readonly AmazonS3Client _s3;
+    private readonly string _bucket;
+    private readonly string _prefix;
     private readonly TimeProvider _time;
-    private readonly HttpClient _http;
+    private readonly TextWriter _warnings;
+    private volatile bool _hasAnswered;
 
-    public BackupBucket(string name, Func<string, string?> environment, TimeProvider time)
+    public BackupBucket(string name, Func<string, string?> environment, TimeProvider time, TextWriter warnings)
     {
-        (Name, _time) = (name.TrimEnd('/'), time);
+        (Name, _time, _warnings) = (name.TrimEnd('/'), time, TextWriter.Synchronized(warnings));
         string[] path = name[Scheme.Length..].TrimEnd('/').Split('/');
-        if (path.Length < 2 || path.Any(part => part is "" or "." or ".."))
+        if (path.Length < 2 || path.Any(part => part is "" or "." or "..") || path[0].Contains(':', StringComparison.Ordinal))
             throw new StartupException($"{name} does not name a bucket and a prefix; write it like s3://backups/monday", ExitCode.Usage);
-        string[] unset = [.. ((string[])["AWS_ENDPOINT_URL", "AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"]).Where(variable => string.IsNullOrEmpty(environment(variable)))];
-        if (unset.Length > 0)
-            throw new StartupException($"s3d does not know the store of {name}; set {string.Join(", ", unset)}", ExitCode.Usage);
-        _path = string.Join('/', path.Select(Uri.EscapeDataString));
-        _store = StatusTarget.Resolve(null, null, null, environment);
-        _http = new HttpClient(ClusterHttp.CreateHandler(_store.CaFile, TimeSpan.FromSeconds(15)))
-        {
-            Timeout = TimeSpan.FromMinutes(10), MaxResponseContentBufferSize = FileBytesMax,
-        };
+        (_bucket, _prefix) = (path[0], string.Join('/', path[1..]) + "/");
+        _s3 = BucketStore.Connect(name, environment);
     }
 
     public string Name { get; }
+
+    private string Host => new Uri(_s3.Config.ServiceURL).Authority;
 
     public static bool Is(string name) => name.StartsWith(Scheme, StringComparison.Ordinal);
 
     public async Task<bool> IsFreeAsync(CancellationToken cancel)
         => (await Task.WhenAll(BackupWriter.Marks.Append(BackupWriter.ClusterFileName).Select(file => ReadAsync(file, cancel)))).All(found => found is null);
 
-    public Task WriteAsync(string file, ReadOnlyMemory<byte> content, CancellationToken cancel) => SendAsync(HttpMethod.Put, file, content, cancel);
-
-    public Task<byte[]?> ReadAsync(string file, CancellationToken cancel) => SendAsync(HttpMethod.Get, file, default, cancel);
-
-    public void Dispose() => _http.Dispose();
-
-    private async Task<byte[]?> SendAsync(HttpMethod method, string file, ReadOnlyMemory<byte> content, CancellationToken cancel)
+    [SuppressMessage("Security", "CA5351", Justification = "A bucket with a default retention refuses uploads without Content-MD5.")]
+    public Task WriteAsync(string file, ReadOnlyMemory<byte> content, CancellationToken cancel)
     {
-        var uri = new Uri(_store.Endpoints[0], $"/{_path}/{file}");
-        for (int attempt = 1; ; attempt++)
+        byte[] bytes = content.ToArray();
+        string digest = Convert.ToBase64String(MD5.HashData(bytes));
+        return RepeatAsync($"PUT {Name}/{file}", limit => _s3.PutObjectAsync(new PutObjectRequest
         {
-            string why;
-            try
-            {
-                using var request = new HttpRequestMessage(method, uri) { Content = method == HttpMethod.Put ? new ReadOnlyMemoryContent(content) : null };
-                RequestSigner.Sign(request, _store.Credentials.AccessKeyId, _store.Credentials.SecretAccessKey, _store.Region, _time.GetUtcNow(), content.Span);
-                using HttpResponseMessage response = await _http.SendAsync(request, cancel);
-                byte[] answer = await response.Content.ReadAsByteArrayAsync(cancel);
-                if (response.IsSuccessStatusCode)
-                    return answer;
-                string code = ErrorCode().Match(Encoding.UTF8.GetString(answer)).Groups[1].Value;
-                if (method == HttpMethod.Get && code == "NoSuchKey")
-                    return null;
-                why = $"{(int)response.StatusCode} {code}";
-                if (response.StatusCode is < HttpStatusCode.InternalServerError and not HttpStatusCode.TooManyRequests)
-                    throw new StartupException($"{uri.Authority} refuses {method} {Name}/{file} ({why}); check the bucket, the region, and the rights of the key", ExitCode.Refused);
-            }
-            catch (Exception error) when (error is HttpRequestException or TaskCanceledException && !cancel.IsCancellationRequested)
-            {
-                why = error.GetBaseException().Message;
-            }
-
-            if (attempt == Attempts)
-                throw new StartupException($"{method} {Name}/{file} at {uri.Authority} failed {Attempts} times ({why}); check AWS_ENDPOINT_URL and AWS_CA_BUNDLE", ExitCode.Unreachable);
-            await Task.Delay(TimeSpan.FromSeconds(1 << attempt), _time, cancel);
-        }
+            BucketName = _bucket, Key = _prefix + file, InputStream = new MemoryStream(bytes), MD5Digest = digest,
+            ContentType = "application/octet-stream", UseChunkEncoding = false, DisableDefaultChecksumValidation = true,
+        }, limit), cancel);
     }
 
-    [GeneratedRegex(@"<Code>(\w{1,64})</Code>")]
-    private static partial Regex ErrorCode();
+    public Task<byte[]?> ReadAsync(string file, CancellationToken cancel) => RepeatAsync($"GET {Name}/{file}", async limit =>
+    {
+        try
+        {
+            using GetObjectResponse answer = await _s3.GetObjectAsync(_bucket, _prefix + file, limit);
+            using var content = new MemoryStream();
+            byte[] buffer = new byte[1 << 16];
+            for (int count; (count = await answer.ResponseStream.ReadAsync(buffer, limit)) > 0;)
+            {
+                if (content.Length + count > FileBytesMax)
+                    throw new StartupException($"{Name}/{file} is too large for a file of a backup; check the place", ExitCode.Refused);
+                content.Write(buffer, 0, count);
+            }
+
+            return content.ToArray();
+        }
+        catch (AmazonS3Exception error) when (error.ErrorCode == "NoSuchKey")
+        {
+            return null;
+        }
+    }, cancel);
+
+    public void Dispose() => _s3.Dispose();
+
+    private static bool Passes(AmazonServiceException error) => error.ErrorCode == "RequestTimeout"
+        || error.StatusCode is >= HttpStatusCode.InternalServerError or HttpStatusCode.RequestTimeout or HttpStatusCode.TooManyRequests;
+
+    private async Task<T> RepeatAsync<T>(string what, Func<CancellationToken, Task<T>> send, CancellationToken cancel)
+    {
+        long? failedAt = null;
+        for (int attempt = 1, pause = 2; ; attempt++, pause = Math.Min(2 * pause, PauseSecondsMax))
+        {
+            string why;
+            using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+            limit.CancelAfter(AttemptMax);
+            try
+            {
+                T result = await send(limit.Token);
+                _hasAnswered = true;
+                return result;
+            }
+            catch (AmazonServiceException error) when (error.StatusCode >= HttpStatusCode.MultipleChoices)
+            {
+                _hasAnswered = true;
+                why = $"{(int)error.StatusCode} {string.Concat((error.ErrorCode ?? "").Where(char.IsAsciiLetterOrDigit).Take(64))}".TrimEnd();
+                if (!Passes(error))
+                {
+                    throw new StartupException(
+                        $"{Host} refuses {what} ({why}); check the bucket, the region, and the rights of the key", ExitCode.Refused);
+                }
+            }
+            catch (Exception error) when (!cancel.IsCancellationRequested && error is AmazonServiceException or AmazonClientException
+                or HttpRequestException or IOException or OperationCanceledException or TimeoutException)
+            {
+                why = error is OperationCanceledException ? "no answer in time" : BucketStore.ForStore(error.GetBaseException().Message);
+            }
+
+            failedAt ??= _time.GetTimestamp();
+            if (_time.GetElapsedTime(failedAt.Value) >= (_hasAnswered ? OutageMax : FirstAnswerMax))
+            {
+                string advice = _hasAnswered ? "begin again when the store works" : "check AWS_ENDPOINT_URL, AWS_CA_BUNDLE and HTTPS_PROXY";
+                throw new StartupException($"{what} at {Host} failed {attempt} times ({why}); {advice}", ExitCode.Unreachable);
+            }
+
+            if (attempt == 1 && _hasAnswered)
+                _warnings.WriteLine($"s3d: warning: {what} at {Host} failed ({why}); s3d tries for {OutageMax.TotalMinutes} minutes");
+            await Task.Delay(TimeSpan.FromSeconds(pause), _time, cancel);
+        }
+    }
 }

@@ -7,6 +7,7 @@ using Predastore.Host.Commands;
 using Predastore.Host.Local;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Backups;
+using Predastore.Http.Protocol;
 
 namespace Predastore.Host.Backups;
 
@@ -27,6 +28,7 @@ internal sealed class BackupWriter(StatusTarget cluster, IBackupPlace place, Com
     private readonly Guid _id = Guid.NewGuid();
     private BackupItem? _lastUnreadable;
     private long _unreadable;
+    private bool _isHeld;
 
     /// <exception cref="StartupException">The backup is not finished.</exception>
     public async Task<BackupNote> WriteAsync(string? clusterFile, bool withData, CancellationToken cancel)
@@ -37,6 +39,7 @@ internal sealed class BackupWriter(StatusTarget cluster, IBackupPlace place, Com
         // The hold begins before the snapshot, or data that the snapshot names could go in between. All nodes hold, so that one may be restarted.
         if (await HoldAsync(release: false, cancel) is { } why)
             throw new StartupException($"no node can begin a backup ({why})", ExitCode.Unreachable);
+        _isHeld = true;
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         Task holding = RenewAsync(ending.Token);
         try
@@ -111,7 +114,7 @@ internal sealed class BackupWriter(StatusTarget cluster, IBackupPlace place, Com
             return;
         _lastUnreadable = piece.Item;
         if (++_unreadable <= UnreadableNamedMax)
-            context.Error.WriteLine($"s3d: warning: the cluster cannot read {piece.Item}: {piece.Fault}");
+            context.Error.WriteLine(SafeText.Line($"s3d: warning: the cluster cannot read {piece.Item}: {piece.Fault}"));
     }
 
     private async Task<Piece> FetchAsync(BackupItem item, int piece, CancellationToken cancel)
@@ -137,14 +140,29 @@ internal sealed class BackupWriter(StatusTarget cluster, IBackupPlace place, Com
         }
     }
 
-    private Task<string?> HoldAsync(bool release, CancellationToken cancel)
-        => _session.TellAllAsync(BackupActions.Hold, new BackupHold(_id, release), BackupActionJson.Default.BackupHold, cancel);
+    // Returns why it failed. A refusal must end neither the renewals nor a backup that is finished.
+    private async Task<string?> HoldAsync(bool release, CancellationToken cancel)
+    {
+        try
+        {
+            return await _session.TellAllAsync(BackupActions.Hold, new BackupHold(_id, release), BackupActionJson.Default.BackupHold, cancel);
+        }
+        catch (StartupException refused) when (_isHeld)
+        {
+            return refused.Message;
+        }
+    }
 
     private async Task RenewAsync(CancellationToken cancel)
     {
         using var timer = new PeriodicTimer(RenewInterval, context.Time);
-        while (await timer.WaitForNextTickAsync(cancel))
-            await HoldAsync(release: false, cancel);
+        for (bool held = true; await timer.WaitForNextTickAsync(cancel);)
+        {
+            string? why = await HoldAsync(release: false, cancel);
+            if (held && why is not null)
+                context.Error.WriteLine($"s3d: warning: no node keeps deleted data for the backup now ({why}); s3d goes on asking");
+            held = why is null;
+        }
     }
 
     private sealed record Piece(BackupItem Item, byte[] Bytes, string? Fault);

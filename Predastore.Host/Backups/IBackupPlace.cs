@@ -7,8 +7,8 @@ internal interface IBackupPlace : IDisposable
     string Name { get; }
 
     /// <exception cref="StartupException">The name or the variables for a bucket are wrong.</exception>
-    static IBackupPlace Open(string name, Func<string, string?> environment, TimeProvider time)
-        => BackupBucket.Is(name) ? new BackupBucket(name, environment, time) : new BackupFolder(name);
+    static IBackupPlace Open(string name, Func<string, string?> environment, TimeProvider time, TextWriter warnings)
+        => BackupBucket.Is(name) ? new BackupBucket(name, environment, time, warnings) : new BackupFolder(name);
 
     /// <summary>True if a new backup would overwrite nothing here.</summary>
     Task<bool> IsFreeAsync(CancellationToken cancel);
