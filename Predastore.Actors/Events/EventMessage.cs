@@ -10,7 +10,7 @@ namespace Predastore.Actors.Events;
 /// <summary>What a target gets.</summary>
 /// <param name="Id">The same whenever the same events are sent to the same target, and never else.</param>
 /// <param name="Key">BUCKET/KEY of the first event.</param>
-/// <param name="Body">JSON in the format of S3.</param>
+/// <param name="Body">JSON in the format of S3, or of MinIO.</param>
 public sealed record EventMessage(string Id, string Key, byte[] Body)
 {
     // The default encoder would write the plus of an encoded key as an escape.
@@ -31,6 +31,12 @@ public sealed record EventMessage(string Id, string Key, byte[] Body)
             }
             else
             {
+                if (events.FirstOrDefault(row => row.MinioForm) is { } minio)
+                {
+                    json.WriteString("EventName", NameOf(minio));
+                    json.WriteString("Key", $"{minio.Bucket}/{minio.Key}");
+                }
+
                 json.WriteStartArray("Records");
                 foreach (EventRow row in events)
                     WriteRecord(json, row, cluster.Region, host);
@@ -57,13 +63,21 @@ public sealed record EventMessage(string Id, string Key, byte[] Body)
     private static void WriteRecord(Utf8JsonWriter json, EventRow row, string region, string host)
     {
         json.WriteStartObject();
-        json.WriteString("eventVersion", "2.6");
-        json.WriteString("eventSource", "aws:s3");
+        json.WriteString("eventVersion", row.MinioForm ? "2.0" : "2.6");
+        json.WriteString("eventSource", row.MinioForm ? "minio:s3" : "aws:s3");
         json.WriteString("awsRegion", region);
         json.WriteString("eventTime", TimeOf(row));
-        json.WriteString("eventName", row.Name);
-        WriteGroup(json, "userIdentity", ("principalId", row.Origin?.Principal));
-        WriteGroup(json, "requestParameters", ("sourceIPAddress", row.Origin?.Address));
+        json.WriteString("eventName", NameOf(row));
+        if (row.MinioForm)
+        {
+            WriteMinioCaller(json, row.Origin ?? new EventOrigin(), region);
+        }
+        else
+        {
+            WriteGroup(json, "userIdentity", ("principalId", row.Origin?.Principal));
+            WriteGroup(json, "requestParameters", ("sourceIPAddress", row.Origin?.Address));
+        }
+
         WriteGroup(json, "responseElements", ("x-amz-request-id", row.Origin?.RequestId), ("x-amz-id-2", host));
         json.WriteStartObject("s3");
         json.WriteString("s3SchemaVersion", "1.0");
@@ -88,11 +102,18 @@ public sealed record EventMessage(string Id, string Key, byte[] Body)
     private static void WriteObject(Utf8JsonWriter json, EventRow row)
     {
         json.WriteStartObject("object");
-        json.WriteString("key", WebUtility.UrlEncode(row.Key).Replace("%2F", "/", StringComparison.Ordinal));
+        string key = WebUtility.UrlEncode(row.Key);
+        json.WriteString("key", row.MinioForm ? key : key.Replace("%2F", "/", StringComparison.Ordinal));
         if (row.HasSize)
         {
             json.WriteNumber("size", row.Size);
             json.WriteString("eTag", row.Etag);
+        }
+
+        if (row.Headers.Count > 0)
+        {
+            json.WriteString("contentType", row.Headers.FirstOrDefault(header => header.Name == "content-type")?.Value ?? "");
+            WriteGroup(json, "userMetadata", [.. row.Headers.Select(header => (MinioSpelling(header.Name), header.Value))]);
         }
 
         if (row.VersionId.Length > 0)
@@ -100,6 +121,21 @@ public sealed record EventMessage(string Id, string Key, byte[] Body)
         json.WriteString("sequencer", row.Sequencer.ToUpperInvariant());
         json.WriteEndObject();
     }
+
+    // MinIO calls a user by his name.
+    private static void WriteMinioCaller(Utf8JsonWriter json, EventOrigin origin, string region)
+    {
+        string caller = origin.Principal.Contains(":user/", StringComparison.Ordinal) ? origin.Principal.Split('/')[^1] : origin.Principal;
+        WriteGroup(json, "userIdentity", ("principalId", caller));
+        WriteGroup(json, "requestParameters", ("principalId", caller), ("region", region), ("sourceIPAddress", origin.Address));
+        WriteGroup(json, "source", ("host", origin.Address), ("port", ""), ("userAgent", ""));
+    }
+
+    private static string MinioSpelling(string header) => header.StartsWith("x-amz-meta-", StringComparison.Ordinal)
+        ? string.Concat(header.Select((letter, at) => at == 0 || header[at - 1] == '-' ? char.ToUpperInvariant(letter) : letter))
+        : header;
+
+    private static string NameOf(EventRow row) => row.MinioForm ? "s3:" + EventNames.OfMinio(row.Name) : row.Name;
 
     private static void WriteGroup(Utf8JsonWriter json, string group, params ReadOnlySpan<(string Name, string? Value)> members)
     {

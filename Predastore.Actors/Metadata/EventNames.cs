@@ -22,6 +22,16 @@ public static class EventNames
     /// <summary>All that a rule can ask for.</summary>
     public static IReadOnlyList<string> All { get; } = [Put, Post, Copy, Complete, Delete, Marker, TagsPut, TagsDeleted, AclPut, Expired, ExpiredMarker, Transition];
 
+    /// <summary>What MinIO calls an event.</summary>
+    public static string OfMinio(string name) => name switch
+    {
+        TagsPut => "ObjectCreated:PutTagging",
+        TagsDeleted => "ObjectCreated:DeleteTagging",
+        Expired => Delete,
+        ExpiredMarker => Marker,
+        _ => name,
+    };
+
     /// <summary>True if the pattern is the name, or the name's group with a star.</summary>
     public static bool Covers(string pattern, string name)
         => pattern.EndsWith(":*", StringComparison.Ordinal) ? name.AsSpan().StartsWith(pattern.AsSpan()[..^1]) : pattern == name;
@@ -31,5 +41,6 @@ public static class EventNames
 
     /// <summary>True if a rule asks for this event of this key.</summary>
     public static bool Fits(NotificationRule rule, string name, string key)
-        => key.StartsWith(rule.Prefix, StringComparison.Ordinal) && key.EndsWith(rule.Suffix, StringComparison.Ordinal) && Covers(rule, name);
+        => key.StartsWith(rule.Prefix, StringComparison.Ordinal) && key.EndsWith(rule.Suffix, StringComparison.Ordinal)
+            && (Covers(rule, name) || (rule.MinioForm && Covers(rule, OfMinio(name))));
 }

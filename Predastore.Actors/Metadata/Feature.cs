@@ -20,4 +20,7 @@ public static class Feature
 
     /// <summary>Websites that redirect to a host name with a path.</summary>
     public const uint RedirectPaths = 3;
+
+    /// <summary>Rules of notifications whose events have the names and the form of MinIO.</summary>
+    public const uint MinioEvents = 3;
 }

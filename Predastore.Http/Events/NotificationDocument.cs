@@ -19,14 +19,16 @@ internal static class NotificationDocument
     private const int StoredBytesMax = 64 << 10;
 
     /// <summary>The rules of a document. Whether their targets exist is for the metadata to say.</summary>
+    /// <param name="document">The XML.</param>
+    /// <param name="wantsMinioForm">Says for an ARN of MinIO whether its rules get MinIO's form. Without it none does.</param>
     /// <exception cref="S3Exception">MalformedXML, InvalidArgument, or NotImplemented for EventBridge.</exception>
-    public static Notifications Read(ReadOnlyMemory<byte> document)
+    public static Notifications Read(ReadOnlyMemory<byte> document, Func<string, bool>? wantsMinioForm = null)
     {
         XmlNode root = XmlNode.Parse(document, Root);
         if (root.Children.Count > RulesMax)
             throw S3Error.InvalidArgument.Because($"A bucket has at most {RulesMax} configurations of notifications.");
         var read = new Notifications();
-        foreach (NotificationRule rule in root.Children.Select(ReadRule))
+        foreach (NotificationRule rule in root.Children.Select(node => ReadRule(node, wantsMinioForm)))
         {
             if (read.Rules.FirstOrDefault(other => Overlap(other, rule)) is { } twin)
             {
@@ -67,7 +69,7 @@ internal static class NotificationDocument
         xml.Close();
     }
 
-    private static NotificationRule ReadRule(XmlNode node)
+    private static NotificationRule ReadRule(XmlNode node, Func<string, bool>? wantsMinioForm)
     {
         string element = node.Name switch
         {
@@ -79,12 +81,13 @@ internal static class NotificationDocument
         };
         RequireOnly(node, "Id", element, "Event", "Filter", "InvocationRole");
         string arn = node.TextOf(element)?.Trim() ?? throw S3Error.MalformedXml.Because($"{node.Name} needs {element}, the ARN of a target.");
+        bool minioForm = arn.StartsWith(TargetNames.MinioPrefix, StringComparison.Ordinal) && wantsMinioForm?.Invoke(arn) == true;
         var rule = new NotificationRule
         {
             Element = element,
             Arn = arn,
             Target = TargetNames.OfArn(arn) ?? throw S3Error.InvalidArgument.Because($"{element} is not the ARN of a target. Write {TargetNames.Arn("REGION", "NAME")}."),
-            Events = { node.All("Event").Select(ReadEvent).Distinct() },
+            Events = { node.All("Event").Select(name => ReadEvent(name, minioForm)).Distinct() },
         };
         if (rule.Events.Count == 0)
             throw S3Error.MalformedXml.Because($"{node.Name} needs an Event, such as s3:ObjectCreated:*.");
@@ -93,13 +96,20 @@ internal static class NotificationDocument
 
         // The same document gets the same ids, so tools that compare it see no change.
         rule.Id = node.TextOf("Id") is { Length: > 0 } id ? id : Convert.ToHexStringLower(SHA256.HashData(rule.ToByteArray()), 0, 16);
+        rule.MinioForm = minioForm;
         return rule.Id.Length <= IdCharsMax ? rule : throw S3Error.InvalidArgument.Because($"An Id has at most {IdCharsMax} characters.");
     }
 
-    private static string ReadEvent(XmlNode node)
+    private static string ReadEvent(XmlNode node, bool minioForm)
     {
         string text = node.Text.Trim(), pattern = text.StartsWith(EventPrefix, StringComparison.Ordinal) ? text[EventPrefix.Length..] : "";
-        return EventNames.All.Any(name => EventNames.Covers(pattern, name))
+        if (pattern.StartsWith("ObjectAccessed:", StringComparison.Ordinal))
+        {
+            throw S3Error.InvalidArgument.Because(
+                $"The event {text} is not supported, because reads make no events here. Leave it out: for 'mc event add', give --event put,delete.");
+        }
+
+        return EventNames.All.Any(name => EventNames.Covers(pattern, name) || (minioForm && EventNames.Covers(pattern, EventNames.OfMinio(name))))
             ? pattern
             : throw S3Error.InvalidArgument.Because(
                 $"The event {text} is not supported for notifications. These are, also with * after the last colon: {string.Join(", ", EventNames.All.Select(name => EventPrefix + name))}.");

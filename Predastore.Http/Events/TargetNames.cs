@@ -4,6 +4,7 @@ namespace Predastore.Http.Events;
 internal static class TargetNames
 {
     public const int CharsMax = 64;
+    public const string MinioPrefix = "arn:minio:";
 
     public static bool IsValid(string? name) => name is { Length: > 0 and <= CharsMax } && name.All(one => char.IsAsciiLetterOrDigit(one) || one is '-' or '_');
 

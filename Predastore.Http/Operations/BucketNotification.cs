@@ -18,7 +18,7 @@ internal static class BucketNotification
     {
         BucketRow bucket = await request.BucketAsync();
         byte[] document = await request.ReadDocumentAsync(S3Request.DocumentBytesMax);
-        Notifications wanted = document.Length > 0 ? NotificationDocument.Read(document) : throw new S3Exception(S3Error.MissingRequestBody);
+        Notifications wanted = document.Length > 0 ? NotificationDocument.Read(document, WantsMinioForm) : throw new S3Exception(S3Error.MissingRequestBody);
         if (wanted.Rules.Count > 0 || bucket.Notifications is not null)
         {
             BucketRights.RequireLevel(request);
@@ -30,5 +30,9 @@ internal static class BucketNotification
         }
 
         await request.Empty(StatusCodes.Status200OK);
+
+        // Tools send all rules again to change one. That must not change what the receiver of an older rule gets.
+        bool WantsMinioForm(string arn) => request.Store.FeatureLevel >= Feature.MinioEvents
+            && bucket.Notifications?.Rules.Any(rule => rule.Arn == arn && !rule.MinioForm) != true;
     }
 }

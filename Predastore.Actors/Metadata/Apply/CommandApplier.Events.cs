@@ -27,28 +27,55 @@ internal sealed partial class CommandApplier
     private void Tell(BucketRow bucket, VersionRow row, EventOrigin? origin, Position? position, string name)
     {
         if (bucket.Notifications is null) return;
-        foreach (NotificationRule rule in bucket.Notifications.Rules)
+
+        // Two rules for one target can ask for an event by its name in S3 and by that in MinIO.
+        IEnumerable<NotificationRule> fitting = bucket.Notifications.Rules.Where(rule => EventNames.Fits(rule, name, row.Key));
+        foreach (NotificationRule rule in fitting.DistinctBy(rule => rule.Target))
         {
-            if (!EventNames.Fits(rule, name, row.Key) || TargetFor(bucket, rule.Target) is not { } target) continue;
+            if (TargetFor(bucket, rule.Target) is not { } target) continue;
             EventRow told = NewEvent(bucket, name, position ??= NextPosition(), origin);
-            (told.Rule, told.Key) = (rule.Id, row.Key);
+            (told.Rule, told.Key, told.MinioForm) = (rule.Id, row.Key, rule.MinioForm);
             if (bucket.Versioning != Versioning.Off) told.VersionId = VersionId.Format(row);
             if (!row.DeleteMarker && name is not (EventNames.Delete or EventNames.Expired)) (told.Size, told.Etag) = (row.Size, row.Etag);
             if (name == EventNames.Transition) told.StorageClass = row.Attributes.StorageClass;
+            if (told.MinioForm && told.HasSize) told.Headers.AddRange(HeadersOf(row.Attributes));
             Enqueue(target, told);
         }
+    }
+
+    private static IEnumerable<EventHeader> HeadersOf(Attributes? of)
+    {
+        of ??= new Attributes();
+        (string Name, string Value)[] content =
+        [
+            ("content-type", of.ContentType.Length > 0 ? of.ContentType : "binary/octet-stream"), ("cache-control", of.CacheControl),
+            ("content-disposition", of.ContentDisposition), ("content-encoding", of.ContentEncoding),
+            ("content-language", of.ContentLanguage), ("expires", of.Expires),
+        ];
+        return content.Where(header => header.Value.Length > 0).Select(header => new EventHeader { Name = header.Name, Value = header.Value })
+            .Concat(of.UserMetadata.Select(pair => new EventHeader { Name = "x-amz-meta-" + pair.Name, Value = pair.Value }));
     }
 
     private CommandResult? CheckTargets(BucketRow bucket, Notifications? wanted) => wanted?.Rules.FirstOrDefault(rule => TargetFor(bucket, rule.Target) is null) is { } wrong
         ? Refuse(ResultCode.ResultInvalidArgument,
             $"Unable to validate the destination {wrong.Arn}: the owner of the bucket has no target {wrong.Target}. An administrator adds one with 's3d admin events set'.")
-        : null;
+        : wanted?.Rules.Where(rule => rule.MinioForm).Select(CheckKind).FirstOrDefault(refusal => refusal is not null);
+
+    // In MinIO each kind has its own names. If only the name counted, the events of two targets would go to one.
+    private CommandResult? CheckKind(NotificationRule rule)
+    {
+        string kind = _rows.Target(rule.Target)!.Kind.ToString().ToLowerInvariant();
+        return rule.Arn.EndsWith(":" + kind, StringComparison.Ordinal) ? null : Refuse(ResultCode.ResultInvalidArgument,
+            $"Unable to validate the destination {rule.Arn}: the target {rule.Target} is of the kind {kind}. End the ARN with :{kind}, or name another target.");
+    }
 
     private void SetNotifications(BucketRow bucket, UpdateBucket update)
     {
         bucket.Notifications = update.Notifications.Rules.Count > 0 ? update.Notifications : null;
         if (update.TestOrigin is null) return;
-        foreach (string target in update.Notifications.Rules.Select(rule => rule.Target).Distinct().Order(StringComparer.Ordinal))
+
+        // MinIO sends no test event, so its receivers do not know one.
+        foreach (string target in update.Notifications.Rules.Where(rule => !rule.MinioForm).Select(rule => rule.Target).Distinct().Order(StringComparer.Ordinal))
             Enqueue(_rows.Target(target)!, NewEvent(bucket, EventNames.Test, NextPosition(), update.TestOrigin));
     }
 
