@@ -62,7 +62,7 @@ case $what in
     filter=EventChaosSpecs
     export CHAOS_ROUNDS=${2:-100}
     ;;
-  targets) filter=EventTargetSpecs ;;
+  targets) filter='EventTargetSpecs|FullyQualifiedName~BrokerTroubleSpecs' ;;
   snapshot)
     filter=SnapshotSpecs
     export CHAOS_MEBIBYTES=${2:-2048}

@@ -12,5 +12,9 @@ public interface IEventSink : IAsyncDisposable
     int MessagesMax { get; }
 
     /// <summary>Returns when the target has confirmed the message. After any exception the target may have it or not.</summary>
+    /// <exception cref="TargetBusyException">The one failure after which the connection stays.</exception>
     Task SendAsync(EventMessage message, CancellationToken cancel);
 }
+
+/// <summary>The target takes nothing for now, and a new connection would only burden it.</summary>
+public sealed class TargetBusyException(string message) : Exception(message);

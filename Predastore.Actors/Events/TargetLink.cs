@@ -29,10 +29,24 @@ public sealed class TargetLink(SinkOpener open, TimeProvider time) : IAsyncDispo
         }
 
         IEventSink sink = _sink ??= await opening!.ConfigureAwait(false);
-        string?[] errors = await Task.WhenAll(messages.Select(message => TryAsync(limit => sink.SendAsync(message, limit), Timeout, cancel))).ConfigureAwait(false);
-        if (errors.Any(error => error is not null))
+        int busy = 0;
+        string?[] errors = await Task.WhenAll(messages.Select(message => TryAsync(limit => SendOneAsync(message, limit), Timeout, cancel))).ConfigureAwait(false);
+        if (errors.Count(error => error is not null) > busy)
             await DisconnectAsync().ConfigureAwait(false);
         return errors;
+
+        async Task SendOneAsync(EventMessage message, CancellationToken limit)
+        {
+            try
+            {
+                await sink.SendAsync(message, limit).ConfigureAwait(false);
+            }
+            catch (TargetBusyException)
+            {
+                Interlocked.Increment(ref busy);
+                throw;
+            }
+        }
     }
 
     /// <summary>Closes the connection. The next message opens a new one.</summary>

@@ -1,5 +1,7 @@
+using System.Collections.Concurrent;
 using System.Net.Mime;
 using System.Net.Security;
+using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
@@ -11,8 +13,20 @@ using RabbitMQ.Client.Exceptions;
 namespace Predastore.Host.Events;
 
 /// <summary>Publishes persistent messages by AMQP 0.9.1. The broker confirms each one. A message that reaches no queue counts as failed.</summary>
-internal sealed class AmqpSink(IConnection connection, IChannel channel, TargetRow target) : IEventSink
+/// <remarks>
+/// During an alarm the broker stops reading, and takes what was published when the alarm ends. So the sink keeps its connection, publishes
+/// nothing meanwhile, and answers the next attempt for a message with the fate of the first.
+/// </remarks>
+internal sealed class AmqpSink(IConnection connection, IChannel channel, Socket socket, TargetRow target) : IEventSink
 {
+    private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(1);
+
+    private readonly ConcurrentDictionary<string, Task> _published = new(StringComparer.Ordinal);
+    private readonly CancellationTokenSource _closing = new();
+
+    // Has the broker's reason while it blocks the connection.
+    private volatile TaskCompletionSource<string> _blocked = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
     public int MessagesMax => 128;
 
     public static async Task<IEventSink> OpenAsync(TargetAccess target, CancellationToken cancel)
@@ -22,12 +36,25 @@ internal sealed class AmqpSink(IConnection connection, IChannel channel, TargetR
             factory.VirtualHost = Uri.UnescapeDataString(path[1..]);
         if (target.Row.User.Length > 0)
             (factory.UserName, factory.Password) = (target.Row.User, target.Secrets.Secret);
+
+        // The library tries the servers in turn, so the last socket is that of the connection.
+        Socket? socket = null;
+        factory.SocketFactory = family =>
+        {
+            ITcpClient client = ConnectionFactoryBase.DefaultSocketFactory(family);
+            socket = client.Client;
+            return client;
+        };
         IConnection connection = await factory.CreateConnectionAsync(
             target.Address.Servers.Select(server => new AmqpTcpEndpoint(server.IdnHost, server.Port, TlsOf(target, server))), TargetAccess.ClientName, cancel);
         try
         {
             var confirmed = new CreateChannelOptions(publisherConfirmationsEnabled: true, publisherConfirmationTrackingEnabled: true);
-            return new AmqpSink(connection, await connection.CreateChannelAsync(confirmed, cancel), target.Row);
+            var sink = new AmqpSink(connection, await connection.CreateChannelAsync(confirmed, cancel), socket!, target.Row);
+            connection.ConnectionBlockedAsync += (_, alarm) => Task.FromResult(sink._blocked.TrySetResult(alarm.Reason));
+            connection.ConnectionUnblockedAsync += (_, _) => sink.UnblockAsync();
+            connection.ConnectionShutdownAsync += (_, _) => sink.UnblockAsync();
+            return sink;
         }
         catch
         {
@@ -37,6 +64,42 @@ internal sealed class AmqpSink(IConnection connection, IChannel channel, TargetR
     }
 
     public async Task SendAsync(EventMessage message, CancellationToken cancel)
+    {
+        Task<string> blocked = _blocked.Task;
+        if (!_published.TryGetValue(message.Id, out Task? published) && !blocked.IsCompleted)
+        {
+            // Nobody asks again for an event that the outbox has dropped meanwhile.
+            if (_published.Count > 2 * MessagesMax)
+                _published.Clear();
+            _published[message.Id] = published = PublishAsync(message, _closing.Token);
+        }
+
+        if (published is null || await Task.WhenAny(published, blocked).WaitAsync(cancel) != published)
+            throw new TargetBusyException($"the broker takes no messages until its alarm ends: {await blocked}");
+        _published.TryRemove(message.Id, out _);
+        await published;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _closing.CancelAsync();
+
+        // A blocked broker never answers the goodbye, and the library then leaves its socket open.
+        await connection.AbortAsync().WaitAsync(CloseTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        socket.Close(timeout: 0);
+        await using (channel)
+            await connection.DisposeAsync();
+        _closing.Dispose();
+    }
+
+    private Task UnblockAsync()
+    {
+        if (_blocked.Task.IsCompleted)
+            _blocked = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        return Task.CompletedTask;
+    }
+
+    private async Task PublishAsync(EventMessage message, CancellationToken cancel)
     {
         var properties = new BasicProperties { Persistent = true, MessageId = message.Id, ContentType = MediaTypeNames.Application.Json };
         try
@@ -51,12 +114,6 @@ internal sealed class AmqpSink(IConnection connection, IChannel channel, TargetR
         {
             throw new IOException($"the channel to the broker was closed: {reason.ReplyText}");
         }
-    }
-
-    public async ValueTask DisposeAsync()
-    {
-        await using (channel)
-            await connection.DisposeAsync();
     }
 
     private static SslOption TlsOf(TargetAccess target, Uri server) => new(server.IdnHost, enabled: target.Address.UsesTls)

@@ -6,7 +6,7 @@ using Predastore.Actors.Events;
 namespace Predastore.Host.Events;
 
 /// <summary>Publishes events to JetStream. The stream confirms each one, and drops a repeat by its id.</summary>
-internal sealed class NatsSink(NatsConnection connection, string subject) : IEventSink
+internal sealed class NatsSink(NatsConnection connection, string subject, Task<string> refusal) : IEventSink
 {
     private readonly NatsJSContext _streams = new(connection);
 
@@ -34,10 +34,19 @@ internal sealed class NatsSink(NatsConnection connection, string subject) : IEve
                 },
             },
         });
+
+        // The server tells of a missing right on the side, and the request would only time out.
+        var refusal = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
+        connection.ServerError += (_, said) =>
+        {
+            if (said.Kind == NatsServerErrorKind.PermissionsViolation)
+                refusal.TrySetResult(said.Error);
+            return ValueTask.CompletedTask;
+        };
         try
         {
             await connection.ConnectAsync();
-            return new NatsSink(connection, target.Row.Topic);
+            return new NatsSink(connection, target.Row.Topic, refusal.Task);
         }
         catch
         {
@@ -47,6 +56,16 @@ internal sealed class NatsSink(NatsConnection connection, string subject) : IEve
     }
 
     public async Task SendAsync(EventMessage message, CancellationToken cancel)
+    {
+        Task published = PublishAsync(message, cancel);
+        if (await Task.WhenAny(published, refusal) != published)
+            throw new IOException($"the server says: {await refusal}; the user must be allowed to publish to {subject}, and to subscribe to _INBOX.>");
+        await published;
+    }
+
+    public ValueTask DisposeAsync() => connection.DisposeAsync();
+
+    private async Task PublishAsync(EventMessage message, CancellationToken cancel)
     {
         try
         {
@@ -59,6 +78,4 @@ internal sealed class NatsSink(NatsConnection connection, string subject) : IEve
             throw new IOException($"no stream of JetStream answered for the subject {subject}; check that a stream has this subject");
         }
     }
-
-    public ValueTask DisposeAsync() => connection.DisposeAsync();
 }

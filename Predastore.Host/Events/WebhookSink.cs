@@ -10,13 +10,15 @@ namespace Predastore.Host.Events;
 /// <summary>Posts events. Any status from 200 to 299 confirms them. The headers for id, time and signature are those of Standard Webhooks.</summary>
 internal sealed class WebhookSink : IEventSink
 {
+    private const string EncodedKeyPrefix = "whsec_";
+
     private readonly HttpClient _http;
     private readonly Uri _address;
-    private readonly byte[] _signingKey;
+    private readonly byte[][] _signingKeys;
 
     public WebhookSink(TargetAccess target)
     {
-        (_address, _signingKey) = (target.Address.Servers[0], Encoding.UTF8.GetBytes(target.Secrets.SigningKey));
+        (_address, _signingKeys) = (target.Address.Servers[0], [.. KeysOf(target.Secrets.SigningKey)]);
 
         // A redirect would turn the POST into a GET, whose success confirms nothing. New connections follow a name that has moved.
         _http = new HttpClient(new SocketsHttpHandler
@@ -41,10 +43,11 @@ internal sealed class WebhookSink : IEventSink
         string now = TimeProvider.System.GetUtcNow().ToUnixTimeSeconds().ToString(CultureInfo.InvariantCulture);
         request.Headers.Add("webhook-id", message.Id);
         request.Headers.Add("webhook-timestamp", now);
-        if (_signingKey.Length > 0)
+        if (_signingKeys.Length > 0)
         {
             byte[] signed = [.. Encoding.UTF8.GetBytes($"{message.Id}.{now}."), .. message.Body];
-            request.Headers.Add("webhook-signature", "v1," + Convert.ToBase64String(HMACSHA256.HashData(_signingKey, signed)));
+            IEnumerable<string> signatures = _signingKeys.Select(key => "v1," + Convert.ToBase64String(HMACSHA256.HashData(key, signed)));
+            request.Headers.Add("webhook-signature", string.Join(' ', signatures));
         }
 
         using HttpResponseMessage answer = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancel);
@@ -56,5 +59,16 @@ internal sealed class WebhookSink : IEventSink
     {
         _http.Dispose();
         return ValueTask.CompletedTask;
+    }
+
+    // The libraries of Standard Webhooks decode a key with their prefix, and other receivers take its text. One fitting signature is enough.
+    private static IEnumerable<byte[]> KeysOf(string text)
+    {
+        if (text.Length > 0)
+            yield return Encoding.UTF8.GetBytes(text);
+        string encoded = text.StartsWith(EncodedKeyPrefix, StringComparison.Ordinal) ? text[EncodedKeyPrefix.Length..] : "";
+        byte[] key = new byte[encoded.Length];
+        if (Convert.TryFromBase64String(encoded.PadRight((encoded.Length + 3) / 4 * 4, '='), key, out int length) && length > 0)
+            yield return key[..length];
     }
 }

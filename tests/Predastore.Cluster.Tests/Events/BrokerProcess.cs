@@ -17,6 +17,10 @@ internal sealed class BrokerProcess : IAsyncDisposable
 
     public string Folder => _folder.Path;
 
+    /// <summary>A program where Debian puts it, or else on the PATH.</summary>
+    public static string Find(string debian) => (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator)
+        .Select(folder => Path.Combine(folder, Path.GetFileName(debian))).Prepend(debian).FirstOrDefault(File.Exists) ?? debian;
+
     /// <summary>Starts it, and waits for the words with which it says that it is ready. The test is skipped if the program is not installed.</summary>
     public async Task StartAsync(ProcessStartInfo start, string ready)
     {

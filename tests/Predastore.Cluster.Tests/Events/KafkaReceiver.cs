@@ -27,11 +27,38 @@ internal sealed class KafkaReceiver : Receiver
 
     public override EventTarget Target => new("kafka", "kafka", "kafka://" + _servers) { Topic = Topic };
 
+    private SafeHandle Client => (SafeHandle)typeof(Handle)
+        .GetProperty("LibrdkafkaHandle", BindingFlags.Instance | BindingFlags.NonPublic | BindingFlags.Public)!.GetValue(_owner.Handle)!;
+
+    private unsafe nint Cluster => ((delegate* unmanaged<nint, nint>)Export("rd_kafka_handle_mock_cluster"))(Client.DangerousGetHandle());
+
     public override async Task FailDuringAsync(Func<Task> during)
     {
         CallForBrokers("rd_kafka_mock_broker_set_down");
         await during();
         CallForBrokers("rd_kafka_mock_broker_set_up");
+    }
+
+    /// <summary>Answers the next requests of a kind with an error, and begins to note all requests.</summary>
+    public unsafe void Refuse(short apiKey, int error, int times)
+    {
+        ((delegate* unmanaged<nint, void>)Export("rd_kafka_mock_start_request_tracking"))(Cluster);
+        fixed (int* errors = Enumerable.Repeat(error, times).ToArray())
+        {
+            var push = (delegate* unmanaged<nint, short, nint, int*, void>)Export("rd_kafka_mock_push_request_errors_array");
+            push(Cluster, apiKey, times, errors);
+        }
+    }
+
+    /// <summary>The kinds of the requests since <see cref="Refuse"/>.</summary>
+    public unsafe short[] Requests()
+    {
+        nint count;
+        nint* requests = ((delegate* unmanaged<nint, nint*, nint*>)Export("rd_kafka_mock_get_requests"))(Cluster, &count);
+        short[] kinds = new short[count];
+        for (int at = 0; at < count; at++)
+            kinds[at] = ((delegate* unmanaged<nint, short>)Export("rd_kafka_mock_request_api_key"))(requests[at]);
+        return kinds;
     }
 
     public override async ValueTask DisposeAsync()
@@ -81,13 +108,16 @@ internal sealed class KafkaReceiver : Receiver
     }
 
     // The .NET client has no members for the mock cluster.
-    private unsafe void CallForBrokers(string function)
+    private static nint Export(string function)
     {
         using var self = Process.GetCurrentProcess();
         nint library = NativeLibrary.Load(self.Modules.Cast<ProcessModule>().First(module => module.ModuleName.Contains("librdkafka", StringComparison.Ordinal)).FileName);
-        var client = (SafeHandle)typeof(Handle).GetProperty("LibrdkafkaHandle", BindingFlags.Instance | BindingFlags.NonPublic | BindingFlags.Public)!.GetValue(_owner.Handle)!;
-        nint cluster = ((delegate* unmanaged<nint, nint>)NativeLibrary.GetExport(library, "rd_kafka_handle_mock_cluster"))(client.DangerousGetHandle());
+        return NativeLibrary.GetExport(library, function);
+    }
+
+    private unsafe void CallForBrokers(string function)
+    {
         for (int broker = 1; broker <= Brokers; broker++)
-            Assert.Equal(0, ((delegate* unmanaged<nint, int, int>)NativeLibrary.GetExport(library, function))(cluster, broker));
+            Assert.Equal(0, ((delegate* unmanaged<nint, int, int>)Export(function))(Cluster, broker));
     }
 }

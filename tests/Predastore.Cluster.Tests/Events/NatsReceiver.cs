@@ -25,6 +25,13 @@ internal sealed class NatsReceiver : Receiver
 
     protected override async Task OpenAsync()
     {
+        await File.WriteAllTextAsync(Path.Combine(_broker.Folder, "users.conf"), $$"""
+            authorization { users = [
+              {user: {{Target.User}}, password: "{{Target.Secret}}"}
+              {user: mute, password: "{{Target.Secret}}", permissions: {publish: other} }
+              {user: deaf, password: "{{Target.Secret}}", permissions: {subscribe: other} }
+            ] }
+            """);
         await RunAsync();
         await using NatsConnection connection = Connect();
         await new NatsJSContext(connection).CreateStreamAsync(new StreamConfig("events", [Target.Topic!]));
@@ -39,7 +46,9 @@ internal sealed class NatsReceiver : Receiver
     }
 
     private Task RunAsync() => _broker.StartAsync(
-        new ProcessStartInfo("/usr/sbin/nats-server", ["-js", "-sd", _broker.Folder, "-a", _broker.Host, "-p", "14222", "--user", Target.User!, "--pass", Target.Secret!]), "Server is ready");
+        new ProcessStartInfo(
+            BrokerProcess.Find("/usr/sbin/nats-server"), ["-js", "-sd", _broker.Folder, "-a", _broker.Host, "-p", "14222", "-c", "users.conf"]),
+        "Server is ready");
 
     private NatsConnection Connect() => new(new NatsOpts
     {
