@@ -15,9 +15,10 @@ internal sealed class NodeTelemetry : IAsyncDisposable
 
     private readonly ProcessMetrics _process;
     private readonly MeterProvider _provider;
+    private readonly ExportFailures? _failures;
     private MetricsPage? _page;
 
-    private NodeTelemetry(uint node, MetricsOptions options, NodeMeters meters)
+    private NodeTelemetry(uint node, MetricsOptions options, NodeMeters meters, ILoggerFactory loggers)
     {
         _process = new ProcessMetrics(meters);
         MeterProviderBuilder builder = Sdk.CreateMeterProviderBuilder()
@@ -34,7 +35,11 @@ internal sealed class NodeTelemetry : IAsyncDisposable
         }
 
         if (options.Push)
+        {
+            _failures = new ExportFailures(loggers.CreateLogger<NodeTelemetry>());
             builder.AddOtlpExporter();
+        }
+
         _provider = builder.Build();
     }
 
@@ -53,7 +58,7 @@ internal sealed class NodeTelemetry : IAsyncDisposable
     {
         if (options is { Listen: null, Push: false })
             return null;
-        var telemetry = new NodeTelemetry(node, options, meters);
+        var telemetry = new NodeTelemetry(node, options, meters, loggers);
         try
         {
             if (options.Listen is { } listen)
@@ -73,6 +78,7 @@ internal sealed class NodeTelemetry : IAsyncDisposable
         if (_page is not null)
             await _page.DisposeAsync();
         _provider.Dispose();
+        _failures?.Dispose();
         _process.Dispose();
     }
 }

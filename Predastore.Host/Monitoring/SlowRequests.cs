@@ -15,6 +15,7 @@ internal sealed partial class SlowRequests : IDisposable
     private readonly ILogger _log;
     private readonly ActivitySource _source;
     private readonly TracerProvider? _provider;
+    private readonly ExportFailures? _failures;
     private readonly FixedWindowRateLimiter _lines = new(new() { PermitLimit = LinesPerSecondMax, Window = TimeSpan.FromSeconds(1) });
     private int _leftOut;
 
@@ -22,6 +23,7 @@ internal sealed partial class SlowRequests : IDisposable
     {
         // Each node of a process has its own source, or all of them would send each span.
         (_log, _source) = (log, new ActivitySource($"Predastore.Node{node}"));
+        _failures = push ? new ExportFailures(log) : null;
 
         // The duration has chosen the request already, so the client's sampling flag does not count.
         _provider = !push ? null : Sdk.CreateTracerProviderBuilder()
@@ -50,6 +52,7 @@ internal sealed partial class SlowRequests : IDisposable
     public void Dispose()
     {
         _provider?.Dispose();
+        _failures?.Dispose();
         _source.Dispose();
         _lines.Dispose();
     }

@@ -5,7 +5,9 @@ using System.Net.Sockets;
 using System.Text;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Logging.Testing;
 using Predastore.Host.Config;
 using Predastore.Host.Monitoring;
 using Predastore.Shards.Metrics;
@@ -93,6 +95,28 @@ public sealed class NodeTelemetrySpecs : IDisposable
         (string path, string text) = await sent.Task.WaitAsync(TimeSpan.FromSeconds(20));
         Assert.Equal("/v1/metrics", path);
         Assert.All(["predastore.process.open_files", "store-of-tests", "node-7"], word => Assert.Contains(word, text));
+    }
+
+    [Fact]
+    public async Task Collector_that_refuses_should_be_named_in_the_log()
+    {
+        await using SmallServer collector = await SmallServer.StartAsync((_, _) => Task.CompletedTask);
+        using var variables = new Variables(("OTEL_EXPORTER_OTLP_ENDPOINT", collector.Url));
+        using var lines = new FakeLoggerProvider();
+        using var loggers = new LoggerFactory([lines]);
+
+        NodeTelemetry? telemetry = await NodeTelemetry.StartAsync(7, new MetricsOptions(null, null, Push: true), new NodeMeters(), loggers, default);
+        await telemetry!.DisposeAsync();
+
+        Assert.Matches($"{collector.Url}.*OTEL_EXPORTER_OTLP_PROTOCOL", Assert.Single(lines.Collector.GetSnapshot()).Message);
+    }
+
+    [Fact]
+    public void Metrics_should_stay_here_if_their_exporter_is_none()
+    {
+        var variables = new Dictionary<string, string> { ["OTEL_EXPORTER_OTLP_ENDPOINT"] = "http://127.0.0.1", ["OTEL_METRICS_EXPORTER"] = "none" };
+        Assert.False(MetricsOptions.HasCollector(variables.GetValueOrDefault));
+        Assert.True(SlowRequests.HasCollector(variables.GetValueOrDefault));
     }
 
     private static async Task<NodeTelemetry> StartAsync(NodeMeters meters, string? token = null) =>
