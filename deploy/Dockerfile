@@ -15,6 +15,6 @@ RUN ln -s ../lib/predastore/s3d /usr/bin/s3d
 USER 10001:10001
 WORKDIR /var/lib/predastore
 ENV HOME=/var/lib/predastore ENCRYPTION_KEY_FILE=/etc/predastore/master.key
-EXPOSE 8443 6660 9464 9991 9991/udp
+EXPOSE 8443 8444 6660 9464 9991 9991/udp
 VOLUME /var/lib/predastore
 ENTRYPOINT ["s3d"]

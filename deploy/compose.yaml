@@ -1,6 +1,7 @@
 # Three nodes on one machine, to try Predastore in containers. They survive the loss of one node, but not that of the machine.
 #   docker compose -f deploy/compose.yaml up --wait
-# S3 is on https://localhost:8443. The service "setup" makes keys and certificates at the first start, in the volume "cluster".
+# S3 is on https://localhost:8443, and on 8444 and 8445 for the other nodes. The console is on https://localhost:8446.
+# The service "setup" makes keys and certificates at the first start, in the volume "cluster".
 name: predastore
 
 x-node: &node
@@ -37,7 +38,7 @@ services:
     healthcheck:
       <<: *health
       test: [CMD, s3d, wait, --config, /etc/predastore/cluster.toml, --node, "1", --timeout, "5"]
-    ports: ["8443:8443"]
+    ports: ["8443:8443", "8446:8444"]
     volumes: [cluster:/etc/predastore:ro, data-1:/var/lib/predastore]
 
   node-2:

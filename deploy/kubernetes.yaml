@@ -5,10 +5,11 @@ metadata:
   name: predastore
   labels: {app: predastore}
 spec:
-  # S3, on nodes that are ready.
+  # S3 and the console, on nodes that are ready.
   selector: {app: predastore}
   ports:
     - {name: s3, port: 8443, targetPort: s3}
+    - {name: console, port: 8444, targetPort: console}
 ---
 apiVersion: v1
 kind: Service
@@ -48,6 +49,8 @@ spec:
   ordinals: {start: 1}
   # One after the other would wait for ever: the first node is ready only when a majority runs.
   podManagementPolicy: Parallel
+  # A rolling update would stop the next node as soon as one is ready, before all is healed. docs/installing.md has the steps.
+  updateStrategy: {type: OnDelete}
   selector:
     matchLabels: {app: predastore}
   template:
@@ -81,6 +84,7 @@ spec:
                 fieldRef: {fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']"}
           ports:
             - {name: s3, containerPort: 8443}
+            - {name: console, containerPort: 8444}
             - {name: control, containerPort: 6660}
             - {name: data, containerPort: 9991}
             - {name: data-quic, containerPort: 9991, protocol: UDP}

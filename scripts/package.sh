@@ -138,7 +138,7 @@ image() {
 {"architecture": "$DEB_ARCH", "os": "linux", "created": "$(date -u -d "@$SOURCE_DATE_EPOCH" +%FT%TZ)",
  "config": {"User": "$IMAGE_USER:$IMAGE_USER", "WorkingDir": "/var/lib/predastore", "Entrypoint": ["s3d"],
   "Env": ["PATH=/usr/bin", "HOME=/var/lib/predastore", "ENCRYPTION_KEY_FILE=/etc/predastore/master.key"],
-  "ExposedPorts": {"8443/tcp": {}, "6660/tcp": {}, "9991/tcp": {}, "9991/udp": {}, "9464/tcp": {}}, "Volumes": {"/var/lib/predastore": {}},
+  "ExposedPorts": {"8443/tcp": {}, "8444/tcp": {}, "6660/tcp": {}, "9991/tcp": {}, "9991/udp": {}, "9464/tcp": {}}, "Volumes": {"/var/lib/predastore": {}},
   "Labels": {"org.opencontainers.image.title": "Predastore", "org.opencontainers.image.version": "$VERSION",
    "org.opencontainers.image.revision": "$(git -C "$ROOT" rev-parse HEAD 2> /dev/null || true)", "org.opencontainers.image.licenses": "Apache-2.0"}},
  "rootfs": {"type": "layers", "diff_ids": ["sha256:$base", "sha256:$program"]}}
@@ -167,8 +167,8 @@ base_layer() {
       printf "root:x:0:\npredastore:x:'"$IMAGE_USER"':\n" > "$1/etc/group"' \
     "$IMAGE_SUITE" "$WORK/system.tar" >&2
   mkdir "$WORK/system"
-  # Without what came from this machine.
-  tar -C "$WORK/system" -xf "$WORK/system.tar" --exclude=./dev/\* --exclude=./etc/{apt,fstab,hostname,resolv.conf} --exclude=./var/{cache,lib/apt,log}/\*
+  # Without what came from this machine. Without -p, only root keeps the mode that lets everybody write to /tmp.
+  tar -C "$WORK/system" -xpf "$WORK/system.tar" --exclude=./dev/\* --exclude=./etc/{apt,fstab,hostname,resolv.conf} --exclude=./var/{cache,lib/apt,log}/\*
   pack -C "$WORK/system" -cf "$WORK/base.tar" .
 }
 

@@ -49,13 +49,13 @@ public sealed partial class DeployFileSpecs
     public void Ports_should_be_those_of_a_new_cluster()
     {
         ClusterFile file = ClusterFile.Parse(ClusterText.Of(new ClusterPlan { Hosts = ["a"], Layout = ClusterLayout.For(1, 1) }, ""), "new");
-        int[] ports = [file.Dbs[0].Address.Port, file.S3.Port, file.Metrics!.Port, file.Storages[0].Address.Port];
+        int[] ports = [file.Dbs[0].Address.Port, file.S3.Port, file.S3.ConsolePort!.Value, file.Metrics!.Port, file.Storages[0].Address.Port];
 
         Assert.Equal(ports, Ports("deploy/kubernetes.yaml", ContainerPort()));
         Assert.Equal(ports, Ports("deploy/kubernetes.yaml", ServicePort()));
         Assert.Equal(ports, Ports("scripts/package.sh", ExposedPort()));
         Assert.Equal(ports, Ports("deploy/Dockerfile", DockerPort()));
-        Assert.Equal([file.S3.Port], Ports("deploy/compose.yaml", PublishedPort()));
+        Assert.Equal([file.S3.Port, file.S3.ConsolePort.Value], Ports("deploy/compose.yaml", PublishedPort()));
 
         static int[] Ports(string file, Regex port) =>
             [.. port.Matches(Read(file)).Select(match => int.Parse(match.Groups[1].Value, CultureInfo.InvariantCulture)).Distinct().Order()];
