@@ -27,8 +27,11 @@ internal static class BucketStore
         if (!region.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '-' or '_' or '.'))
             throw Usage("AWS_DEFAULT_REGION or AWS_REGION is not the name of a region; write it like eu-west-1");
 
-        // Whatever a later SDK may want to know, it must not ask the metadata service of the machine.
+        // Whatever a later SDK may want to know, it must not ask the metadata service of the machine. It would also read
+        // the files of the AWS tools, and end the program if one of them is malformed.
         Environment.SetEnvironmentVariable("AWS_EC2_METADATA_DISABLED", "true");
+        Environment.SetEnvironmentVariable("AWS_CONFIG_FILE", "/dev/null");
+        Environment.SetEnvironmentVariable("AWS_SHARED_CREDENTIALS_FILE", "/dev/null");
         var config = new AmazonS3Config
         {
             DefaultConfigurationMode = DefaultConfigurationMode.Standard,
