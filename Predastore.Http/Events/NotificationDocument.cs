@@ -76,10 +76,8 @@ internal static class NotificationDocument
             "QueueConfiguration" => "Queue",
             "TopicConfiguration" => "Topic",
             "CloudFunctionConfiguration" => "CloudFunction",
-            "EventBridgeConfiguration" => throw S3Error.NotImplemented.Because("There is no EventBridge here. Name a target in a QueueConfiguration."),
-            _ => throw S3Error.MalformedXml.Because($"{Root} cannot have {node.Name}."),
+            _ => throw S3Error.NotImplemented.Because("There is no EventBridge here. Name a target in a QueueConfiguration."),
         };
-        RequireOnly(node, "Id", element, "Event", "Filter", "InvocationRole");
         string arn = node.TextOf(element)?.Trim() ?? throw S3Error.MalformedXml.Because($"{node.Name} needs {element}, the ARN of a target.");
         bool minioForm = arn.StartsWith(TargetNames.MinioPrefix, StringComparison.Ordinal) && wantsMinioForm?.Invoke(arn) == true;
         var rule = new NotificationRule
@@ -91,7 +89,7 @@ internal static class NotificationDocument
         };
         if (rule.Events.Count == 0)
             throw S3Error.MalformedXml.Because($"{node.Name} needs an Event, such as s3:ObjectCreated:*.");
-        foreach (XmlNode filter in node.All("Filter").SelectMany(filter => RequireOnly(filter, "S3Key")).SelectMany(key => RequireOnly(key, "FilterRule")))
+        foreach (XmlNode filter in node["Filter"]?["S3Key"]?.Children ?? [])
             ReadFilter(rule, filter);
 
         // The same document gets the same ids, so tools that compare it see no change.
@@ -117,7 +115,6 @@ internal static class NotificationDocument
 
     private static void ReadFilter(NotificationRule rule, XmlNode filter)
     {
-        RequireOnly(filter, "Name", "Value");
         string value = filter.TextOf("Value") ?? "";
         if (Encoding.UTF8.GetByteCount(value) > FilterBytesMax)
             throw S3Error.InvalidArgument.Because($"The value of a FilterRule has at most {FilterBytesMax} bytes.");
@@ -133,12 +130,6 @@ internal static class NotificationDocument
                 throw S3Error.InvalidArgument.Because("A filter has at most one FilterRule with the name prefix, one with the name suffix, and no other.");
         }
     }
-
-    // If a misspelt filter were ignored, the target would hear of every key.
-    private static IReadOnlyList<XmlNode> RequireOnly(XmlNode node, params string[] names)
-        => node.Children.FirstOrDefault(child => !names.Contains(child.Name)) is { } other
-            ? throw S3Error.MalformedXml.Because($"{node.Name} cannot have {other.Name}.")
-            : node.Children;
 
     private static bool Overlap(NotificationRule one, NotificationRule other) => one.Target == other.Target
         && (one.Prefix.StartsWith(other.Prefix, StringComparison.Ordinal) || other.Prefix.StartsWith(one.Prefix, StringComparison.Ordinal))
