@@ -27,7 +27,7 @@ public sealed partial class RaftBulk
     }
 
     /// <summary>Takes a snapshot (kind 2), puts it beside the state and tells the replica where it is.</summary>
-    /// <exception cref="ShardException">It is not for this replica, damaged, or another one is being received.</exception>
+    /// <exception cref="ShardException">It is not for this replica, from an old copy, damaged, or another one is being received.</exception>
     public async ValueTask HandleSnapshotAsync(Stream input, Stream output, PeerIdentity peer, CancellationToken cancel)
     {
         RaftMessage message = await ReadHeadAsync(input, cancel).ConfigureAwait(false);
@@ -42,6 +42,9 @@ public sealed partial class RaftBulk
             throw new ShardException(ShardError.Busy, "this replica is already receiving a snapshot");
         try
         {
+            if (!await _group.AdmitsAsync(message, MessageTimeout, cancel).ConfigureAwait(false))
+                throw new ShardException(ShardError.Refused, "the sender's folder is a copy or an old backup");
+
             // This replica chooses the name of the folder itself, and never uses one that the sender gives.
             message.Snapshot.Folder = await ReceiveAsync(message.Snapshot, input, cancel).ConfigureAwait(false);
             _group.Received(message);
@@ -49,6 +52,10 @@ public sealed partial class RaftBulk
         catch (InvalidDataException error)
         {
             throw new ShardException(ShardError.Mismatch, "the snapshot is incomplete or damaged", error);
+        }
+        catch (TimeoutException error)
+        {
+            throw new ShardException(ShardError.Unavailable, "the replica does not answer", error);
         }
         finally
         {

@@ -55,7 +55,16 @@ public sealed class RaftGroup(TimeProvider? time = null) : IRaftGroup
     /// <summary>Hands a message of a peer to the replica.</summary>
     public void Deliver(IMessage message) => _post(message);
 
-    /// <summary>Hands a snapshot that was received and verified to the replica.</summary>
+    /// <summary>Asks the replica whether it takes a snapshot from this sender, before the first byte is received.</summary>
+    /// <exception cref="TimeoutException">The replica does not answer.</exception>
+    public Task<bool> AdmitsAsync(RaftMessage message, TimeSpan timeout, CancellationToken cancel)
+    {
+        var offer = new RaftRequests.Offered(message);
+        _post(offer);
+        return offer.Answer.Task.WaitAsync(timeout, _time, cancel);
+    }
+
+    /// <summary>Hands a snapshot that was admitted, received and verified to the replica.</summary>
     public void Received(RaftMessage message) => _post(new RaftRequests.Received(message));
 
     /// <summary>The state was found damaged: the replica stops and opens it anew.</summary>
@@ -144,6 +153,12 @@ internal static class RaftRequests
 
     /// <summary>The state cannot be used any more.</summary>
     public sealed record Fail(string Reason) : INoSerializationVerificationNeeded;
+
+    /// <summary>Another replica begins to send a snapshot.</summary>
+    public sealed record Offered(RaftMessage Message) : INoSerializationVerificationNeeded
+    {
+        public TaskCompletionSource<bool> Answer { get; } = new(AnswerOptions.Current);
+    }
 
     /// <summary>A snapshot that another replica sent was received into a folder.</summary>
     public sealed record Received(RaftMessage Message) : INoSerializationVerificationNeeded;

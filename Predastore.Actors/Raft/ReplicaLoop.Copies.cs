@@ -25,14 +25,21 @@ internal sealed partial class ReplicaLoop
         return message;
     }
 
+    // A snapshot carries the count from its beginning, which was checked then. Its sender has counted on since, so only the start of
+    // another process makes it outdated.
+    private bool WasSenderReplaced(RaftMessage snapshot)
+        => NewestStartOf(ReplicaId.From(snapshot.From)).Process != snapshot.Process && IsOfAnotherCopy(snapshot);
+
+    private ReplicaStart NewestStartOf(ReplicaId replica)
+        => _starts.TryGetValue(replica, out ReplicaStart known) ? known : _state.StartOf(replica);
+
     private bool IsOfAnotherCopy(RaftMessage message)
     {
         var from = ReplicaId.From(message.From);
         var start = new ReplicaStart(message.Boots, message.Process);
         if (start.Boots == 0)
             return false;
-        if (!_starts.TryGetValue(from, out ReplicaStart known))
-            known = _state.StartOf(from);
+        ReplicaStart known = NewestStartOf(from);
 
         // A process raises its count while its messages are under way, so a message may be one behind. If a machine was set back, its messages are
         // further behind.

@@ -92,8 +92,12 @@ internal sealed partial class ReplicaLoop
 
     private void OnReceived(RaftRequests.Received received)
     {
-        if (IsOfAnotherCopy(received.Message))
+        if (WasSenderReplaced(received.Message))
+        {
+            _state.Discard(received.Message.Snapshot.Folder);
             return;
+        }
+
         _node.Step(received.Message);
         bool taken = _node.Ignored is null && received.Message.Term == _node.Term
             && _node.InstallSnapshot(received.Message.Snapshot, ReplicaId.From(received.Message.From));

@@ -168,13 +168,18 @@ public sealed class MetadataMachine : IStateMachine
 
         // After a power loss an old database may exist under this name. Delete it, so that its rows do not mix with the new ones.
         _databases.Delete(PathOf(name));
-        _disk.CreateDirectory(PathOf(name));
-        IOrderedKv database = _databases.Open(PathOf(name), new OrderedKvOptions(WriteAheadLog: false));
+        IOrderedKv database = OrDelete(name, () => OpenDatabase(name));
         return new SnapshotSink(name, position, database, complete =>
         {
-            if (complete) _disk.SyncDirectory(_root);
+            if (complete) OrDelete(name, SyncRoot);
             else Delete(name);
         });
+
+        bool SyncRoot()
+        {
+            _disk.SyncDirectory(_root);
+            return true;
+        }
     }
 
     /// <inheritdoc/>
@@ -222,10 +227,26 @@ public sealed class MetadataMachine : IStateMachine
     }
 
     private Lease Start(string name)
+        => new(name, new MetadataStore(OpenDatabase(name)) { OutboxChanged = () => OutboxChanged?.Invoke() });
+
+    private IOrderedKv OpenDatabase(string name)
     {
         _disk.CreateDirectory(PathOf(name));
-        IOrderedKv database = _databases.Open(PathOf(name), new OrderedKvOptions(WriteAheadLog: false));
-        return new Lease(name, new MetadataStore(database) { OutboxChanged = () => OutboxChanged?.Invoke() });
+        return _databases.Open(PathOf(name), new OrderedKvOptions(WriteAheadLog: false));
+    }
+
+    // The leader sends again after a failure, and each try would leave another folder.
+    private T OrDelete<T>(string name, Func<T> step)
+    {
+        try
+        {
+            return step();
+        }
+        catch (IOException)
+        {
+            Delete(name);
+            throw;
+        }
     }
 
     private void Use(Lease lease)
