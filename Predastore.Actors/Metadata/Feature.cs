@@ -6,6 +6,15 @@ public static class Feature
     /// <summary>A disk that was replaced is taken back when it returns to its node.</summary>
     public const uint DiskReturns = 3;
 
+    /// <summary>A row of the audit in any command.</summary>
+    public const uint Audit = 2;
+
+    /// <summary>Rows of the audit that are kept apart by their <see cref="AuditKind"/>.</summary>
+    public const uint AuditKinds = 3;
+
+    /// <summary>A change of a bucket that holds only if nothing else has changed the bucket since it was read.</summary>
+    public const uint BucketGeneration = 3;
+
     /// <summary>Sessions that carry tags, a source identity and the key that made them, and the end of all sessions of a root.</summary>
     public const uint SessionFacts = 3;
 

@@ -46,6 +46,7 @@ internal sealed partial class CommandApplier
     {
         BucketRow? row = BucketFor(update.Name, update.BucketId);
         if (row is null) return Refuse(ResultCode.ResultNoSuchBucket);
+        if (update.HasIfGeneration && update.IfGeneration != row.Generation) return Refuse(ResultCode.ResultConflict);
         Versioning versioning = update.HasVersioning ? update.Versioning : row.Versioning;
         bool objectLock = update.HasObjectLock ? update.ObjectLock : row.ObjectLock;
         if (versioning == Versioning.Off && row.Versioning != Versioning.Off)

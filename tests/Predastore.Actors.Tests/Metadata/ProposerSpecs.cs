@@ -13,7 +13,7 @@ public sealed class ProposerSpecs
         var metadata = new Script(StoreFailure.Full);
         using var proposer = Proposer(metadata, out WriteSession session);
 
-        StoreException refused = await Assert.ThrowsAsync<StoreException>(() => proposer.RunAsync(new Command(), CancellationToken.None));
+        StoreException refused = await Assert.ThrowsAsync<StoreException>(() => proposer.RunAsync(new Command { DeleteBucket = new DeleteBucket() }, CancellationToken.None));
 
         Assert.Equal(StoreFailure.Full, refused.Failure);
         Assert.Equal(2u, session.Low);
@@ -26,7 +26,7 @@ public sealed class ProposerSpecs
         var metadata = new Script(StoreFailure.Unknown, StoreFailure.Full, StoreFailure.Full);
         using var proposer = Proposer(metadata, out WriteSession session);
 
-        CommandResult result = await proposer.RunAsync(new Command(), CancellationToken.None);
+        CommandResult result = await proposer.RunAsync(new Command { DeleteBucket = new DeleteBucket() }, CancellationToken.None);
 
         Assert.Equal(ResultCode.ResultOk, result.Code);
         Assert.Equal(4, metadata.Attempts);

@@ -89,6 +89,7 @@ public sealed class ModelStore : IObjectStore, IDisposable
         BeforeCommand = null;
         if (before is not null)
             await before();
+        Assert.InRange(CommandLevel.Of(command), FeatureLevels.Min, FeatureLevel);
         if (command.CreateBucket is { Key: null } create)
             create.Key = new WrappedKey { KeyVersion = 1, Blob = Hash(create.Name) };
         return Apply(command);

@@ -1,0 +1,45 @@
+using System.Collections.Frozen;
+
+namespace Predastore.Actors.Metadata;
+
+/// <summary>
+/// The feature level from which every node heeds a document of a bucket or an identity. An older replica would store any name, and its gate
+/// would then ignore the setting. So a new name gets the level of the release that brings it.
+/// </summary>
+public static class DocumentLevels
+{
+    /// <summary>Documents of buckets, by name.</summary>
+    public static FrozenDictionary<string, uint> Buckets { get; } = new Dictionary<string, uint>
+    {
+        ["cors"] = 2,
+        ["encryption"] = 2,
+        ["lifecycle"] = 2,
+        ["lifecycleRules"] = 2,
+        ["logging"] = 2,
+        ["mfaDeleteOff"] = 3,
+        ["ownershipControls"] = 2,
+        ["policy"] = 2,
+        ["policyLocksOutRoot"] = 2,
+        ["policyPrincipals"] = 2,
+        ["publicAccessBlock"] = 2,
+        ["requestLimits"] = 2,
+        ["website"] = 2,
+    }.ToFrozenDictionary();
+
+    /// <summary>Documents of users and of the settings of accounts, by name.</summary>
+    public static FrozenDictionary<string, uint> Identities { get; } = new Dictionary<string, uint>
+    {
+        ["publicAccessBlock"] = 2,
+        ["requestLimits"] = 2,
+    }.ToFrozenDictionary();
+
+    /// <exception cref="ArgumentException">The name has no level yet.</exception>
+    public static uint OfBucket(string name) => Of(Buckets, name);
+
+    /// <exception cref="ArgumentException">The name has no level yet.</exception>
+    public static uint OfIdentity(string name) => Of(Identities, name);
+
+    private static uint Of(FrozenDictionary<string, uint> levels, string name) => levels.TryGetValue(name, out uint level)
+        ? level
+        : throw new ArgumentException($"The document {name} has no feature level: add it to {nameof(DocumentLevels)}.");
+}
