@@ -3,6 +3,7 @@ using System.Threading.Channels;
 using Google.Protobuf;
 using Microsoft.Extensions.Logging;
 using Predastore.Actors.Client;
+using Predastore.Actors.Hosting;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
 
@@ -24,10 +25,11 @@ internal sealed class HealReporter : IAsyncDisposable
     private readonly CancellationTokenSource _stopping = new();
     private readonly Task _running;
 
-    public HealReporter(Proposer proposer, ILogger log)
+    public HealReporter(Proposer proposer, ILogger log, BackgroundJobs? jobs = null)
     {
         (_proposer, _log) = (proposer, log);
-        _running = Task.Run(RunAsync);
+        jobs ??= new BackgroundJobs(log, TimeProvider.System);
+        _running = jobs.KeepAsync("report of bad shards", RunAsync, _stopping.Token);
     }
 
     /// <summary>Takes a fault; never blocks.</summary>

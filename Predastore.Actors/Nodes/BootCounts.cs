@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Predastore.Actors.Hosting;
 using Predastore.Actors.Raft;
 using Predastore.Shards.Disk;
 
@@ -12,39 +13,39 @@ namespace Predastore.Actors.Nodes;
 internal sealed class BootCounts(ClusterNodeSettings settings, IDisk disk, NodeDisks disks, Registrar registrar, TimeSpan interval, ILogger log)
 {
     /// <summary>Counts each folder separately, so that a disk that hangs does not delay the others. A refused replica ends the node.</summary>
-    public Task RunAsync(RaftReplica? replica, Action<NodeRefusedException> end, CancellationToken cancel)
+    public Task RunAsync(BackgroundJobs jobs, RaftReplica? replica, Action<NodeRefusedException> end, CancellationToken cancel)
     {
         IEnumerable<Task> counts = settings.StorageFolders.Select(storage => CountAsync(
-            storage.Value,
+            jobs,
+            $"boot count of storage {storage.Key}",
             () => CountDiskAsync(storage.Key, storage.Value, cancel),
             refused => Log.DiskRefused(log, refused.Message),
             cancel));
         if (replica is not null)
         {
             counts = counts.Append(CountAsync(
-                settings.ReplicaFolder!, () => registrar.RegisterAsync(replica, replica.Count(), cancel), end, cancel));
+                jobs, "boot count of the metadata replica", () => registrar.RegisterAsync(replica, replica.Count(), cancel), end, cancel));
         }
 
         return Task.WhenAll(counts);
     }
 
-    private async Task CountAsync(string folder, Func<Task> count, Action<NodeRefusedException> refuse, CancellationToken cancel)
+    private async Task CountAsync(
+        BackgroundJobs jobs, string name, Func<Task> count, Action<NodeRefusedException> refuse, CancellationToken cancel)
     {
-        using var timer = new PeriodicTimer(interval);
-        while (await timer.WaitForNextTickAsync(cancel).ConfigureAwait(false))
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        await jobs.RepeatAsync(name, interval, RoundAsync, ended.Token).ConfigureAwait(false);
+
+        async Task RoundAsync()
         {
             try
             {
                 await count().ConfigureAwait(false);
             }
-            catch (IOException error)
-            {
-                Log.NotCounted(log, folder, error.Message);
-            }
             catch (NodeRefusedException refused)
             {
                 refuse(refused);
-                return;
+                await ended.CancelAsync().ConfigureAwait(false);
             }
         }
     }

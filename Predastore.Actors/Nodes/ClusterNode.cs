@@ -65,6 +65,7 @@ public sealed class ClusterNode : IAsyncDisposable
             },
         };
         _log = loggers.CreateLogger<ClusterNode>();
+        Jobs = new BackgroundJobs(loggers.CreateLogger<BackgroundJobs>(), TimeProvider.System);
         Config files = NodeConfiguration.Load(settings.System.Timing);
         _hocon = settings.System.Overrides?.WithFallback(files) ?? files;
         MasterKeys masters = MasterKeys.Load(settings.MasterKeyFiles);
@@ -99,11 +100,13 @@ public sealed class ClusterNode : IAsyncDisposable
         Masters = new NodeMasterKeys(masters, _objects, _replica, peers, _log);
         Backups = new NodeBackups(Node, _replica, _objects, masters);
         Reports = new NodeReports(peers, _objects, _addresses, Report);
+        Reports.AddWarnings(() => Jobs.Troubles);
         Levels = new NodeLevels(metadata, peers, Reports, _log);
-        _reporter = new HealReporter(_objects.Proposer, _log);
+        _reporter = new HealReporter(_objects.Proposer, _log, Jobs);
         _clocks = new ClockWatch(peers, _log);
         _readiness = new NodeReadiness(_settings.System, _keeper, _replica, _objects);
         _meter = new NodeMetrics(this, _settings, _disk, _replica, _objects.Maintenance.Progress).MakeMeter();
+        Jobs.Observe(_meter);
     }
 
     /// <summary>Protocols of the control plane.</summary>
@@ -136,6 +139,9 @@ public sealed class ClusterNode : IAsyncDisposable
 
     /// <inheritdoc cref="NodeTraces"/>
     public NodeTraces Traces { get; }
+
+    /// <inheritdoc cref="BackgroundJobs"/>
+    public BackgroundJobs Jobs { get; }
 
     /// <summary>What this node knows of the others.</summary>
     public ITopology Topology => _keeper.Topology;
@@ -264,6 +270,10 @@ public sealed class ClusterNode : IAsyncDisposable
             throw new NodeRefusedException(error.Message, error);
         }
 
+        // Without its keeper the node would run on, and never join the cluster again.
+        _ = _keeper.Ended.ContinueWith(
+            ended => _ended.TrySetException(ended.Exception!.InnerExceptions),
+            CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
         _running = Task.Run(() => RunAsync(_stopping.Token), CancellationToken.None);
     }
 
@@ -280,14 +290,17 @@ public sealed class ClusterNode : IAsyncDisposable
             var registrar = new Registrar(_settings, _disk, _objects.Metadata, _others, _log);
             Guid clusterId = await new NodeJoin(_settings, registrar, Masters, _log).RunAsync(_replica?.Raft, cancel).ConfigureAwait(false);
             if (_replica is { MadeClusterNow: true })
-                loops.Add(Levels.RaiseNewClusterAsync(cancel));
+                loops.Add(Jobs.KeepAsync("raise of the feature level", () => Levels.RaiseNewClusterAsync(cancel), cancel));
             await Disks.OpenAsync(clusterId, registrar).ConfigureAwait(false);
             while (_objects.Cluster.Current is null)
                 await Task.Delay(Registrar.Pause, cancel).ConfigureAwait(false);
             _readiness.Joined = true;
             Log.Joined(_log, Node);
             var counts = new BootCounts(_settings, _disk, Disks, registrar, TimeOf("predastore.count-interval"), _log);
-            loops.AddRange(counts.RunAsync(_replica?.Raft, refused => _ended.TrySetException(refused), cancel), _clocks.RunAsync(cancel), Masters.RunAsync(cancel));
+            loops.AddRange(
+                counts.RunAsync(Jobs, _replica?.Raft, refused => _ended.TrySetException(refused), cancel),
+                Jobs.KeepAsync("check of the clocks", () => _clocks.RunAsync(cancel), cancel),
+                Masters.RunAsync(Jobs, cancel));
         }
         catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
         {

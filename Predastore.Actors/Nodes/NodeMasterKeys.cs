@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Microsoft.Extensions.Logging;
 using Predastore.Actors.Client;
+using Predastore.Actors.Hosting;
 using Predastore.Actors.Maintenance;
 using Predastore.Actors.Metadata;
 using Predastore.Shards.Crypto;
@@ -56,7 +57,9 @@ public sealed class NodeMasterKeys
     }
 
     /// <summary>Follows the cluster's choice, and wraps secrets anew while this node leads.</summary>
-    internal Task RunAsync(CancellationToken cancel) => Task.WhenAll(FollowMasterKeysAsync(cancel), WrapAnewAsync(cancel));
+    internal Task RunAsync(BackgroundJobs jobs, CancellationToken cancel) => Task.WhenAll(
+        jobs.KeepAsync("watch of the cluster's master key", () => FollowMasterKeysAsync(cancel), cancel),
+        jobs.KeepAsync("wrapping of secrets under a new master key", () => WrapAnewAsync(cancel), cancel));
 
     /// <summary>Adds the keys to a report, and a mark of the accounts in this node's file.</summary>
     internal void Describe(NodeReport report, byte[] accounts)

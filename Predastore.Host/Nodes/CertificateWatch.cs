@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Predastore.Actors.Hosting;
 using Predastore.Host.Local;
 using Predastore.Shards.Transport;
 
@@ -17,12 +18,12 @@ internal sealed partial class CertificateWatch : IAsyncDisposable
     /// <param name="files">What to look at.</param>
     /// <param name="trust">What was read from them, and gets what is new.</param>
     /// <param name="log">Hears of every change.</param>
-    /// <param name="time">Clock of the looks.</param>
+    /// <param name="jobs">Runs the looks.</param>
     /// <param name="often">True on a machine for development.</param>
-    public CertificateWatch(TlsFiles files, ClusterTrust trust, ILogger log, TimeProvider time, bool often = false)
+    public CertificateWatch(TlsFiles files, ClusterTrust trust, ILogger log, BackgroundJobs jobs, bool often = false)
     {
         (_files, _trust, _log) = (files, trust, log);
-        _watch = new FileWatch([files.CaFile, files.CertFile, files.KeyFile], Renew, time, often);
+        _watch = new FileWatch("the certificate files", [files.CaFile, files.CertFile, files.KeyFile], Renew, jobs, often);
     }
 
     /// <inheritdoc/>

@@ -18,10 +18,10 @@ internal sealed partial class CurrentFile : IAsyncDisposable
     private readonly FileWatch _watch;
     private volatile ClusterFile _now;
 
-    public CurrentFile(NodeOptions options, ClusterNode node, ILogger log, TimeProvider time)
+    public CurrentFile(NodeOptions options, ClusterNode node, ILogger log)
     {
         (_options, _node, _log, _now) = (options, node, log, options.Cluster);
-        _watch = new FileWatch([options.Cluster.Source], Read, time, options.IsDevelopment);
+        _watch = new FileWatch("the cluster file", [options.Cluster.Source], Read, node.Jobs, options.IsDevelopment);
     }
 
     /// <summary>As it was last read.</summary>

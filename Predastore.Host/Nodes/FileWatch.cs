@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Predastore.Actors.Hosting;
 
 namespace Predastore.Host.Nodes;
 
@@ -18,15 +19,16 @@ internal sealed class FileWatch : IAsyncDisposable
     private string _known;
     private string _seen;
 
+    /// <param name="what">What the files are, for the operator.</param>
     /// <param name="files">What to look at.</param>
-    /// <param name="changed">Called after each change; throws nothing.</param>
-    /// <param name="time">Clock of the looks.</param>
+    /// <param name="changed">Called after each change, and again at the next look if it throws.</param>
+    /// <param name="jobs">Runs the looks.</param>
     /// <param name="often">True on a machine for development.</param>
-    public FileWatch(IReadOnlyList<string> files, Action changed, TimeProvider time, bool often = false)
+    public FileWatch(string what, IReadOnlyList<string> files, Action changed, BackgroundJobs jobs, bool often = false)
     {
         (_files, _changed) = (files, changed);
         _known = _seen = Read();
-        _running = RunAsync(time, often ? DevelopmentInterval : Interval);
+        _running = jobs.RepeatAsync($"watch of {what}", often ? DevelopmentInterval : Interval, LookAsync, _stopping.Token);
     }
 
     /// <inheritdoc/>
@@ -47,15 +49,14 @@ internal sealed class FileWatch : IAsyncDisposable
             return;
         }
 
-        _known = now;
         _changed();
+        _known = now;
     }
 
-    private async Task RunAsync(TimeProvider time, TimeSpan interval)
+    private Task LookAsync()
     {
-        using var timer = new PeriodicTimer(interval, time);
-        while (await timer.WaitForNextTickAsync(_stopping.Token))
-            Look();
+        Look();
+        return Task.CompletedTask;
     }
 
     // A file that is away for a moment is a change like any other.

@@ -9,10 +9,8 @@ using Predastore.Shards.Metrics;
 namespace Predastore.Host.Nodes;
 
 /// <summary>What a node does while it leads the metadata group: it sends events, counts the usage of old data, and shows the metrics of both.</summary>
-internal static partial class LeaderWork
+internal static class LeaderWork
 {
-    private static readonly TimeSpan RestartAfter = TimeSpan.FromSeconds(30);
-
     /// <summary>Runs until it is cancelled.</summary>
     public static async Task RunAsync(NodeOptions options, ClusterNode node, NodeMeters meters, ILoggerFactory loggers, CancellationToken cancel)
     {
@@ -22,27 +20,7 @@ internal static partial class LeaderWork
         ILogger log = loggers.CreateLogger<EventDispatcher>();
         var dispatcher = new EventDispatcher(rows, TargetAccess.Opener(node.Masters.Keys), TimeProvider.System, log);
         await Task.WhenAll(
-            SuperviseAsync("sender of events", () => dispatcher.RunAsync(cancel), log, cancel),
-            SuperviseAsync("count of usage", () => UsageCount.RunAsync(rows, TimeProvider.System, cancel), log, cancel));
+            node.Jobs.KeepAsync("sender of events", () => dispatcher.RunAsync(cancel), cancel),
+            node.Jobs.KeepAsync("count of usage", () => UsageCount.RunAsync(rows, TimeProvider.System, cancel), cancel));
     }
-
-    private static async Task SuperviseAsync(string work, Func<Task> run, ILogger log, CancellationToken cancel)
-    {
-        while (true)
-        {
-            try
-            {
-                await run();
-                return;
-            }
-            catch (Exception error) when (!cancel.IsCancellationRequested)
-            {
-                LogFailed(log, error, work, RestartAfter.TotalSeconds);
-                await Task.Delay(RestartAfter, cancel);
-            }
-        }
-    }
-
-    [LoggerMessage(Level = LogLevel.Error, Message = "The {Work} failed, and starts again in {Seconds} s")]
-    private static partial void LogFailed(ILogger log, Exception error, string work, double seconds);
 }

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Predastore.Actors.Hosting;
 using Predastore.Shards.Crypto;
 
 namespace Predastore.Host.Nodes;
@@ -17,12 +18,12 @@ internal sealed partial class MasterKeyWatch : IAsyncDisposable
     /// <param name="files">What to look at.</param>
     /// <param name="keys">What was read from them, and gets what is new.</param>
     /// <param name="log">Hears of every change.</param>
-    /// <param name="time">Clock of the looks.</param>
+    /// <param name="jobs">Runs the looks.</param>
     /// <param name="often">True on a machine for development.</param>
-    public MasterKeyWatch(IReadOnlyList<string> files, MasterKeys keys, ILogger log, TimeProvider time, bool often = false)
+    public MasterKeyWatch(IReadOnlyList<string> files, MasterKeys keys, ILogger log, BackgroundJobs jobs, bool often = false)
     {
         (_files, _keys, _log) = (files, keys, log);
-        _watch = new FileWatch(files, Renew, time, often);
+        _watch = new FileWatch("the master key file", files, Renew, jobs, often);
     }
 
     /// <inheritdoc/>

@@ -56,7 +56,7 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
         Options = options;
         (_node, _trust, _loggers) = (node, trust, loggers);
         _log = loggers.CreateLogger<RunningNode>();
-        _file = new CurrentFile(options, node, _log, TimeProvider.System);
+        _file = new CurrentFile(options, node, _log);
         _status = new NodeStatusSource(_file, node);
     }
 
@@ -120,6 +120,7 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
                     Traffic = traffic,
                     Loggers = loggers,
                     Meters = meters,
+                    Jobs = node.Jobs,
                     AccessLog = running._accessLog,
                     AuditLog = running._auditLog,
                     Tracer = node.Traces.Tracer,
@@ -131,10 +132,11 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
                 cancel);
             node.Reports.AddWarnings(() => running._door.VaultTrouble is { } trouble ? [trouble] : []);
             running._telemetry = await OpenMetricsAsync(options, meters, loggers, running._door, cancel);
-            running._certificates = new CertificateWatch(options.Tls, trust, running._log, TimeProvider.System, options.IsDevelopment);
-            running._masterKeys = new MasterKeyWatch(options.MasterKeyFiles, node.Masters.Keys, running._log, TimeProvider.System, options.IsDevelopment);
-            running._buckets = Task.Run(() => running.MakeBucketsAsync(running._stopping.Token), CancellationToken.None);
-            running._leading = Task.Run(() => LeaderWork.RunAsync(options, node, meters, loggers, running._stopping.Token), CancellationToken.None);
+            running._certificates = new CertificateWatch(options.Tls, trust, running._log, node.Jobs, options.IsDevelopment);
+            running._masterKeys = new MasterKeyWatch(options.MasterKeyFiles, node.Masters.Keys, running._log, node.Jobs, options.IsDevelopment);
+            CancellationToken stopping = running._stopping.Token;
+            running._buckets = node.Jobs.KeepAsync("creation of the cluster file's buckets", () => running.MakeBucketsAsync(stopping), stopping);
+            running._leading = node.Jobs.KeepAsync("work of the leader", () => LeaderWork.RunAsync(options, node, meters, loggers, stopping), stopping);
             return running;
         }
         catch (IOException error)
@@ -153,12 +155,12 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
         _node.Traces.Tracer.Listen(limit, _slow.Tell);
     }
 
-    private T? OpenLog<T>(string? path, string kind, Func<string, ILogger, T> open)
+    private T? OpenLog<T>(string? path, string kind, Func<string, ILogger, BackgroundJobs, T> open)
         where T : class
     {
         try
         {
-            return path is null ? null : open(path, _loggers.CreateLogger<T>());
+            return path is null ? null : open(path, _loggers.CreateLogger<T>(), _node.Jobs);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {

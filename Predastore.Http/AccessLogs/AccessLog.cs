@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text.Json;
 using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
+using Predastore.Actors.Hosting;
 
 namespace Predastore.Http.AccessLogs;
 
@@ -27,10 +28,10 @@ public sealed partial class AccessLog : IAsyncDisposable
     private long _dropped;
     private bool _isDropping;
 
-    private AccessLog(string path, ILogger log)
+    private AccessLog(string path, ILogger log, BackgroundJobs jobs)
     {
         (_path, _log) = (path, log);
-        _writing = Task.Run(WriteAsync);
+        _writing = jobs.KeepAsync("writer of the access log", WriteAsync, _closing.Token);
     }
 
     /// <summary>Lines that were not written.</summary>
@@ -39,12 +40,13 @@ public sealed partial class AccessLog : IAsyncDisposable
     /// <summary>Begins to write to a file, or goes on at its end.</summary>
     /// <param name="path">The file, or <see cref="StandardOutput"/>.</param>
     /// <param name="log">Hears of lines that cannot be written.</param>
+    /// <param name="jobs">The node's, which show a fault of the writer.</param>
     /// <exception cref="IOException">The file cannot be written.</exception>
     /// <exception cref="UnauthorizedAccessException">Likewise.</exception>
-    public static AccessLog Open(string path, ILogger log)
+    public static AccessLog Open(string path, ILogger log, BackgroundJobs? jobs = null)
     {
         using (Stream probe = OpenEnd(path))
-            return new AccessLog(path, log);
+            return new AccessLog(path, log, jobs ?? new BackgroundJobs(log, TimeProvider.System));
     }
 
     /// <summary>Ends when all lines are written.</summary>

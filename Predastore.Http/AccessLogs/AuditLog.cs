@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text.Json;
 using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
+using Predastore.Actors.Hosting;
 
 namespace Predastore.Http.AccessLogs;
 
@@ -20,17 +21,17 @@ public sealed partial class AuditLog : IAsyncDisposable
     private readonly Channel<Waiting> _waiting = Channel.CreateBounded<Waiting>(new BoundedChannelOptions(WaitingMax) { SingleReader = true });
     private readonly Task _writing;
 
-    private AuditLog(string path, ILogger log)
+    private AuditLog(string path, ILogger log, BackgroundJobs jobs)
     {
         (_path, _log) = (path, log);
-        _writing = Task.Run(WriteAsync);
+        _writing = jobs.KeepAsync("writer of the audit log", WriteAsync, CancellationToken.None);
     }
 
     /// <inheritdoc cref="AccessLog.Open"/>
-    public static AuditLog Open(string path, ILogger log)
+    public static AuditLog Open(string path, ILogger log, BackgroundJobs? jobs = null)
     {
         AccessLog.OpenEnd(path).Dispose();
-        return new AuditLog(path, log);
+        return new AuditLog(path, log, jobs ?? new BackgroundJobs(log, TimeProvider.System));
     }
 
     /// <summary>Ends when all lines are written.</summary>

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
+using Predastore.Actors.Hosting;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Protocol;
 
@@ -47,10 +48,11 @@ internal sealed partial class BucketLogs : IAsyncDisposable
     private long _dropped;
     private bool _isFull;
 
-    public BucketLogs(Func<LogBatch, CancellationToken, Task> write, TimeSpan deliverAfter, ILogger log)
+    public BucketLogs(Func<LogBatch, CancellationToken, Task> write, TimeSpan deliverAfter, ILogger log, BackgroundJobs? jobs = null)
     {
         (_write, _deliverAfter, _log) = (write, deliverAfter, log);
-        _running = Task.Run(RunAsync);
+        jobs ??= new BackgroundJobs(log, TimeProvider.System);
+        _running = jobs.KeepAsync("delivery of bucket logs", RunAsync, _closing.Token);
     }
 
     /// <summary>Lines that were lost.</summary>

@@ -12,6 +12,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Predastore.Actors.Hosting;
 using Predastore.Http.AccessLogs;
 using Predastore.Http.Console;
 using Predastore.Http.Encryption;
@@ -69,7 +70,8 @@ public sealed class S3Endpoint : IAsyncDisposable
         var idle = new IdleConnections(options.Limits.IdleConnectionsMax);
         var closing = new PoliteClosing(options.Time);
         builder.WebHost.ConfigureKestrel(kestrel => Configure(kestrel, options, idle, closing));
-        KeyUse? keys = options.Accounts is Identities identities ? new KeyUse(identities) : null;
+        BackgroundJobs jobs = options.Jobs ?? new BackgroundJobs(options.Loggers.CreateLogger<BackgroundJobs>(), options.Time);
+        KeyUse? keys = options.Accounts is Identities identities ? new KeyUse(identities, jobs) : null;
         if (keys is not null)
             builder.Services.AddHostedService(_ => keys);
         VaultClient? vault = options.Vault is { } settings ? new VaultClient(settings) : null;
@@ -81,7 +83,7 @@ public sealed class S3Endpoint : IAsyncDisposable
         Keyrings? keyring = options.Accounts is not Identities stored ? null
             : new Keyrings(new StoredKeyring(stored), vault is null ? null : new VaultKeyring(vault, options.Time));
         var delivery = new LogDelivery(options.Store, options.Accounts, rules, keyring, options.Region, options.Time);
-        var logs = new BucketLogs(delivery.WriteAsync, options.LogsDeliverAfter, options.Loggers.CreateLogger<BucketLogs>());
+        var logs = new BucketLogs(delivery.WriteAsync, options.LogsDeliverAfter, options.Loggers.CreateLogger<BucketLogs>(), jobs);
         var metrics = new S3Metrics(options.Meters, options.AccessLog, logs);
         var pipeline = new RequestPipeline(options, new RequestWatch(metrics, options, new ServerLogs(logs, options.Accounts)), rules, keyring, keys);
         var console = new ConsoleDoor(pipeline.HandleAsync, options.Region, () => new Uri(app.Urls.First()).Port);

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.Logging;
+using Predastore.Actors.Hosting;
 using Predastore.Actors.Objects;
 using Predastore.Actors.Tracing;
 using Predastore.Http.AccessLogs;
@@ -81,6 +82,9 @@ public sealed record S3EndpointOptions
 
     /// <summary>Age at which lines of access logs of buckets are written to their target buckets.</summary>
     public TimeSpan LogsDeliverAfter { get; init; } = TimeSpan.FromMinutes(5);
+
+    /// <summary>Runs the background work; null where no node shows its faults.</summary>
+    public BackgroundJobs? Jobs { get; init; }
 
     /// <summary>Makes the door's meter.</summary>
     public NodeMeters Meters { get; init; } = new();

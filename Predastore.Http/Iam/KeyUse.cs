@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Hosting;
+using Predastore.Actors.Hosting;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Auth;
 using Predastore.Http.Iam.Api;
@@ -11,7 +12,7 @@ namespace Predastore.Http.Iam;
 /// Remembers which access keys sign requests, so that people find those that nobody uses. Written once an hour: a row for each request would cost
 /// more than the request.
 /// </summary>
-internal sealed class KeyUse(Identities identities) : BackgroundService
+internal sealed class KeyUse(Identities identities, BackgroundJobs jobs) : BackgroundService
 {
     private const int KeysMax = 100_000;
     private static readonly TimeSpan Interval = TimeSpan.FromHours(1);
@@ -39,21 +40,8 @@ internal sealed class KeyUse(Identities identities) : BackgroundService
     }
 
     /// <inheritdoc/>
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
-    {
-        using var timer = new PeriodicTimer(Interval, identities.Time);
-        while (await timer.WaitForNextTickAsync(stoppingToken))
-        {
-            try
-            {
-                await WriteAsync(stoppingToken);
-            }
-            catch (Exception error) when (error is StoreException or IamError)
-            {
-                // The next hour writes it.
-            }
-        }
-    }
+    protected override Task ExecuteAsync(CancellationToken stoppingToken)
+        => jobs.RepeatAsync("record of the use of keys", Interval, () => WriteAsync(stoppingToken), stoppingToken);
 
     private static async Task<object?[]> NoteAsync(IamCall call, IEnumerable<KeyValuePair<string, (string Account, long UsedMs)>> used)
     {

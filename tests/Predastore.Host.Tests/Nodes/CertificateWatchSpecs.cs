@@ -19,7 +19,7 @@ public sealed class CertificateWatchSpecs : IAsyncDisposable
         File.WriteAllText(_files.CaFile, _ca.CertificatePem);
         Write(_ca.IssueNode(1, ["127.0.0.1"]));
         _trust = ClusterTrust.LoadFiles(_files.CaFile, _files.CertFile, _files.KeyFile);
-        _watch = new CertificateWatch(_files, _trust, NullLogger.Instance, TimeProvider.System);
+        _watch = new CertificateWatch(_files, _trust, NullLogger.Instance, new(NullLogger.Instance, TimeProvider.System));
     }
 
     public async ValueTask DisposeAsync()
