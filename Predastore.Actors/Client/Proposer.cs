@@ -98,6 +98,11 @@ public sealed class Proposer(IMetadata metadata, SessionHolder sessions, TimePro
                 await Task.Delay(backoff, time, stopping).ConfigureAwait(false);
                 backoff = backoff * 2 < BackoffMax ? backoff * 2 : BackoffMax;
             }
+            catch (StoreException error) when (inDoubt && error.Failure != StoreFailure.Unknown)
+            {
+                // This attempt was not applied, but an earlier one may have been.
+                throw new StoreException(StoreFailure.Unknown, $"{error.Message} The write may have taken effect.", error);
+            }
         }
     }
 }

@@ -16,9 +16,13 @@ internal sealed class NodeMetadata(IMetadata? local, Func<bool> localAnswers, IM
 
     private bool IsLocalNearest => local is not null && localAnswers();
 
+    private IMetadata Nearest => IsLocalNearest ? local! : remote;
+
     /// <inheritdoc/>
     public Task<CommandResult> ProposeAsync(Command command, TimeSpan timeout, CancellationToken cancel)
-        => (IsLocalNearest ? local! : remote).ProposeAsync(command, timeout, cancel);
+        => ChangeScope.Current is { } change
+            ? ProposeAsync(change, command, timeout, cancel)
+            : Nearest.ProposeAsync(command, timeout, cancel);
 
     /// <summary>
     /// As <see cref="IMetadata.QueryAsync"/>. If there is no leader, the read waits for the next one, so that the client does not have to retry. It
@@ -52,5 +56,19 @@ internal sealed class NodeMetadata(IMetadata? local, Func<bool> localAnswers, IM
 
             await time.PauseAsync(LookAfter, cancel).ConfigureAwait(false);
         }
+    }
+
+    private async Task<CommandResult> ProposeAsync(ChangeScope change, Command command, TimeSpan timeout, CancellationToken cancel)
+    {
+        // Ask for the level. This node's view of it may be seconds old, or missing just after a start.
+        if (command is { Audit: null, ChangeIdentities: null }
+            && await QueryAsync(new Query { GetCluster = new GetCluster() }, timeout, cancel).ConfigureAwait(false)
+                is { Cluster.FeatureLevel: >= Feature.Audit })
+        {
+            command.Audit = change.Describe(command);
+            command.FeatureLevel = CommandLevel.Of(command);
+        }
+
+        return await change.WatchAsync(Nearest.ProposeAsync(command, timeout, cancel)).ConfigureAwait(false);
     }
 }

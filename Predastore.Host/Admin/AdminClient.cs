@@ -43,6 +43,8 @@ internal sealed class AdminClient(TimeProvider time)
                 string why = MessageOf(answer) ?? $"{(int)response.StatusCode} {response.ReasonPhrase}";
                 // While the cluster is upgraded, another node may run a version that has the action.
                 bool isOlder = response.StatusCode == HttpStatusCode.NotFound && why.StartsWith("There is no such action", StringComparison.Ordinal);
+                if (changes && response.StatusCode == HttpStatusCode.ServiceUnavailable && IsInDoubt(why))
+                    throw InDoubt(endpoint, why.TrimEnd('.'));
                 if (!isOlder && response.StatusCode is not (HttpStatusCode.ServiceUnavailable or HttpStatusCode.Forbidden))
                     throw new StartupException(why, ExitCode.Refused);
                 reasons.Add($"{endpoint.Authority}: {why}");
@@ -64,7 +66,7 @@ internal sealed class AdminClient(TimeProvider time)
                     : error is JsonException ? $"the answer is not what was asked for: {error.Message}"
                     : $"no answer within {timeout.TotalSeconds:0} s";
                 if (changes)
-                    throw new StartupException($"{endpoint.Authority}: {why}; the cluster may have carried out the request, so check before you repeat it", ExitCode.Unreachable);
+                    throw InDoubt(endpoint, why);
                 reasons.Add($"{endpoint.Authority}: {why}");
             }
         }
@@ -143,4 +145,11 @@ internal sealed class AdminClient(TimeProvider time)
             return null;
         }
     }
+
+    // Version 0.2.0 answers 503 also if a change of identities has an unknown outcome. Only its words tell.
+    private static bool IsInDoubt(string why)
+        => why.Contains("may still take effect", StringComparison.Ordinal) || why.Contains("may have taken effect", StringComparison.Ordinal);
+
+    private static StartupException InDoubt(Uri endpoint, string why) => new(
+        $"{endpoint.Authority}: {why}; the cluster may have carried out the request, so check before you repeat it", ExitCode.Refused);
 }

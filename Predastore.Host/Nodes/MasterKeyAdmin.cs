@@ -12,13 +12,13 @@ namespace Predastore.Host.Nodes;
 /// <summary>Master keys for the operator, who says when a new one is used.</summary>
 internal sealed class MasterKeyAdmin(ClusterNode node) : IMasterKeyAdmin
 {
-    public Task<MasterKeyList> ListAsync(CancellationToken cancel) => GuardAsync(async () =>
+    public async Task<MasterKeyList> ListAsync(CancellationToken cancel)
     {
         (MasterKeyList keys, _) = await ReadAsync(cancel);
         return keys with { Message = keys.Message.Length > 0 ? keys.Message : "All nodes that answer have the one master key of the cluster: there is nothing to do." };
-    });
+    }
 
-    public Task<MasterKeyList> UseAsync(string key, CancellationToken cancel) => GuardAsync(async () =>
+    public async Task<MasterKeyList> UseAsync(string key, CancellationToken cancel)
     {
         if (!ulong.TryParse(key, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out ulong id) || key.Length != 16)
             throw new AdminException(AdminFault.Invalid, $"'{key}' is no id of a master key: it has 16 hex digits, and 's3d admin master-key list' shows it.");
@@ -40,24 +40,12 @@ internal sealed class MasterKeyAdmin(ClusterNode node) : IMasterKeyAdmin
         await node.Masters.UseAsync(node.Masters.Keys.All.First(own => own.Id == id), cancel);
         (keys, _) = await ReadAsync(cancel);
         return keys with { Message = $"The cluster uses master key {key} now, and wraps its secrets under it. 's3d status' shows how many are left, and when the old key can go." };
-    });
+    }
 
     private async Task<(MasterKeyList Keys, HashSet<uint> Answering)> ReadAsync(CancellationToken cancel)
     {
         QueryResult rows = await node.Reports.ClusterRowsAsync(cancel);
         IReadOnlyDictionary<uint, NodeReport> reports = await node.Reports.AllAsync(cancel);
         return (MasterKeysOf.Make(rows, reports, node.Node), [.. reports.Keys]);
-    }
-
-    private static async Task<MasterKeyList> GuardAsync(Func<Task<MasterKeyList>> run)
-    {
-        try
-        {
-            return await run();
-        }
-        catch (StoreException error)
-        {
-            throw new AdminException(error.Failure == StoreFailure.Unknown ? AdminFault.Unknown : AdminFault.Unavailable, error.Message);
-        }
     }
 }

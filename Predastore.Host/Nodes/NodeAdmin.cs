@@ -32,6 +32,6 @@ internal static class NodeAdmin
         .. MasterKeyActions.Of(new MasterKeyAdmin(node)),
         .. BackupActions.Of(node),
         .. TraceActions.Of(node.Traces.WatchAsync),
-        .. CensusActions.Of(cancel => CensusAdmin.RunAsync(node, cancel)),
+        .. CensusActions.Of(node.Maintenance.CensusAsync),
     ]);
 }

@@ -72,12 +72,15 @@ internal sealed partial class ReplicaAdmin
         ulong incarnation = ulong.Parse(replica.Incarnation, NumberStyles.HexNumber, CultureInfo.InvariantCulture);
         var change = new MembershipChange(step, new ReplicaId(replica.Node, incarnation), acceptLess);
         long started = TimeProvider.System.GetTimestamp();
+        bool inDoubt = false;
         while (true)
         {
             ChangeResult result = await node.ChangeReplicaAsync(change, StepTimeout, cancel);
+            inDoubt |= result.Outcome == ChangeOutcome.Unknown;
             switch (result.Outcome)
             {
                 case ChangeOutcome.Done:
+                    await AdminAudit.WriteAsync(node.Store, $"{step} replica {replica.Incarnation}", cancel);
                     return;
                 case ChangeOutcome.Refused:
                     throw Refused(result.Reason);
@@ -85,7 +88,7 @@ internal sealed partial class ReplicaAdmin
                     // It is harmless to repeat a step. If it was carried out already, it counts as done.
                     await Task.Delay(Pause, cancel);
                     break;
-                case ChangeOutcome.Later:
+                case ChangeOutcome.Later when !inDoubt:
                     throw Refused(await WithoutLeaderAsync(cancel) ?? $"{result.Reason}; try again later");
                 default:
                     throw new AdminException(AdminFault.Unknown, $"{result.Reason}; look at 's3d admin replica list' before you repeat it");

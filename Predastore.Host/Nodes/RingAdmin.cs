@@ -41,7 +41,11 @@ internal sealed class RingAdmin(CurrentFile current, ClusterNode node) : IStorag
     }
 
     public async Task<StorageIds> ScrubAsync(StorageIds ids, CancellationToken cancel)
-        => new() { Ids = await node.Scrubs.BeginAsync([.. ids.Ids], cancel) };
+    {
+        var begun = new StorageIds { Ids = await node.Scrubs.BeginAsync([.. ids.Ids], cancel) };
+        await AdminAudit.WriteAsync(node.Store, $"began on {string.Join(',', begun.Ids)}", cancel);
+        return begun;
+    }
 
     private RingMember Member(uint id)
     {
@@ -66,11 +70,6 @@ internal sealed class RingAdmin(CurrentFile current, ClusterNode node) : IStorag
         catch (StorageChangeException error)
         {
             throw new AdminException(error.Refused ? AdminFault.Refused : AdminFault.NotFound, error.Message);
-        }
-        catch (StoreException error)
-        {
-            throw new AdminException(
-                error.Failure == StoreFailure.Unknown ? AdminFault.Unknown : AdminFault.Unavailable, error.Message);
         }
     }
 

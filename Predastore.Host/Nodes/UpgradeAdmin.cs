@@ -1,4 +1,3 @@
-using Predastore.Actors.Metadata;
 using Predastore.Actors.Nodes;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Upgrades;
@@ -8,9 +7,9 @@ namespace Predastore.Host.Nodes;
 /// <summary>Feature levels for the operator, who decides when an upgrade is final.</summary>
 internal sealed class UpgradeAdmin(ClusterNode node) : IUpgradeAdmin
 {
-    public Task<UpgradeStatus> StatusAsync(CancellationToken cancel) => GuardAsync(async () => Show(await node.Levels.CheckUpgradeAsync(cancel)));
+    public async Task<UpgradeStatus> StatusAsync(CancellationToken cancel) => Show(await node.Levels.CheckUpgradeAsync(cancel));
 
-    public Task<UpgradeStatus> FinishAsync(CancellationToken cancel) => GuardAsync(async () =>
+    public async Task<UpgradeStatus> FinishAsync(CancellationToken cancel)
     {
         UpgradeCheck before = await node.Levels.CheckUpgradeAsync(cancel);
         if (before.IsDone)
@@ -23,7 +22,7 @@ internal sealed class UpgradeAdmin(ClusterNode node) : IUpgradeAdmin
         {
             Message = $"The upgrade is finished: the cluster has feature level {after.Level} now. No node can go back to a version that does not serve it.",
         };
-    });
+    }
 
     /// <summary>What the operator sees.</summary>
     internal static UpgradeStatus Show(UpgradeCheck check) => new()
@@ -44,16 +43,4 @@ internal sealed class UpgradeAdmin(ClusterNode node) : IUpgradeAdmin
 
     private static string Hindrances(UpgradeCheck check)
         => string.Join("; ", check.Nodes.Where(node => node.Hindrance.Length > 0).Select(node => $"node {node.Node} {node.Hindrance}"));
-
-    private static async Task<UpgradeStatus> GuardAsync(Func<Task<UpgradeStatus>> run)
-    {
-        try
-        {
-            return await run();
-        }
-        catch (StoreException error)
-        {
-            throw new AdminException(error.Failure == StoreFailure.Unknown ? AdminFault.Unknown : AdminFault.Unavailable, error.Message);
-        }
-    }
 }

@@ -14,15 +14,19 @@ internal sealed record AuditedCall(string Action, bool Changes, string? Target)
     private static readonly HashSet<string> Naming = new(StringComparer.OrdinalIgnoreCase)
     {
         "action", "account", "node", "ids", "old", "by", "bucket", "name", "UserName", "GroupName", "RoleName", "RoleArn", "PolicyName", "PolicyArn", "AccessKeyId",
+        "RoleSessionName",
     };
 
     private static readonly string[] Reading = ["Get", "List", "Simulate"];
 
+    // These are named like reads, and issue a session.
+    private static readonly string[] Issuing = ["GetSessionToken", "GetFederationToken"];
+
     public static AuditedCall OfIam(string action, IReadOnlyDictionary<string, string> form) => new(
-        Cut(action), !Reading.Any(verb => action.StartsWith(verb, StringComparison.Ordinal)),
+        Cut(action), Issuing.Contains(action) || !Reading.Any(verb => action.StartsWith(verb, StringComparison.Ordinal)),
         TargetOf(form.Where(pair => pair.Key != "Action").Select(pair => (pair.Key, pair.Value))));
 
-    public static AuditedCall OfAdmin(string action, bool changes, byte[] body)
+    public static AuditedCall OfAdmin(string action, bool changes, ReadOnlyMemory<byte> body)
     {
         var call = new AuditedCall("admin " + Cut(action), changes, null);
         if (!changes || body.Length == 0)

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using Predastore.Actors.Metadata;
 
 namespace Predastore.Http.Admin;
 
@@ -29,7 +30,7 @@ public sealed class AdminAction
     /// <param name="changes">True if it may change something.</param>
     /// <param name="request">Form of what it takes; an empty body counts as <c>{}</c>.</param>
     /// <param name="answer">Form of what it gives.</param>
-    /// <param name="run">Carries it out; throws <see cref="AdminException"/> and nothing else that is meant.</param>
+    /// <param name="run">Carries it out; throws <see cref="AdminException"/> or <see cref="StoreException"/>.</param>
     public static AdminAction Create<TRequest, TAnswer>(
         string name, bool changes, JsonTypeInfo<TRequest> request, JsonTypeInfo<TAnswer> answer,
         Func<TRequest, CancellationToken, Task<TAnswer>> run)
@@ -51,16 +52,37 @@ public sealed class AdminAction
         => new(name, changes, async (body, caller, cancel)
             => JsonSerializer.SerializeToUtf8Bytes(await run(Read(body, request), caller, cancel), answer));
 
-    /// <summary>Carries it out.</summary>
+    /// <summary>Carries it out. Every command that a change proposes gets a row in the audit.</summary>
     /// <exception cref="AdminException">It was not done, or not as far as is known.</exception>
-    public Task<byte[]> RunAsync(ReadOnlyMemory<byte> body, AdminCaller caller, CancellationToken cancel) => _run(body, caller, cancel);
+    public async Task<byte[]> RunAsync(ReadOnlyMemory<byte> body, AdminCaller caller, CancellationToken cancel)
+    {
+        using ChangeScope? change = Changes ? ChangeScope.Begin(command => AdminAudit.RowOf(Name, body, caller, command)) : null;
+        try
+        {
+            return await _run(body, caller, cancel);
+        }
+        catch (Exception error) when (AdminOutcome.Of(error, change) is { } outcome)
+        {
+            throw outcome;
+        }
+    }
 
     /// <summary>True if it answers by <see cref="WriteAsync"/>.</summary>
     public bool Streams => _write is not null;
 
     /// <summary>Carries out an action that answers with bytes of any length.</summary>
     /// <exception cref="AdminException">It was not done; nothing was written.</exception>
-    public Task WriteAsync(ReadOnlyMemory<byte> body, Stream output, CancellationToken cancel) => _write!(body, output, cancel);
+    public async Task WriteAsync(ReadOnlyMemory<byte> body, Stream output, CancellationToken cancel)
+    {
+        try
+        {
+            await _write!(body, output, cancel);
+        }
+        catch (Exception error) when (AdminOutcome.Of(error, change: null) is { } outcome)
+        {
+            throw outcome;
+        }
+    }
 
     private static TRequest Read<TRequest>(ReadOnlyMemory<byte> body, JsonTypeInfo<TRequest> form)
     {

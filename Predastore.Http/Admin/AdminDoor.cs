@@ -27,7 +27,7 @@ internal sealed class AdminDoor(AdminActions actions, Authenticator authenticato
     /// </exception>
     public async Task HandleAsync(HttpContext http, string raw)
     {
-        RequestRecord.Of(http)?.Call = AuditedCall.OfAdmin(raw.Split('?')[0][Prefix.Length..], changes: false, []);
+        RequestRecord.Of(http)?.Call = AuditedCall.OfAdmin(raw.Split('?')[0][Prefix.Length..], changes: false, body: default);
         AuthResult caller = Authorise(http, raw);
         try
         {

@@ -2,7 +2,7 @@ using Predastore.Actors.Metadata;
 
 namespace Predastore.Http.Admin;
 
-/// <summary>The metadata, for actions that need feature level 2. Every member throws <see cref="AdminException"/> and nothing else that is meant.</summary>
+/// <summary>The metadata, for actions that need feature level 2. Below it every member throws <see cref="AdminException"/>.</summary>
 /// <param name="identities">Accounts, and the store.</param>
 /// <param name="feature">What older nodes do not know, in the plural.</param>
 internal sealed class AdminRows(Iam.Identities identities, string feature)
@@ -12,7 +12,7 @@ internal sealed class AdminRows(Iam.Identities identities, string feature)
     /// <summary>Carries a command out, and writes into the audit who asked for it.</summary>
     public async Task ChangeAsync(Command command, AdminCaller caller, string action, string target, CancellationToken cancel)
     {
-        command.Audit = new AuditRow { Who = $"administrator {caller.KeyId}", From = caller.From, RequestId = caller.RequestId, Action = action, Target = target };
+        command.Audit = caller.Audit(action, target);
         CommandResult result = await GuardAsync(() => identities.Store.ExecuteAsync(command, cancel), cancel);
         if (result.Code is ResultCode.ResultNotFound or ResultCode.ResultNoSuchBucket)
             throw new AdminException(AdminFault.NotFound, $"There is no {target}.");
@@ -29,16 +29,9 @@ internal sealed class AdminRows(Iam.Identities identities, string feature)
 
     private async Task<T> GuardAsync<T>(Func<Task<T>> run, CancellationToken cancel)
     {
-        try
-        {
-            if (identities.Store.FeatureLevel >= Iam.Identities.FromLevel)
-                return await run();
-            string advice = identities.Hindrance is { } ask ? await ask(cancel) : "Finish the upgrade with 's3d admin upgrade finish'.";
-            throw new AdminException(AdminFault.Refused, $"The cluster is being upgraded, and its older nodes know no {feature}. {advice}");
-        }
-        catch (StoreException error)
-        {
-            throw new AdminException(error.Failure == StoreFailure.Unknown ? AdminFault.Unknown : AdminFault.Unavailable, error.Message);
-        }
+        if (identities.Store.FeatureLevel >= Iam.Identities.FromLevel)
+            return await run();
+        string advice = identities.Hindrance is { } ask ? await ask(cancel) : "Finish the upgrade with 's3d admin upgrade finish'.";
+        throw new AdminException(AdminFault.Refused, $"The cluster is being upgraded, and its older nodes know no {feature}. {advice}");
     }
 }

@@ -169,7 +169,9 @@ internal sealed class RequestPipeline
             Route = Routes.Find(http.Request.Method, name, target, http.Request.Headers),
             Instead = instead,
             Auth = auth,
-            Store = new HeedfulStore(_options.Store, answer => request!.HeedAsync(answer), version => request!.ObjectSize = version.Size),
+            Store = new HeedfulStore(
+                _options.Store, answer => request!.HeedAsync(answer), version => request!.ObjectSize = version.Size,
+                command => SettingAudit.Attach(request!, command)),
             Accounts = _options.Accounts,
             Callers = _callers,
             Region = _options.Region,

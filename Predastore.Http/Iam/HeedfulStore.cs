@@ -10,7 +10,9 @@ namespace Predastore.Http.Iam;
 /// <param name="store">The store.</param>
 /// <param name="heed">Is given every answer: it has the bucket, and says when identities last changed.</param>
 /// <param name="wrote">Is given every version that was written.</param>
-internal sealed class HeedfulStore(IObjectStore store, Func<QueryResult, ValueTask> heed, Action<VersionRow> wrote) : IObjectStore
+/// <param name="audit">Is given every command before it is proposed.</param>
+internal sealed class HeedfulStore(IObjectStore store, Func<QueryResult, ValueTask> heed, Action<VersionRow> wrote, Action<Command> audit)
+    : IObjectStore
 {
     /// <inheritdoc/>
     public uint FeatureLevel => store.FeatureLevel;
@@ -40,7 +42,11 @@ internal sealed class HeedfulStore(IObjectStore store, Func<QueryResult, ValueTa
     }
 
     /// <inheritdoc/>
-    public async Task<CommandResult> ExecuteAsync(Command command, CancellationToken cancel) => Tell(await store.ExecuteAsync(command, cancel));
+    public async Task<CommandResult> ExecuteAsync(Command command, CancellationToken cancel)
+    {
+        audit(command);
+        return Tell(await store.ExecuteAsync(command, cancel));
+    }
 
     /// <inheritdoc/>
     public Task<IStagedObject> StageAsync(BucketRow bucket, Stream body, long sizeHint, CancellationToken cancel)

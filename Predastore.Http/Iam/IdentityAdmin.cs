@@ -1,7 +1,8 @@
+using System.Text;
 using System.Text.Json.Nodes;
 using System.Xml.Linq;
-using Google.Protobuf;
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Metadata.Queries;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Identities;
 using Predastore.Http.Auth;
@@ -45,7 +46,9 @@ public sealed class IdentityAdmin(Identities identities, string firstAccount, st
         bool isOfAccounts = asked.Action is "CreateAccount" or "ListAccounts" or "DeleteAccount" or "SetPublicAccess"
             || EncryptionKeyActions.All.ContainsKey(asked.Action) || LimitActions.OfCluster.ContainsKey(asked.Action);
         IamCaller caller = CallerOf(admin, account) with { Account = isOfAccounts ? "" : account };
-        if (!isOfAccounts)
+
+        // What a removed account has left must be removable.
+        if (!isOfAccounts && asked.Action is not ("RemoveKey" or "RemoveUser"))
             await RequireAccountAsync(account, cancel);
         object?[] content = await GuardAsync(() => AccountActions.All.TryGetValue(asked.Action, out IamAction? own) || ShortActions.All.TryGetValue(asked.Action, out own)
                 || EncryptionKeyActions.All.TryGetValue(asked.Action, out own)
@@ -72,32 +75,39 @@ public sealed class IdentityAdmin(Identities identities, string firstAccount, st
     }
 
     private static IamCaller CallerOf(AdminCaller admin, string account)
-        => new(PolicyPrincipal.Root(account), account, $"administrator {admin.KeyId}", admin.From, admin.RequestId, new RequestKeys());
+        => new(PolicyPrincipal.Root(account), account, AuditRow.Administrator(admin.KeyId), admin.From, admin.RequestId, new RequestKeys());
 
     private async Task<AuditAnswer> AuditAsync(AuditQuestion asked, CancellationToken cancel)
     {
-        var query = new ListAudit { Limit = (uint)Math.Clamp(asked.Limit, 1, 1000) };
-        QueryResult found = await GuardAsync(() => identities.Store.QueryAsync(new Query { ListAudit = query }, cancel));
-        return new AuditAnswer([.. found.Audit.Select(row => new AuditEntry(
-            DateTimeOffset.FromUnixTimeMilliseconds(row.TimeMs), row.Account, row.Who, row.From, row.RequestId, row.Action, row.Target))]);
+        var query = new ListAudit { Before = asked.Before, Limit = (uint)Math.Clamp(asked.Limit, 1, MetadataQueries.RowsMax) };
+        QueryResult found = await identities.Store.QueryAsync(new Query { ListAudit = query }, cancel);
+        AuditEntry[] entries = [.. found.Audit.Select(row => new AuditEntry(
+            DateTimeOffset.FromUnixTimeMilliseconds(row.TimeMs), row.Account, row.Who, row.From, row.RequestId, row.Action, row.Target,
+            row.Number))];
+
+        // A replica of version 0.2.0 does not say whether older rows follow.
+        bool hasMore = found.Truncated || (identities.Store.FeatureLevel < Feature.AuditKinds && entries is [.., { Number: > 1 }]);
+        return new AuditAnswer(entries, hasMore && entries.Length == query.Limit ? entries[^1].Number : null);
     }
 
     // A policy can shut out everybody who could mend it.
-    private async Task<BucketPolicyChange> PolicyAsync(BucketPolicyChange asked, CancellationToken cancel)
+    private async Task<BucketPolicyChange> PolicyAsync(BucketPolicyChange asked, AdminCaller admin, CancellationToken cancel)
     {
-        QueryResult found = await GuardAsync(() => identities.Store.QueryAsync(new Query { GetBucket = new GetBucket { Name = asked.Bucket } }, cancel));
+        QueryResult found = await identities.Store.QueryAsync(new Query { GetBucket = new GetBucket { Name = asked.Bucket } }, cancel);
         if (found.Bucket is not { } bucket)
             throw new AdminException(AdminFault.NotFound, $"There is no bucket {asked.Bucket}.");
         if (asked.Policy is null)
-            return asked with { Policy = bucket.Documents.TryGetValue(BucketRules.PolicyDocument, out ByteString? text) ? text.ToStringUtf8() : "" };
+            return asked with { Policy = Encoding.UTF8.GetString(await BucketPolicies.ShowAsync(identities.Store, bucket, cancel) ?? []) };
         UpdateBucket update = await GuardAsync(async () =>
         {
             await _api.RequireLevelAsync(cancel);
             return asked.Policy.Length == 0
                 ? BucketPolicies.Remove(bucket)
-                : await BucketPolicies.PutAsync(identities, identities.Store, _rules, bucket, System.Text.Encoding.UTF8.GetBytes(asked.Policy), locksOutRoot: false, cancel);
+                : await BucketPolicies.PutAsync(identities, identities.Store, _rules, bucket, Encoding.UTF8.GetBytes(asked.Policy), locksOutRoot: false, cancel);
         });
-        CommandResult result = await GuardAsync(() => identities.Store.ExecuteAsync(new Command { UpdateBucket = update }, cancel));
+        AuditRow audit = admin.Audit(asked.Policy.Length == 0 ? "DeleteBucketPolicy" : "PutBucketPolicy", $"bucket {bucket.Name}");
+        audit.Account = bucket.Owner;
+        CommandResult result = await identities.Store.ExecuteAsync(new Command { UpdateBucket = update, Audit = audit }, cancel);
         return result.Code == ResultCode.ResultOk ? asked : throw new AdminException(AdminFault.Refused, $"The bucket did not take the policy: {result.Code} {result.Message}");
     }
 
@@ -106,7 +116,7 @@ public sealed class IdentityAdmin(Identities identities, string firstAccount, st
         if (identities.File.FindAccount(account) is not null)
             return;
         var query = new FindIdentities { Names = { new IdentityName { Kind = IdentityType.IdentityAccount, Id = account } } };
-        QueryResult found = await GuardAsync(() => identities.Store.QueryAsync(new Query { FindIdentities = query }, cancel));
+        QueryResult found = await identities.Store.QueryAsync(new Query { FindIdentities = query }, cancel);
         if (found.Identities.All(row => row.Id.Length == 0))
             throw new AdminException(AdminFault.NotFound, $"There is no account {account}. 's3d admin account list' shows them.");
     }
@@ -124,10 +134,6 @@ public sealed class IdentityAdmin(Identities identities, string firstAccount, st
         catch (S3Exception error)
         {
             throw new AdminException(AdminFault.Refused, error.Error.Message);
-        }
-        catch (StoreException error)
-        {
-            throw new AdminException(AdminFault.Unavailable, $"The cluster cannot answer now: {error.Message}");
         }
     }
 }

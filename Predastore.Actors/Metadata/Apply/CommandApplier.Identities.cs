@@ -60,8 +60,23 @@ internal sealed partial class CommandApplier
         if (audit is null)
             return written;
         (audit.Number, audit.TimeMs) = (written + 1, TimeMs);
-        _rows.Put(KeySchema.Audit(audit.Number), audit);
+        _rows.Put(_rows.Cluster()!.FeatureLevel < Feature.AuditKinds ? KeySchema.Audit(audit.Number) : NextPlaceOf(audit), audit);
         return audit.Number;
+    }
+
+    private byte[] NextPlaceOf(AuditRow audit)
+    {
+        AuditKind kind = audit.IsOfAdministrator ? AuditKind.Administration : _command.OpCase switch
+        {
+            Command.OpOneofCase.ChangeIdentities => AuditKind.Identities,
+            Command.OpOneofCase.UpdateVersion => AuditKind.Objects,
+            _ => AuditKind.Buckets,
+        };
+        ulong nth = new AuditTables(_rows.Now).Count(kind) + 1;
+        byte[] count = new byte[8];
+        BinaryPrimitives.WriteUInt64BigEndian(count, nth);
+        _rows.PutRaw(KeySchema.AuditCount(kind), count);
+        return KeySchema.Audit(kind, nth);
     }
 
     private void DeleteIdentity(IdentityRow row)

@@ -48,8 +48,8 @@ public sealed partial class MetadataQueries
     {
         var result = new QueryResult { IdentitiesChanged = _identities.Changed(query.Account) };
         int limit = Limit(query.Limit, RowsMax), scanned = 0;
-        byte[] prefix = KeySchema.IdentityByName(query.Account, query.Kind, query.Prefix);
-        byte[] start = query.After.Length == 0 ? prefix : [.. KeySchema.IdentityByName(query.Account, query.Kind, query.After), 0];
+        byte[] prefix = KeyOf(query.AllAccounts ? "" : query.Prefix);
+        byte[] start = query.After.Length == 0 ? prefix : [.. KeyOf(query.After), 0];
         if (start.AsSpan().SequenceCompareTo(prefix) < 0)
             start = prefix;
         string last = "";
@@ -62,26 +62,24 @@ public sealed partial class MetadataQueries
                 break;
             }
 
-            IdentityRow row = _identities.Find(query.Kind, Encoding.UTF8.GetString(cursor.Value))!;
-            last = row.Folded;
+            string id = Encoding.UTF8.GetString(query.AllAccounts ? cursor.Key[prefix.Length..] : cursor.Value);
+            IdentityRow row = _identities.Find(query.Kind, id)!;
+            last = query.AllAccounts ? row.Id : row.Folded;
             if (query.RefersTo.Length == 0 || Refers(row, query.RefersTo))
                 result.Identities.Add(row);
         }
 
         return result;
+
+        byte[] KeyOf(string name)
+            => query.AllAccounts ? KeySchema.Identity(query.Kind, name) : KeySchema.IdentityByName(query.Account, query.Kind, name);
     }
 
     private QueryResult Answer(ListAudit query)
     {
-        var result = new QueryResult();
-        ulong written = _identities.Newest().Audits, oldest = written > KeySchema.AuditRowsMax ? written - KeySchema.AuditRowsMax : 0;
+        ulong before = query.Before == 0 ? ulong.MaxValue : query.Before;
         int limit = Limit(query.Limit, RowsMax);
-        for (ulong number = query.Before == 0 ? written : Math.Min(written, query.Before - 1); number > oldest && result.Audit.Count < limit; number--)
-        {
-            if (_identities.Audit(number) is { } row)
-                result.Audit.Add(row);
-        }
-
-        return result;
+        List<AuditRow> rows = [.. new AuditTables(_view).Before(before).Take(limit + 1)];
+        return new QueryResult { Audit = { rows.Take(limit) }, Truncated = rows.Count > limit };
     }
 }

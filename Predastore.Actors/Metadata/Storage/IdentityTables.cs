@@ -29,8 +29,6 @@ internal sealed class IdentityTables(IKvView view)
         return id is null ? null : Find(name.Kind, id);
     }
 
-    public AuditRow? Audit(ulong number) => Row(KeySchema.Audit(number), AuditRow.Parser);
-
     private T? Row<T>(byte[] key, MessageParser<T> parser)
         where T : class, IMessage<T>
         => view.Get(key) is { } value ? parser.ParseFrom(value) : null;

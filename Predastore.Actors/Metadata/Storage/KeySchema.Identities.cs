@@ -6,8 +6,11 @@ namespace Predastore.Actors.Metadata.Storage;
 /// <content>Keys of identities.</content>
 public static partial class KeySchema
 {
-    /// <summary>Audit rows that are kept.</summary>
+    /// <summary>Audit rows that are kept of those that were written at feature level 2.</summary>
     public const uint AuditRowsMax = 10_000;
+
+    /// <summary>Audit rows that are kept of each <see cref="AuditKind"/>.</summary>
+    public const uint AuditRowsOfKindMax = 100_000;
 
     internal const byte IdentityTable = 0x60;
     internal const byte IdentityNameTable = 0x61;
@@ -35,4 +38,15 @@ public static partial class KeySchema
         BinaryPrimitives.WriteUInt32BigEndian(key.AsSpan(1), (uint)(number % AuditRowsMax));
         return key;
     }
+
+    /// <summary>Key of the n-th audit row of a kind, from 1: the oldest row of the kind gives its place to the newest.</summary>
+    public static byte[] Audit(AuditKind kind, ulong nth)
+    {
+        byte[] key = [AuditTable, (byte)kind, 0, 0, 0, 0];
+        BinaryPrimitives.WriteUInt32BigEndian(key.AsSpan(2), (uint)(nth % AuditRowsOfKindMax));
+        return key;
+    }
+
+    /// <summary>Key of how many audit rows of a kind were ever written.</summary>
+    public static byte[] AuditCount(AuditKind kind) => [AuditTable, (byte)kind];
 }

@@ -38,7 +38,9 @@ namespace Predastore.Actors.Metadata.Storage;
 /// 60 kind 1, id                                     identity         -> IdentityRow
 /// 61 account, 00, kind 1, folded name               identity by name -> id, UTF-8
 /// 62 account                                        account changed  -> log index 8
-/// 63 number modulo AuditRowsMax, 4                  audit            -> AuditRow
+/// 63 number modulo AuditRowsMax, 4                  audit, level 2   -> AuditRow
+/// 63 kind 1                                         audit            -> rows of the kind that were ever written 8
+/// 63 kind 1, n modulo AuditRowsOfKindMax, 4         audit            -> AuditRow
 /// 70 name                                           target of events -> TargetRow
 /// 71 target                                         outbox           -> OutboxRow
 /// 72 target, 00, number 8                           event            -> EventRow

@@ -26,14 +26,14 @@ public static class BackupActions
 
     public static IEnumerable<AdminAction> Of(ClusterNode node)
     {
-        yield return AdminAction.Create(Metadata, (output, cancel) => GuardAsync(() => node.Backups.WriteRowsAsync(output, cancel)));
+        yield return AdminAction.Create(Metadata, node.Backups.WriteRowsAsync);
         yield return AdminAction.Create(Data, BackupActionJson.Default.BackupPiece, (piece, output, cancel)
-            => GuardAsync(() => node.Backups.WritePieceAsync(ItemOf(piece), piece.Piece, output, cancel)));
-        yield return AdminAction.Create(Hold, BackupActionJson.Default.BackupHold, (hold, _, _) => GuardAsync(() =>
+            => node.Backups.WritePieceAsync(ItemOf(piece), piece.Piece, output, cancel));
+        yield return AdminAction.Create(Hold, BackupActionJson.Default.BackupHold, (hold, _, _) =>
         {
             node.Backups.Hold(hold.Id, hold.Release);
             return Task.CompletedTask;
-        }));
+        });
     }
 
     private static BackupItem ItemOf(BackupPiece piece)
@@ -47,18 +47,6 @@ public static class BackupActions
         catch (Exception error) when (error is InvalidProtocolBufferException or ArgumentException)
         {
             throw new AdminException(AdminFault.Invalid, "The rows are not those of a snapshot.");
-        }
-    }
-
-    private static async Task GuardAsync(Func<Task> work)
-    {
-        try
-        {
-            await work();
-        }
-        catch (StoreException error)
-        {
-            throw new AdminException(error.Failure == StoreFailure.Damaged ? AdminFault.Refused : AdminFault.Unavailable, error.Message);
         }
     }
 }

@@ -62,13 +62,18 @@ public sealed record AccessAnswer(bool Allowed, string Reason, IReadOnlyList<str
 public sealed record BucketPolicyChange(string Bucket = "", string? Policy = null);
 
 /// <summary>Changes that were made, newest first.</summary>
-public sealed record AuditQuestion(int Limit = 100);
+/// <param name="Limit">How many; one answer has 1,000 at most.</param>
+/// <param name="Before">Only entries with a lower number; 0 for the newest.</param>
+public sealed record AuditQuestion(int Limit = 100, ulong Before = 0);
 
 /// <summary>One change.</summary>
-public sealed record AuditEntry(DateTimeOffset Time, string Account, string Who, string From, string RequestId, string Action, string Target);
+public sealed record AuditEntry(
+    DateTimeOffset Time, string Account, string Who, string From, string RequestId, string Action, string Target, ulong Number = 0);
 
 /// <summary>Some changes.</summary>
-public sealed record AuditAnswer(IReadOnlyList<AuditEntry> Entries);
+/// <param name="Entries">Newest first.</param>
+/// <param name="Next">The <see cref="AuditQuestion.Before"/> of the next page; null after the last one.</param>
+public sealed record AuditAnswer(IReadOnlyList<AuditEntry> Entries, ulong? Next = null);
 
 /// <summary>The JSON form of these, made without reflection.</summary>
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, WriteIndented = true, RespectNullableAnnotations = true)]

@@ -119,6 +119,10 @@ internal sealed partial class IdentityDoor(Identities identities, Authenticator 
         S3Exception { Error.Code: "AccessDenied" } known => new IamError("MissingAuthenticationToken", 403, known.Error.Message),
         S3Exception { Error.Code: "AuthorizationHeaderMalformed" } known => new IamError("IncompleteSignature", 400, known.Error.Message),
         S3Exception known => new IamError(known.Error.Code, known.Error.Status, known.Error.Message),
+
+        // The SDKs repeat a call after 500 to 504, and a second CreateAccessKey would leave a key that nobody has seen.
+        StoreException { Failure: StoreFailure.Unknown } store
+            => new IamError("OutcomeUnknown", 409, $"{store.Message} Check whether the change was made before you repeat it."),
         StoreException store => new IamError("ServiceUnavailable", 503, $"The cluster cannot answer now: {store.Message}"),
         _ => null,
     };

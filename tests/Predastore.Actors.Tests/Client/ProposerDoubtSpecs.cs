@@ -24,6 +24,19 @@ public sealed class ProposerDoubtSpecs
     }
 
     [Fact]
+    public async Task Write_in_doubt_should_stay_unknown_if_its_session_ends_before_the_next_attempt()
+    {
+        _metadata.OnCommand = (_, n) =>
+        {
+            if (n > 0)
+                _session.MarkClosed();
+            return Task.FromException<CommandResult>(new StoreException(n == 0 ? StoreFailure.Unknown : StoreFailure.Unavailable, "no leader"));
+        };
+
+        Assert.Equal(StoreFailure.Unknown, (await Assert.ThrowsAsync<StoreException>(() => RunAsync())).Failure);
+    }
+
+    [Fact]
     public async Task Refusal_before_anything_was_proposed_should_be_the_answer()
     {
         _metadata.OnCommand = (_, n) => n == 0

@@ -44,4 +44,12 @@ public sealed class AuditLogSpecs : IDisposable
     [InlineData("{", null)]
     public void Call_should_name_its_target_and_no_secret(string body, string? target)
         => Assert.Equal(target, AuditedCall.OfAdmin("a/b", changes: true, System.Text.Encoding.UTF8.GetBytes(body)).Target);
+
+    [Theory]
+    [InlineData("GetSessionToken", true)]
+    [InlineData("AssumeRole", true)]
+    [InlineData("AssumeRoleWithWebIdentity", true)]
+    [InlineData("GetCallerIdentity", false)]
+    public void Call_that_issues_a_session_should_count_as_a_change(string action, bool changes)
+        => Assert.Equal(changes, AuditedCall.OfIam(action, new Dictionary<string, string>()).Changes);
 }

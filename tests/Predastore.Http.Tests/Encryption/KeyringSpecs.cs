@@ -114,8 +114,8 @@ public sealed class KeyringSpecs(IamDoor door) : IClassFixture<IamDoor>
     public async Task Names_of_keys_should_be_taken_once_and_be_valid()
     {
         (string key, _) = await MakeAsync();
-        QueryResult audit = await door.Door.Store.QueryAsync(new Query { ListAudit = new ListAudit { Limit = 1 } }, default);
-        Assert.Equal(("CreateEncryptionKey", key), (audit.Audit[0].Action, audit.Audit[0].Target));
+        QueryResult audit = await door.Door.Store.QueryAsync(new Query { ListAudit = new ListAudit { Limit = 2 } }, default);
+        Assert.Equal(("CreateEncryptionKey", key), (audit.Audit[1].Action, audit.Audit[1].Target));
         Assert.Equal(AdminFault.Refused, (await Assert.ThrowsAsync<AdminException>(() => door.AdminAsync("CreateEncryptionKey", ("KeyName", key)))).Fault);
         foreach (string wrong in (string[])["a b", "alias/a", "arn:aws:kms:a", new string('a', 129)])
             Assert.Equal(AdminFault.Invalid, (await Assert.ThrowsAsync<AdminException>(() => door.AdminAsync("CreateEncryptionKey", ("KeyName", wrong)))).Fault);

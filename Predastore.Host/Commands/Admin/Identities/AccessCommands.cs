@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Globalization;
 using Predastore.Http.Admin.Identities;
 using Spectre.Console;
 
@@ -17,7 +16,7 @@ internal static class AccessCommands
             Policy("set", "Set the policy.", needsFile: true, remove: false).Create(context),
             Policy("remove", "Remove the policy.", needsFile: false, remove: true).Create(context),
         };
-        yield return Audit().Create(context);
+        yield return AuditCommand.Create(context);
     }
 
     private static AdminVerb<AccessQuestion, AccessAnswer> Explain()
@@ -70,29 +69,6 @@ internal static class AccessCommands
                 result.GetValue(bucket)!, needsFile ? IdentityVerb.ReadFile(result.GetValue(file)!) : remove ? "" : null),
             Show = (console, answer) => console.WriteLine(
                 needsFile ? "The policy is in force." : remove ? "The policy is removed." : answer.Policy is { Length: > 0 } text ? text : "The bucket has no policy."),
-        };
-    }
-
-    private static AdminVerb<AuditQuestion, AuditAnswer> Audit()
-    {
-        Option<int> limit = new("--limit") { Description = "How many entries to show.", HelpName = "N", DefaultValueFactory = _ => 50 };
-        return new()
-        {
-            Verb = "audit",
-            Description = "Show who changed accounts, users, keys and policies, newest first.",
-            Action = "identity/audit",
-            Changes = false,
-            RequestForm = IdentityAdminJson.Default.AuditQuestion,
-            AnswerForm = IdentityAdminJson.Default.AuditAnswer,
-            Options = [limit],
-            Read = result => new AuditQuestion(result.GetValue(limit)),
-            Show = (console, answer) =>
-            {
-                Table table = Tables.New("Time", "Who", "From", "Action", "What");
-                foreach (AuditEntry entry in answer.Entries)
-                    Tables.Row(table, entry.Time.ToString("yyyy-MM-dd HH:mm:ss'Z'", CultureInfo.InvariantCulture), entry.Who, entry.From, entry.Action, entry.Target);
-                console.Write(table);
-            },
         };
     }
 }

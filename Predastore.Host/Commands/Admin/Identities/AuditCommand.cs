@@ -1,0 +1,48 @@
+using System.CommandLine;
+using System.Globalization;
+using Predastore.Actors.Metadata.Queries;
+using Predastore.Http.Admin.Identities;
+using Spectre.Console;
+
+namespace Predastore.Host.Commands.Admin.Identities;
+
+/// <summary><c>s3d admin audit</c>: who changed rights and settings, a page at a time.</summary>
+internal static class AuditCommand
+{
+    public static Command Create(CommandContext context)
+    {
+        Option<int> limit = new("--limit")
+        {
+            Description = $"How many entries to show. A page has {MetadataQueries.RowsMax} at most.",
+            HelpName = "N",
+            DefaultValueFactory = _ => 50,
+        };
+        Option<ulong> before = new("--before") { Description = "Show only entries with a lower number: the next page.", HelpName = "NUMBER" };
+        return new AdminVerb<AuditQuestion, AuditAnswer>
+        {
+            Verb = "audit",
+            Description = "Show who changed rights and settings, newest first.",
+            Action = "identity/audit",
+            Changes = false,
+            RequestForm = IdentityAdminJson.Default.AuditQuestion,
+            AnswerForm = IdentityAdminJson.Default.AuditAnswer,
+            Options = [limit, before],
+            Read = result => new AuditQuestion(result.GetValue(limit), result.GetValue(before)),
+            Show = Show,
+        }.Create(context);
+    }
+
+    private static void Show(IAnsiConsole console, AuditAnswer answer)
+    {
+        Table table = Tables.New("Time", "Who", "From", "Action", "What", "Number");
+        foreach (AuditEntry entry in answer.Entries)
+        {
+            string time = entry.Time.ToString("yyyy-MM-dd HH:mm:ss'Z'", CultureInfo.InvariantCulture);
+            Tables.Row(table, time, entry.Who, entry.From, entry.Action, entry.Target, entry.Number > 0 ? $"{entry.Number}" : "");
+        }
+
+        console.Write(table);
+        if (answer.Next is { } next)
+            console.WriteLine($"Older entries follow: add --before {next}");
+    }
+}

@@ -1,0 +1,63 @@
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Objects;
+using Predastore.Http.AccessLogs;
+using Predastore.Shards.Crypto;
+
+namespace Predastore.Http.Admin;
+
+/// <summary>The audit rows of admin actions.</summary>
+public static class AdminAudit
+{
+    private const int AttemptsMax = 40;
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>Writes the row of a change that is no command of the metadata, after the change has happened.</summary>
+    /// <exception cref="StoreException">The metadata group does not answer.</exception>
+    public static async Task WriteAsync(IObjectStore store, string detail, CancellationToken cancel)
+    {
+        if (ChangeScope.Current is not { } change)
+            return;
+        change.NoteChange();
+        if (await store.QueryAsync(new Query { GetCluster = new GetCluster() }, cancel) is not { Cluster.FeatureLevel: >= Feature.Audit })
+            return;
+
+        // This command collects nothing. It only carries the row, and every replica that knows the audit can apply it.
+        var command = new Command { CollectGarbage = new CollectGarbage() };
+        command.Audit = change.Describe(command);
+        command.Audit.Target = $"{command.Audit.Target} {detail}".Trim();
+        for (int attempt = 1; ; attempt++)
+        {
+            try
+            {
+                await store.ExecuteAsync(command, cancel);
+                return;
+            }
+            catch (StoreException error) when (error.Failure != StoreFailure.Unknown && attempt < AttemptsMax)
+            {
+                // A node that has just started has no write session yet.
+                await Task.Delay(Pause, cancel);
+            }
+        }
+    }
+
+    /// <summary>The row of a command whose action makes none itself. It names the action as the audit log does.</summary>
+    internal static AuditRow RowOf(string action, ReadOnlyMemory<byte> body, AdminCaller caller, Command command)
+    {
+        var call = AuditedCall.OfAdmin(action, changes: true, body);
+        AuditRow row = caller.Audit(call.Action, $"{call.Target} {SubjectOf(command)}".Trim());
+        row.Account = command.CreateBucket?.Owner ?? "";
+        return row;
+    }
+
+    // What the request does not name, or names only deep inside.
+    private static string? SubjectOf(Command command) => command switch
+    {
+        { CreateBucket: { } create } => $"new bucket {create.Name}",
+        { UpdateBucket: { } update } => $"bucket {update.Name}",
+        { SetRing: { } ring } => $"ring {ring.ExpectedEpoch + 1}",
+        { RemoveStorage: { } storage } => $"storage {storage.Id}",
+        { UseMasterKey.Next: { } key } => $"master key {MasterKey.NameOf(key.Id)}",
+        { RaiseLevel: { } raise } => $"feature level {raise.Level}",
+        _ => null,
+    };
+}

@@ -1,0 +1,27 @@
+using Predastore.Actors.Metadata;
+
+namespace Predastore.Http.Admin;
+
+/// <summary>
+/// What an admin action answers when the cluster fails under it. After 503 a client asks the next node, so a change gets that answer only
+/// if no part of it can have happened.
+/// </summary>
+internal static class AdminOutcome
+{
+    /// <param name="error">What the action threw.</param>
+    /// <param name="change">Null if the action only reads.</param>
+    /// <returns>Null if the error needs no other form.</returns>
+    public static AdminException? Of(Exception error, ChangeScope? change) => error switch
+    {
+        StoreException { Failure: StoreFailure.Unknown } when change is not null => Unknown(error),
+        StoreException or AdminException { Fault: AdminFault.Unavailable } when change is { MayHaveChanged: true } => Unknown(error),
+        StoreException { Failure: StoreFailure.Damaged } => new AdminException(AdminFault.Refused, error.Message),
+        StoreException => new AdminException(AdminFault.Unavailable, $"The cluster cannot answer now: {error.Message}"),
+        _ => null,
+    };
+
+    private static AdminException Unknown(Exception error) => new(
+        AdminFault.Unknown,
+        $"{error.Message.TrimEnd('.')}. The cluster may have carried out the change or a part of it, "
+        + "so look at 's3d admin audit' before you repeat it.");
+}
