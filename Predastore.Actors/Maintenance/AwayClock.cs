@@ -20,8 +20,8 @@ internal sealed class AwayClock(Func<uint, bool> usable, TimeProvider time)
     private readonly ConcurrentDictionary<uint, long> _asked = [];
 
     /// <summary>
-    /// True for a storage id that is avoided only because of its node: another disk there is slow, or the node stops. That can last for
-    /// ever, so such a disk is asked now and then all the same.
+    /// True for a storage id that is avoided only because of its node: another disk there is slow, or the node stops. That can
+    /// last for ever, so such a disk is asked now and then all the same.
     /// </summary>
     public Func<uint, bool> MayAnswer { get; init; } = static _ => false;
 

@@ -31,7 +31,9 @@ internal sealed record MaintenanceParts(
     /// <summary>How long storage ids have been out of reach.</summary>
     public required AwayClock Away { get; init; }
 
-    /// <summary>True for storage ids that have just refused a write for lack of space. They are usable, and keep what they hold.</summary>
+    /// <summary>
+    /// True for storage ids that have just refused a write for lack of space. They are usable, and keep what they hold.
+    /// </summary>
     public Func<uint, bool> IsFull { get; init; } = static _ => false;
 
     /// <summary>True for storage ids that are worth a new shard now.</summary>

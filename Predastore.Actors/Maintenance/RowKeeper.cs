@@ -32,7 +32,8 @@ internal sealed partial class RowKeeper(MaintenanceParts parts, ILogger log)
 
     /// <summary>True if a storage id has lately refused a shard for lack of space.</summary>
     public bool IsFull(uint storageId)
-        => parts.IsFull(storageId) || (_full.TryGetValue(storageId, out long since) && parts.Time.GetElapsedTime(since) < FullFor);
+        => parts.IsFull(storageId)
+            || (_full.TryGetValue(storageId, out long since) && parts.Time.GetElapsedTime(since) < FullFor);
 
     /// <summary>
     /// Rebuilds shards where the row has them, or elsewhere if that place is gone for good, leaving, or full.

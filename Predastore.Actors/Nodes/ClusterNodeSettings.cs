@@ -42,7 +42,9 @@ public sealed record ClusterNodeSettings
     /// <summary>Folders of this node's disks by storage id.</summary>
     public required IReadOnlyDictionary<uint, string> StorageFolders { get; init; }
 
-    /// <summary>The node's own folder, where it notes the places of its disks (<see cref="DiskPlaces"/>); null to note nothing.</summary>
+    /// <summary>
+    /// The node's own folder, where it notes the places of its disks (<see cref="DiskPlaces"/>); null to note nothing.
+    /// </summary>
     public string? NodeFolder { get; init; }
 
     /// <summary>Storage ids whose disks are known to be lost: an empty one takes the place of each, however many are new already.</summary>

@@ -22,12 +22,15 @@ internal sealed class DiskOpener(
                 && await registrar.HasDiskAsync(storageId, cancel).ConfigureAwait(false) ? why : null);
     }
 
-    /// <summary>True if a disk that had vanished is there again. An empty folder in its place counts as a new disk only at a start.</summary>
+    /// <summary>
+    /// True if a disk that had vanished is there again. An empty folder in its place counts as a new disk only at a start.
+    /// </summary>
     public bool IsBack(uint storageId, string folder) => disk.Exists(Path.Combine(folder, IdentityFile.Name))
         && disk.Exists(Path.Combine(folder, SegmentStore.SegmentsFolder)) && _places.WhyUnmounted(storageId, folder) is null;
 
     /// <summary>Registers a disk with the cluster, and opens it.</summary>
-    public async Task<SegmentStore> JoinAsync(Guid clusterId, uint storageId, string folder, Registrar registrar, CancellationToken cancel)
+    public async Task<SegmentStore> JoinAsync(
+        Guid clusterId, uint storageId, string folder, Registrar registrar, CancellationToken cancel)
     {
         DiskIdentity identity = Identify(clusterId, storageId, folder, out bool empty);
         await registrar.RegisterAsync(identity, folder, empty, cancel).ConfigureAwait(false);

@@ -5,9 +5,9 @@ using Predastore.Shards.Segments;
 namespace Predastore.Actors.Nodes;
 
 /// <summary>
-/// Tells a new disk from the bare mount point of a disk that is not mounted. For that the node notes where each disk was, in its own
-/// folder: the file <c>disk-ID.place</c> has the lines folder, disk uuid, mount point, and path inside the file system. Older programs
-/// do not look at these files. Thread-safe.
+/// Tells a new disk from the bare mount point of a disk that is not mounted. For that the node notes where each disk was, in its
+/// own folder: the file <c>disk-ID.place</c> has the lines folder, disk uuid, mount point, and path inside the file system. Older
+/// programs do not look at these files. Thread-safe.
 /// </summary>
 /// <param name="disk">The files.</param>
 /// <param name="nodeFolder">Keeps the notes; null to keep none.</param>
@@ -35,7 +35,9 @@ public sealed class DiskPlaces(IDisk disk, string? nodeFolder, Func<MountTable> 
             : null;
     }
 
-    /// <summary>As <see cref="WhyUnmounted"/>, for a disk that only an older program has used. The other disks are the only hint.</summary>
+    /// <summary>
+    /// As <see cref="WhyUnmounted"/>, for a disk that only an older program has used. The other disks are the only hint.
+    /// </summary>
     internal string? WhyLikelyUnmounted(uint storageId, string folder, IEnumerable<string> all)
     {
         MountTable table = mounts();
@@ -46,7 +48,8 @@ public sealed class DiskPlaces(IDisk disk, string? nodeFolder, Func<MountTable> 
             ? Advice(storageId, $"{folder} is empty and has no file system of its own, unlike the other disks of this node")
             : null;
 
-        static bool IsMountedOn(FolderPlace below, FolderPlace? other) => other is not null && other.MountPoint != below.MountPoint
+        static bool IsMountedOn(FolderPlace below, FolderPlace? other)
+            => other is not null && other.MountPoint != below.MountPoint
             && other.MountPoint.StartsWith($"{below.MountPoint.TrimEnd('/')}/", StringComparison.Ordinal);
     }
 
@@ -58,17 +61,19 @@ public sealed class DiskPlaces(IDisk disk, string? nodeFolder, Func<MountTable> 
     /// <exception cref="IOException">The note cannot be written.</exception>
     internal void Note(DiskIdentity identity, string folder)
     {
-        if (nodeFolder is null || mounts().PlaceOf(folder) is not { } place || NoteOf(identity.Number, folder) == (identity.DiskUuid, place))
+        if (nodeFolder is null || mounts().PlaceOf(folder) is not { } place
+            || NoteOf(identity.Number, folder) == (identity.DiskUuid, place))
             return;
-        disk.ReplaceFile(
-            PathOf(identity.Number), Encoding.UTF8.GetBytes($"{folder}\n{identity.DiskUuid}\n{place.MountPoint}\n{place.Inner}\n"));
+        string note = $"{folder}\n{identity.DiskUuid}\n{place.MountPoint}\n{place.Inner}\n";
+        disk.ReplaceFile(PathOf(identity.Number), Encoding.UTF8.GetBytes(note));
     }
 
     private static string Advice(uint storageId, string cause)
-        => $"{cause}: mount the disk. If it is lost, mount an empty one there, or start the node with --new-disk {storageId} to use the "
-            + "folder as it is";
+        => $"{cause}: mount the disk. If it is lost, mount an empty one there, or start the node with --new-disk {storageId} "
+            + "to use the folder as it is";
 
-    private bool IsAnother(string folder, Guid uuid) => IdentityFile.WhyGone(disk, folder, found => found.DiskUuid == uuid) is not null;
+    private bool IsAnother(string folder, Guid uuid)
+        => IdentityFile.WhyGone(disk, folder, found => found.DiskUuid == uuid) is not null;
 
     // A note about another folder says nothing about this one.
     private (Guid Uuid, FolderPlace Place)? NoteOf(uint storageId, string folder)

@@ -65,10 +65,12 @@ internal static partial class Log
     [LoggerMessage(21, LogLevel.Warning, "Storage {StorageId} is in service again, in {Folder}")]
     public static partial void InService(ILogger log, uint storageId, string folder);
 
-    [LoggerMessage(22, LogLevel.Warning, "The disk of storage {StorageId} was replaced: {Folder} is empty, so the cluster rebuilds its shards")]
+    [LoggerMessage(22, LogLevel.Warning,
+        "The disk of storage {StorageId} was replaced: {Folder} is empty, so the cluster rebuilds its shards")]
     public static partial void DiskReplaced(ILogger log, uint storageId, string folder);
 
-    [LoggerMessage(23, LogLevel.Warning, "Could not note where storage {StorageId} is mounted, so a missing mount may go unnoticed: {Why}")]
+    [LoggerMessage(23, LogLevel.Warning,
+        "Could not note where storage {StorageId} is mounted, so a missing mount may go unnoticed: {Why}")]
     public static partial void PlaceNotNoted(ILogger log, uint storageId, string why);
 
     [LoggerMessage(30, LogLevel.Information, "The cluster has feature level {Level} now")]

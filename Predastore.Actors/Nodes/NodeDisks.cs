@@ -27,7 +27,9 @@ internal sealed class NodeDisks(
     private (Guid Id, Registrar Registrar) _cluster;
     private Task _reopening = Task.CompletedTask;
 
-    /// <summary>Registers each disk with the cluster and opens it. A disk that is not mounted is opened when it appears.</summary>
+    /// <summary>
+    /// Registers each disk with the cluster and opens it. A disk that is not mounted is opened when it appears.
+    /// </summary>
     public async Task OpenAsync(Guid clusterId, Registrar registrar)
     {
         _cluster = (clusterId, registrar);
@@ -150,8 +152,8 @@ internal sealed class NodeDisks(
 
         if (trouble.Vanished)
         {
-            Fail(storageId, $"{trouble.Why}, so the disk has vanished while the node ran: mount it again. If it is lost, put an empty one "
-                + "in its place and restart the node");
+            Fail(storageId, $"{trouble.Why}, so the disk has vanished while the node ran: mount it again. If it is lost, "
+                + "put an empty one in its place and restart the node");
         }
 
         service.Withdraw(storageId);
@@ -178,13 +180,14 @@ internal sealed class NodeDisks(
     private async Task<bool> TryJoinAsync(uint storageId)
     {
         string folder = folders[storageId];
-        if (await opener.WhyUnmountedAsync(storageId, folder, _cluster.Registrar, stopping).ConfigureAwait(false) is { } why)
+        (Guid clusterId, Registrar registrar) = _cluster;
+        if (await opener.WhyUnmountedAsync(storageId, folder, registrar, stopping).ConfigureAwait(false) is { } why)
         {
             Fail(storageId, why);
             return false;
         }
 
-        Take(storageId, await opener.JoinAsync(_cluster.Id, storageId, folder, _cluster.Registrar, stopping).ConfigureAwait(false));
+        Take(storageId, await opener.JoinAsync(clusterId, storageId, folder, registrar, stopping).ConfigureAwait(false));
         return true;
     }
 

@@ -103,8 +103,9 @@ internal sealed class ObjectLayer : IDisposable
     private ObjectUploader Uploader(SessionHolder sessions, Func<uint, bool> usable)
         => new(_below.Shards, sessions, Cluster, Keys, usable, _below.Streams, new UploadLimits { Time = _below.Time });
 
-    // Avoid suspect and full disks only while enough others are left for a write. Otherwise use them too, because the suspicion may come from a handshake that
-    // was slow while all nodes started. Disks of a node that stops come last: it takes shards until the others can do without it.
+    // Avoid suspect and full disks only while enough others are left for a write. Otherwise use them too, because the suspicion
+    // may come from a handshake that was slow while all nodes started. Disks of a node that stops come last: it takes shards
+    // until the others can do without it.
     private bool IsWorthWriting(uint storageId)
     {
         if (Maintenance.TakesWrites(storageId))

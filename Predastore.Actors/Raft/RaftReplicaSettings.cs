@@ -53,7 +53,9 @@ public sealed record RaftReplicaSettings
     /// </summary>
     public bool AcceptLoss { get; init; }
 
-    /// <summary>A disk of this node that belongs to a cluster, or null. Beside one, an empty replica helps to create no cluster.</summary>
+    /// <summary>
+    /// A disk of this node that belongs to a cluster, or null. Beside one, an empty replica helps to create no cluster.
+    /// </summary>
     public Bootstrap.UsedDisk? UsedDisk { get; init; }
 
     /// <summary>Changes the timings and bounds of the shell.</summary>

@@ -172,8 +172,8 @@ public sealed class ShardAccess(
         }
     }
 
-    // Otherwise a gate would go on choosing a disk that is full or has failed, and every write would fail. A full disk is not suspect,
-    // because a disk that stays suspect is taken for lost.
+    // Otherwise a gate would go on choosing a disk that is full or has failed, and every write would fail. A full disk is not
+    // suspect, because a disk that stays suspect is taken for lost.
     private void SuspectIfRefused(uint storageId, ShardException error)
     {
         if (error.Error is ShardError.Full)

@@ -161,7 +161,8 @@ public sealed class ShardService(TimeProvider? time = null) : IShardService
 
     private static ShardException Translate(SegmentStoreException error) => error switch
     {
-        StoreFullException or StoreFailedException { NoSpace: true } => new ShardException(ShardError.Full, "the disk is full", error),
+        StoreFullException or StoreFailedException { NoSpace: true }
+            => new ShardException(ShardError.Full, "the disk is full", error),
         StoreBusyException => new ShardException(ShardError.Busy, "too many shards are being written to this disk", error),
         SegmentFencedException => new ShardException(ShardError.Failed, "a sync of the segment failed", error),
         ExtentDamagedException => new ShardException(ShardError.Mismatch, "the extent of the shard is damaged", error),

@@ -17,10 +17,14 @@ public interface ITopology
     /// <summary>The node of the storage id is usable and the storage id itself is not suspect. Unknown ids are not usable.</summary>
     bool IsStorageUsable(uint storageId);
 
-    /// <summary>The storage id itself has not failed this node, and its node is a member. Its node may be suspect or stop.</summary>
+    /// <summary>
+    /// The storage id itself has not failed this node, and its node is a member. Its node may be suspect or stop.
+    /// </summary>
     bool MayStorageAnswer(uint storageId);
 
-    /// <summary>The storage id has just refused a write for lack of space. It is usable all the same: it serves reads and deletes.</summary>
+    /// <summary>
+    /// The storage id has just refused a write for lack of space. It is usable all the same: it serves reads and deletes.
+    /// </summary>
     bool IsStorageFull(uint storageId);
 
     /// <summary>The node has said that it stops in order: it still serves, for those who have no choice.</summary>

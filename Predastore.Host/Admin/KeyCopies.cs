@@ -5,8 +5,8 @@ using Predastore.Shards.Crypto;
 namespace Predastore.Host.Admin;
 
 /// <summary>
-/// The copies of the master key in the folder of <c>s3d setup</c>. No node reads them, so nothing else shows that they are outdated
-/// before a restore or a new host needs them.
+/// The copies of the master key in the folder of <c>s3d setup</c>. No node reads them, so nothing else shows that they are
+/// outdated before a restore or a new host needs them.
 /// </summary>
 internal static class KeyCopies
 {
@@ -37,8 +37,9 @@ internal static class KeyCopies
             string[] outdated = [.. copies.Where(copy => !copy.Ids.Contains(key.Id)).Select(copy => copy.File)];
             if (outdated.Length > 0)
             {
-                yield return $"The {key.State} master key {key.Id} is missing in {string.Join(", ", outdated)}, and a restore or a new host "
-                    + "needs it: copy the key file of a host there. Keep the old key for older backups.";
+                yield return $"The {key.State} master key {key.Id} is missing in {string.Join(", ", outdated)}, "
+                    + "and a restore or a new host needs it: copy the key file of a host there. "
+                    + "Keep the old key for older backups.";
             }
         }
     }

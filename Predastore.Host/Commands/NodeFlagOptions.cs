@@ -62,7 +62,8 @@ internal sealed class NodeFlagOptions
     private readonly Option<uint[]> _newDisks = new("--new-disk")
     {
         Description = "Accept an empty folder for this storage id, because its disk was lost. The other disks fill it. The flag is only needed "
-            + "where the folder looks like a bare mount point, or more disks are new than parity can replace. Repeat it for several disks.",
+            + "where the folder looks like a bare mount point, or more disks are new than parity can replace. "
+            + "Repeat it for several disks.",
         HelpName = "ID",
         Arity = ArgumentArity.OneOrMore,
     };

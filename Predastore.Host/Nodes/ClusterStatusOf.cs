@@ -104,11 +104,12 @@ internal static class ClusterStatusOf
                 StorageState.StorageDraining => "draining",
                 _ => "ok",
             };
+
         // A disk that is out of service has no numbers.
         StorageReport? open = disk is { BytesTotal: 0, Failure.Length: > 0 } ? null : disk;
         return new StorageStatus(
-            id, node, state, open?.BytesTotal, open?.BytesFree, open?.BytesLive, open?.Shards, (int?)member?.Weight ?? entry?.Weight ?? 0,
-            member?.Zone ?? entry?.Zone ?? "")
+            id, node, state, open?.BytesTotal, open?.BytesFree, open?.BytesLive, open?.Shards,
+            (int?)member?.Weight ?? entry?.Weight ?? 0, member?.Zone ?? entry?.Zone ?? "")
         {
             Scrub = MaintenanceStatusOf.Make(disk?.Scrub),
         };

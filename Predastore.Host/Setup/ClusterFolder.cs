@@ -34,8 +34,9 @@ internal sealed class ClusterFolder(string folder)
     public IEnumerable<string> KeyFiles()
     {
         string hosts = Path.Combine(folder, "hosts");
-        return (Directory.Exists(hosts) ? Directory.GetDirectories(hosts, "*", new EnumerationOptions()) : []).Order(StringComparer.Ordinal)
-            .Select(host => Path.Combine(host, Path.GetFileName(KeyFile))).Prepend(KeyFile).Where(File.Exists);
+        return (Directory.Exists(hosts) ? Directory.GetDirectories(hosts, "*", new EnumerationOptions()) : [])
+            .Order(StringComparer.Ordinal).Select(host => Path.Combine(host, Path.GetFileName(KeyFile)))
+            .Prepend(KeyFile).Where(File.Exists);
     }
 
     /// <exception cref="StartupException">Something is there already.</exception>

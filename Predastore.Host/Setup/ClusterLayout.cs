@@ -44,8 +44,9 @@ internal sealed record ClusterLayout(int Data, int Parity, int Replicas)
             return "There is one copy of all data, so the loss of a disk loses objects. Use this only to try Predastore.";
         string disks = Parity == 1 ? "one disk" : $"{Parity} disks";
         return hosts == 1
-            ? $"Objects survive the loss of {disks}, but not of the host.{size} The metadata has a single copy, in the node's own folder, "
-                + "and no object can be read without it: keep that folder on mirrored disks, and run 's3d admin backup' regularly."
+            ? $"Objects survive the loss of {disks}, but not of the host.{size} The metadata has a single copy, "
+                + "in the node's own folder, and no object can be read without it: keep that folder on mirrored disks, "
+                + "and run 's3d admin backup' regularly."
             : $"Objects survive the loss of {disks}, but requests fail while a host is down. With three hosts or more the cluster goes on.{size}";
     }
 }

@@ -95,8 +95,8 @@ public static class IdentityFile
         if (found.ClusterId != clusterId)
         {
             throw new IdentityException(IdentityFault.ForeignCluster,
-                $"{dataPath} belongs to cluster {found.ClusterId}, but this node belongs to {clusterId}: give this node its own path. "
-                + "If the disk is right, the metadata folders are not: mount or restore those of its cluster");
+                $"{dataPath} belongs to cluster {found.ClusterId}, but this node belongs to {clusterId}: "
+                + "give this node its own path. If the path is right, mount or restore the metadata folders of its cluster");
         }
         if (found.Kind != kind)
         {
@@ -112,8 +112,8 @@ public static class IdentityFile
     }
 
     /// <summary>
-    /// Why a data path that is in use is not what it was, or null. A file that is there and cannot be read now proves nothing: the
-    /// process may only lack descriptors.
+    /// Why a data path that is in use is not what it was, or null. A file that is there and cannot be read now proves nothing:
+    /// the process may only lack descriptors.
     /// </summary>
     public static string? WhyGone(IDisk disk, string dataPath, Func<DiskIdentity, bool> isSame)
     {

@@ -4,12 +4,14 @@ namespace Predastore.Shards.Disk;
 
 /// <summary>Where a folder lies.</summary>
 /// <param name="MountPoint">Where its file system is mounted.</param>
-/// <param name="Inner">Its path inside that file system. A bind mount, such as the volume of a container, does not change it.</param>
+/// <param name="Inner">
+/// Its path inside that file system. A bind mount, such as the volume of a container, does not change it.
+/// </param>
 public sealed record FolderPlace(string MountPoint, string Inner)
 {
     /// <summary>
-    /// True if the folder is now the bare mount point of the file system that it was on. In a container the mount point stays, and
-    /// only the path inside the file system grows, from <c>/</c> to <c>/mnt/disk1</c>.
+    /// True if the folder is now the bare mount point of the file system that it was on. In a container the mount point stays,
+    /// and only the path inside the file system grows, from <c>/</c> to <c>/mnt/disk1</c>.
     /// </summary>
     public bool IsBeneath(FolderPlace before) => Inner != before.Inner
         && (MountPoint.Length < before.MountPoint.Length || Inner.EndsWith(before.Inner.TrimEnd('/'), StringComparison.Ordinal));
@@ -30,7 +32,8 @@ public sealed partial class MountTable(string mountInfo, string fstab)
     {
         string path = Resolve(folder, LinksMax);
 
-        // Fields: id, parent, device, root, mount point, ..., "-", type. Of two mounts at one place the later one hides the other.
+        // Fields: id, parent, device, root, mount point, ..., "-", type. Of two mounts at one place the later one hides the
+        // other.
         string[]? mount = Lines(mountInfo)
             .Where(fields => fields.Length > 4 && Holds(fields[4], path) && TypeOf(fields) != "autofs")
             .OrderBy(fields => fields[4].Length).LastOrDefault();
@@ -44,8 +47,8 @@ public sealed partial class MountTable(string mountInfo, string fstab)
     {
         string path = Resolve(folder, LinksMax);
         int mounted = PlaceOf(folder)?.MountPoint.Length ?? int.MaxValue;
-        return Lines(fstab).Where(fields => fields.Length > 2 && !fields[0].StartsWith('#')).Select(fields => fields[1].TrimEnd('/'))
-            .FirstOrDefault(point => point.Length > mounted && Holds(point, path));
+        return Lines(fstab).Where(fields => fields.Length > 2 && !fields[0].StartsWith('#'))
+            .Select(fields => fields[1].TrimEnd('/')).FirstOrDefault(point => point.Length > mounted && Holds(point, path));
     }
 
     private static bool Holds(string mountPoint, string path)

@@ -3,14 +3,16 @@ using Predastore.Shards.Disk;
 namespace Predastore.Shards.Segments;
 
 /// <content>
-/// Are the files still there? An open file takes writes and syncs also after it was deleted or its disk was detached. Only its path
-/// tells that no later start would find it.
+/// Are the files still there? An open file takes writes and syncs also after it was deleted or its disk was detached. Only its
+/// path tells that no later start would find it.
 /// </content>
 public sealed partial class SegmentStore
 {
     private volatile string? _vanished;
 
-    /// <summary>What has vanished from the folder since the store was opened, or null. The store then takes no more writes.</summary>
+    /// <summary>
+    /// What has vanished from the folder since the store was opened, or null. The store then takes no more writes.
+    /// </summary>
     public string? Vanished => _vanished;
 
     /// <summary>Looks for the identity, the index and all segments by their paths, and returns <see cref="Vanished"/>.</summary>
@@ -21,21 +23,27 @@ public sealed partial class SegmentStore
         if (!_options.WatchesFolder || _vanished is not null)
             return _vanished;
 
-        // The store itself deletes a segment only after it has taken it out of the table.
         string? missing = IdentityFile.WhyGone(_disk, _options.Directory, found => found.DiskUuid == _options.DiskUuid)
-            ?? segments.Select(segment => (segment.Number, Path: SegmentPath(segment.Number)))
-                .Where(segment => !_disk.Exists(segment.Path) && _segments.ContainsKey(segment.Number)).Select(segment => segment.Path)
-                .Concat(new[] { _segmentsPath, RocksKvFactory.MarkOf(Path.Combine(_options.Directory, IndexFolder)) }
-                    .Where(path => !_disk.Exists(path)))
-                .Select(path => $"{path} is gone").FirstOrDefault();
+            ?? (MissingPath(segments) is { } path ? $"{path} is gone" : null);
         if (missing is not null)
             _failure = _vanished = missing;
         return missing;
     }
 
+    private string? MissingPath(IEnumerable<Segment> segments)
+    {
+        string[] parts = [_segmentsPath, RocksKvFactory.MarkOf(Path.Combine(_options.Directory, IndexFolder))];
+
+        // The store itself deletes a segment only after it has taken it out of the table.
+        return parts.FirstOrDefault(path => !_disk.Exists(path)) ?? segments
+            .Where(segment => !_disk.Exists(SegmentPath(segment.Number)) && _segments.ContainsKey(segment.Number))
+            .Select(segment => SegmentPath(segment.Number)).FirstOrDefault();
+    }
+
     private void RejectIfVanished(List<Pending> group, CommitResult[] results)
     {
-        if (group.Count == 0 || LookFor(group.SelectMany(p => p.Writer.Slots).Select(s => s.Segment).Distinct()) is not { } missing)
+        var written = group.SelectMany(p => p.Writer.Slots).Select(s => s.Segment).Distinct();
+        if (group.Count == 0 || LookFor(written) is not { } missing)
             return;
         for (var i = group.Count - 1; i >= 0; i--)
         {

@@ -12,7 +12,9 @@ public sealed record SegmentStoreOptions(string Directory, Guid ClusterId, uint 
     private const int SegmentsPerDisk = 256;
     private const int StepsPerSegment = 4;
 
-    /// <summary>True to acknowledge a commit only while the identity file, the index and the segments are still at their paths.</summary>
+    /// <summary>
+    /// True to acknowledge a commit only while the identity file, the index and the segments are still at their paths.
+    /// </summary>
     public bool WatchesFolder { get; init; }
 
     /// <summary>Sealed bytes in one extent at most; a longer shard has several.</summary>

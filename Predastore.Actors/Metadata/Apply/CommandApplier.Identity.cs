@@ -45,7 +45,9 @@ internal sealed partial class CommandApplier
 
         if (row.FormerUuids.Contains(register.DiskUuid))
         {
-            if (_rows.Cluster()!.FeatureLevel >= Feature.DiskReturns && register.Node == row.Node) return TakeBack(row, register);
+            // After a restore the row waits for its restored disk. A former one must not take that place.
+            if (_rows.Cluster()!.FeatureLevel >= Feature.DiskReturns && register.Node == row.Node && !row.DiskUuid.IsEmpty)
+                return TakeBack(row, register);
             return Refuse(ResultCode.ResultRefused,
                 $"disk {uuid} was replaced as storage id {register.Id}: the node started with an empty disk in its place, which has its shards by "
                 + "now or gets them; empty this one to use it");
@@ -69,16 +71,18 @@ internal sealed partial class CommandApplier
         return new CommandResult { Storage = row };
     }
 
-    // A replaced disk lacks what was written since, like an older copy. The disk that stood in for it counts as replaced from now on.
+    // A replaced disk lacks what was written since, like an older copy. The disk that stood in for it counts as replaced from now
+    // on.
     private CommandResult TakeBack(StorageRow row, RegisterStorage register)
     {
         if (register.Empty && !register.Replaces && ReplacementRefusal(row) is { } refusal) return refusal;
         row.FormerUuids.Remove(register.DiskUuid);
-        if (!row.DiskUuid.IsEmpty) row.FormerUuids.Add(row.DiskUuid);
+        row.FormerUuids.Add(row.DiskUuid);
         (row.DiskUuid, row.Boots, row.Nonce) = (register.DiskUuid, register.Boots, register.Nonce);
         Renew(row, row.State == StorageState.StorageNormal ? StorageState.StorageHealing : row.State);
         _rows.PutStorage(row);
-        return new CommandResult { Storage = row, Message = $"the replaced disk of storage id {row.Id} is back: what it lacks is rebuilt" };
+        string message = $"the replaced disk of storage id {row.Id} is back: what it lacks is rebuilt";
+        return new CommandResult { Storage = row, Message = message };
     }
 
     // The disk it was: with what it held, without it, or with what it held some time ago.

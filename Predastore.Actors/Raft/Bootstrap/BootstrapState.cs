@@ -34,11 +34,12 @@ internal abstract record BootstrapDecision
 /// first configurations that share peers can never both have one.
 /// </para>
 /// <para>
-/// An empty replica beside a disk of a cluster answers without its incarnation. So nobody, also no older program, can put it into a
-/// first configuration.
+/// An empty replica beside a disk of a cluster answers without its incarnation. So nobody, also no older program, can put it into
+/// a first configuration.
 /// </para>
 /// </summary>
-internal sealed class BootstrapState(ReplicaId self, IEnumerable<uint> configured, string folder, bool acceptLoss, UsedDisk? usedDisk)
+internal sealed class BootstrapState(
+    ReplicaId self, IEnumerable<uint> configured, string folder, bool acceptLoss, UsedDisk? usedDisk)
 {
     private readonly SortedSet<uint> _configured = [.. configured];
     private readonly SortedDictionary<uint, Heard> _heard = [];
@@ -104,14 +105,15 @@ internal sealed class BootstrapState(ReplicaId self, IEnumerable<uint> configure
         {
             return all
                 ? new BootstrapDecision.Refuse(usedDisk.Refusal(folder))
-                : new BootstrapDecision.Wait($"node {self.Node} waits for a node that has the metadata. If none has, {usedDisk.Refusal(folder)}");
+                : new BootstrapDecision.Wait(
+                    $"node {self.Node} waits for a node that has the metadata. If none has, {usedDisk.Refusal(folder)}");
         }
 
         if (_heard.Values.FirstOrDefault(heard => heard.From.Incarnation == 0) is { } used)
         {
             return new BootstrapDecision.Wait(
-                $"the metadata folder is empty ({folder}): mount it, or restore it. The disks of node {used.From.Node} belong to a cluster, "
-                + "so no new one is created");
+                $"the metadata folder is empty ({folder}): mount it, or restore it. The disks of node {used.From.Node} "
+                + "belong to a cluster, so no new one is created");
         }
 
         return all && _configured.Min == self.Node

@@ -46,7 +46,8 @@ internal sealed class FolderWatch(IDisk disk, IOrderedKvFactory databases, strin
             ?? (disk.Exists(path) ? null : $"{path} is gone");
         if (gone is null)
             return null;
-        string why = $"the metadata folder has vanished while the node ran ({gone}): mount it, or restore it, and start the node again";
+        string why = $"the metadata folder has vanished while the node ran ({gone}): mount it, or restore it, "
+            + "and start the node again";
         replica.Refuse(why);
         return why;
     }

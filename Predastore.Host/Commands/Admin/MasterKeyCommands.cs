@@ -52,8 +52,8 @@ internal static class MasterKeyCommands
         console.MarkupLineInterpolated($"{list.Message}");
         if (list.Keys.Count > 1)
         {
-            console.WriteLine("Change master.key also in the folder of 's3d setup', in its host folders, and in your copy apart from the "
-                + "hosts: a restore needs the new key. Keep the old key for older backups.");
+            console.WriteLine("Change master.key also in the folder of 's3d setup', in its host folders, and in your copy "
+                + "apart from the hosts: a restore needs the new key. Keep the old key for older backups.");
         }
     }
 }

@@ -87,13 +87,15 @@ public sealed class IdentitySpecs : IDisposable
 
         Assert.Equal(ResultCode.ResultRefused, Return(7).Code);
         StorageRow back = Return(1).Storage;
-        Assert.Equal((Bench.Bytes("disk 1"), StorageState.StorageHealing, _bench.Index), (back.DiskUuid, back.State, back.Renewed));
+        Assert.Equal(Bench.Bytes("disk 1"), back.DiskUuid);
+        Assert.Equal((StorageState.StorageHealing, _bench.Index), (back.State, back.Renewed));
         Assert.Equal(Bench.Bytes("mount point"), Assert.Single(back.FormerUuids));
 
         CommandResult Return(uint node)
         {
             Command command = Bench.Register(1, "disk 1", empty: false);
-            (command.RegisterStorage.Node, command.RegisterStorage.LevelMin, command.RegisterStorage.LevelMax) = (node, 1, FeatureLevels.Max);
+            RegisterStorage disk = command.RegisterStorage;
+            (disk.Node, disk.LevelMin, disk.LevelMax) = (node, 1, FeatureLevels.Max);
             return _bench.Execute(command);
         }
     }

@@ -30,7 +30,8 @@ public sealed class DiskPlacesSpecs
     public void Empty_folder_should_be_refused_only_if_its_file_system_has_gone(string before, string now, bool refused)
     {
         Places("", before).Note(_identity, Folder);
-        Assert.Equal(refused, Places("", now).WhyUnmounted(1, Folder)?.Contains("--new-disk 1", StringComparison.Ordinal) == true);
+        Assert.Equal(
+            refused, Places("", now).WhyUnmounted(1, Folder)?.Contains("--new-disk 1", StringComparison.Ordinal) == true);
         Assert.Null(Places("", now).WhyUnmounted(1, "/srv/other"));
     }
 
@@ -64,6 +65,7 @@ public sealed class DiskPlacesSpecs
     }
 
     private DiskPlaces Places(string fstab, params string[] mounts) => new(_disk, "/node", () => new MountTable(
-        string.Join('\n', mounts.Prepend("/ /").Where(mount => mount.Length > 0).Select(mount => $"30 2 8:1 {mount} rw - xfs /dev/a rw")),
+        string.Join('\n', mounts.Prepend("/ /").Where(mount => mount.Length > 0)
+            .Select(mount => $"30 2 8:1 {mount} rw - xfs /dev/a rw")),
         fstab));
 }

@@ -5,7 +5,9 @@ using Predastore.Http.Admin;
 
 namespace Predastore.Cluster.Tests.Disks;
 
-/// <summary>What the tests of this folder share. One node with several disks shows most faults of disks, and costs one process.</summary>
+/// <summary>
+/// What the tests of this folder share. One node with several disks shows most faults of disks, and costs one process.
+/// </summary>
 internal static class DiskCluster
 {
     public const long DiskBytes = 128L << 20;
@@ -40,6 +42,9 @@ internal static class DiskCluster
 
     public static async Task<StorageStatus> DiskAsync(this S3Cluster cluster, int storageId)
         => (await cluster.StatusAsync()).Storages.Single(disk => disk.Id == storageId);
+
+    public static async Task<bool> WarnsAsync(this S3Cluster cluster, string words)
+        => (await cluster.StatusAsync()).Warnings.Any(line => line.Contains(words, StringComparison.Ordinal));
 
     public static Task WaitForStateAsync(this S3Cluster cluster, int storageId, string state) => S3Cluster.WaitUntilAsync(
         async () => (await cluster.DiskAsync(storageId)).State == state, Limit, $"storage {storageId} is {state}");

@@ -17,7 +17,8 @@ public sealed class EmptyMetadataSpecs(ITestOutputHelper output)
         await using S3Cluster cluster = await S3Cluster.CreateAsync(new ClusterShape(nodes, 1, nodes - 1), output);
         await cluster.RunAsync(async () =>
         {
-            var used = new DiskIdentity(Guid.NewGuid(), IdentityKind.Storage, (uint)nodes, Guid.NewGuid(), Incarnation: 0, Boots: 7);
+            var used = new DiskIdentity(
+                Guid.NewGuid(), IdentityKind.Storage, (uint)nodes, Guid.NewGuid(), Incarnation: 0, Boots: 7);
             IdentityFile.Write(new FileDisk(), cluster.Files.StorageFolder(nodes), used);
             foreach (int node in cluster.Nodes)
                 cluster.StartNode(node);

@@ -3,11 +3,13 @@ using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Disks;
 
-/// <summary>What <c>s3d status</c> says about the things that a disaster needs: the metadata, and the copies of the master key.</summary>
+/// <summary>
+/// What <c>s3d status</c> says about the things that a disaster needs: the metadata, and the copies of the master key.
+/// </summary>
 public sealed class KeyCopySpecs(ITestOutputHelper output) : ClusterSpecs(output, DiskCluster.Shape(3))
 {
     [Fact]
-    public Task Status_should_name_outdated_copies_of_the_key_and_the_single_copy_of_the_metadata() => Cluster.RunAsync(async () =>
+    public Task Status_should_name_outdated_keys_and_the_single_copy_of_the_metadata() => Cluster.RunAsync(async () =>
     {
         var admin = new Administrator(Cluster);
         string config = Cluster.Files["kept/cluster.toml"];

@@ -32,8 +32,10 @@ public sealed class OneFullDiskSpecs(ITestOutputHelper output)
             using var pace = new PeriodicTimer(TimeSpan.FromSeconds(1.0 / PutsPerSecond));
             for (int i = 0; i < 5 * RelocateSeconds * PutsPerSecond && await pace.WaitForNextTickAsync(); i++)
             {
-                await s3.PutObjectAsync(
-                    new PutObjectRequest { BucketName = ObjectSet.Bucket, Key = $"more-{i}", InputStream = new MemoryStream(new byte[5000]) });
+                await s3.PutObjectAsync(new PutObjectRequest
+                {
+                    BucketName = ObjectSet.Bucket, Key = $"more-{i}", InputStream = new MemoryStream(new byte[5000]),
+                });
             }
 
             ClusterStatus status = await cluster.StatusAsync();

@@ -27,7 +27,7 @@ public sealed class UnmountedDiskSpecs(ITestOutputHelper output)
 
             await cluster.StartReadyAsync();
             Assert.Empty(Directory.GetFileSystemEntries(folder));
-            Assert.Contains((await cluster.StatusAsync()).Warnings, line => line.Contains($"not mounted at {folder}", StringComparison.Ordinal));
+            Assert.True(await cluster.WarnsAsync($"not mounted at {folder}"));
             await objects.ReadAllAsync([cluster.Client()]);
             using (disk.MountAt(folder))
             {

@@ -12,6 +12,8 @@ namespace Predastore.Cluster.Tests.Disks;
 /// <summary>Folders that go away under a running node, whose open files go on taking writes.</summary>
 public sealed class VanishedFolderSpecs(ITestOutputHelper output)
 {
+    private const string Vanished = "s3d: node 1 failed: the metadata folder has vanished";
+
     [Fact]
     public async Task Vanished_disk_should_fail_take_no_write_and_serve_again_when_it_is_back()
     {
@@ -27,9 +29,7 @@ public sealed class VanishedFolderSpecs(ITestOutputHelper output)
             AmazonS3Exception refused = await Assert.ThrowsAsync<AmazonS3Exception>(() => objects.PutAsync(once, objects.Count));
             Assert.Equal(HttpStatusCode.ServiceUnavailable, refused.StatusCode);
             Directory.Delete(folder, recursive: true);
-            await S3Cluster.WaitUntilAsync(
-                async () => (await cluster.StatusAsync()).Warnings.Any(line => line.Contains("has vanished", StringComparison.Ordinal)),
-                DiskCluster.Limit, "a warning");
+            await S3Cluster.WaitUntilAsync(() => cluster.WarnsAsync("has vanished"), DiskCluster.Limit, "a warning");
             ClusterStatus status = await cluster.StatusAsync();
             Assert.Equal((ClusterHealth.Down, "fenced"), (status.Health, status.Storages[0].State));
             Assert.Equal(objects.Count, (await cluster.CensusAsync()).Unreachable);
@@ -58,12 +58,14 @@ public sealed class VanishedFolderSpecs(ITestOutputHelper output)
 
             using var ended = new CancellationTokenSource();
             Task put = once.PutBucketAsync("late", ended.Token);
-            Task<string> failure = cluster.FailureAsync();
-            await Task.WhenAny(put, failure);
-            Assert.False(put.IsCompletedSuccessfully, "a change was acknowledged into a folder that is gone");
-            Assert.Contains("the metadata folder has vanished", await failure, StringComparison.Ordinal);
+            await S3Cluster.WaitUntilAsync(
+                () => Task.FromResult(put.IsCompletedSuccessfully || cluster.Files.HasLogged(1, Vanished)),
+                DiskCluster.Limit, "an end");
             await ended.CancelAsync();
+            Assert.False(put.IsCompletedSuccessfully, "a change was acknowledged into a folder that is gone");
 
+            // The orderly stop would wait for the request.
+            await cluster.KillAsync(1);
             Assert.False(Directory.Exists(folder));
             Directory.Move(folder + ".away", folder);
             await cluster.StartReadyAsync();

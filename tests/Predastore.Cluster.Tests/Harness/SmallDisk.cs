@@ -47,9 +47,12 @@ public sealed class SmallDisk : IDisposable
 
     /// <summary>Mounts at a folder, which is made.</summary>
     /// <exception cref="IOException">It was refused.</exception>
-    public static SmallDisk Mount(string path, long bytes) => Mount(path, "-t", "tmpfs", "-o", $"size={bytes},mode=0700", "tmpfs");
+    public static SmallDisk Mount(string path, long bytes)
+        => Mount(path, "-t", "tmpfs", "-o", $"size={bytes},mode=0700", "tmpfs");
 
-    /// <summary>Mounts this file system at a second folder. It can be unmounted there and mounted again, and keeps its files.</summary>
+    /// <summary>
+    /// Mounts this file system at a second folder. It can be unmounted there and mounted again, and keeps its files.
+    /// </summary>
     public SmallDisk MountAt(string path) => Mount(path, "--bind", _path);
 
     /// <summary>Takes what is free to the last block, as a foreign program does that knows no reserve.</summary>
@@ -69,7 +72,8 @@ public sealed class SmallDisk : IDisposable
     }
 
     /// <summary>Takes what is free, but for some bytes.</summary>
-    public void FillUp(long leftBytes) => File.WriteAllBytes(Ballast, new byte[new DriveInfo(_path).AvailableFreeSpace - leftBytes]);
+    public void FillUp(long leftBytes)
+        => File.WriteAllBytes(Ballast, new byte[new DriveInfo(_path).AvailableFreeSpace - leftBytes]);
 
     /// <summary>Gives back what <see cref="FillUp()"/> took.</summary>
     public void Free() => File.Delete(Ballast);
