@@ -4,5 +4,6 @@ import access from './tour-access.mjs';
 import cluster from './tour-cluster.mjs';
 import objects from './tour-objects.mjs';
 import settings from './tour-settings.mjs';
+import text from './tour-text.mjs';
 
-await run({ ...objects, ...settings, ...access, ...cluster });
+await run({ ...objects, ...settings, ...text, ...access, ...cluster });

@@ -40,7 +40,7 @@ async function explain({ who, action, place, conditions }) {
   const tone = allowed ? 'good' : 'bad';
   return [
     notice(tone, tone, el('strong', {}, allowed ? 'Allowed' : 'Denied'), el('p', {}, readable(reason))),
-    warnings?.map(text => notice('warn', 'bad', text)),
+    warnings?.map(text => notice('warn', 'bad', text.replace('with --with', 'in the conditions of the request, as'))),
     statements.length > 0 && el('div.card.padded.stack.tight', {}, el('h2', {}, 'What each statement says'), el('ul', {}, statements.map(text => el('li', {}, readable(text))))),
   ];
 }
