@@ -57,6 +57,19 @@ public sealed class ConsoleQuestionSpecs(IamDoor door) : IClassFixture<IamDoor>
         Assert.Empty((await AskAsync(WireDoor.Main, "policy", new { text = IamDoor.Policy("Allow", "s3:GetObject", Arn + "shelf/*") })).AsArray());
     }
 
+    [Theory]
+    [InlineData(null, "")]
+    [InlineData("shelf", "\"Principal\": \"*\",")]
+    public async Task Key_that_never_has_a_value_should_be_a_warning(string? bucket, string principal)
+    {
+        string text = $$"""
+            {"Statement": { {{principal}} "Effect": "Deny", "Action": "s3:GetObject", "Resource": "{{Arn}}shelf/*",
+             "Condition": {"StringEquals": {"aws:SourceVpc": "a"} } } }
+            """;
+        JsonNode problem = (await AskAsync(WireDoor.Main, "policy", new { text, bucket })).AsArray().Single()!;
+        Assert.Equal((2, false), ((int)problem["line"]!, (bool)problem["isError"]!));
+    }
+
     [Fact]
     public async Task Bad_question_and_bad_key_should_be_refused()
     {

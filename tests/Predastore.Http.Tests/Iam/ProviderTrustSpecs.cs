@@ -3,6 +3,7 @@ using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Predastore.Actors.Metadata;
+using Predastore.Http.Encryption.Vault;
 using Predastore.Http.Iam.Providers;
 using Predastore.Http.Tests.Wire;
 
@@ -80,6 +81,36 @@ public sealed class ProviderTrustSpecs(IamDoor door) : IClassFixture<IamDoor>
 
         await door.AdminAsync("UpdateOpenIDConnectProviderCa", arn);
         Assert.StartsWith("400 IDPCommunicationError", await role.AssumeAsync(provider.Token()), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Ca_should_wait_for_the_end_of_an_upgrade()
+    {
+        uint level = door.Door.Store.FeatureLevel;
+        door.Door.Store.FeatureLevel = Feature.ProviderCa - 1;
+        IamReply reply = await door.SendAsync(
+            WireDoor.Main, "CreateOpenIDConnectProvider", ("Url", "https://127.0.0.1:1/early"), ("Ca", Root.ExportCertificatePem()));
+        door.Door.Store.FeatureLevel = level;
+        Assert.Contains("upgrade finish", reply["Message"], StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("good", "its answer has no data")]
+    [InlineData("forged", "certificate")]
+    [InlineData("expired", "certificate")]
+    [InlineData("of another host", "certificate")]
+    [InlineData("of a client", "certificate")]
+    public async Task Vault_should_be_held_to_the_same_rules(string kind, string outcome)
+    {
+        using X509Certificate2 leaf = Leaf(kind, Middle);
+        await using FakeProvider server = await FakeProvider.StartAsync(leaf, Middle);
+        string token = Path.GetTempFileName();
+        await File.WriteAllTextAsync(token, "hvs.test");
+        using var client = new VaultClient(new VaultSettings(new Uri(server.Issuer), "transit", token, [Root], null));
+        StoreException refused = await Assert.ThrowsAsync<StoreException>(() => client.MakeAsync("reports"));
+        File.Delete(token);
+        Assert.Contains(outcome, refused.Message, StringComparison.Ordinal);
+        Assert.Equal(kind == "good" ? 1 : 0, server.Fetches);
     }
 
     private static X509Certificate2 Leaf(string kind, X509Certificate2 ca) => kind switch
