@@ -15,6 +15,10 @@ namespace Predastore.Http.Iam;
 internal sealed class KeyUse(Identities identities, BackgroundJobs jobs) : BackgroundService
 {
     private const int KeysMax = 100_000;
+
+    /// <summary>Whole rows are written, with their policies, and one change holds 255 KiB.</summary>
+    private const int KeysAtOnce = 50;
+
     private static readonly TimeSpan Interval = TimeSpan.FromHours(1);
 
     private readonly ConcurrentDictionary<string, (string Account, long UsedMs)> _used = new(StringComparer.Ordinal);
@@ -33,7 +37,9 @@ internal sealed class KeyUse(Identities identities, BackgroundJobs jobs) : Backg
         foreach (IGrouping<string, KeyValuePair<string, (string Account, long UsedMs)>> account in used.GroupBy(key => key.Value.Account))
         {
             var caller = new IamCaller(PolicyPrincipal.Root(account.Key), account.Key, "", "", "", new RequestKeys());
-            await new IamApi(identities).RunAsync(caller, "NoteUse", new Dictionary<string, string>(), call => NoteAsync(call, account), cancel);
+            var api = new IamApi(identities);
+            foreach (KeyValuePair<string, (string Account, long UsedMs)>[] some in account.Chunk(KeysAtOnce))
+                await api.RunAsync(caller, "NoteUse", new Dictionary<string, string>(), call => NoteAsync(call, some), cancel);
             foreach ((string id, _) in account)
                 _used.TryRemove(id, out _);
         }

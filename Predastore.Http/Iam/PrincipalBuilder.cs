@@ -8,6 +8,10 @@ namespace Predastore.Http.Iam;
 /// <param name="rows">The rows that decide about a principal, as a query with references finds them.</param>
 internal sealed class PrincipalBuilder(IEnumerable<IdentityRow> rows)
 {
+    /// <summary>AWS lets a session of GetSessionToken call IAM only with MFA, and there is none here.</summary>
+    public static readonly Policy IamBar = Compile(
+        """{"Statement": {"Effect": "Deny", "Action": "iam:*", "Resource": "*"}}"""u8, "the rule for sessions of GetSessionToken");
+
     private readonly Dictionary<(IdentityType, string), IdentityRow> _rows = rows.Where(row => row.Id.Length > 0)
         .GroupBy(row => (row.Kind, row.Id)).ToDictionary(group => group.Key, group => group.First());
 
@@ -41,6 +45,7 @@ internal sealed class PrincipalBuilder(IEnumerable<IdentityRow> rows)
             bounds.Add(keyBound);
         return principal with
         {
+            Policies = session.IsBarredFromIam ? [IamBar, .. principal.Policies] : principal.Policies,
             SessionPolicies = bounds.FirstOrDefault(),
             InheritedBounds = [.. bounds.Skip(1)],
             TokenIssueTime = DateTimeOffset.FromUnixTimeMilliseconds(session.IssuedMs),

@@ -24,8 +24,6 @@ internal sealed class IamApi(Identities identities)
     {
         if (!IamActions.All.TryGetValue(action, out IamAction? run))
             throw new IamError("InvalidAction", 400, $"There is no action {action} here.");
-        if (caller.Key?.Session is { IsBarredFromIam: true })
-            throw IamError.Denied("A session of GetSessionToken cannot call IAM. Sign with a lasting key, or assume a role.");
         return await RunAsync(caller, action, parameters, run, cancel);
     }
 

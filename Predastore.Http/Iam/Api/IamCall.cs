@@ -161,7 +161,10 @@ internal sealed class IamCall(Identities identities, IamCaller caller, string ac
     /// <exception cref="IamError">AccessDenied.</exception>
     public void Require(AccessRequest request, AccessTarget target)
     {
-        if (!Decide(request, target).IsAllowed)
+        Decision decision = Decide(request, target);
+        if (decision.Policy == PrincipalBuilder.IamBar)
+            throw IamError.Denied("A session of GetSessionToken cannot call IAM. Sign with a lasting key, or assume a role.");
+        if (!decision.IsAllowed)
             throw IamError.NotAuthorized(request.Principal, request.Action, request.Resource);
     }
 
