@@ -34,7 +34,7 @@ public sealed record EventMessage(string Id, string Key, byte[] Body)
                 if (events.FirstOrDefault(row => row.MinioForm) is { } minio)
                 {
                     json.WriteString("EventName", NameOf(minio));
-                    json.WriteString("Key", $"{minio.Bucket}/{minio.Key}");
+                    json.WriteString("Key"u8, $"{minio.Bucket}/{minio.Key}");
                 }
 
                 json.WriteStartArray("Records");
@@ -125,7 +125,8 @@ public sealed record EventMessage(string Id, string Key, byte[] Body)
     // MinIO calls a user by his name.
     private static void WriteMinioCaller(Utf8JsonWriter json, EventOrigin origin, string region)
     {
-        string caller = origin.Principal.Contains(":user/", StringComparison.Ordinal) ? origin.Principal.Split('/')[^1] : origin.Principal;
+        string caller = origin.Principal.Contains(":user/", StringComparison.Ordinal)
+            ? origin.Principal.Split('/')[^1] : origin.Principal;
         WriteGroup(json, "userIdentity", ("principalId", caller));
         WriteGroup(json, "requestParameters", ("principalId", caller), ("region", region), ("sourceIPAddress", origin.Address));
         WriteGroup(json, "source", ("host", origin.Address), ("port", ""), ("userAgent", ""));

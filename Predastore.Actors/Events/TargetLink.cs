@@ -30,7 +30,8 @@ public sealed class TargetLink(SinkOpener open, TimeProvider time) : IAsyncDispo
 
         IEventSink sink = _sink ??= await opening!.ConfigureAwait(false);
         int busy = 0;
-        string?[] errors = await Task.WhenAll(messages.Select(message => TryAsync(limit => SendOneAsync(message, limit), Timeout, cancel))).ConfigureAwait(false);
+        string?[] errors = await Task.WhenAll(
+            messages.Select(message => TryAsync(limit => SendOneAsync(message, limit), Timeout, cancel))).ConfigureAwait(false);
         if (errors.Count(error => error is not null) > busy)
             await DisconnectAsync().ConfigureAwait(false);
         return errors;

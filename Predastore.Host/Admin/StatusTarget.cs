@@ -19,9 +19,12 @@ internal sealed record StatusTarget(IReadOnlyList<Uri> Endpoints, string? CaFile
             endpoints, caFile, file?.Region ?? RegionOf(environment), CredentialsOf(file, environment));
     }
 
-    /// <summary>The region that the variables name. Scripts of a cluster set AWS_DEFAULT_REGION, so it wins over AWS_REGION.</summary>
+    /// <summary>
+    /// The region that the variables name. Scripts of a cluster set AWS_DEFAULT_REGION, so it wins over AWS_REGION.
+    /// </summary>
     public static string RegionOf(Func<string, string?> environment)
-        => ((string[])["AWS_DEFAULT_REGION", "AWS_REGION"]).Select(environment).FirstOrDefault(region => region is { Length: > 0 }) ?? "us-east-1";
+        => ((string[])["AWS_DEFAULT_REGION", "AWS_REGION"]).Select(environment)
+            .FirstOrDefault(region => region is { Length: > 0 }) ?? "us-east-1";
 
     /// <summary>Where S3 of a node is reached, as far as the file knows.</summary>
     public static Uri EndpointOf(ClusterFile file, uint node)

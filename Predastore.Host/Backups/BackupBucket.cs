@@ -7,7 +7,9 @@ using Amazon.S3.Model;
 
 namespace Predastore.Host.Backups;
 
-/// <summary>A backup below <c>s3://BUCKET/PREFIX</c>. An interrupted backup must begin again, so it outlasts minutes of trouble.</summary>
+/// <summary>
+/// A backup below <c>s3://BUCKET/PREFIX</c>. An interrupted backup must begin again, so it outlasts minutes of trouble.
+/// </summary>
 internal sealed class BackupBucket : IBackupPlace
 {
     private const string Scheme = "s3://";
@@ -46,7 +48,8 @@ internal sealed class BackupBucket : IBackupPlace
     public async Task<bool> IsFreeAsync(CancellationToken cancel)
         => (await Task.WhenAll(BackupWriter.Marks.Append(BackupWriter.ClusterFileName).Select(file => ReadAsync(file, cancel)))).All(found => found is null);
 
-    [SuppressMessage("Security", "CA5351", Justification = "A bucket with a default retention refuses uploads without Content-MD5.")]
+    [SuppressMessage(
+        "Security", "CA5351", Justification = "A bucket with a default retention refuses uploads without Content-MD5.")]
     public Task WriteAsync(string file, ReadOnlyMemory<byte> content, CancellationToken cancel)
     {
         byte[] bytes = content.ToArray();
@@ -68,7 +71,8 @@ internal sealed class BackupBucket : IBackupPlace
             for (int count; (count = await answer.ResponseStream.ReadAsync(buffer, limit)) > 0;)
             {
                 if (content.Length + count > FileBytesMax)
-                    throw new StartupException($"{Name}/{file} is too large for a file of a backup; check the place", ExitCode.Refused);
+                    throw new StartupException(
+                        $"{Name}/{file} is too large for a file of a backup; check the place", ExitCode.Refused);
                 content.Write(buffer, 0, count);
             }
 
@@ -83,7 +87,7 @@ internal sealed class BackupBucket : IBackupPlace
     public void Dispose() => _s3.Dispose();
 
     private static bool Passes(AmazonServiceException error) => error.ErrorCode == "RequestTimeout"
-        || error.StatusCode is >= HttpStatusCode.InternalServerError or HttpStatusCode.RequestTimeout or HttpStatusCode.TooManyRequests;
+        || (int)error.StatusCode is >= 500 or 408 or 429;
 
     private async Task<T> RepeatAsync<T>(string what, Func<CancellationToken, Task<T>> send, CancellationToken cancel)
     {
@@ -102,28 +106,34 @@ internal sealed class BackupBucket : IBackupPlace
             catch (AmazonServiceException error) when (error.StatusCode >= HttpStatusCode.MultipleChoices)
             {
                 _hasAnswered = true;
-                why = $"{(int)error.StatusCode} {string.Concat((error.ErrorCode ?? "").Where(char.IsAsciiLetterOrDigit).Take(64))}".TrimEnd();
+                string code = string.Concat((error.ErrorCode ?? "").Where(char.IsAsciiLetterOrDigit).Take(64));
+                why = $"{(int)error.StatusCode} {code}".TrimEnd();
                 if (!Passes(error))
                 {
                     throw new StartupException(
-                        $"{Host} refuses {what} ({why}); check the bucket, the region, and the rights of the key", ExitCode.Refused);
+                        $"{Host} refuses {what} ({why}); check the bucket, the region, and the rights of the key",
+                        ExitCode.Refused);
                 }
             }
-            catch (Exception error) when (!cancel.IsCancellationRequested && error is AmazonServiceException or AmazonClientException
+            catch (Exception error) when (!cancel.IsCancellationRequested
+                && error is AmazonServiceException or AmazonClientException
                 or HttpRequestException or IOException or OperationCanceledException or TimeoutException)
             {
-                why = error is OperationCanceledException ? "no answer in time" : BucketStore.ForStore(error.GetBaseException().Message);
+                why = error is OperationCanceledException
+                    ? "no answer in time" : BucketStore.ForStore(error.GetBaseException().Message);
             }
 
             failedAt ??= _time.GetTimestamp();
             if (_time.GetElapsedTime(failedAt.Value) >= (_hasAnswered ? OutageMax : FirstAnswerMax))
             {
-                string advice = _hasAnswered ? "begin again when the store works" : "check AWS_ENDPOINT_URL, AWS_CA_BUNDLE and HTTPS_PROXY";
+                string advice = _hasAnswered
+                    ? "begin again when the store works" : "check AWS_ENDPOINT_URL, AWS_CA_BUNDLE and HTTPS_PROXY";
                 throw new StartupException($"{what} at {Host} failed {attempt} times ({why}); {advice}", ExitCode.Unreachable);
             }
 
             if (attempt == 1 && _hasAnswered)
-                _warnings.WriteLine($"s3d: warning: {what} at {Host} failed ({why}); s3d tries for {OutageMax.TotalMinutes} minutes");
+                _warnings.WriteLine(
+                    $"s3d: warning: {what} at {Host} failed ({why}); s3d tries for {OutageMax.TotalMinutes} minutes");
             await Task.Delay(TimeSpan.FromSeconds(pause), _time, cancel);
         }
     }

@@ -145,7 +145,8 @@ internal sealed class BackupWriter(StatusTarget cluster, IBackupPlace place, Com
     {
         try
         {
-            return await _session.TellAllAsync(BackupActions.Hold, new BackupHold(_id, release), BackupActionJson.Default.BackupHold, cancel);
+            return await _session.TellAllAsync(
+                BackupActions.Hold, new BackupHold(_id, release), BackupActionJson.Default.BackupHold, cancel);
         }
         catch (StartupException refused) when (_isHeld)
         {
@@ -160,7 +161,8 @@ internal sealed class BackupWriter(StatusTarget cluster, IBackupPlace place, Com
         {
             string? why = await HoldAsync(release: false, cancel);
             if (held && why is not null)
-                context.Error.WriteLine($"s3d: warning: no node keeps deleted data for the backup now ({why}); s3d goes on asking");
+                context.Error.WriteLine(
+                    $"s3d: warning: no node keeps deleted data for the backup now ({why}); s3d goes on asking");
             held = why is null;
         }
     }

@@ -6,23 +6,28 @@ using Predastore.Http.Protocol;
 
 namespace Predastore.Host.Backups;
 
-/// <summary>The store that the variables of the AWS tools name. The SDK is told everything, so it searches for no key and no region.</summary>
+/// <summary>
+/// The store that the variables of the AWS tools name. The SDK is told everything, so it searches for no key and no region.
+/// </summary>
 internal static class BucketStore
 {
-    private const string Endpoint = "AWS_ENDPOINT_URL", KeyId = "AWS_ACCESS_KEY_ID", Secret = "AWS_SECRET_ACCESS_KEY", Ca = "AWS_CA_BUNDLE";
+    private const string Endpoint = "AWS_ENDPOINT_URL", KeyId = "AWS_ACCESS_KEY_ID", Secret = "AWS_SECRET_ACCESS_KEY";
+    private const string Ca = "AWS_CA_BUNDLE";
 
     /// <param name="name">The place of the backup, for messages.</param>
     /// <param name="environment">Looks up a variable.</param>
     /// <exception cref="StartupException">A variable is missing or wrong.</exception>
     public static AmazonS3Client Connect(string name, Func<string, string?> environment)
     {
-        string[] unset = [.. ((string[])[Endpoint, KeyId, Secret]).Where(variable => string.IsNullOrEmpty(environment(variable)))];
+        string[] unset =
+            [.. ((string[])[Endpoint, KeyId, Secret]).Where(variable => string.IsNullOrEmpty(environment(variable)))];
         if (unset.Length > 0)
             throw Usage($"s3d does not know the store of {name}; set {string.Join(", ", unset)}");
-        if (!Urls.TryParse(environment(Endpoint)!, out Uri? url) || url is not { Scheme: "https" or "http", Query: "", UserInfo: "" })
+        if (!Urls.TryParse(environment(Endpoint)!, out Uri? url)
+            || url is not { Scheme: "https" or "http", Query: "", UserInfo: "" })
             throw Usage($"{Endpoint} is not the address of a store; write it like https://s3.example.com");
         if (url.Scheme == "http" && !HostAddress.IsLoopback(url.Host))
-            throw Usage($"{Endpoint} uses plain HTTP, which is allowed only on loopback, because a backup holds keys; use https or a tunnel");
+            throw Usage($"{Endpoint} uses plain HTTP, which is allowed only on loopback; use https or a tunnel");
         string region = StatusTarget.RegionOf(environment);
         if (!region.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '-' or '_' or '.'))
             throw Usage("AWS_DEFAULT_REGION or AWS_REGION is not the name of a region; write it like eu-west-1");
@@ -57,13 +62,14 @@ internal static class BucketStore
 
     /// <summary>A text of <see cref="ClusterHttp"/>, with the variable in place of the cluster's flag.</summary>
     public static string ForStore(string text) => text
-        .Replace("the cluster's CA", "the store's CA", StringComparison.Ordinal).Replace("--tls-ca", Ca, StringComparison.Ordinal);
+        .Replace("the cluster's CA", "the store's CA", StringComparison.Ordinal)
+        .Replace("--tls-ca", Ca, StringComparison.Ordinal);
 
     private static SocketsHttpHandler HandlerOf(Uri url, string? ca)
     {
         try
         {
-            SocketsHttpHandler handler = ClusterHttp.CreateHandler(string.IsNullOrEmpty(ca) ? null : ca, TimeSpan.FromSeconds(15));
+            SocketsHttpHandler handler = ClusterHttp.CreateHandler(ca is "" ? null : ca, TimeSpan.FromSeconds(15));
 
             // Plain HTTP must stay on this machine.
             handler.UseProxy = url.Scheme == "https";
@@ -87,7 +93,8 @@ internal static class BucketStore
     // The SDK takes an ETag for the MD5 of the content, and fails a download from a store where it is none.
     private sealed class WithoutETags(HttpMessageHandler inner) : DelegatingHandler(inner)
     {
-        protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+        protected override async Task<HttpResponseMessage> SendAsync(
+            HttpRequestMessage request, CancellationToken cancellationToken)
         {
             HttpResponseMessage answer = await base.SendAsync(request, cancellationToken);
             answer.Headers.Remove("ETag");

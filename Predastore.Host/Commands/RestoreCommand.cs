@@ -39,7 +39,8 @@ internal static class RestoreCommand
                     return await restorer.SeedAsync(sources, folder, cancel);
             }
 
-            using IBackupPlace place = sources is [var only] ? IBackupPlace.Open(only, context.Environment, context.Time, context.Error)
+            using IBackupPlace place = sources is [var only]
+                ? IBackupPlace.Open(only, context.Environment, context.Time, context.Error)
                 : throw new StartupException("--from can name one backup only", ExitCode.Usage);
             if (folder is not null)
                 return await restorer.SeedAsync(place, folder, cancel);

@@ -14,8 +14,8 @@ namespace Predastore.Host.Events;
 
 /// <summary>Publishes persistent messages by AMQP 0.9.1. The broker confirms each one. A message that reaches no queue counts as failed.</summary>
 /// <remarks>
-/// During an alarm the broker stops reading, and takes what was published when the alarm ends. So the sink keeps its connection, publishes
-/// nothing meanwhile, and answers the next attempt for a message with the fate of the first.
+/// During an alarm the broker stops reading, and takes what was published when the alarm ends. So the sink keeps its
+/// connection, publishes nothing meanwhile, and answers the next attempt for a message with the fate of the first.
 /// </remarks>
 internal sealed class AmqpSink(IConnection connection, IChannel channel, Socket socket, TargetRow target) : IEventSink
 {

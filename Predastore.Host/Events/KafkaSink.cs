@@ -42,7 +42,8 @@ internal sealed class KafkaSink : IEventSink
             config.Set("sasl.mechanism", target.Row.Mechanism.Length > 0 ? target.Row.Mechanism.ToUpperInvariant() : "PLAIN");
         }
 
-        // With an id the brokers drop the repeats of the library, which sends a message many times while too few replicas are in sync.
+        // With an id the brokers drop the repeats of the library, which sends a message many times while too few
+        // replicas are in sync.
         _topic = target.Row.Topic;
         _idempotent = Build(config, idempotent: true);
         _plain = new(() => Build(config, idempotent: false));
@@ -65,7 +66,8 @@ internal sealed class KafkaSink : IEventSink
         }
         catch (KafkaException error) when (error.Error.Code == ErrorCode.Local_MsgTimedOut)
         {
-            throw new IOException(_cause ?? $"the brokers did not confirm the event within {TargetAccess.Timeout.TotalSeconds} s; "
+            throw new IOException(_cause
+                ?? $"the brokers did not confirm the event within {TargetAccess.Timeout.TotalSeconds} s; "
                 + $"probably a partition of {_topic} has no leader, or fewer replicas in sync than min.insync.replicas");
         }
     }
@@ -78,7 +80,8 @@ internal sealed class KafkaSink : IEventSink
     private IProducer<string, byte[]> Build(ProducerConfig config, bool idempotent)
     {
         config.EnableIdempotence = idempotent;
-        return new ProducerBuilder<string, byte[]>(config).SetLogHandler((_, _) => { }).SetErrorHandler((_, error) => Heed(error)).Build();
+        return new ProducerBuilder<string, byte[]>(config).SetLogHandler((_, _) => { }).SetErrorHandler((_, error) => Heed(error))
+            .Build();
     }
 
     private void Heed(Error error)

@@ -59,7 +59,11 @@ internal sealed class NatsSink(NatsConnection connection, string subject, Task<s
     {
         Task published = PublishAsync(message, cancel);
         if (await Task.WhenAny(published, refusal) != published)
-            throw new IOException($"the server says: {await refusal}; the user must be allowed to publish to {subject}, and to subscribe to _INBOX.>");
+        {
+            throw new IOException($"the server says: {await refusal}; "
+                + $"the user must be allowed to publish to {subject}, and to subscribe to _INBOX.>");
+        }
+
         await published;
     }
 

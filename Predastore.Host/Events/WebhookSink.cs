@@ -46,7 +46,8 @@ internal sealed class WebhookSink : IEventSink
         if (_signingKeys.Length > 0)
         {
             byte[] signed = [.. Encoding.UTF8.GetBytes($"{message.Id}.{now}."), .. message.Body];
-            IEnumerable<string> signatures = _signingKeys.Select(key => "v1," + Convert.ToBase64String(HMACSHA256.HashData(key, signed)));
+            IEnumerable<string> signatures =
+                _signingKeys.Select(key => "v1," + Convert.ToBase64String(HMACSHA256.HashData(key, signed)));
             request.Headers.Add("webhook-signature", string.Join(' ', signatures));
         }
 
@@ -61,7 +62,8 @@ internal sealed class WebhookSink : IEventSink
         return ValueTask.CompletedTask;
     }
 
-    // The libraries of Standard Webhooks decode a key with their prefix, and other receivers take its text. One fitting signature is enough.
+    // The libraries of Standard Webhooks decode a key with their prefix, and other receivers take its text. One
+    // fitting signature is enough.
     private static IEnumerable<byte[]> KeysOf(string text)
     {
         if (text.Length > 0)

@@ -4,7 +4,9 @@ using Microsoft.Extensions.Logging;
 
 namespace Predastore.Host.Monitoring;
 
-/// <summary>Logs why a collector gets nothing. The exporters of OpenTelemetry tell that only to an event source of the process.</summary>
+/// <summary>
+/// Logs why a collector gets nothing. The exporters of OpenTelemetry tell that only to an event source of the process.
+/// </summary>
 internal sealed partial class ExportFailures(ILogger log) : EventListener
 {
     private const string Exporters = "OpenTelemetry-Exporter-OpenTelemetryProtocol";
@@ -23,7 +25,8 @@ internal sealed partial class ExportFailures(ILogger log) : EventListener
     protected override void OnEventWritten(EventWrittenEventArgs eventData)
     {
         long now = Environment.TickCount64, until = Interlocked.Read(ref s_quietUntilMs);
-        if (eventData.Message is null || now < until || Interlocked.CompareExchange(ref s_quietUntilMs, now + QuietMs, until) != until)
+        if (eventData.Message is null || now < until
+            || Interlocked.CompareExchange(ref s_quietUntilMs, now + QuietMs, until) != until)
             return;
 
         // Exceptions come with their stack.
@@ -32,7 +35,8 @@ internal sealed partial class ExportFailures(ILogger log) : EventListener
         LogFails(log, reason[..Math.Min(reason.Length, CharsMax)].TrimEnd('.'));
     }
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "Cannot send to the OpenTelemetry collector: {Reason}. Check OTEL_EXPORTER_OTLP_ENDPOINT. "
+    [LoggerMessage(Level = LogLevel.Warning,
+        Message = "Cannot send to the OpenTelemetry collector: {Reason}. Check OTEL_EXPORTER_OTLP_ENDPOINT. "
         + "The node speaks gRPC unless OTEL_EXPORTER_OTLP_PROTOCOL is http/protobuf")]
     private static partial void LogFails(ILogger log, string reason);
 }

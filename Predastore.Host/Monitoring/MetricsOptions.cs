@@ -16,5 +16,6 @@ public sealed record MetricsOptions(HostPort? Listen, string? Token, bool Push)
 
     /// <summary>True if a collector is named in the usual way.</summary>
     public static bool HasCollector(Func<string, string?> environment) => environment("OTEL_METRICS_EXPORTER") != "none"
-        && (environment("OTEL_EXPORTER_OTLP_ENDPOINT") is { Length: > 0 } || environment("OTEL_EXPORTER_OTLP_METRICS_ENDPOINT") is { Length: > 0 });
+        && (environment("OTEL_EXPORTER_OTLP_ENDPOINT") is { Length: > 0 }
+            || environment("OTEL_EXPORTER_OTLP_METRICS_ENDPOINT") is { Length: > 0 });
 }

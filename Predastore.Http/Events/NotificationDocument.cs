@@ -104,10 +104,12 @@ internal static class NotificationDocument
         if (pattern.StartsWith("ObjectAccessed:", StringComparison.Ordinal))
         {
             throw S3Error.InvalidArgument.Because(
-                $"The event {text} is not supported, because reads make no events here. Leave it out: for 'mc event add', give --event put,delete.");
+                $"The event {text} is not supported, because reads make no events here. "
+                + "Leave it out: for 'mc event add', give --event put,delete.");
         }
 
-        return EventNames.All.Any(name => EventNames.Covers(pattern, name) || (minioForm && EventNames.Covers(pattern, EventNames.OfMinio(name))))
+        return EventNames.All.Any(name => EventNames.Covers(pattern, name)
+            || (minioForm && EventNames.Covers(pattern, EventNames.OfMinio(name))))
             ? pattern
             : throw S3Error.InvalidArgument.Because(
                 $"The event {text} is not supported for notifications. These are, also with * after the last colon: {string.Join(", ", EventNames.All.Select(name => EventPrefix + name))}.");

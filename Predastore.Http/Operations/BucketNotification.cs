@@ -18,7 +18,8 @@ internal static class BucketNotification
     {
         BucketRow bucket = await request.BucketAsync();
         byte[] document = await request.ReadDocumentAsync(S3Request.DocumentBytesMax);
-        Notifications wanted = document.Length > 0 ? NotificationDocument.Read(document, WantsMinioForm) : throw new S3Exception(S3Error.MissingRequestBody);
+        Notifications wanted = document.Length > 0
+            ? NotificationDocument.Read(document, WantsMinioForm) : throw new S3Exception(S3Error.MissingRequestBody);
         if (wanted.Rules.Count > 0 || bucket.Notifications is not null)
         {
             BucketRights.RequireLevel(request);

@@ -49,7 +49,8 @@ public sealed partial class DeployFileSpecs
     public void Ports_should_be_those_of_a_new_cluster()
     {
         ClusterFile file = ClusterFile.Parse(ClusterText.Of(new ClusterPlan { Hosts = ["a"], Layout = ClusterLayout.For(1, 1) }, ""), "new");
-        int[] ports = [file.Dbs[0].Address.Port, file.S3.Port, file.S3.ConsolePort!.Value, file.Metrics!.Port, file.Storages[0].Address.Port];
+        int[] ports = [file.Dbs[0].Address.Port, file.S3.Port, file.S3.ConsolePort!.Value, file.Metrics!.Port,
+            file.Storages[0].Address.Port];
 
         Assert.Equal(ports, Ports("deploy/kubernetes.yaml", ContainerPort()));
         Assert.Equal(ports, Ports("deploy/kubernetes.yaml", ServicePort()));

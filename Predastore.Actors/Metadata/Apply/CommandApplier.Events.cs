@@ -48,11 +48,13 @@ internal sealed partial class CommandApplier
         of ??= new Attributes();
         (string Name, string Value)[] content =
         [
-            ("content-type", of.ContentType.Length > 0 ? of.ContentType : "binary/octet-stream"), ("cache-control", of.CacheControl),
+            ("content-type", of.ContentType.Length > 0 ? of.ContentType : "binary/octet-stream"),
+            ("cache-control", of.CacheControl),
             ("content-disposition", of.ContentDisposition), ("content-encoding", of.ContentEncoding),
             ("content-language", of.ContentLanguage), ("expires", of.Expires),
         ];
-        return content.Where(header => header.Value.Length > 0).Select(header => new EventHeader { Name = header.Name, Value = header.Value })
+        return content.Where(header => header.Value.Length > 0)
+            .Select(header => new EventHeader { Name = header.Name, Value = header.Value })
             .Concat(of.UserMetadata.Select(pair => new EventHeader { Name = "x-amz-meta-" + pair.Name, Value = pair.Value }));
     }
 
@@ -66,7 +68,8 @@ internal sealed partial class CommandApplier
     {
         string kind = _rows.Target(rule.Target)!.Kind.ToString().ToLowerInvariant();
         return rule.Arn.EndsWith(":" + kind, StringComparison.Ordinal) ? null : Refuse(ResultCode.ResultInvalidArgument,
-            $"Unable to validate the destination {rule.Arn}: the target {rule.Target} is of the kind {kind}. End the ARN with :{kind}, or name another target.");
+            $"Unable to validate the destination {rule.Arn}: the target {rule.Target} is of the kind {kind}. "
+            + $"End the ARN with :{kind}, or name another target.");
     }
 
     private void SetNotifications(BucketRow bucket, UpdateBucket update)
@@ -75,7 +78,8 @@ internal sealed partial class CommandApplier
         if (update.TestOrigin is null) return;
 
         // MinIO sends no test event, so its receivers do not know one.
-        foreach (string target in update.Notifications.Rules.Where(rule => !rule.MinioForm).Select(rule => rule.Target).Distinct().Order(StringComparer.Ordinal))
+        foreach (string target in update.Notifications.Rules.Where(rule => !rule.MinioForm).Select(rule => rule.Target).Distinct()
+            .Order(StringComparer.Ordinal))
             Enqueue(_rows.Target(target)!, NewEvent(bucket, EventNames.Test, NextPosition(), update.TestOrigin));
     }
 

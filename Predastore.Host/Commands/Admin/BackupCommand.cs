@@ -19,7 +19,8 @@ internal static class BackupCommand
         target.AddTo(command);
         command.SetAction((result, cancel) => CommandLine.GuardAsync(context, async () =>
         {
-            using IBackupPlace place = IBackupPlace.Open(result.GetRequiredValue(output), context.Environment, context.Time, context.Error);
+            using IBackupPlace place =
+                IBackupPlace.Open(result.GetRequiredValue(output), context.Environment, context.Time, context.Error);
             using var writer = new BackupWriter(target.Read(result, context), place, context);
             BackupNote note = await writer.WriteAsync(target.ConfigOf(result), !result.GetValue(metadataOnly), cancel);
             string data = note.Data is null ? "no" : $"{note.Data.Bytes / (double)(1 << 20):0.#} MiB of";

@@ -105,7 +105,8 @@ internal sealed class BucketImport(Identities identities, string region, string 
         IdentityRow key = (await identities.Store.QueryAsync(new Query { FindIdentities = query }, cancel)).Identities[0];
         (string state, string verb) = key.Id.Length == 0 ? ("missing", "add") : ("disabled", "enable");
         return key is { Id.Length: > 0, Inactive: false } ? null
-            : $"Its KMS key {name} is {state} here, so uploads fail. Before you copy, run 's3d admin encryption-key {verb} --name {name}'.";
+            : $"Its KMS key {name} is {state} here, so uploads fail. "
+                + $"Before you copy, run 's3d admin encryption-key {verb} --name {name}'.";
     }
 
     private async Task ExecuteAsync(BucketRow bucket, UpdateBucket update, CancellationToken cancel)

@@ -7,13 +7,15 @@ using Predastore.Http.Protocol;
 namespace Predastore.Http.Iam.Minio;
 
 /// <summary>
-/// Makes a document of S3 of MinIO's lifecycle rules, which have elements of their own. A rule never deletes more or sooner than it did there.
+/// Makes a document of S3 of MinIO's lifecycle rules, which have elements of their own. A rule never deletes more or
+/// sooner than it did there.
 /// One that this store refuses stays behind alone.
 /// </summary>
 internal static class MinioLifecycle
 {
     // A reader would turn a bare carriage return in a prefix into a line feed.
-    private static readonly XmlWriterSettings Exact = new() { OmitXmlDeclaration = true, NewLineHandling = NewLineHandling.Entitize };
+    private static readonly XmlWriterSettings Exact =
+        new() { OmitXmlDeclaration = true, NewLineHandling = NewLineHandling.Entitize };
 
     /// <param name="text">Lifecycle.xml of a bucket.</param>
     /// <param name="lose">Hears of what a rule did there and does not do here.</param>
@@ -48,7 +50,8 @@ internal static class MinioLifecycle
         }
 
         if (Take(rule, "DelMarkerExpiration").Length > 0)
-            lose("deletes delete markers by their age. Here they go when no version is left: add a rule with ExpiredObjectDeleteMarker");
+            lose("deletes delete markers by their age. Here they go when no version is left: "
+                + "add a rule with ExpiredObjectDeleteMarker");
 
         // Whatever it is called, MinIO's class is the name of another store.
         XElement[] transitions = [.. Take(rule, "Transition"), .. Take(rule, "NoncurrentVersionTransition")];
@@ -58,7 +61,8 @@ internal static class MinioLifecycle
             && Child(older, "NewerNoncurrentVersions") is { } count && Child(older, "NoncurrentDays") is null)
         {
             older.AddFirst(new XElement(older.Name.Namespace + "NoncurrentDays", 1));
-            lose($"keeps {count.Value} older versions and deletes the others at once. Here they go a day after they were replaced, or later");
+            lose($"keeps {count.Value} older versions and deletes the others at once. "
+                + "Here they go a day after they were replaced, or later");
         }
 
         if (rule.Elements().All(part => part.Name.LocalName is "ID" or "Status" or "Filter" or "Prefix"))
@@ -75,7 +79,8 @@ internal static class MinioLifecycle
         }
     }
 
-    private static XElement? Child(XElement parent, string name) => parent.Elements().FirstOrDefault(child => child.Name.LocalName == name);
+    private static XElement? Child(XElement parent, string name)
+        => parent.Elements().FirstOrDefault(child => child.Name.LocalName == name);
 
     private static XElement[] Take(XElement parent, string name)
     {

@@ -185,7 +185,8 @@ internal sealed class MinioPolicy(string? bucket = null)
     };
 
     // MinIO exports the values of Null and of numeric conditions without quotes.
-    private static IEnumerable<string> ValuesOf(JsonNode? node) => (node is JsonArray list ? list.AsEnumerable() : node is null ? [] : [node])
+    private static IEnumerable<string> ValuesOf(JsonNode? node)
+        => (node is JsonArray list ? list.AsEnumerable() : node is null ? [] : [node])
         .Select(value => value?.GetValueKind() is JsonValueKind.True or JsonValueKind.False or JsonValueKind.Number
             ? value.ToJsonString()
             : TextOf(value) ?? throw new FormatException("A value of its condition is no string, number or boolean"));

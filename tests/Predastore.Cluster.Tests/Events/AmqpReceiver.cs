@@ -44,8 +44,10 @@ internal sealed class AmqpReceiver : Receiver
 
         // Erlang would start a name server that outlives the test.
         await _names.StartAsync(
-            new ProcessStartInfo(BrokerProcess.Find("/usr/bin/epmd"), ["-d", "-address", "127.0.0.1", "-port", "14369"]), "epmd running");
-        await File.WriteAllLinesAsync(Config, [$"listeners.tcp.1 = {_broker.Host}:15673", $"default_user = {Target.User}", $"default_pass = {Target.Secret}"]);
+            new ProcessStartInfo(BrokerProcess.Find("/usr/bin/epmd"), ["-d", "-address", "127.0.0.1", "-port", "14369"]),
+                "epmd running");
+        await File.WriteAllLinesAsync(Config,
+            [$"listeners.tcp.1 = {_broker.Host}:15673", $"default_user = {Target.User}", $"default_pass = {Target.Secret}"]);
         await _broker.StartAsync(Program("rabbitmq-server"), "completed with");
         await UseAsync(async channel =>
         {
@@ -60,7 +62,8 @@ internal sealed class AmqpReceiver : Receiver
             Take(message.Body.Span);
     });
 
-    private ProcessStartInfo Program(string name, params string[] args) => new(BrokerProcess.Find("/usr/lib/rabbitmq/bin/" + name), args)
+    private ProcessStartInfo Program(string name, params string[] args)
+        => new(BrokerProcess.Find("/usr/lib/rabbitmq/bin/" + name), args)
     {
         Environment =
         {

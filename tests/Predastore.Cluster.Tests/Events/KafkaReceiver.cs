@@ -30,7 +30,8 @@ internal sealed class KafkaReceiver : Receiver
     private SafeHandle Client => (SafeHandle)typeof(Handle)
         .GetProperty("LibrdkafkaHandle", BindingFlags.Instance | BindingFlags.NonPublic | BindingFlags.Public)!.GetValue(_owner.Handle)!;
 
-    private unsafe nint Cluster => ((delegate* unmanaged<nint, nint>)Export("rd_kafka_handle_mock_cluster"))(Client.DangerousGetHandle());
+    private unsafe nint Cluster
+        => ((delegate* unmanaged<nint, nint>)Export("rd_kafka_handle_mock_cluster"))(Client.DangerousGetHandle());
 
     public override async Task FailDuringAsync(Func<Task> during)
     {

@@ -47,7 +47,8 @@ internal sealed class NatsReceiver : Receiver
 
     private Task RunAsync() => _broker.StartAsync(
         new ProcessStartInfo(
-            BrokerProcess.Find("/usr/sbin/nats-server"), ["-js", "-sd", _broker.Folder, "-a", _broker.Host, "-p", "14222", "-c", "users.conf"]),
+            BrokerProcess.Find("/usr/sbin/nats-server"),
+                ["-js", "-sd", _broker.Folder, "-a", _broker.Host, "-p", "14222", "-c", "users.conf"]),
         "Server is ready");
 
     private NatsConnection Connect() => new(new NatsOpts

@@ -12,7 +12,8 @@ public sealed class BackupBucketSpecs : IAsyncLifetime, IDisposable
     private static readonly byte[] Content = [1, 2, 3];
 
     private readonly ConcurrentQueue<(string Path, Dictionary<string, string> Headers, byte[] Body)> _requests = new();
-    private readonly Dictionary<string, string> _variables = new() { ["AWS_ACCESS_KEY_ID"] = "key", ["AWS_SECRET_ACCESS_KEY"] = "secret" };
+    private readonly Dictionary<string, string> _variables =
+        new() { ["AWS_ACCESS_KEY_ID"] = "key", ["AWS_SECRET_ACCESS_KEY"] = "secret" };
     private readonly HastyTime _time = new();
     private readonly StringWriter _warnings = new();
     private Func<HttpContext, Task> _answer = _ => Task.CompletedTask;
@@ -47,7 +48,8 @@ public sealed class BackupBucketSpecs : IAsyncLifetime, IDisposable
         (string path, Dictionary<string, string> headers, byte[] body) = Assert.Single(_requests);
         Assert.Equal("/below/backups/mö nday/file", path);
         Assert.Equal(Content, body);
-        Assert.Equal((Convert.ToBase64String(MD5.HashData(Content)), "a-token"), (headers["content-md5"], headers["x-amz-security-token"]));
+        Assert.Equal((Convert.ToBase64String(MD5.HashData(Content)), "a-token"),
+            (headers["content-md5"], headers["x-amz-security-token"]));
         Assert.Contains("/eu-north-1/s3/", headers["authorization"]);
 
         _variables["AWS_DEFAULT_REGION"] = "us-west-2";

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using Microsoft.AspNetCore.Http;
 using Predastore.Actors.Events;
 using Predastore.Actors.Metadata;
 using Predastore.Host.Events;
@@ -18,13 +19,15 @@ public sealed class WebhookSinkSpecs
     [InlineData("whsec_YSBrZXk", "whsec_YSBrZXk", "a key")]
     [InlineData("whsec_no Base64!", "whsec_no Base64!")]
     [InlineData("whsec_", "whsec_")]
-    public async Task Request_should_be_signed_with_the_text_of_the_key_and_with_what_it_encodes(string key, params string[] signers)
+    public async Task Request_should_be_signed_with_the_text_of_the_key_and_with_what_it_encodes(
+        string key, params string[] signers)
     {
         (string signed, string header) = ("", "");
         await using SmallServer receiver = await SmallServer.StartAsync((http, body) =>
         {
-            signed = $"{http.Request.Headers["webhook-id"]}.{http.Request.Headers["webhook-timestamp"]}.{Encoding.UTF8.GetString(body)}";
-            header = $"{http.Request.Headers["webhook-signature"]}";
+            IHeaderDictionary headers = http.Request.Headers;
+            signed = $"{headers["webhook-id"]}.{headers["webhook-timestamp"]}.{Encoding.UTF8.GetString(body)}";
+            header = $"{headers["webhook-signature"]}";
             return Task.CompletedTask;
         });
         var masters = new MasterKeys(new MasterKey(new byte[MasterKey.SizeBytes]));
@@ -35,6 +38,7 @@ public sealed class WebhookSinkSpecs
         Assert.Equal(signers.Select(Signature), header.Split(' '));
 
         string Signature(string signer)
-            => "v1," + Convert.ToBase64String(HMACSHA256.HashData(Encoding.UTF8.GetBytes(signer), Encoding.UTF8.GetBytes(signed)));
+            => "v1," + Convert.ToBase64String(
+                HMACSHA256.HashData(Encoding.UTF8.GetBytes(signer), Encoding.UTF8.GetBytes(signed)));
     }
 }

@@ -105,7 +105,8 @@ public sealed class NodeTelemetrySpecs : IDisposable
         using var lines = new FakeLoggerProvider();
         using var loggers = new LoggerFactory([lines]);
 
-        NodeTelemetry? telemetry = await NodeTelemetry.StartAsync(7, new MetricsOptions(null, null, Push: true), new NodeMeters(), loggers, default);
+        NodeTelemetry? telemetry =
+            await NodeTelemetry.StartAsync(7, new MetricsOptions(null, null, Push: true), new NodeMeters(), loggers, default);
         await telemetry!.DisposeAsync();
 
         Assert.Matches($"{collector.Url}.*OTEL_EXPORTER_OTLP_PROTOCOL", Assert.Single(lines.Collector.GetSnapshot()).Message);
@@ -114,7 +115,10 @@ public sealed class NodeTelemetrySpecs : IDisposable
     [Fact]
     public void Metrics_should_stay_here_if_their_exporter_is_none()
     {
-        var variables = new Dictionary<string, string> { ["OTEL_EXPORTER_OTLP_ENDPOINT"] = "http://127.0.0.1", ["OTEL_METRICS_EXPORTER"] = "none" };
+        var variables = new Dictionary<string, string>
+        {
+            ["OTEL_EXPORTER_OTLP_ENDPOINT"] = "http://127.0.0.1", ["OTEL_METRICS_EXPORTER"] = "none",
+        };
         Assert.False(MetricsOptions.HasCollector(variables.GetValueOrDefault));
         Assert.True(SlowRequests.HasCollector(variables.GetValueOrDefault));
     }

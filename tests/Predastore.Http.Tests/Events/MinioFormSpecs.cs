@@ -19,8 +19,9 @@ public sealed class MinioFormSpecs : EventDoor
         {
             Headers = [("content-type", "text/plain"), ("cache-control", "no-cache"), ("x-amz-meta-my-color", "red")],
         });
-        foreach (S3Call call in (S3Call[])[Call("PUT", Key, Tags, "tagging"), Call("DELETE", Key, "", "tagging"), Call("DELETE", Key)])
-            await OkAsync(call);
+        await OkAsync(Call("PUT", Key, Tags, "tagging"));
+        await OkAsync(Call("DELETE", Key, "", "tagging"));
+        await OkAsync(Call("DELETE", Key));
         await DispatchAsync();
 
         string[] names =
@@ -32,7 +33,8 @@ public sealed class MinioFormSpecs : EventDoor
         JsonObject made = Records[0]["s3"]!["object"]!.AsObject();
         Assert.True(made.Remove("sequencer"));
         JsonNode? expected = JsonNode.Parse("""
-            {"key": "in%2Fred+flower%2B%C3%A4.txt", "size": 3, "eTag": "764efa883dda1e11db47671c4a3bbd9e", "contentType": "text/plain",
+            {"key": "in%2Fred+flower%2B%C3%A4.txt", "size": 3, "eTag": "764efa883dda1e11db47671c4a3bbd9e",
+             "contentType": "text/plain",
              "userMetadata": {"X-Amz-Meta-My-Color": "red", "cache-control": "no-cache", "content-type": "text/plain"}}
             """);
         Assert.True(JsonNode.DeepEquals(expected, made), made.ToJsonString());
@@ -58,7 +60,8 @@ public sealed class MinioFormSpecs : EventDoor
         await DispatchAsync();
 
         Assert.Equal(
-            [EventNames.Put, EventNames.Put, EventNames.Delete, "s3:" + EventNames.Put], Records.Select(record => $"{record["eventName"]}"));
+            [EventNames.Put, EventNames.Put, EventNames.Delete, "s3:" + EventNames.Put],
+            Records.Select(record => $"{record["eventName"]}"));
     }
 
     [Fact]

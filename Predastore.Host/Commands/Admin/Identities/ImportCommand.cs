@@ -21,7 +21,8 @@ internal static class ImportCommand
         Option<string?> buckets = IdentityVerb.Optional("--buckets", "What 'mc admin cluster bucket export ALIAS' wrote.", "FILE.zip");
         Option<bool> dryRun = new("--dry-run") { Description = "Change nothing, and say what would be made and what does not carry over." };
         Option<bool> replace = new("--replace") { Description = "Change what is there already and differs from MinIO. Without the flag it stays as it is." };
-        Option<bool> noQuotas = new("--no-quotas") { Description = "Leave the quotas out, so that buckets above their quota can be copied." };
+        Option<bool> noQuotas =
+            new("--no-quotas") { Description = "Leave the quotas out, so that buckets above their quota can be copied." };
         Option<string?> root = IdentityVerb.Optional("--root-user", "The root user of MinIO. His service accounts become keys that may do everything in the account.");
         Option<string?> account = IdentityVerb.Account();
         Option<bool> json = new("--json") { Description = "Print the answer as JSON." };

@@ -6,7 +6,8 @@ namespace Predastore.Host.Commands.Admin.Identities;
 internal static class ImportReport
 {
     /// <summary>Writes names by kind, and a line for each thing that differs or does not carry over.</summary>
-    public static void Write(TextWriter to, IReadOnlyList<ImportResult> results, IReadOnlyList<ImportedBucket> buckets, bool dryRun)
+    public static void Write(
+        TextWriter to, IReadOnlyList<ImportResult> results, IReadOnlyList<ImportedBucket> buckets, bool dryRun)
     {
         if (dryRun)
             to.WriteLine("This is a dry run: nothing has changed.");
@@ -18,10 +19,12 @@ internal static class ImportReport
 
         // The export does not say how much a bucket holds.
         HashSet<string> changed = [.. results
-            .Where(result => result is { Kind: "bucket", Outcome: ImportOutcome.Made or ImportOutcome.Replaced }).Select(result => result.Name)];
+            .Where(result => result is { Kind: "bucket", Outcome: ImportOutcome.Made or ImportOutcome.Replaced })
+            .Select(result => result.Name)];
         if (buckets.Where(bucket => bucket.QuotaBytes > 0 && changed.Contains(bucket.Name)).ToArray() is { Length: > 0 } limited)
         {
-            to.WriteLine("A quota stops the copy of a bucket that is above it in MinIO. Import with --no-quotas, or use 's3d admin quota remove':");
+            to.WriteLine("A quota stops the copy of a bucket that is above it in MinIO. "
+                + "Import with --no-quotas, or use 's3d admin quota remove':");
             foreach (ImportedBucket bucket in limited)
                 to.WriteLine($"  bucket {Clean(bucket.Name)}: {bucket.QuotaBytes:N0} bytes");
         }

@@ -44,7 +44,8 @@ public sealed class MinioLifecycleSpecs : IDisposable
     [InlineData(Tier, null, "to the tier WARM")]
     [InlineData("<Transition><StorageClass>GLACIER</StorageClass></Transition>", null, "to the tier GLACIER")]
     [InlineData(
-        "<NoncurrentVersionTransition><NoncurrentDays>5</NoncurrentDays><StorageClass>WARM</StorageClass></NoncurrentVersionTransition>",
+        "<NoncurrentVersionTransition><NoncurrentDays>5</NoncurrentDays>"
+            + "<StorageClass>WARM</StorageClass></NoncurrentVersionTransition>",
         null, "to the tier WARM")]
     [InlineData("<Filter><Suffix>.tmp</Suffix></Filter>" + Expires, null, "is left out")]
     [InlineData("<Expiration><Days>0</Days></Expiration>", null, "is left out")]

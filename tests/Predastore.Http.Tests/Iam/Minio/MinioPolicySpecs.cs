@@ -46,7 +46,7 @@ public sealed class MinioPolicySpecs(ITestOutputHelper output)
     {
         var conversion = new MinioPolicy();
         string? text = conversion.Convert(JsonElement.Parse(
-            $$"""{"Statement":[{"Effect":"{{effect}}","Action":["s3:*"],"Resource":["arn:aws:s3:::*"],"Condition":{{condition}} }]}"""));
+            $$"""{"Statement":[{"Effect":"{{effect}}","Action":"s3:*","Resource":"*","Condition":{{condition}} }]}"""));
 
         Assert.Empty(conversion.Losses);
         Assert.Contains(values, text, StringComparison.Ordinal);
@@ -57,7 +57,7 @@ public sealed class MinioPolicySpecs(ITestOutputHelper output)
     {
         var conversion = new MinioPolicy();
         conversion.Convert(JsonElement.Parse(
-            """{"Statement":[{"Effect":"Deny","Action":"s3:*","Resource":"*","Condition":{"StringEquals":{"jwt:sub":["bob"]}}}]}"""));
+            """{"Statement":[{"Effect":"Deny","Action":"s3:*","Resource":"*","Condition":{"StringEquals":{"jwt:sub":"bob"}}}]}"""));
         Assert.Matches("jwt:sub .* never has a value", Assert.Single(conversion.Losses));
     }
 
