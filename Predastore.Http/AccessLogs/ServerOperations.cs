@@ -31,6 +31,7 @@ internal static class ServerOperations
 
     private static string OfBucket(Route route) => route.Subresource switch
     {
+        _ when route.Scope == RouteScope.Control => "RESOURCE_TAGS",
         "" or "list-type" => route.Scope == RouteScope.Service ? "SERVICE" : "BUCKET",
         "versions" => "BUCKETVERSIONS",
         "policy" => "BUCKETPOLICY",

@@ -95,7 +95,8 @@ internal sealed class RequestPipeline
                 return;
             }
 
-            ResourceName name = ResourceName.From(target, http.Request.Host.Value ?? "", _options.Domains);
+            ResourceName name = ControlCalls.BucketOf(target, http.Request.Headers)
+                ?? ResourceName.From(target, http.Request.Host.Value ?? "", _options.Domains);
             record.Name = name;
 
             // In virtual-host style the whole path is a key.
@@ -313,7 +314,11 @@ internal sealed class RequestPipeline
 
     private static async Task WriteErrorAsync(HttpContext http, S3Exception answer, string raw, string id, bool begun)
     {
-        ErrorDocument.Write(new S3XmlWriter(http.Response.BodyWriter, begun), answer, raw.Split('?')[0], id, id);
+        var xml = new S3XmlWriter(http.Response.BodyWriter, begun);
+        if (ControlCalls.IsFor(raw, http.Request.Headers))
+            ErrorDocument.WriteWrapped(xml, answer, id);
+        else
+            ErrorDocument.Write(xml, answer, raw.Split('?')[0], id, id);
         await http.Response.BodyWriter.FlushAsync();
     }
 

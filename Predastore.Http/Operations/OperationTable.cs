@@ -90,6 +90,9 @@ internal static class OperationTable
             [S3Operation.AbortMultipartUpload] = AbortMultipartUpload.RunAsync,
             [S3Operation.ListParts] = ListParts.RunAsync,
             [S3Operation.Preflight] = Preflight.RunAsync,
+            [S3Operation.ListTagsForResource] = ResourceTags.ListAsync,
+            [S3Operation.TagResource] = ResourceTags.TagAsync,
+            [S3Operation.UntagResource] = ResourceTags.UntagAsync,
         }.ToFrozenDictionary();
 
     /// <summary>The actions that are carried out.</summary>

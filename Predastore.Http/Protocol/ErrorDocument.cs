@@ -19,4 +19,10 @@ public static class ErrorDocument
             .Element("HostId", hostId)
             .Close();
     }
+
+    /// <summary>Writes the error of a call of S3 Control, whose clients look for it inside another element.</summary>
+    public static void WriteWrapped(S3XmlWriter xml, S3Exception error, string requestId)
+        => xml.Declaration().Open("ErrorResponse")
+            .Open("Error").Element("Code", error.Error.Code).Element("Message", error.Error.Message).Close()
+            .Element("RequestId", requestId).Element("HostId", requestId).Close();
 }

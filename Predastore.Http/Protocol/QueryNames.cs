@@ -23,6 +23,7 @@ internal static class QueryNames
         [S3Operation.UploadPart] = ["partNumber"],
         [S3Operation.UploadPartCopy] = ["partNumber"],
         [S3Operation.BucketSubresource] = ["id"],
+        [S3Operation.UntagResource] = [ControlCalls.TagKeys],
     }.ToFrozenDictionary();
 
     // Of requests that read, all together: a listing may well get the marker of the other listing.

@@ -9,6 +9,9 @@ public enum RouteScope
     Service,
     Bucket,
     Object,
+
+    /// <summary>The tags of a bucket, in S3 Control: see <see cref="ControlCalls"/>.</summary>
+    Control,
 }
 
 /// <summary>One row of the route table.</summary>
@@ -95,6 +98,8 @@ public static class Routes
     public static Route Find(string method, in ResourceName name, RawTarget target, IHeaderDictionary headers)
     {
         RouteScope scope = name.Bucket.Length == 0 ? RouteScope.Service : name.Key.Length == 0 ? RouteScope.Bucket : RouteScope.Object;
+        if (ControlCalls.IsFor(target.Path, headers))
+            scope = RouteScope.Control;
 
         // Browsers ask before a request about its whole address, whatever the query makes of it.
         string subresource = method == "OPTIONS" ? "" : Subresource(scope, method, target);
@@ -146,6 +151,9 @@ public static class Routes
         var all = new List<Route>
         {
             new(RouteScope.Service, "GET", "", S3Operation.ListBuckets),
+            new(RouteScope.Control, "GET", "", S3Operation.ListTagsForResource),
+            new(RouteScope.Control, "POST", "", S3Operation.TagResource),
+            new(RouteScope.Control, "DELETE", "", S3Operation.UntagResource),
         };
         Bucket("GET", "", S3Operation.ListObjects);
         Bucket("GET", ListType, S3Operation.ListObjectsV2);

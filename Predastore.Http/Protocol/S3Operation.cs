@@ -84,4 +84,9 @@ public enum S3Operation
 
     // Browsers.
     Preflight,
+
+    // S3 Control.
+    ListTagsForResource,
+    TagResource,
+    UntagResource,
 }

@@ -20,12 +20,14 @@ public sealed class S3XmlWriter(IBufferWriter<byte> output, bool begun = false)
     }
 
     /// <summary>Opens the root of a result, with the namespace.</summary>
-    public S3XmlWriter Root(string name)
+    public S3XmlWriter Root(string name, string xmlns = "http://s3.amazonaws.com/doc/2006-03-01/")
     {
         _open.Push(name);
         Raw("<"u8);
         Name(name);
-        Raw(" xmlns=\"http://s3.amazonaws.com/doc/2006-03-01/\">"u8);
+        Raw(" xmlns=\""u8);
+        Name(xmlns);
+        Raw("\">"u8);
         return this;
     }
 

@@ -26,6 +26,8 @@ public sealed class SettingAuditSpecs
         (PutBucketAcl, ""),
         (PutObjectAcl, ""),
         (PutBucketTagging, "<Tagging><TagSet><Tag><Key>a</Key><Value>b</Value></Tag></TagSet></Tagging>"),
+        (TagResource, "<TagResourceRequest><Tags><Tag><Key>c</Key><Value>d</Value></Tag></Tags></TagResourceRequest>"),
+        (UntagResource, ""),
         (DeleteBucketTagging, ""),
         (PutBucketPolicy, """
             {"Statement": [{"Effect": "Allow", "Principal": "*", "Action": "s3:GetObject", "Resource": "arn:aws:s3:::audited/*"}]}
@@ -107,6 +109,14 @@ public sealed class SettingAuditSpecs
     {
         Route route = Routes.All.Single(route => route.Operation == operation);
         byte[] body = Encoding.UTF8.GetBytes(text);
+        if (route.Scope == RouteScope.Control)
+        {
+            return door.Call(route.Method, ControlCalls.TagsPath + Uri.EscapeDataString($"arn:aws:s3:::{Bucket}"), body) with
+            {
+                Query = operation == UntagResource ? ["tagKeys=a"] : [], Headers = [(ControlCalls.AccountHeader, WireDoor.Main.Account.Id)],
+            };
+        }
+
         return door.Call(route.Method, route.Scope == RouteScope.Object ? $"/{Bucket}/{Key}" : $"/{Bucket}", body) with
         {
             Query = route.Subresource.Length > 0 ? [route.Subresource] : [],

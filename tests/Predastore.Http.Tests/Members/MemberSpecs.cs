@@ -12,11 +12,14 @@ namespace Predastore.Http.Tests.Members;
 /// </summary>
 public sealed class MemberSpecs(MemberCalls calls) : IClassFixture<MemberCalls>
 {
-    // Preflight requests and forms are none of S3's model, and two operations have older sisters with their routes.
+    // Preflight requests, forms and S3 Control are none of S3's model, and two operations have older sisters with their routes.
     private static readonly Dictionary<S3Operation, string?> Renamed = new()
     {
         [S3Operation.Preflight] = null,
         [S3Operation.PostObject] = null,
+        [S3Operation.ListTagsForResource] = null,
+        [S3Operation.TagResource] = null,
+        [S3Operation.UntagResource] = null,
         [S3Operation.GetBucketNotification] = "GetBucketNotificationConfiguration",
         [S3Operation.PutBucketNotification] = "PutBucketNotificationConfiguration",
     };

@@ -66,8 +66,8 @@ public sealed class DocumentShapeSpecs(MemberCalls calls, DoorFixture fixture) :
                 .Select(path => path.Replace("/Tag/Tag/", "/Tag/", StringComparison.Ordinal).Split('/')),
         ];
         string root = paths[0][0];
-        Assert.All(paths, path => path.Skip(1).Aggregate(
-            DocumentShapes.All[root], (shape, child) => Assert.Single(shape.Children!, known => known.Name == child)));
+        Assert.All(paths, path => Assert.NotNull(path.Skip(1).Aggregate<string, XmlShape?>(
+            DocumentShapes.All[root], (shape, child) => shape?.Children?.SingleOrDefault(known => known.Name == child))));
 
         S3Call call = (await calls.MakeAsync(name)).Call;
         (string, string)[] headers = [.. call.Headers.Where(header => header.Name.ToLowerInvariant() is not ("content-md5" or "x-amz-acl"))];

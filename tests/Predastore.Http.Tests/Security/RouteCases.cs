@@ -41,6 +41,7 @@ internal static class RouteCases
         string path = route.Scope switch
         {
             RouteScope.Service => "/",
+            RouteScope.Control => ControlCalls.TagsPath + Uri.EscapeDataString($"arn:aws:s3:::{DoorFixture.Bucket}"),
             RouteScope.Bucket => $"/{DoorFixture.Bucket}",
             _ => $"/{DoorFixture.Bucket}/{DoorFixture.Key}",
         };
@@ -60,6 +61,8 @@ internal static class RouteCases
         var headers = new List<(string, string)>();
         if (route.Header is not null)
             headers.Add((route.Header, route.Header == Routes.CopySource ? $"/{DoorFixture.Bucket}/{DoorFixture.Key}" : "0"));
+        if (route.Scope == RouteScope.Control)
+            headers.Add((ControlCalls.AccountHeader, WireDoor.Main.Account.Id));
         if (route.Operation == S3Operation.GetObjectAttributes)
             headers.Add(("x-amz-object-attributes", "ETag"));
         byte[] body = route.Operation == S3Operation.PostObject ? Form : route.Method is "PUT" or "POST" ? "overwritten"u8.ToArray() : [];
