@@ -11,7 +11,7 @@
 #   scripts/chaos.sh snapshot [MIB]          let a replica miss MIB of metadata (default 2048) and catch up while the others serve requests
 #   scripts/chaos.sh histories [N]           run N races (default 100) under kills, freezes and partitions, and check each for linearizability
 #   scripts/chaos.sh freeze [SECONDS]        freeze nodes (default 15 s), and measure the new leader, the other nodes and the return
-#   scripts/chaos.sh errors                  let syncs, reads and writes fail with EIO; needs strace
+#   scripts/chaos.sh errors                  let syncs, reads and writes fail with EIO, and stall the journals under an admin change; needs strace
 #   scripts/chaos.sh disk                    fill small file systems; needs the right to mount
 #   scripts/chaos.sh damage                  damage Raft journals, and put an old image of a node back
 #   scripts/chaos.sh partition               cut links: in both directions or one, between two nodes, again and again; slow them down
@@ -75,7 +75,7 @@ case $what in
     filter=FreezeSpecs
     export CHAOS_FREEZE_SECONDS=${2:-15}
     ;;
-  errors) filter=DiskErrorSpecs ;;
+  errors) filter='DiskErrorSpecs|FullyQualifiedName~UnknownOutcomeSpecs' ;;
   disk) filter=FullDiskSpecs ;;
   damage) filter='JournalDamageSpecs|FullyQualifiedName~OldImageSpecs' ;;
   partition) filter=LinkSpecs ;;
