@@ -73,7 +73,7 @@ internal sealed class AdminDoor(AdminActions actions, Authenticator authenticato
         }
 
         // Accept neither presigned URLs, which are made to be passed on, nor unsigned bodies, which somebody could have replaced.
-        if (caller.Account is not { IsAdmin: true } || caller is not { Mode: AuthMode.Header, Payload: PayloadMode.Signed })
+        if (!AdminRights.Allows(caller.Key) || caller is not { Mode: AuthMode.Header, Payload: PayloadMode.Signed })
             throw new S3Exception(S3Error.AccessDenied);
         return caller;
     }

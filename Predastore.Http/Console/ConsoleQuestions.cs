@@ -37,7 +37,7 @@ internal sealed class ConsoleQuestions(S3EndpointOptions options, Authenticator 
         ConsoleJson json = ConsoleJson.Default;
         await (target.Path[Prefix.Length..] switch
         {
-            "caller" => WriteAsync(new ConsoleCaller(caller.Arn, caller.Account, caller.UserName, IsAdmin(key)), json.ConsoleCaller),
+            "caller" => WriteAsync(new ConsoleCaller(caller.Arn, caller.Account, caller.UserName, AdminRights.Allows(key)), json.ConsoleCaller),
             "refused" => WriteAsync(await RefusedAsync(caller, Read(body, json.RightsQuestion), cancel), json.StringArray),
             "folders" => WriteAsync(await FoldersAsync(caller, Read(body, json.FoldersQuestion).Bucket, cancel), json.StringArray),
             "policy" => WriteAsync(Check(Read(body, json.PolicyQuestion)), json.PolicyProblemArray),
@@ -46,9 +46,6 @@ internal sealed class ConsoleQuestions(S3EndpointOptions options, Authenticator 
 
         Task WriteAsync<T>(T answer, JsonTypeInfo<T> form) => http.Response.WriteAsJsonAsync(answer, form, cancellationToken: cancel);
     }
-
-    // The users of an administrator's account do not manage the cluster: only keys of the cluster file do.
-    private bool IsAdmin(AccessKey key) => options.Accounts.FindKey(key.Id) is { Account.IsAdmin: true };
 
     private async Task<string[]> RefusedAsync(PolicyPrincipal caller, RightsQuestion asked, CancellationToken cancel)
     {

@@ -235,7 +235,7 @@ internal sealed class RequestPipeline
             case "/_/status":
                 AuthResult auth = _authenticator.Authenticate(
                     http.Request.Method, RawTarget.Parse(raw), http.Request.Headers);
-                if (auth.Account is not { IsAdmin: true })
+                if (!AdminRights.Allows(auth.Key))
                     throw new S3Exception(S3Error.AccessDenied);
                 ClusterStatus status = await _options.Health.StatusAsync(http.RequestAborted);
                 http.Response.ContentType = "application/json";

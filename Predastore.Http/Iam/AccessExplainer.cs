@@ -9,11 +9,15 @@ using Predastore.Http.Rights;
 namespace Predastore.Http.Iam;
 
 /// <summary>
-/// Tells an administrator whether a caller may do an action, and which statements decide that. It reads the rows that a request would read, and
-/// asks the same function.
+/// Tells an administrator whether a caller may do an action, and which statements decide that. It reads the rows that a request
+/// would read, and asks the same function.
 /// </summary>
 internal sealed class AccessExplainer(Identities identities, string firstAccount, string region)
 {
+    // The session that these give has no more rights than its caller.
+    private static readonly HashSet<string> NeedNoRight =
+        new(["sts:GetCallerIdentity", "sts:GetSessionToken", "sts:AssumeRole"], StringComparer.OrdinalIgnoreCase);
+
     private readonly RuleCache _rules = new(identities);
 
     public Task<AccessAnswer> ExplainAsync(AccessQuestion asked, CancellationToken cancel) => IdentityAdmin.GuardAsync(async () =>
@@ -58,27 +62,26 @@ internal sealed class AccessExplainer(Identities identities, string firstAccount
         return $"{finding.Statement} of {finding.Policy.Name} {what}.";
     }
 
-    // Somebody who would assume a role needs its trust policy as well.
-    private async Task<AccessAnswer> OfIdentityAsync(PolicyPrincipal caller, AccessQuestion asked, GivenKeys given, CancellationToken cancel)
+    private async Task<AccessAnswer> OfIdentityAsync(
+        PolicyPrincipal caller, AccessQuestion asked, GivenKeys given, CancellationToken cancel)
     {
-        var target = new AccessTarget { Owner = caller.Account };
-        if (asked.Action.StartsWith("sts:", StringComparison.OrdinalIgnoreCase)
-            && Arns.TryParse(asked.Resource, out IdentityType kind, out string account, out string name) && kind == IdentityType.IdentityRole)
-        {
-            IdentityRow role = (await FindAsync(kind, account, name, cancel)).Identities[0];
-            PolicyDocument trust = PolicyTexts.Read(role.Document.Span, PolicyKind.Trust);
-            target = new AccessTarget
-            {
-                Owner = account,
-                Policy = Policy.Compile(trust, $"the trust policy of {asked.Resource}", account, PolicyPrincipals.ToMap(role.Principals)),
-            };
-        }
-
         var request = new AccessRequest(caller, asked.Action, asked.Resource.Length > 0 ? asked.Resource : "*", given);
-        return Answer(request, PolicyEngine.Decide(request, target), target.Policy, given);
+        var target = new AccessTarget { Owner = caller.Account };
+        bool isOfRole = Arns.TryParse(asked.Resource, out IdentityType kind, out string account, out string name)
+            && kind == IdentityType.IdentityRole;
+        if (isOfRole && asked.Action.StartsWith("sts:", StringComparison.OrdinalIgnoreCase))
+            target = PolicyPrincipals.TargetOf((await FindAsync(kind, account, name, cancel)).Identities[0]);
+        Decision decision = PolicyEngine.Decide(request, target);
+        AccessAnswer answer = Answer(request, decision, target.Policy, given);
+        bool needsNoRight = !isOfRole && caller.Account.Length > 0 && NeedNoRight.Contains(asked.Action);
+        string reason = $"{caller.Arn} may do {asked.Action}: it needs no right, and no statement denies it.";
+        return needsNoRight && decision.Reason == DecisionReason.NotAllowed
+            ? answer with { Allowed = true, Reason = reason }
+            : answer;
     }
 
-    private async Task<Subject> SubjectAsync(PolicyPrincipal caller, string action, string resource, string versionId, CancellationToken cancel)
+    private async Task<Subject> SubjectAsync(
+        PolicyPrincipal caller, string action, string resource, string versionId, CancellationToken cancel)
     {
         string[] names = resource == S3Arn.Everything ? [""] : resource[S3Arn.Prefix.Length..].Split('/', 2);
         (string bucket, string key) = (names[0], names.ElementAtOrDefault(1) ?? "");

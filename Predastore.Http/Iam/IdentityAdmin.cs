@@ -108,7 +108,9 @@ public sealed class IdentityAdmin(Identities identities, string firstAccount, st
         AuditRow audit = admin.Audit(asked.Policy.Length == 0 ? "DeleteBucketPolicy" : "PutBucketPolicy", $"bucket {bucket.Name}");
         audit.Account = bucket.Owner;
         CommandResult result = await identities.Store.ExecuteAsync(new Command { UpdateBucket = update, Audit = audit }, cancel);
-        return result.Code == ResultCode.ResultOk ? asked : throw new AdminException(AdminFault.Refused, $"The bucket did not take the policy: {result.Code} {result.Message}");
+        if (result.Code != ResultCode.ResultOk)
+            throw new AdminException(AdminFault.Refused, $"The bucket did not take the policy: {result.Code} {result.Message}");
+        return asked with { Warnings = [.. _rules.Of(result.Bucket).Policy?.Warnings ?? []] };
     }
 
     private async Task RequireAccountAsync(string account, CancellationToken cancel)

@@ -7,8 +7,8 @@ using Predastore.Http.Rights;
 namespace Predastore.Http.Operations;
 
 /// <summary>
-/// Asks the policy engine for the rights that a request needs. Every caller goes this way, the owner too. A request is denied if neither a policy,
-/// nor an access control list, nor ownership allows it.
+/// Asks the policy engine for the rights that a request needs. Every caller goes this way, the owner too. A request is denied if
+/// neither a policy, nor an access control list, nor ownership allows it.
 /// </summary>
 internal static class Access
 {
@@ -19,7 +19,9 @@ internal static class Access
     /// <param name="request">The request.</param>
     /// <param name="bucket">Its bucket, read for this request.</param>
     /// <param name="version">The stored object that the operation is about; null if it is about none.</param>
-    /// <param name="written">What the request would set besides its headers. It must be given if <see cref="AsksFor"/> says so.</param>
+    /// <param name="written">
+    /// What the request would set besides its headers. It must be given if <see cref="AsksFor"/> says so.
+    /// </param>
     public static void Require(S3Request request, BucketRow bucket, VersionRow? version = null, Written? written = null)
     {
         string versionId = request.Key.Length > 0 ? request.VersionId : "";
@@ -31,14 +33,15 @@ internal static class Access
         }
     }
 
-    /// <summary>As <see cref="Require(S3Request, BucketRow, VersionRow, Written)"/>, with the facts of the upload that the request belongs to.</summary>
+    /// <summary>The same for a request about no stored object. One that continues an upload has its facts.</summary>
     public static async ValueTask RequireAsync(S3Request request, BucketRow bucket)
     {
         bool continuesUpload = request.Route.Operation
             is S3Operation.UploadPart or S3Operation.UploadPartCopy or S3Operation.CompleteMultipartUpload;
-        UploadRow? upload = continuesUpload && AsksFor(request, bucket, CostlyFacts.Written) && Multipart.TryParse(request.Query("uploadId") ?? "", out _)
-            ? await Multipart.FindAnyAsync(request)
-            : null;
+        UploadRow? upload = null;
+        if (continuesUpload && AsksFor(request, bucket, CostlyFacts.Written)
+            && Multipart.TryParse(request.Query("uploadId") ?? "", out _))
+            upload = await Multipart.FindAnyAsync(request);
         Require(request, bucket, written: upload is null ? null : UploadFacts.Of(upload));
     }
 
@@ -108,8 +111,9 @@ internal static class Access
         foreach (S3Right right in RouteRights.Of(request.Route))
         {
             // What is denied is denied whether the object is there or not.
+            string action = right.ActionFor(versionId.Length > 0);
             if ((right.On == RightOn.Source) == isSource && right.When == RightWhen.Always
-                && Decide(request, on, right.ActionFor(versionId.Length > 0), out AccessRequest asked) is { Reason: DecisionReason.ExplicitDeny } denied)
+                && Decide(request, on, action, out AccessRequest asked) is { Reason: DecisionReason.ExplicitDeny } denied)
             {
                 request.Denials.Write(request.RequestId, denied.Explain(asked));
                 throw new S3Exception(S3Error.AccessDenied);
@@ -135,7 +139,8 @@ internal static class Access
         if (request.Bucket.Length == 0 || request.Route.Operation == S3Operation.CreateBucket || request.Header(ExpectedOwner) is not { } expected)
             return;
         if (request.Auth.Key is not null && (expected.Length != 12 || !expected.All(char.IsAsciiDigit)))
-            throw new S3Exception(new S3Error("InvalidBucketOwnerAWSAccountID", 400, $"{ExpectedOwner} must be an account id of 12 digits."));
+            throw new S3Exception(
+                new S3Error("InvalidBucketOwnerAWSAccountID", 400, $"{ExpectedOwner} must be an account id of 12 digits."));
         if ((await request.FindBucketAsync(request.Bucket)).Owner != expected)
             throw new S3Exception(S3Error.AccessDenied);
     }
@@ -156,8 +161,11 @@ internal static class Access
     private static bool Occurs(S3Request request, RightWhen when, Written? written) => when switch
     {
         RightWhen.Always => true,
-        RightWhen.Acl => request.Route.Operation == S3Operation.CreateBucket ? !AccessHeaders.IsPrivate(request) : AccessHeaders.IsGiven(request),
-        RightWhen.Tags => (written?.Tags ?? written?.BucketTags) is { } tags ? tags.Count > 0 : request.Header("x-amz-tagging") is not null,
+        RightWhen.Acl => request.Route.Operation == S3Operation.CreateBucket
+            ? !AccessHeaders.IsPrivate(request)
+            : AccessHeaders.IsGiven(request),
+        RightWhen.Tags
+            => (written?.Tags ?? written?.BucketTags) is { } tags ? tags.Count > 0 : request.Header("x-amz-tagging") is not null,
         RightWhen.ObjectLock => CreateBucket.AsksForLock(request),
         RightWhen.Ownership => request.Header("x-amz-object-ownership") is not null,
         RightWhen.Retention => request.Header("x-amz-object-lock-mode") is not null,

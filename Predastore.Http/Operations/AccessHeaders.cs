@@ -56,7 +56,8 @@ internal static class AccessHeaders
             : throw S3Error.InvalidArgument.With("ArgumentName", "x-amz-acl", $"{acl} is not a canned ACL.");
     }
 
-    private static bool HasGrants(S3Request request) => Array.Exists(GrantHeaders, grant => request.Header(grant.Header) is not null);
+    private static bool HasGrants(S3Request request)
+        => Array.Exists(GrantHeaders, grant => request.Header(grant.Header) is not null);
 
     // id="...", uri="..." or emailAddress="..."; the quotes may be missing.
     private static Grant Grantee(IAccounts accounts, string text, string permission)

@@ -145,7 +145,7 @@ public sealed class S3Request
     /// Called with every answer of the metadata group: lets pages of other origins read the answer if the bucket says so, and brings
     /// <see cref="Auth"/> up to date if identities have changed.
     /// </summary>
-    /// <exception cref="S3Exception">InvalidAccessKeyId: the caller's key was revoked. SlowDown: the caller is over a limit.</exception>
+    /// <exception cref="S3Exception">InvalidAccessKeyId: his key was revoked. SlowDown: he is over a limit.</exception>
     public async ValueTask HeedAsync(QueryResult answer)
     {
         BucketRow? bucket = answer.Bucket?.Name == Bucket ? answer.Bucket : null;
@@ -170,7 +170,9 @@ public sealed class S3Request
         ObjectSize = answer.Version?.Size ?? ObjectSize;
     }
 
-    /// <summary>Counts a request that was allowed against the limit of its bucket. Denied ones do not count: anybody can send them.</summary>
+    /// <summary>
+    /// Counts a request that was allowed against the limit of its bucket. Denied ones do not count: anybody can send them.
+    /// </summary>
     /// <exception cref="S3Exception">SlowDown.</exception>
     internal void CountFor(BucketRow bucket)
     {

@@ -8,10 +8,11 @@ namespace Predastore.Http.Policies;
 internal sealed class Condition(string name, ConditionOperator operation, ConditionKey key, ConditionValue[] values)
 {
     /// <summary>True if it holds for a request that does not have the key.</summary>
-    public bool HoldsWithoutValue => operation.Type == ValueType.Null ? Array.Exists(values, value => value.IsTrue) : operation.Mode switch
+    public bool HoldsWithoutValue => operation switch
     {
-        SetMode.All => true,
-        SetMode.Any => false,
+        { Type: ValueType.Null } => Array.Exists(values, value => value.IsTrue),
+        { Mode: SetMode.All } => true,
+        { Mode: SetMode.Any } => false,
         _ => operation.IfExists || operation.Negated,
     };
 

@@ -1,8 +1,8 @@
 namespace Predastore.Http.Policies;
 
 /// <summary>
-/// Finds conditions on keys that never have a value here. Policies written for AWS name such keys, so they are stored. But a Deny with one may
-/// never apply, and a negated one always does.
+/// Finds conditions on keys that never have a value here. Policies written for AWS name such keys, so they are stored. But a Deny
+/// with one may never apply, and a negated one always does.
 /// </summary>
 internal static class IdleConditions
 {
@@ -14,7 +14,8 @@ internal static class IdleConditions
             if (Cause(statement, condition.Key) is not { } cause)
                 continue;
             string effect = condition.Condition.HoldsWithoutValue ? "the condition always holds" : "the statement never applies";
-            yield return (condition.Offset, $"The condition key {condition.Key} in {statement} never has a value, because {cause}. So {effect}");
+            yield return (condition.Offset,
+                $"The condition key {condition.Key} in {statement} never has a value, because {cause}. So {effect}");
         }
     }
 
@@ -30,7 +31,9 @@ internal static class IdleConditions
             return service.AsSpan().ContainsAny('.', ':', '/') ? null : Unknown;
         if (!S3ConditionKeys.CanHaveValue(key, action: null))
             return Unknown;
-        return service == "aws" || statement.Actions.Not || S3Actions.All.Any(HasIt) ? null : "no request for these actions has it";
+        return service == "aws" || statement.Actions.Not || S3Actions.All.Any(HasIt)
+            ? null
+            : "no request for these actions has it";
 
         bool HasIt(S3Action action) => S3ConditionKeys.CanHaveValue(key, action)
             && Array.Exists(statement.Actions.Items, item => item.Pattern.Matches(action.InLowerCase, null));

@@ -2,7 +2,9 @@ using System.Collections.Frozen;
 
 namespace Predastore.Http.Policies;
 
-/// <summary>Facts that cost a query, or that come only with the body. A request gathers them if a policy that applies names them.</summary>
+/// <summary>
+/// Facts that cost a query, or that come only with the body. A request gathers them if a policy that applies names them.
+/// </summary>
 [Flags]
 public enum CostlyFacts
 {

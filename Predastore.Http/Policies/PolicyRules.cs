@@ -48,8 +48,9 @@ public static class PolicyRules
     }
 
     /// <summary>
-    /// What a policy says in vain. Such a policy is stored, so this is for people: condition keys that never have a value, actions that do not
-    /// exist, and actions on a bucket where only its objects are named. Other stores let <c>BUCKET/*</c> mean the bucket as well, and their policies come here.
+    /// What a policy says in vain. Such a policy is stored, so this is for people: condition keys that never have a value,
+    /// actions that do not exist, and actions on a bucket where only its objects are named. Other stores let <c>BUCKET/*</c> mean
+    /// the bucket as well, and their policies come here.
     /// </summary>
     public static IReadOnlyList<PolicyRemark> FindIdle(PolicyDocument document)
     {
@@ -58,7 +59,8 @@ public static class PolicyRules
         {
             foreach ((int offset, string text) in IdleConditions.Find(statement))
                 remarks.Add(new PolicyRemark(document.Text.PlaceOf(offset), text));
-            if (document.Kind != PolicyKind.Identity || statement.Actions.Not || statement.Resources is not { Not: false } resources)
+            if (document.Kind != PolicyKind.Identity || statement.Actions.Not
+                || statement.Resources is not { Not: false } resources)
                 continue;
             bool isBucket = Array.Exists(resources.Items, item => !item.Pattern.Has('/'));
             bool isObject = Array.Exists(resources.Items, item => item.Pattern.Has('/') || item.Pattern.HasWildcards || item.Pattern.HasVariables);

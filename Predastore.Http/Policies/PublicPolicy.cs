@@ -6,8 +6,8 @@ namespace Predastore.Http.Policies;
 /// </summary>
 public static class PublicPolicy
 {
-    // Keys whose value says who asks, or from where. With a wildcard or a variable in the value it is not known who that is. AWS also counts the
-    // id of a KMS key, because that key has a policy of its own. Here everybody may use every key.
+    // Keys whose value says who asks, or from where. With a wildcard or a variable in the value it is not known who that is. AWS
+    // also counts the id of a KMS key, because that key has a policy of its own. Here everybody may use every key.
     private static readonly string[] FixingKeys =
     [
         "aws:principalaccount", "aws:principalarn", "aws:principalorgid", "aws:sourceaccount", "aws:sourcearn", "aws:sourceowner", "aws:sourcevpc", "aws:sourcevpce",

@@ -85,20 +85,22 @@ public static class S3ConditionKeys
 
     private static readonly FrozenSet<string> Global = new[]
     {
-        "CurrentTime", "EpochTime", "FederatedProvider", "MultiFactorAuthPresent", "PrincipalAccount", "PrincipalArn", "PrincipalIsAWSService",
-        "PrincipalServiceName", "PrincipalServiceNamesList", "PrincipalTag", "PrincipalType", "Referer", "RequestedRegion", "RequestTag",
-        "ResourceAccount", "ResourceTag", "SecureTransport", "SourceAccount", "SourceArn", "SourceIdentity", "SourceIp", "SourceOwner", "TagKeys",
-        "TokenIssueTime", "UserAgent", "userid", "username", "ViaAWSService",
+        "CurrentTime", "EpochTime", "FederatedProvider", "MultiFactorAuthPresent", "PrincipalAccount", "PrincipalArn",
+        "PrincipalIsAWSService", "PrincipalServiceName", "PrincipalServiceNamesList", "PrincipalTag", "PrincipalType", "Referer",
+        "RequestedRegion", "RequestTag", "ResourceAccount", "ResourceTag", "SecureTransport", "SourceAccount", "SourceArn",
+        "SourceIdentity", "SourceIp", "SourceOwner", "TagKeys", "TokenIssueTime", "UserAgent", "userid", "username",
+        "ViaAWSService",
     }.Select(name => "aws:" + name.ToLowerInvariant()).ToFrozenSet();
 
-    // Keys about what only AWS has: organisations, VPCs, access points, MFA, and services that call for a user. Its policies name them, so they
-    // are accepted, and count as missing.
+    // Keys about what only AWS has: organisations, VPCs, access points, MFA, and services that call for a user. Its policies name
+    // them, so they are accepted, and count as missing.
     private static readonly FrozenSet<string> WithoutValue = new[]
     {
-        "aws:CalledVia", "aws:CalledViaFirst", "aws:CalledViaLast", "aws:Ec2InstanceSourcePrivateIPv4", "aws:Ec2InstanceSourceVpc",
-        "aws:MultiFactorAuthAge", "aws:PrincipalOrgID", "aws:PrincipalOrgPaths", "aws:ResourceOrgID", "aws:ResourceOrgPaths", "aws:SourceOrgID",
-        "aws:SourceOrgPaths", "aws:SourceVpc", "aws:SourceVpcArn", "aws:SourceVpce", "aws:VpceAccount", "aws:VpceOrgID", "aws:VpceOrgPaths",
-        "aws:VpcSourceIp", "s3:AccessGrantsInstanceArn", "s3:AccessPointNetworkOrigin", "s3:DataAccessPointAccount", "s3:DataAccessPointArn",
+        "aws:CalledVia", "aws:CalledViaFirst", "aws:CalledViaLast", "aws:Ec2InstanceSourcePrivateIPv4",
+        "aws:Ec2InstanceSourceVpc", "aws:MultiFactorAuthAge", "aws:PrincipalOrgID", "aws:PrincipalOrgPaths", "aws:ResourceOrgID",
+        "aws:ResourceOrgPaths", "aws:SourceOrgID", "aws:SourceOrgPaths", "aws:SourceVpc", "aws:SourceVpcArn", "aws:SourceVpce",
+        "aws:VpceAccount", "aws:VpceOrgID", "aws:VpceOrgPaths", "aws:VpcSourceIp", "s3:AccessGrantsInstanceArn",
+        "s3:AccessPointNetworkOrigin", "s3:DataAccessPointAccount", "s3:DataAccessPointArn",
     }.Select(name => name.ToLowerInvariant()).ToFrozenSet();
 
     /// <summary>Keys that are a family: each needs a slash and a name of the user's.</summary>
@@ -106,12 +108,14 @@ public static class S3ConditionKeys
         "s3:existingobjecttag", "s3:requestobjecttag", "s3:buckettag", "aws:principaltag", "aws:requesttag", "aws:resourcetag");
 
     /// <summary>Names of all keys, in lower case. Those of a family end with their slash.</summary>
-    public static IEnumerable<string> All => OfS3.Keys.Concat(Global).Concat(WithoutValue).Select(name => Families.Contains(name) ? name + "/" : name);
+    public static IEnumerable<string> All
+        => OfS3.Keys.Concat(Global).Concat(WithoutValue).Select(name => Families.Contains(name) ? name + "/" : name);
 
     /// <summary>The headers that describe a new object and are keys as they are sent.</summary>
     public static IReadOnlyList<string> HeadersOfObjects { get; } =
     [
-        .. OfS3.Where(key => key.Value is S3KeyGroups.Acl or S3KeyGroups.Encryption or S3KeyGroups.StorageClass or S3KeyGroups.Redirect)
+        .. OfS3.Where(
+            key => key.Value is S3KeyGroups.Acl or S3KeyGroups.Encryption or S3KeyGroups.StorageClass or S3KeyGroups.Redirect)
             .Select(key => key.Key["s3:".Length..]).Order(StringComparer.Ordinal),
     ];
 
@@ -119,7 +123,8 @@ public static class S3ConditionKeys
     /// <param name="key">The key.</param>
     /// <param name="action">Null for any action.</param>
     public static bool CanHaveValue(ConditionKey key, S3Action? action)
-        => GroupOf(key) is { } group && !WithoutValue.Contains(key.Name) && (group == S3KeyGroups.None || action is null || (action.Keys & group) != 0);
+        => GroupOf(key) is { } group && !WithoutValue.Contains(key.Name)
+            && (group == S3KeyGroups.None || action is null || (action.Keys & group) != 0);
 
     /// <summary>The group that a key belongs to, None for one that every request can have; null if there is no such key.</summary>
     public static S3KeyGroups? GroupOf(ConditionKey key)

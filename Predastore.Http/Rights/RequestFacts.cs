@@ -10,8 +10,8 @@ using Predastore.Http.Protocol;
 namespace Predastore.Http.Rights;
 
 /// <summary>
-/// The condition keys of a request for one action. A header counts only for an operation that heeds it: otherwise a caller could satisfy a
-/// condition with a header that changes nothing.
+/// The condition keys of a request for one action. A header counts only for an operation that heeds it: otherwise a caller could
+/// satisfy a condition with a header that changes nothing.
 /// </summary>
 internal sealed class RequestFacts(S3Request request, Subject on, string action) : S3Facts(on, action)
 {
@@ -39,8 +39,10 @@ internal sealed class RequestFacts(S3Request request, Subject on, string action)
         "s3:object-lock-mode" => On.Written?.Retention is { } retention ? ModeOf(retention) : Described("x-amz-object-lock-mode"),
         "s3:object-lock-retain-until-date" => UntilMs() is { } until ? HttpDate.FormatIso(until) : null,
         "s3:object-lock-remaining-retention-days" => UntilMs() is { } until ? Days(until) : null,
-        "s3:object-lock-legal-hold" => On.Written?.LegalHold is { } hold ? (hold ? "ON" : "OFF") : Described("x-amz-object-lock-legal-hold"),
-        "s3:if-match" => CreatesObject || Operation == S3Operation.DeleteObject ? request.Header("If-Match") : On.Written?.IfMatch,
+        "s3:object-lock-legal-hold"
+            => On.Written?.LegalHold is { } hold ? (hold ? "ON" : "OFF") : Described("x-amz-object-lock-legal-hold"),
+        "s3:if-match"
+            => CreatesObject || Operation == S3Operation.DeleteObject ? request.Header("If-Match") : On.Written?.IfMatch,
         "s3:if-none-match" => CreatesObject ? request.Header("If-None-Match") : null,
         "s3:objectcreationoperation" => CreatesObject ? "true" : "false",
         "s3:authtype" => AuthType(),
@@ -60,7 +62,8 @@ internal sealed class RequestFacts(S3Request request, Subject on, string action)
 
     private bool IsPresignedV4 => request.Auth is { Mode: AuthMode.Presigned, IsVersion2: false };
 
-    private static string? ModeOf(Retention retention) => retention.Mode == LockMode.LockNone ? null : LockModes.Name(retention.Mode);
+    private static string? ModeOf(Retention retention)
+        => retention.Mode == LockMode.LockNone ? null : LockModes.Name(retention.Mode);
 
     private static KeyValues NamesOf(IEnumerable<Pair>? tags) => new([.. (tags ?? []).Select(tag => tag.Name)]);
 
@@ -79,10 +82,12 @@ internal sealed class RequestFacts(S3Request request, Subject on, string action)
     private string? Prefix() => On.Key.Length > 0 ? On.Key : IsListing ? request.Target["prefix"] : null;
 
     private string MaxKeys()
-        => (IsListing ? request.Query(Operation == S3Operation.ListMultipartUploads ? "max-uploads" : "max-keys") : null) is { } text
-            && int.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out int asked)
+    {
+        string? text = IsListing ? request.Query(Operation == S3Operation.ListMultipartUploads ? "max-uploads" : "max-keys") : null;
+        return int.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out int asked)
             ? asked.ToString(CultureInfo.InvariantCulture)
             : "1000";
+    }
 
     private IReadOnlyCollection<Pair> ObjectTags() => On.Written?.Tags ?? (DescribesObject ? ObjectHeaders.Tags(request) : []);
 
@@ -114,7 +119,8 @@ internal sealed class RequestFacts(S3Request request, Subject on, string action)
         string? text = IsPresignedV4 ? request.Query("X-Amz-Date") : request.Header("x-amz-date") ?? request.Header("Date");
         long signedMs = 0;
         if (DateTimeOffset.TryParseExact(
-            text, "yyyyMMdd'T'HHmmss'Z'", CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out DateTimeOffset signed))
+            text, "yyyyMMdd'T'HHmmss'Z'", CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal,
+            out DateTimeOffset signed))
             signedMs = signed.ToUnixTimeMilliseconds();
         else if (text is null || !HttpDate.TryParse(text, out signedMs))
             return null;
@@ -122,8 +128,9 @@ internal sealed class RequestFacts(S3Request request, Subject on, string action)
     }
 
     // A trusted proxy may say that its client came without TLS.
-    private string? TlsVersion() => !request.Http.Request.IsHttps ? null : request.Http.Features.Get<ITlsHandshakeFeature>()?.Protocol switch
+    private string? TlsVersion() => request.Http.Features.Get<ITlsHandshakeFeature>()?.Protocol switch
     {
+        _ when !request.Http.Request.IsHttps => null,
         SslProtocols.Tls12 => "1.2",
         SslProtocols.Tls13 => "1.3",
         _ => null,

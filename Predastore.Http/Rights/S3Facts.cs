@@ -4,7 +4,8 @@ using Predastore.Http.Policies;
 namespace Predastore.Http.Rights;
 
 /// <summary>
-/// The condition keys of one S3 action, as requests and explanations share them: what the rows say, and which keys the action has at all.
+/// The condition keys of one S3 action, as requests and explanations share them: what the rows say, and which keys the action has
+/// at all.
 /// </summary>
 internal abstract class S3Facts(Subject on, string action) : IRequestKeys
 {
@@ -24,7 +25,8 @@ internal abstract class S3Facts(Subject on, string action) : IRequestKeys
         };
     }
 
-    protected static KeyValues TagOf(IEnumerable<Pair>? tags, string? name) => tags?.FirstOrDefault(tag => tag.Name == name)?.Value;
+    protected static KeyValues TagOf(IEnumerable<Pair>? tags, string? name)
+        => tags?.FirstOrDefault(tag => tag.Name == name)?.Value;
 
     /// <summary>A key that the rows do not have.</summary>
     protected abstract KeyValues OfRequest(ConditionKey key);

@@ -8,9 +8,12 @@ namespace Predastore.Http.Rights;
 /// <param name="Version">The stored object, if there is one and it was read.</param>
 /// <param name="VersionId">The version that the request names; "" for the current one.</param>
 /// <param name="Written">What the request would set; null if its headers say all of that, or no policy asks.</param>
-internal sealed record Subject(BucketRow Bucket, string Key, VersionRow? Version = null, string VersionId = "", Written? Written = null);
+internal sealed record Subject(
+    BucketRow Bucket, string Key, VersionRow? Version = null, string VersionId = "", Written? Written = null);
 
-/// <summary>What a request would set, where its own headers do not say it: a document does, the source of a copy, or an upload.</summary>
+/// <summary>
+/// What a request would set, where its own headers do not say it: a document does, the source of a copy, or an upload.
+/// </summary>
 internal sealed record Written(IReadOnlyCollection<Pair>? Tags = null, Retention? Retention = null, bool? LegalHold = null)
 {
     /// <summary>Headers that began the upload, with names in lower case.</summary>

@@ -6,7 +6,8 @@ using Predastore.Http.Policies;
 namespace Predastore.Http.Rights;
 
 /// <summary>
-/// A part cannot say how its object is encrypted, tagged or locked. So policies judge the parts and the end of an upload by what began it.
+/// A part cannot say how its object is encrypted, tagged or locked. So policies judge the parts and the end of an upload by what
+/// began it.
 /// </summary>
 internal static class UploadFacts
 {
@@ -18,7 +19,8 @@ internal static class UploadFacts
 
     /// <summary>What an upload will set.</summary>
     public static Written Of(UploadRow upload)
-        => new(upload.Tags, upload.Retention ?? new Retention(), upload.LegalHold || upload.LegalHoldKnown ? upload.LegalHold : null)
+        => new(upload.Tags, upload.Retention ?? new Retention(),
+            upload.LegalHold || upload.LegalHoldKnown ? upload.LegalHold : null)
         {
             Headers = [.. upload.FirstHeaders?.Items ?? Given(Guess(upload))],
             AtMs = upload.CreatedMs,
@@ -40,5 +42,6 @@ internal static class UploadFacts
     ];
 
     private static IEnumerable<Pair> Given(IEnumerable<(string Name, string? Value)> headers)
-        => headers.Where(header => !string.IsNullOrEmpty(header.Value)).Select(header => new Pair { Name = header.Name, Value = header.Value });
+        => headers.Where(header => !string.IsNullOrEmpty(header.Value))
+            .Select(header => new Pair { Name = header.Name, Value = header.Value });
 }

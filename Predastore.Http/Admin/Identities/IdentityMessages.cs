@@ -59,7 +59,11 @@ public sealed record AccessAnswer(bool Allowed, string Reason, IReadOnlyList<str
 }
 
 /// <summary>The policy of a bucket: null to read it, empty to remove it.</summary>
-public sealed record BucketPolicyChange(string Bucket = "", string? Policy = null);
+public sealed record BucketPolicyChange(string Bucket = "", string? Policy = null)
+{
+    /// <summary>In an answer: what can never apply in the policy that was set.</summary>
+    public IReadOnlyList<string> Warnings { get; set; } = [];
+}
 
 /// <summary>Changes that were made, newest first.</summary>
 /// <param name="Limit">How many; one answer has 1,000 at most.</param>

@@ -45,6 +45,23 @@ public sealed class TerminalTextSpecs : IDisposable
     }
 
     [Fact]
+    public async Task Long_line_of_a_policy_should_stay_one_line()
+    {
+        string policy = $$"""{"Sid": "{{string.Concat(Enumerable.Repeat("long ", 100))}}"}""";
+        await RunAsync(new { bucket = "b", policy }, "bucket-policy show --bucket b");
+        Assert.Equal(policy + "\n", _runner.Out.ToString());
+    }
+
+    [Theory]
+    [InlineData("access explain --action a --resource r")]
+    [InlineData("bucket-policy show --bucket b")]
+    public async Task Warning_should_be_shown_within_its_line(string command)
+    {
+        await RunAsync(new { reason = "", statements = Array.Empty<string>(), warnings = new[] { Written } }, command);
+        Assert.EndsWith($"\n! {Shown}\n", _runner.Out.ToString());
+    }
+
+    [Fact]
     public async Task Error_should_be_escaped_too()
         => Assert.Contains(@"\u001B[2J\u202E", await _runner.FailAsync(ExitCode.Usage, "--\e[2J\u202E"));
 

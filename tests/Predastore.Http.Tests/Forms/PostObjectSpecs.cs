@@ -36,7 +36,8 @@ public sealed class PostObjectSpecs(PolicyDoor door) : IClassFixture<PolicyDoor>
             ("X-Amz-Meta-Colour", "grün"), ("x-amz-storage-class", "STANDARD_IA"), ("x-amz-website-redirect-location", "/other"),
             ("tagging", "<Tagging><TagSet><Tag><Key>a b</Key><Value>1&amp;2</Value></Tag></TagSet></Tagging>"), ("x-ignore-me", "1"));
         Assert.Equal(204, (await call.Sign(WireDoor.Main, [InBucket, .. call.Fields.Where(field => field.Name != "x-ignore-me").Select(field => $"""["starts-with", "${field.Name.ToLowerInvariant()}", ""]""")]).SendAsync()).Status);
-        RawAnswer stored = await door.Call(null, "GET", "described").SendAsync();
+        Assert.Equal(200, (await door.AskAsync(null, "GET", "described")).Status);
+        RawAnswer stored = await door.DoneAsync("GET", "described");
         Assert.Equal(
             ("text/plain", "max-age=7", "attachment; filename=\"photo.jpg\"", "STANDARD_IA", "/other", "1"),
             (stored.Headers["Content-Type"], stored.Headers["Cache-Control"], stored.Headers["Content-Disposition"], stored.Headers["x-amz-storage-class"],

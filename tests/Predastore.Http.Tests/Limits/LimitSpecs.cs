@@ -59,6 +59,27 @@ public sealed class LimitSpecs : IAsyncLifetime
         Assert.Equal("200", await StatusesAsync(WireDoor.Other, "/", 1));
     }
 
+    [Fact]
+    public async Task Denied_requests_should_not_use_up_the_limit_of_a_bucket()
+    {
+        await _iam.AdminAsync("SetBucketLimits", ("BucketName", "full"), ("Requests", "2"));
+        Assert.Equal("403 403 403", await StatusesAsync(null, "/full", 3));
+        Assert.Equal("403 403 403", await StatusesAsync(WireDoor.Other, "/full/missing", 3));
+        Assert.Equal("404 404 503", await StatusesAsync(WireDoor.Main, "/full/missing", 3));
+    }
+
+    [Fact]
+    public async Task Form_that_names_the_owner_of_its_bucket_should_count_for_its_user()
+    {
+        AccessKey ann = await _iam.UserAsync("ann");
+        await _iam.DoneAsync(
+            "AttachUserPolicy", ("UserName", "ann"), ("PolicyArn", "arn:aws:iam::aws:policy/AmazonS3FullAccess"));
+        await _iam.AdminAsync("SetUserLimits", ("UserName", "ann"), ("Requests", "1"));
+        S3Call form = SignedForm.Of(_iam.Door.Call("POST", "/free"), ann, null, ("key", "a"));
+        form = form with { Headers = [.. form.Headers, ("x-amz-expected-bucket-owner", WireDoor.Main.Account.Id)] };
+        Assert.Equal((204, 503), ((await form.SendAsync()).Status, (await form.SendAsync()).Status));
+    }
+
     [Theory]
     [InlineData("GET")]
     [InlineData("PUT")]
@@ -103,7 +124,7 @@ public sealed class LimitSpecs : IAsyncLifetime
     public async Task Limit_that_makes_no_sense_should_be_refused(string action, string parameter, string name, string limit, string value, AdminFault fault)
         => Assert.Equal(fault, (await Assert.ThrowsAsync<AdminException>(() => _iam.AdminAsync(action, (parameter, name), (limit, value)))).Fault);
 
-    private async Task<string> StatusesAsync(AccessKey caller, string path, int requests)
+    private async Task<string> StatusesAsync(AccessKey? caller, string path, int requests)
     {
         var statuses = new int[requests];
         for (int at = 0; at < requests; at++)

@@ -14,13 +14,18 @@ internal sealed record ModelCase(
 /// </summary>
 internal static class PolicyModel
 {
+    public static bool IsDenied(ModelCase it)
+    {
+        string?[] all = [.. it.Identity, it.Boundary, .. it.Session ?? [], it.Bucket];
+        return all.OfType<string>().Any(policy => Fitting(policy, "Deny", it).Any());
+    }
+
     public static bool IsAllowed(ModelCase it)
     {
         PolicyPrincipal caller = it.Caller;
 
         // "An explicit deny in any of these policies overrides the allow."
-        string?[] all = [.. it.Identity, it.Boundary, .. it.Session ?? [], it.Bucket];
-        if (all.OfType<string>().Any(policy => Fitting(policy, "Deny", it).Any()))
+        if (IsDenied(it))
             return false;
 
         bool isRoot = caller.Kind == PrincipalKind.Root;
@@ -87,6 +92,7 @@ internal static class PolicyModel
         "StringLike" => LikeWithVariables(here, there, it),
         "NumericLessThan" => double.TryParse(there, CultureInfo.InvariantCulture, out double number) && number < double.Parse(here, CultureInfo.InvariantCulture),
         "NumericEquals" => double.TryParse(there, CultureInfo.InvariantCulture, out double number) && number == double.Parse(here, CultureInfo.InvariantCulture),
+        "IpAddress" => System.Net.IPNetwork.Parse(here).Contains(System.Net.IPAddress.Parse(there)),
         "Bool" => here == there,
         _ => throw new NotSupportedException(name),
     };

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Predastore.Http.Admin.Identities;
+using Predastore.Http.Protocol;
 using Spectre.Console;
 
 namespace Predastore.Host.Commands.Admin.Identities;
@@ -23,6 +24,7 @@ internal static class AccessCommands
     {
         Option<string?> account = IdentityVerb.Account(), user = IdentityVerb.Optional("--user", "The user who asks. Without it, the account itself.");
         Option<string?> key = IdentityVerb.Optional("--key", "An access key instead of a user.", "ID");
+        Option<string?> token = IdentityVerb.Optional("--session-token", "The token, if the key is that of a session.", "TOKEN");
         Option<bool> anonymous = new("--anonymous") { Description = "Ask about requests without a signature." };
         Option<string> action = IdentityVerb.Needed("--action", "What he would do, such as s3:GetObject.", "ACTION");
         Option<string> resource = IdentityVerb.Needed("--resource", "What he would do it to, such as arn:aws:s3:::BUCKET/KEY.", "ARN");
@@ -35,11 +37,11 @@ internal static class AccessCommands
             Changes = false,
             RequestForm = IdentityAdminJson.Default.AccessQuestion,
             AnswerForm = IdentityAdminJson.Default.AccessAnswer,
-            Options = [account, user, key, anonymous, action, resource, with],
+            Options = [account, user, key, token, anonymous, action, resource, with],
             Read = result => new AccessQuestion
             {
                 Account = result.GetValue(account), User = result.GetValue(user), Key = result.GetValue(key), Anonymous = result.GetValue(anonymous),
-                Action = result.GetValue(action)!, Resource = result.GetValue(resource)!,
+                Action = result.GetValue(action)!, Resource = result.GetValue(resource)!, SessionToken = result.GetValue(token),
                 Keys = (result.GetValue(with) ?? []).Select(pair => pair.Split('=', 2)).ToDictionary(pair => pair[0], pair => pair.ElementAtOrDefault(1) ?? ""),
             },
             Show = (console, answer) =>
@@ -47,6 +49,7 @@ internal static class AccessCommands
                 console.MarkupLineInterpolated($"{(answer.Allowed ? "yes" : "no")}: {answer.Reason}");
                 foreach (string statement in answer.Statements)
                     console.MarkupLineInterpolated($"  {statement}");
+                Warn(console, answer.Warnings);
             },
             Exit = answer => answer.Allowed ? ExitCode.Ok : ExitCode.Failed,
         };
@@ -67,8 +70,20 @@ internal static class AccessCommands
             Options = needsFile ? [bucket, file] : [bucket],
             Read = result => new BucketPolicyChange(
                 result.GetValue(bucket)!, needsFile ? IdentityVerb.ReadFile(result.GetValue(file)!) : remove ? "" : null),
-            Show = (console, answer) => console.WriteLine(
-                needsFile ? "The policy is in force." : remove ? "The policy is removed." : answer.Policy is { Length: > 0 } text ? text : "The bucket has no policy."),
+            Show = (console, answer) =>
+            {
+                // The console would wrap long lines inside the strings of the JSON.
+                console.Profile.Out.Writer.WriteLine(needsFile ? "The policy is in force."
+                    : remove ? "The policy is removed."
+                    : answer.Policy is { Length: > 0 } text ? SafeText.Lines(text) : "The bucket has no policy.");
+                Warn(console, answer.Warnings);
+            },
         };
+    }
+
+    private static void Warn(IAnsiConsole console, IEnumerable<string> warnings)
+    {
+        foreach (string warning in warnings)
+            console.MarkupLineInterpolated($"[yellow]! {warning}[/]");
     }
 }

@@ -1,0 +1,45 @@
+using System.Globalization;
+using Predastore.Http.Tests.Iam;
+using Predastore.Http.Tests.Rights.Draws;
+using Predastore.Testing;
+using Xunit.Abstractions;
+
+namespace Predastore.Http.Tests.Rights;
+
+/// <summary>
+/// Draws callers, policies on every side, and requests to every route. Four witnesses must agree on each: the server's answer,
+/// the rows of the store, the explanation for administrators, and the literal reading of the rules. RIGHTS_DRAWS sets the number
+/// of draws, and RIGHTS_SEED the first seed.
+/// </summary>
+public sealed class DrawnRightsSpecs(ITestOutputHelper output)
+{
+    private const int DisagreementsShown = 5;
+
+    [Fact]
+    public async Task Answer_store_explanation_and_rules_should_agree()
+    {
+        int draws = Number("RIGHTS_DRAWS") ?? 2_000, first = Number("RIGHTS_SEED") ?? Seeds.Next() % 1_000_000;
+        await using FakeProvider login = await FakeProvider.StartAsync();
+        var outcomes = new List<Outcome>();
+        for (int seed = first; outcomes.Count < draws; seed++)
+            outcomes.AddRange(await Drawing.RunAsync(seed, login));
+
+        Outcome[] wrong = [.. outcomes.Where(outcome => outcome.Disagreement is not null)];
+        int allowed = outcomes.Count(outcome => outcome.IsAllowed);
+        output.WriteLine($"{outcomes.Count} draws from seed {first}: {allowed} allowed, {wrong.Length} wrong");
+        foreach (IGrouping<string, Outcome> kind in wrong.GroupBy(outcome => $"{outcome.Caller} {outcome.Route?.Operation}"))
+            output.WriteLine($"{kind.Count()} of this kind: {kind.First().Disagreement!.Split('\n')[0]}");
+        Assert.True(wrong.Length == 0, string.Join("\n", wrong.Take(DisagreementsShown).Select(outcome => outcome.Disagreement)));
+
+        // Draws that are all denied, or that leave a route out, would prove nothing.
+        Assert.Empty(Drawing.AllRoutes.Except(outcomes.Select(outcome => outcome.Route)));
+        Assert.All(
+            outcomes.GroupBy(outcome => outcome.Caller),
+            kind => Assert.InRange(kind.Average(outcome => outcome.IsAllowed ? 1d : 0), 0.03, 0.99));
+    }
+
+    private static int? Number(string variable)
+        => Environment.GetEnvironmentVariable(variable) is { Length: > 0 } text
+            ? int.Parse(text, CultureInfo.InvariantCulture)
+            : null;
+}

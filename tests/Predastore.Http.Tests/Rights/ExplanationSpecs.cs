@@ -1,0 +1,96 @@
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using Predastore.Http.Admin;
+using Predastore.Http.Admin.Identities;
+using Predastore.Http.Iam;
+using Predastore.Http.Tests.Iam;
+using Predastore.Http.Tests.Wire;
+
+namespace Predastore.Http.Tests.Rights;
+
+/// <summary>
+/// What an explanation says besides yes or no. <see cref="DrawnRightsSpecs"/> compares that with the server's answers.
+/// </summary>
+public sealed class ExplanationSpecs(IamDoor door) : IClassFixture<IamDoor>
+{
+    [Fact]
+    public async Task Explanation_should_warn_of_keys_without_a_value_and_of_keys_that_were_not_given()
+    {
+        Assert.Equal(200, (await door.Door.Call("PUT", "/warned").SendAsync()).Status);
+        await door.UserAsync("ann");
+        await door.DoneAsync("PutUserPolicy", ("UserName", "ann"), ("PolicyName", "p"), ("PolicyDocument", """
+            {"Statement": [{"Effect": "Allow", "Action": "s3:*", "Resource": "*", "Condition": {"IpAddress": {"aws:SourceIp": "192.0.2.0/24"}}},
+             {"Effect": "Deny", "Action": "s3:*", "Resource": "*", "Condition": {"StringEquals": {"aws:SourceVpce": "vpce-1"}}}]}
+            """));
+        var question = new AccessQuestion { User = "ann", Action = "s3:ListBucket", Resource = "arn:aws:s3:::warned" };
+        AccessAnswer answer = await ExplainAsync(question);
+        Assert.False(answer.Allowed);
+        Assert.Collection(
+            answer.Warnings,
+            idle => Assert.Contains("aws:sourcevpce in statement 2 never has a value", idle, StringComparison.Ordinal),
+            missing => Assert.Contains("--with aws:sourceip=VALUE", missing, StringComparison.Ordinal));
+
+        answer = await ExplainAsync(question with { Keys = new Dictionary<string, string> { ["aws:SourceIp"] = "192.0.2.1" } });
+        Assert.Equal((true, 1), (answer.Allowed, answer.Warnings.Count));
+    }
+
+    [Fact]
+    public async Task Administrator_who_sets_a_bucket_policy_should_be_warned_of_a_key_without_a_value()
+    {
+        Assert.Equal(200, (await door.Door.Call("PUT", "/set").SendAsync()).Status);
+        var change = new BucketPolicyChange("set", """
+            {"Statement": {"Effect": "Deny", "Principal": "*", "Action": "s3:*", "Resource": "*",
+             "Condition": {"StringNotEquals": {"aws:PrincipalOrgID": "o-1"}}}}
+            """);
+        var admin = new AdminActions(
+            new IdentityAdmin(door.Door.Identities, WireDoor.Main.Account.Id, WireDoor.Region).Actions());
+        JsonTypeInfo<BucketPolicyChange> form = IdentityAdminJson.Default.BucketPolicyChange;
+        byte[] answer = await admin.Find("bucket/policy")!.RunAsync(
+            JsonSerializer.SerializeToUtf8Bytes(change, form), new AdminCaller("test", "", ""), CancellationToken.None);
+        Assert.EndsWith("So the condition always holds.", Assert.Single(JsonSerializer.Deserialize(answer, form)!.Warnings));
+    }
+
+    [Fact]
+    public async Task Explanation_of_assuming_a_role_should_ask_its_trust_policy()
+    {
+        foreach (string user in (string[])["trusted", "stranger"])
+        {
+            await door.UserAsync(user);
+            await door.DoneAsync("PutUserPolicy", ("UserName", user), ("PolicyName", "p"),
+                ("PolicyDocument", IamDoor.Policy("Allow", "sts:*", "*")));
+        }
+
+        IamReply role = await door.DoneAsync("CreateRole", ("RoleName", "r"), ("AssumeRolePolicyDocument", """
+            {"Statement": {"Effect": "Allow", "Action": "sts:AssumeRole", "Principal": {"AWS": "arn:aws:iam::111111111111:user/trusted"}}}
+            """));
+        var question = new AccessQuestion { Action = "sts:AssumeRole", Resource = role["Arn"] };
+        Assert.True((await ExplainAsync(question with { User = "trusted" })).Allowed);
+        Assert.False((await ExplainAsync(question with { User = "stranger" })).Allowed);
+    }
+
+    [Fact]
+    public async Task Session_without_a_role_should_need_no_right_until_a_policy_denies_it()
+    {
+        await door.UserAsync("plain");
+        var question = new AccessQuestion { User = "plain", Action = "sts:GetSessionToken", Resource = "*" };
+        Assert.True((await ExplainAsync(question)).Allowed);
+        await door.DoneAsync("PutUserPolicy", ("UserName", "plain"), ("PolicyName", "p"),
+            ("PolicyDocument", IamDoor.Policy("Deny", "sts:*", "*")));
+        Assert.False((await ExplainAsync(question)).Allowed);
+    }
+
+    [Theory]
+    [InlineData("ASIANOSUCHSESSION", null, AdminFault.NotFound)]
+    [InlineData("AKIAMAIN", "no token", AdminFault.Refused)]
+    [InlineData(null, "no token", AdminFault.Invalid)]
+    public async Task Session_that_is_not_named_rightly_should_never_be_taken_for_the_root(
+        string? key, string? token, AdminFault fault)
+    {
+        var question = new AccessQuestion { Key = key, SessionToken = token, Action = "s3:ListAllMyBuckets", Resource = "*" };
+        Assert.Equal(fault, (await Assert.ThrowsAsync<AdminException>(() => ExplainAsync(question))).Fault);
+    }
+
+    private Task<AccessAnswer> ExplainAsync(AccessQuestion question)
+        => new AccessExplainer(door.Door.Identities, WireDoor.Main.Account.Id, WireDoor.Region)
+            .ExplainAsync(question, CancellationToken.None);
+}
