@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Microsoft.IdentityModel.JsonWebTokens;
+using Microsoft.IdentityModel.Tokens;
 using Predastore.Actors.Metadata;
 
 namespace Predastore.Http.Iam.Api;
@@ -25,7 +26,7 @@ internal sealed record SessionLabels(IReadOnlyList<SessionTag> Tags, string? Sou
     /// <exception cref="IamError">InvalidIdentityToken, and as <see cref="Of(IamCall)"/>.</exception>
     public static SessionLabels Of(JsonWebToken token)
     {
-        using var payload = JsonDocument.Parse(System.Buffers.Text.Base64Url.DecodeFromChars(token.EncodedPayload));
+        using var payload = JsonDocument.Parse(Base64UrlEncoder.DecodeBytes(token.EncodedPayload));
         (List<Pair> tags, List<string> transitive, string? source) = ([], [], null);
         foreach (JsonProperty claim in payload.RootElement.EnumerateObject())
             Read(claim.Name, claim.Value);
