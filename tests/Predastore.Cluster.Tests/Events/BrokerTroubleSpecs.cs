@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Net.NetworkInformation;
 using System.Text;
 using Predastore.Actors.Events;
@@ -12,6 +13,7 @@ namespace Predastore.Cluster.Tests.Events;
 
 /// <summary>Brokers that are there and do not take events. The operator must learn why, and the broker must not suffer.</summary>
 /// <remarks>Only one RabbitMQ can run at a time, so these tests take turns with <see cref="EventTargetSpecs"/>.</remarks>
+[SuppressMessage("Design", "CA1001", Justification = "xunit calls DisposeAsync.")]
 [Collection(SharedCluster.Name)]
 public sealed class BrokerTroubleSpecs : IAsyncLifetime
 {
