@@ -99,6 +99,15 @@ groups:
           summary: "The clocks of {{ $labels.instance }} and node {{ $labels.peer }} differ by {{ $value | humanizeDuration }}"
           description: "A node refuses signed requests if its clock is wrong by 15 minutes."
 
+      - alert: PredastoreJobFails
+        expr: predastore_job_failing == 1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The background job {{ $labels.job_name }} of {{ $labels.instance }} has failed for 10 minutes"
+          description: "The node tries it again. Its work is not done meanwhile."
+
       - alert: PredastoreEventsWait
         expr: max by (job, target) (predastore_events_oldest_age_seconds) > 600
         for: 1m

@@ -120,3 +120,17 @@ tests:
             value: 1
           - labels: '{alertname="PredastoreEventsWait", target="away"}'
             value: 1
+
+  - name: one background job keeps failing, and another fails for a moment
+    interval: 1m
+    input_series:
+      - series: predastore_job_failing{instance="a", job_name="lasting"}
+        values: "0 1x14"
+      - series: predastore_job_failing{instance="a", job_name="brief"}
+        values: "0x10 1x4"
+    promql_expr_test:
+      - expr: count by (alertname, job_name) (ALERTS{alertstate="firing", job_name!=""})
+        eval_time: 15m
+        exp_samples:
+          - labels: '{alertname="PredastoreJobFails", job_name="lasting"}'
+            value: 1
