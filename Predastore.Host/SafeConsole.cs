@@ -6,7 +6,7 @@ using Spectre.Console.Rendering;
 
 namespace Predastore.Host;
 
-/// <summary>What <see cref="Commands.TerminalWriter"/> is for plain output, for the console that draws tables and colours.</summary>
+/// <summary>What <see cref="Commands.TerminalWriter"/> is for plain output, for tables and colours.</summary>
 internal static class SafeConsole
 {
     /// <summary>Escapes all text that the console draws. Its own colours stay.</summary>
@@ -17,12 +17,13 @@ internal static class SafeConsole
     }
 
     /// <summary>
-    /// Writes one line, whose values cannot begin another. It has the name of the library's method on purpose: the compiler takes this one
+    /// Writes one line, whose values cannot begin another. It is named like the library's on purpose: the compiler takes this one
     /// in all commands, because its namespace is nearer.
     /// </summary>
     public static void MarkupLineInterpolated(this IAnsiConsole console, FormattableString line)
     {
-        object?[] values = [.. line.GetArguments().Select(value => value is null or IFormattable ? value : SafeText.Line($"{value}"))];
+        object?[] values =
+            [.. line.GetArguments().Select(value => value is null or IFormattable ? value : SafeText.Line($"{value}"))];
         console.MarkupLineInterpolated(CultureInfo.CurrentCulture, FormattableStringFactory.Create(line.Format, values));
     }
 

@@ -32,5 +32,6 @@ internal static class Tables
     }
 
     /// <summary>Adds a row. Names are the users': a bracket in one is no markup, and a line break begins no row.</summary>
-    public static void Row(Table table, params string[] cells) => table.AddRow([.. cells.Select(cell => new Text(SafeText.Line(cell)))]);
+    public static void Row(Table table, params string[] cells)
+        => table.AddRow([.. cells.Select(cell => new Text(SafeText.Line(cell)))]);
 }

@@ -3,7 +3,7 @@ using Predastore.Http.Protocol;
 
 namespace Predastore.Host.Commands;
 
-/// <summary>All that a command prints goes through it, so that no key or policy of a user can steer the operator's terminal.</summary>
+/// <summary>All that a command prints goes through it, so that no text of a user can steer the terminal.</summary>
 internal sealed class TerminalWriter(TextWriter inner) : TextWriter
 {
     public TextWriter Inner => inner;

@@ -17,7 +17,8 @@ internal static class ProxyRanges
         if (!TrustedProxies.TryParseAddress(parts[0], out IPAddress? address) || address.IsIPv4MappedToIPv6)
             throw Wrong("is no IP address and no range; write it like \"10.0.0.5\" or \"10.0.1.0/24\"");
         int whole = 8 * address.GetAddressBytes().Length, bits = whole;
-        if (parts.Length == 2 && (!int.TryParse(parts[1], NumberStyles.None, CultureInfo.InvariantCulture, out bits) || bits > whole))
+        if (parts.Length == 2
+            && (!int.TryParse(parts[1], NumberStyles.None, CultureInfo.InvariantCulture, out bits) || bits > whole))
             throw Wrong($"must have a number from 1 to {whole} after the slash");
         if (bits == 0)
             throw Wrong("would let every client choose its address; name only the proxies");

@@ -16,7 +16,7 @@ internal sealed class NodeLogFormatterOptions : ConsoleFormatterOptions
 
 /// <summary>
 /// One line an entry: time in UTC, level, node where several share the output, class that says it, text, and what an exception
-/// says with its stack, if there is one. Line ends inside of texts become spaces, and other control characters are escaped, so that
+/// says with its stack, if there is one. Line ends inside of texts become spaces, and control characters are escaped, so that
 /// nothing a client sends can forge a line.
 /// <code>
 /// 2026-01-31T09:30:00.125Z info  RaftActor: Replica 1/4fa36ea33977569f is Leader in term 1

@@ -57,7 +57,8 @@ internal sealed partial class AccessLineJson : JsonSerializerContext
 /// <summary>Also escapes the characters that turn the direction of writing, which the encoder takes for readable.</summary>
 internal sealed class SafeStrings : JsonConverter<string>
 {
-    public override string? Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) => reader.GetString();
+    public override string? Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
+        => reader.GetString();
 
     public override void Write(Utf8JsonWriter writer, string value, JsonSerializerOptions options)
     {

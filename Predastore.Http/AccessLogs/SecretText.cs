@@ -21,12 +21,15 @@ internal static class SecretText
     }
 
     /// <summary>A canonical request or a string to sign, with the same hidden in its headers and its query.</summary>
-    public static string HideInSigned(string text) => string.Join('\n', text.Split('\n').Select(line => HideInQuery(HideValue(line, ':'))));
+    public static string HideInSigned(string text)
+        => string.Join('\n', text.Split('\n').Select(line => HideInQuery(HideValue(line, ':'))));
 
     private static string HideInQuery(string query) => string.Join('&', query.Split('&').Select(pair => HideValue(pair, '=')));
 
     private static string HideValue(string pair, char sign)
-        => pair.IndexOf(sign, StringComparison.Ordinal) is >= 0 and var at && IsSecret(pair.AsSpan(0, at)) ? pair[..(at + 1)] + Hidden : pair;
+        => pair.IndexOf(sign, StringComparison.Ordinal) is >= 0 and var at && IsSecret(pair.AsSpan(0, at))
+            ? pair[..(at + 1)] + Hidden
+            : pair;
 
     // A name that cannot be decoded is nobody's parameter.
     private static bool IsSecret(ReadOnlySpan<char> name)

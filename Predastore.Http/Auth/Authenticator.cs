@@ -151,10 +151,11 @@ public sealed partial class Authenticator(IAccounts accounts, string region, Tim
             : new S3Exception(S3Error.SignatureDoesNotMatch, details);
     }
 
-    // XML cannot carry control characters, and an error document that cannot be parsed says nothing. Clients log their errors, so it
+    // XML cannot carry control characters, and an error document that cannot be parsed says nothing. Clients log it, so it
     // has no session token and no encryption key.
     private static string Printable(string text)
-        => string.Concat(HeaderText.FromWire(SecretText.HideInSigned(text)).Select(c => char.IsControl(c) && c != '\n' ? '?' : c));
+        => string.Concat(HeaderText.FromWire(SecretText.HideInSigned(text))
+            .Select(c => char.IsControl(c) && c != '\n' ? '?' : c));
 
     /// <summary>
     /// Every header that changes what a request means must be signed: somebody who only has a presigned URL could otherwise add

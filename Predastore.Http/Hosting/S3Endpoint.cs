@@ -75,7 +75,7 @@ public sealed class S3Endpoint : IAsyncDisposable
         if (keys is not null)
             builder.Services.AddHostedService(_ => keys);
         VaultClient? vault = options.Vault is { } settings ? new VaultClient(settings) : null;
-        VaultWatch? watch = vault is null ? null : new VaultWatch(vault, options.Time, options.Loggers.CreateLogger<VaultWatch>());
+        VaultWatch? watch = vault is null ? null : new(vault, options.Time, options.Loggers.CreateLogger<VaultWatch>());
         if (watch is not null)
             builder.Services.AddHostedService(_ => watch);
         WebApplication app = builder.Build();

@@ -10,7 +10,7 @@ using Predastore.Http.Protocol;
 namespace Predastore.Http.Hosting;
 
 /// <summary>
-/// Gives a request that came through a trusted proxy the address and the scheme of its client, before anything reads them. The web server
+/// Gives a request of a trusted proxy the address and scheme of its client, before anything reads them. The web server
 /// sets both anew for each request of a connection.
 /// </summary>
 /// <remarks>
@@ -21,10 +21,12 @@ public sealed class TrustedProxies(IReadOnlyList<IPNetwork> ranges)
     private const string For = "X-Forwarded-For";
     private const string Proto = "X-Forwarded-Proto";
 
-    /// <summary>Reads an address in its usual form only: the system would also take "10" and "010.1" for IPv4 addresses.</summary>
+    /// <summary>Reads an address in its usual form only: the system also takes "10" and "010.1" for IPv4 addresses.</summary>
     public static bool TryParseAddress(string text, [NotNullWhen(true)] out IPAddress? address)
         => IPAddress.TryParse(text, out address)
-            && (address.AddressFamily == AddressFamily.InterNetwork ? address.ToString() == text : !text.AsSpan().ContainsAny('[', '%'));
+            && (address.AddressFamily == AddressFamily.InterNetwork
+                ? address.ToString() == text
+                : !text.AsSpan().ContainsAny('[', '%'));
 
     /// <summary>Serves requests as those of their clients.</summary>
     public RequestDelegate Before(RequestDelegate serve)

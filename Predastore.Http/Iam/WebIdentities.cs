@@ -19,7 +19,7 @@ namespace Predastore.Http.Iam;
 /// <param name="Keys">Condition keys: the provider's name with a claim, such as <c>login.example.org:sub</c>.</param>
 internal sealed record WebIdentity(string Provider, string Subject, string Audience, IRequestKeys Keys);
 
-/// <summary>Verifies tokens by the keys that their providers publish. Keys are kept, and fetched again when none of them fits a token.</summary>
+/// <summary>Verifies tokens by the keys that their providers publish. Keys are fetched again when none fits a token.</summary>
 internal sealed class WebIdentities(IObjectStore store, TimeProvider time, ILogger log)
 {
     private const int TokenCharactersMax = 20_000;

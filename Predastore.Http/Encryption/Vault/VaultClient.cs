@@ -39,7 +39,8 @@ internal sealed class VaultClient : IDisposable
 
     /// <summary>What to say when Vault does not know the token.</summary>
     public string TokenRefusal
-        => $"it refuses the token, which has expired or was revoked; put a new one with the policy 'default' into {_settings.TokenFile}";
+        => "it refuses the token, which has expired or was revoked; "
+            + $"put a new one with the policy 'default' into {_settings.TokenFile}";
 
     /// <summary>A new data key under a key of Vault.</summary>
     /// <exception cref="S3Exception">There is no such key, or this server may not use it.</exception>
@@ -71,7 +72,8 @@ internal sealed class VaultClient : IDisposable
     public Task<VaultAnswer> RenewAsync() => SendAsync("auth/token/renew-self", []);
 
     /// <summary>The error for a Vault that cannot be used now.</summary>
-    public StoreException Unavailable(string why) => new(StoreFailure.Unavailable, $"Vault at {_settings.Address} gives no key: {why}");
+    public StoreException Unavailable(string why)
+        => new(StoreFailure.Unavailable, $"Vault at {_settings.Address} gives no key: {why}");
 
     /// <inheritdoc/>
     public void Dispose() => _http.Dispose();
@@ -93,7 +95,8 @@ internal sealed class VaultClient : IDisposable
         }
 
         // Vault answers 403 to a token that has ended as well. That is not the client's fault.
-        if (answer.Status == HttpStatusCode.Forbidden && (answer.IsTokenInvalid || (await LookUpAsync()).Status == HttpStatusCode.Forbidden))
+        if (answer.Status == HttpStatusCode.Forbidden
+            && (answer.IsTokenInvalid || (await LookUpAsync()).Status == HttpStatusCode.Forbidden))
         {
             _refusesToken = true;
             throw Unavailable(TokenRefusal);
@@ -118,7 +121,7 @@ internal sealed class VaultClient : IDisposable
                 // A standby names the active server. The token and the keys never go over a network without TLS.
                 address = new Uri(address, active);
                 if (address.Scheme != Uri.UriSchemeHttps && !(address.Scheme == _settings.Address.Scheme && address.IsLoopback))
-                    throw Unavailable($"it redirects to {address.GetLeftPart(UriPartial.Authority)}; its api_addr must begin with https");
+                    throw Unavailable($"it redirects to {address.GetLeftPart(UriPartial.Authority)}; its api_addr must be https");
                 if (redirects == RedirectsMax)
                     throw Unavailable("its servers redirect to each other, so none of them is active");
             }
@@ -169,9 +172,11 @@ internal sealed class VaultClient : IDisposable
         HttpStatusCode.BadRequest when answer.Why.Length > 0
             => KeyUnusable.Because($"Vault cannot use the key {VaultKeyring.Prefix}{name}: {answer.Why}."),
         HttpStatusCode.NotFound when answer.Says("unsupported path")
-            => S3Error.KmsNotFound.Because($"Vault has no key '{name}', and no key of its engine {_settings.Mount} can have this name."),
+            => S3Error.KmsNotFound.Because(
+                $"Vault has no key '{name}', and no key of its engine {_settings.Mount} can have this name."),
         HttpStatusCode.NotFound when answer.Says("no handler for route")
-            => S3Error.KmsNotFound.Because($"Vault has no engine at '{_settings.Mount}'. An administrator corrects mount in [vault]."),
+            => S3Error.KmsNotFound.Because(
+                $"Vault has no engine at '{_settings.Mount}'. An administrator corrects mount in [vault]."),
         _ => Unavailable($"{action} with the key {name} is answered with {answer}"),
     };
 

@@ -5,7 +5,7 @@ using Predastore.Actors.Metadata;
 
 namespace Predastore.Http.Encryption.Vault;
 
-/// <summary>Renews the token of Vault when half of its time is over, and says when the token has ended or will end soon.</summary>
+/// <summary>Renews the token of Vault when half of its time is over, and says when the token has ended or soon will.</summary>
 internal sealed partial class VaultWatch(VaultClient vault, TimeProvider time, ILogger log) : BackgroundService
 {
     private static readonly TimeSpan PauseMin = TimeSpan.FromSeconds(1);

@@ -114,13 +114,15 @@ internal static class ProviderActions
         return [new XElement("OpenIDConnectProviderArn", Arns.Of(provider))];
     }
 
-    private static IamError TooManyClients() => IamError.Limit($"Cannot exceed quota for ClientIdsPerOpenIdConnectProvider: {AudiencesMax}");
+    private static IamError TooManyClients()
+        => IamError.Limit($"Cannot exceed quota for ClientIdsPerOpenIdConnectProvider: {AudiencesMax}");
 
     private static string ClientId(string id) => id.Length is > 0 and <= NameCharactersMax && !id.Any(char.IsControl)
         ? id
         : throw IamError.Invalid($"A client id must be one line of 1 to {NameCharactersMax} characters.");
 
-    private static IEnumerable<string> Authorities(IdentityRow provider) => PemText.Certificates(provider.Ca.ToStringUtf8(), "the CA")
+    private static IEnumerable<string> Authorities(IdentityRow provider) => PemText
+        .Certificates(provider.Ca.ToStringUtf8(), "the CA")
         .Select(certificate => $"{certificate.Subject}, until {certificate.NotAfter.ToUniversalTime():u}");
 
     // Only the certificates are stored, because the file may have a private key as well.
@@ -131,14 +133,14 @@ internal static class ProviderActions
         if (call.Identities.Store.FeatureLevel < Feature.ProviderCa)
         {
             throw new IamError("NotImplemented", 501,
-                "The cluster is being upgraded, and its older nodes know no CA of a provider. Run 's3d admin upgrade finish' first.");
+                "The older nodes of this cluster know no CA of a provider. Run 's3d admin upgrade finish' first.");
         }
 
         try
         {
             return text.Length <= CaCharactersMax
                 ? ByteString.CopyFromUtf8(PemText.Certificates(text, "The CA").ExportCertificatePems())
-                : throw IamError.Invalid($"The CA must have at most {CaCharactersMax} characters. Give only the CA of this provider.");
+                : throw IamError.Invalid($"The CA must have at most {CaCharactersMax} characters. Leave other CAs out.");
         }
         catch (InvalidDataException error)
         {

@@ -20,10 +20,10 @@ internal static class ProviderDocuments
     private const int DocumentBytesMax = 1 << 20;
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
-    /// <exception cref="IOException">They cannot be fetched. The message says why, and has nothing of an answer's body.</exception>
+    /// <exception cref="IOException">They cannot be fetched. The message says why, and quotes no answer.</exception>
     public static async Task<PublishedKeys> FetchAsync(IdentityRow provider)
     {
-        using var handler = new SocketsHttpHandler { AllowAutoRedirect = false, UseCookies = false, SslOptions = TlsOf(provider) };
+        using var handler = new SocketsHttpHandler { AllowAutoRedirect = false, SslOptions = TlsOf(provider) };
         using var http = new HttpClient(handler) { Timeout = Timeout, MaxResponseContentBufferSize = DocumentBytesMax };
         var discovery = new Uri(provider.Url + "/.well-known/openid-configuration");
         OpenIdConnectConfiguration found = await GetAsync(http, discovery, OpenIdConnectConfiguration.Create);
@@ -43,7 +43,7 @@ internal static class ProviderDocuments
             using HttpResponseMessage answer = await http.GetAsync(address);
             return answer.IsSuccessStatusCode
                 ? read(await answer.Content.ReadAsStringAsync())
-                : throw new IOException($"{address} answers with status {(int)answer.StatusCode}; it must answer 200 to everybody");
+                : throw new IOException($"{address} answers with status {(int)answer.StatusCode}; it must be open to everybody");
         }
         catch (HttpRequestException error)
         {

@@ -6,7 +6,7 @@ using Predastore.Http.Protocol;
 namespace Predastore.Http.Iam.Providers;
 
 /// <summary>
-/// The signing keys of one provider. Only the newest set counts, and only for <see cref="KeptFor"/>, so a withdrawn key stops working.
+/// The signing keys of one provider. Only the newest set counts, and only for <see cref="KeptFor"/>, so a withdrawn key ends.
 /// Thread-safe.
 /// </summary>
 internal sealed partial class ProviderKeys(IdentityRow provider, TimeProvider time, ILogger log)

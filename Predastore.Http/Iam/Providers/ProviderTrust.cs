@@ -7,7 +7,7 @@ using Predastore.Shards.Transport;
 namespace Predastore.Http.Iam.Providers;
 
 /// <summary>
-/// Judges the certificate of a provider's server. It must be for the host, and a valid chain must lead from it to an anchor: a certificate
+/// Judges the certificate of a provider's server. It must be for the host, and have a valid chain to an anchor: a certificate
 /// of the provider's CA, or one with a thumbprint of the provider. Without a CA, the authorities of the system count as well.
 /// </summary>
 internal static class ProviderTrust
@@ -20,7 +20,8 @@ internal static class ProviderTrust
     /// <param name="leaf">The server's own certificate.</param>
     /// <param name="sent">The certificates that came with it. Anybody can send any of them.</param>
     /// <param name="errors">What the system found.</param>
-    public static string? FaultOf(IdentityRow provider, X509Certificate2? leaf, X509Certificate2Collection sent, SslPolicyErrors errors)
+    public static string? FaultOf(
+        IdentityRow provider, X509Certificate2? leaf, X509Certificate2Collection sent, SslPolicyErrors errors)
     {
         if (leaf is null)
             return "it sends no certificate";
@@ -28,7 +29,8 @@ internal static class ProviderTrust
             return "its certificate is for another host";
         if (errors == SslPolicyErrors.None && provider.Ca.IsEmpty)
             return null;
-        X509Certificate2Collection authorities = provider.Ca.IsEmpty ? [] : PemText.Certificates(provider.Ca.ToStringUtf8(), "the CA");
+        X509Certificate2Collection authorities =
+            provider.Ca.IsEmpty ? [] : PemText.Certificates(provider.Ca.ToStringUtf8(), "the CA");
         using var chain = new X509Chain();
         chain.ChainPolicy.TrustMode = X509ChainTrustMode.CustomRootTrust;
         chain.ChainPolicy.RevocationMode = X509RevocationMode.NoCheck;
@@ -37,7 +39,7 @@ internal static class ProviderTrust
         chain.ChainPolicy.CustomTrustStore.AddRange(authorities);
         chain.ChainPolicy.ExtraStore.AddRange(sent);
 
-        // The result would only accept a root as anchor. The chain also lists issuers whose signature is wrong, so each link is looked at.
+        // Its result accepts only a root as anchor. The chain also lists wrong signatures, so each link is looked at.
         chain.Build(leaf);
         foreach (X509ChainElement link in chain.ChainElements)
         {
@@ -47,8 +49,8 @@ internal static class ProviderTrust
                 return null;
         }
 
-        return $"its certificate was signed by '{CertificateFault.NameOf(leaf.IssuerName)}', which is not trusted. A thumbprint counts only "
-            + "if the server sends that certificate; 's3d admin provider set-ca' names the CA";
+        return $"its certificate was signed by '{CertificateFault.NameOf(leaf.IssuerName)}', which is not trusted. "
+            + "A thumbprint counts only if the server sends that certificate; 's3d admin provider set-ca' names the CA";
 
         bool IsAnchor(X509Certificate2 certificate)
             => authorities.Any(authority => authority.RawDataMemory.Span.SequenceEqual(certificate.RawDataMemory.Span))
@@ -58,10 +60,11 @@ internal static class ProviderTrust
     private static string? FaultOf(X509ChainElement link)
     {
         // The system does not look at the dates of the last link of a chain without a root.
-        (DateTime from, DateTime until) = (link.Certificate.NotBefore.ToUniversalTime(), link.Certificate.NotAfter.ToUniversalTime());
+        DateTime from = link.Certificate.NotBefore.ToUniversalTime(), until = link.Certificate.NotAfter.ToUniversalTime();
         if (DateTime.UtcNow < from || DateTime.UtcNow > until)
             return $"is valid only from {from:u} to {until:u}";
-        X509ChainStatusFlags faults = link.ChainElementStatus.Aggregate(X509ChainStatusFlags.NoError, (all, one) => all | one.Status);
+        X509ChainStatusFlags faults = link.ChainElementStatus
+            .Aggregate(X509ChainStatusFlags.NoError, (all, one) => all | one.Status);
         return (faults & ~UnknownIssuer) switch
         {
             X509ChainStatusFlags.NoError => null,

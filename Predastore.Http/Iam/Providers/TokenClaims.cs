@@ -6,7 +6,7 @@ using Predastore.Http.Policies;
 namespace Predastore.Http.Iam.Providers;
 
 /// <summary>
-/// The claims of a verified token as condition keys: <c>PROVIDER:CLAIM</c>, and <c>PROVIDER:CLAIM.MEMBER</c> for what an object has.
+/// The claims of a verified token as condition keys: <c>PROVIDER:CLAIM</c>, and <c>PROVIDER:CLAIM.MEMBER</c> within an object.
 /// As in AWS, <c>aud</c> is the client that asked for the token, and <c>oaud</c> is the token's own <c>aud</c>.
 /// </summary>
 internal sealed class TokenClaims : IRequestKeys

@@ -3,7 +3,9 @@ import assert from 'node:assert/strict';
 import { click, dialog, enter, escape, gone, look, page, role, s3, see, visit } from './browser.mjs';
 
 const DISGUISED = `/texts/${encodeURIComponent('invoice\u202Efdp.exe')}`;
-const NEVER_HOLDS = { Effect: 'Deny', Action: 's3:GetObject', Resource: 'arn:aws:s3:::texts/*', Condition: { StringEquals: { 'aws:SourceVpc': 'a' } } };
+const NEVER_HOLDS = {
+  Effect: 'Deny', Action: 's3:GetObject', Resource: 'arn:aws:s3:::texts/*', Condition: { StringEquals: { 'aws:SourceVpc': 'a' } },
+};
 
 /** @param {object} statement Has a condition key that never has a value. */
 async function seeWarningOf(statement) {

@@ -24,5 +24,6 @@ public sealed class ProxyRangesSpecs
     public void Slip_should_be_refused_with_advice(string text, string advice)
         => Assert.Contains(advice, Assert.Throws<ClusterFileException>(() => With($"\"{text}\"")).Message);
 
-    private static ClusterFile With(string list) => ClusterFile.Parse($"{Sample.Three}\n[s3]\ntrusted_proxies = [{list}]\n", "test.toml");
+    private static ClusterFile With(string list)
+        => ClusterFile.Parse($"{Sample.Three}\n[s3]\ntrusted_proxies = [{list}]\n", "test.toml");
 }

@@ -38,7 +38,7 @@ public sealed class TargetCertificateSpecs
             using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(60));
             using var listener = new TcpListener(IPAddress.Parse(Host), 0);
             listener.Start();
-            var row = new TargetRow { Kind = kind, Address = $"{scheme}://{listener.LocalEndpoint}", Topic = "events", Ca = trusted };
+            var row = new TargetRow { Kind = kind, Address = $"{scheme}://{listener.LocalEndpoint}", Topic = "t", Ca = trusted };
             Task sending = Task.Run(() => SendAsync(row, limit.Token));
             bool heard = await HearAsync(listener, shown, greets: kind == TargetKind.Nats, limit.Token);
             listener.Stop();
@@ -50,15 +50,17 @@ public sealed class TargetCertificateSpecs
 
     private static async Task SendAsync(TargetRow row, CancellationToken cancel)
     {
-        await using IEventSink sink = await TargetAccess.Opener(new MasterKeys(new MasterKey(new byte[MasterKey.SizeBytes])))(row, cancel);
+        var masters = new MasterKeys(new MasterKey(new byte[MasterKey.SizeBytes]));
+        await using IEventSink sink = await TargetAccess.Opener(masters)(row, cancel);
         await sink.SendAsync(new EventMessage("id", "bucket/key", "{}"u8.ToArray()), cancel);
     }
 
-    private static async Task<bool> HearAsync(TcpListener listener, IssuedCertificate shown, bool greets, CancellationToken cancel)
+    private static async Task<bool> HearAsync(
+        TcpListener listener, IssuedCertificate shown, bool greets, CancellationToken cancel)
     {
         using TcpClient client = await listener.AcceptTcpClientAsync(cancel);
         if (greets)
-            await client.GetStream().WriteAsync("INFO {\"server_id\":\"a\",\"max_payload\":1024,\"tls_required\":true}\r\n"u8.ToArray(), cancel);
+            await client.GetStream().WriteAsync("INFO {\"max_payload\":1024,\"tls_required\":true}\r\n"u8.ToArray(), cancel);
         using X509Certificate2 certificate = X509Certificate2.CreateFromPem(shown.CertificatePem, shown.KeyPem);
         await using var tls = new SslStream(client.GetStream());
         try

@@ -18,7 +18,8 @@ public sealed class NodeLogFormatterSpecs
 
     [Fact]
     public void Entry_should_not_steer_the_terminal_that_shows_it()
-        => Assert.EndsWith(@"ä\u001B[2J\u009B\u202Efdp.exe", Format(null, LogLevel.Warning, "ä\e[2J\u009B\u202Efdp.exe").TrimEnd('\n'));
+        => Assert.EndsWith(@"ä\u001B[2J\u009B\u202Efdp.exe",
+            Format(null, LogLevel.Warning, "ä\e[2J\u009B\u202Efdp.exe").TrimEnd('\n'));
 
     [Fact]
     public void Entry_should_name_the_node_where_several_share_the_output()

@@ -78,7 +78,8 @@ internal sealed class FakeVault : IAsyncDisposable
         if (path.EndsWith("/lookup-self", StringComparison.Ordinal))
             return SendAsync(http, new JsonObject { ["ttl"] = SecondsLeft, ["creation_ttl"] = 1000, ["renewable"] = true });
         SecondsLeft = Math.Min(1000, SecondsMax);
-        return http.Response.WriteAsync(new JsonObject { ["auth"] = new JsonObject { ["lease_duration"] = SecondsLeft } }.ToJsonString());
+        return http.Response.WriteAsync(
+            new JsonObject { ["auth"] = new JsonObject { ["lease_duration"] = SecondsLeft } }.ToJsonString());
     }
 
     private JsonObject Make()

@@ -21,7 +21,8 @@ internal sealed class RealVault : IDisposable
         }
 
         _http.DefaultRequestHeaders.Add("X-Vault-Token", "root");
-        string[] flags = ["server", "-dev", "-dev-no-store-token", "-dev-root-token-id=root", $"-dev-listen-address={Address.Authority}"];
+        string[] flags =
+            ["server", "-dev", "-dev-no-store-token", "-dev-root-token-id=root", $"-dev-listen-address={Address.Authority}"];
         _process = Process.Start(new ProcessStartInfo(program, flags)
         {
             RedirectStandardOutput = true, RedirectStandardError = true, Environment = { ["HOME"] = _folder },
@@ -41,7 +42,8 @@ internal sealed class RealVault : IDisposable
         try
         {
             using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(60));
-            while (await vault._process.StandardOutput.ReadLineAsync(limit.Token) is { } line && !line.StartsWith("Root Token", StringComparison.Ordinal))
+            while (await vault._process.StandardOutput.ReadLineAsync(limit.Token) is { } line
+                && !line.StartsWith("Root Token", StringComparison.Ordinal))
                 continue;
             await vault.WriteAsync("sys/mounts/transit", """{"type": "transit"}""");
             return vault;

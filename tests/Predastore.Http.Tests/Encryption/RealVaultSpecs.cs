@@ -11,14 +11,18 @@ public sealed class RealVaultSpecs
     public async Task Door_should_keep_its_token_alive_and_tell_the_faults_of_vault_apart()
     {
         using RealVault vault = await RealVault.StartAsync();
-        string rules = """path "transit/*" { capabilities = ["update"] } path "transit/datakey/plaintext/theirs" { capabilities = ["deny"] }""";
+        string rules = """
+            path "transit/*" { capabilities = ["update"] }
+            path "transit/datakey/plaintext/theirs" { capabilities = ["deny"] }
+            """;
         await vault.WriteAsync("sys/policy/store", new JsonObject { ["policy"] = rules }.ToJsonString());
         foreach (string key in (string[])["first", "later", "last", "theirs"])
             await vault.WriteAsync("transit/keys/" + key);
         await vault.WriteAsync("transit/keys/derived", """{"derived": true}""");
         await vault.WriteAsync("transit/keys/signing", """{"type": "ed25519"}""");
         string token = await vault.NewTokenAsync("""{"policies": ["store"], "period": "12s"}""");
-        await using WireDoor door = await WireDoor.StartAsync(vault: new VaultSettings(vault.Address, "transit", vault.TokenFile, null, null));
+        await using WireDoor door = await WireDoor.StartAsync(
+            vault: new VaultSettings(vault.Address, "transit", vault.TokenFile, null, null));
         await door.Call("PUT", "/bucket").SendAsync();
 
         Assert.Equal("200 ", await PutAsync("first"));
@@ -42,7 +46,8 @@ public sealed class RealVaultSpecs
 
         async Task<string> PutAsync(string key) => (await (door.Call("PUT", "/bucket/" + key, [1]) with
         {
-            Headers = [("x-amz-server-side-encryption", "aws:kms"), ("x-amz-server-side-encryption-aws-kms-key-id", "vault/" + key)],
+            Headers =
+                [("x-amz-server-side-encryption", "aws:kms"), ("x-amz-server-side-encryption-aws-kms-key-id", "vault/" + key)],
         }).SendAsync()).ToString();
     }
 }

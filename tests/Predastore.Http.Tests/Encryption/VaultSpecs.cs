@@ -154,7 +154,8 @@ public sealed class VaultSpecs : IAsyncLifetime, IDisposable
 
         static Func<HttpContext, Task> RedirectTo(FakeVault other) => http =>
         {
-            http.Response.Redirect(new Uri(other.Address, http.Request.Path.Value).AbsoluteUri, permanent: false, preserveMethod: true);
+            http.Response.Redirect(
+                new Uri(other.Address, http.Request.Path.Value).AbsoluteUri, permanent: false, preserveMethod: true);
             return Task.CompletedTask;
         };
     }

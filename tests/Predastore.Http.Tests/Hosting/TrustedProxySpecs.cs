@@ -61,7 +61,8 @@ public sealed class TrustedProxySpecs
             """);
         using HttpClient proxy = door.Client();
         (string?, string?)[] clients =
-            [("192.0.2.1", "https"), (null, null), ("203.0.113.9", "https"), ("192.0.2.1", "http"), ("unknown", null), ("192.0.2.1", null)];
+            [("192.0.2.1", "https"), (null, null), ("203.0.113.9", "https"),
+                ("192.0.2.1", "http"), ("unknown", null), ("192.0.2.1", null)];
         var seen = new List<int>();
         foreach ((string? address, string? scheme) in clients)
             seen.Add(await GetAsync(proxy, version, address, scheme));
@@ -78,19 +79,22 @@ public sealed class TrustedProxySpecs
 
     private static async Task<WireDoor> OpenAsync(string trusted, string condition)
     {
-        WireDoor door = await WireDoor.StartAsync(change: options => options with { TrustedProxies = [IPNetwork.Parse(trusted)] });
+        WireDoor door = await WireDoor.StartAsync(
+            change: options => options with { TrustedProxies = [IPNetwork.Parse(trusted)] });
         byte[] policy = Encoding.UTF8.GetBytes($$"""
             {"Statement": {"Effect": "Allow", "Principal": "*", "Action": "s3:GetObject", "Resource": "arn:aws:s3:::lan/*",
              "Condition": { {{condition}} } } }
             """);
-        foreach (S3Call call in (S3Call[])[door.Call("PUT", "/lan"), door.Call("PUT", "/lan/a"), door.Call("PUT", "/lan", policy) with { Query = ["policy"] }])
+        foreach (S3Call call in (S3Call[])
+            [door.Call("PUT", "/lan"), door.Call("PUT", "/lan/a"), door.Call("PUT", "/lan", policy) with { Query = ["policy"] }])
             Assert.InRange((await call.SendAsync()).Status, 200, 204);
         return door;
     }
 
     private static async Task<int> GetAsync(HttpClient proxy, int version, string? address, string? scheme)
     {
-        using var request = new HttpRequestMessage(HttpMethod.Get, "/lan/a") { Version = version == 1 ? HttpVersion.Version11 : HttpVersion.Version20 };
+        using var request = new HttpRequestMessage(HttpMethod.Get, "/lan/a");
+        request.Version = version == 1 ? HttpVersion.Version11 : HttpVersion.Version20;
         if (address is not null)
             request.Headers.Add(For, address);
         if (scheme is not null)
@@ -102,11 +106,16 @@ public sealed class TrustedProxySpecs
     // A bar divides the lines of a header.
     private static string Seen(string peer, string? hops, string? schemes)
     {
-        var http = new DefaultHttpContext { Connection = { RemoteIpAddress = IPAddress.Parse(peer) }, Request = { Scheme = "http" } };
+        var http = new DefaultHttpContext { Connection = { RemoteIpAddress = IPAddress.Parse(peer) } };
+        http.Request.Scheme = "http";
         http.Request.Headers[For] = hops?.Split('|');
         http.Request.Headers[Proto] = schemes?.Split('|');
         string? seen = null;
-        Proxies.Before(served => Task.FromResult(seen = $"{served.Connection.RemoteIpAddress} {served.Request.Scheme}"))(http).GetAwaiter().GetResult();
+        Proxies.Before(served =>
+        {
+            seen = $"{served.Connection.RemoteIpAddress} {served.Request.Scheme}";
+            return Task.CompletedTask;
+        })(http).GetAwaiter().GetResult();
         return seen ?? $"{http.Response.StatusCode}";
     }
 }

@@ -71,6 +71,7 @@ internal sealed class FakeProvider : IAsyncDisposable
             return http.Response.WriteAsJsonAsync(new { issuer = Issuer, jwks_uri = Issuer + "/keys" });
         Interlocked.Increment(ref _fetches);
         JsonWebKey key = JsonWebKeyConverter.ConvertFromECDsaSecurityKey(Key);
-        return http.Response.WriteAsJsonAsync(new { keys = new[] { new { key.Kty, key.Kid, key.Crv, key.X, key.Y, use = "sig" } } });
+        return http.Response.WriteAsJsonAsync(
+            new { keys = new[] { new { key.Kty, key.Kid, key.Crv, key.X, key.Y, use = "sig" } } });
     }
 }

@@ -34,14 +34,17 @@ public sealed class ProviderTokenSpecs(IamDoor door) : IClassFixture<IamDoor>, I
     [InlineData(""" "StringEquals": {"IDP:oaud": "mine"} """, """ "aud": "build", "oaud": "mine" """, "403 AccessDenied")]
     [InlineData(InOps, """ "aud": "build", "groups": ["dev", "ops"] """, "session")]
     [InlineData(InOps, """ "aud": "build", "GROUPS": ["ops"], "groups": ["dev"] """, "403 AccessDenied")]
-    [InlineData(""" "StringNotEquals": {"IDP:groups": "guests"} """, """ "aud": "build", "groups": ["guests"] """, "403 AccessDenied")]
+    [InlineData(""" "StringNotEquals": {"IDP:groups": "guests"} """,
+        """ "aud": "build", "groups": ["guests"] """, "403 AccessDenied")]
     [InlineData(""" "Bool": {"IDP:email_verified": "true"} """, """ "aud": "build", "email_verified": true """, "session")]
     [InlineData(""" "StringEquals": {"IDP:access.roles": "a"} """, """ "aud": "build", "access": {"roles": ["a"]} """, "session")]
-    [InlineData(""" "StringEquals": {"IDP:https://a.test/team": "x"} """, """ "aud": "build", "https://a.test/team": "x" """, "session")]
+    [InlineData(""" "StringEquals": {"IDP:https://a.test/team": "x"} """,
+        """ "aud": "build", "https://a.test/team": "x" """, "session")]
     public async Task Claims_should_be_the_keys_of_the_trust_policy(string condition, string claims, string outcome)
     {
         ProviderRole role = await ProviderRole.MakeAsync(door, _provider, condition);
-        Assert.StartsWith(outcome, await role.AssumeAsync(_provider.Token($"\"sub\": \"job-1\", {claims}")), StringComparison.Ordinal);
+        Assert.StartsWith(
+            outcome, await role.AssumeAsync(_provider.Token($"\"sub\": \"job-1\", {claims}")), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -58,13 +61,18 @@ public sealed class ProviderTokenSpecs(IamDoor door) : IClassFixture<IamDoor>, I
         _time.AutoAdvanceAmount = ProviderKeys.Pause;
         WebIdentities tokens = Tokens();
         string[] good = _provider.Token().Split('.');
-        Gen<string> value = Gen.OneOf("1", "null", "[]", "{}", "[1]", "\"\"", "\"\\ud800\"", "1e400", "\"none\"", $"\"{_provider.Issuer}\"");
-        Gen<string> member = Gen.Select(Gen.OneOf("iss", "alg", "kid", "exp", "aud", "enc"), value, (name, text) => $"\"{name}\":{text}");
-        Gen<string> part = Gen.OneOf(member.Array[0, 4].Select(members => $"{{{string.Join(',', members)}}}"), value, Gen.String[0, 9])
+        Gen<string> value = Gen.OneOf(
+            "1", "null", "[]", "{}", "[1]", "\"\"", "\"\\ud800\"", "1e400", "\"none\"", $"\"{_provider.Issuer}\"");
+        Gen<string> member = Gen.Select(
+            Gen.OneOf("iss", "alg", "kid", "exp", "aud", "enc"), value, (name, text) => $"\"{name}\":{text}");
+        Gen<string> part = Gen.OneOf(member.Array[0, 4].Select(members => $"{{{string.Join(',', members)}}}"),
+                value, Gen.String[0, 9])
             .Select(text => Base64UrlEncoder.Encode(Encoding.UTF8.GetBytes(text)));
-        Gen.Select(Gen.OneOf(part, Gen.Const(good[0])), Gen.OneOf(part, Gen.Const(good[1])), Gen.OneOf("", ".", ".AAAA", ".a.b.c", ".!"))
+        Gen.Select(Gen.OneOf(part, Gen.Const(good[0])), Gen.OneOf(part, Gen.Const(good[1])),
+                Gen.OneOf("", ".", ".AAAA", ".a.b.c", ".!"))
             .Seeded().Sample((head, body, rest) => Assert.Equal(
-                "InvalidIdentityToken", CodeAsync(tokens, $"{head}.{body}{rest}").GetAwaiter().GetResult()), iter: 300, threads: 1);
+                "InvalidIdentityToken", CodeAsync(tokens, $"{head}.{body}{rest}").GetAwaiter().GetResult()),
+                    iter: 300, threads: 1);
     }
 
     [Fact]
@@ -129,7 +137,8 @@ public sealed class ProviderTokenSpecs(IamDoor door) : IClassFixture<IamDoor>, I
     [Fact]
     public async Task Tags_of_a_provider_should_be_changed_and_listed()
     {
-        ProviderRole role = await ProviderRole.MakeAsync(door, _provider, "", ("Tags.member.1.Key", "old"), ("Tags.member.1.Value", "1"));
+        ProviderRole role = await ProviderRole.MakeAsync(
+            door, _provider, "", ("Tags.member.1.Key", "old"), ("Tags.member.1.Value", "1"));
         (string, string) arn = ("OpenIDConnectProviderArn", role.Provider);
         await door.DoneAsync("TagOpenIDConnectProvider", arn, ("Tags.member.1.Key", "new"), ("Tags.member.1.Value", "2"));
         Assert.Equal(["new", "old"], (await door.DoneAsync("ListOpenIDConnectProviderTags", arn)).All("Key"));

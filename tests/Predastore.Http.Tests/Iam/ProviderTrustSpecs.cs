@@ -28,7 +28,8 @@ public sealed class ProviderTrustSpecs(IamDoor door) : IClassFixture<IamDoor>
     [InlineData("expired", "thumbprint of leaf", "is valid only from")]
     [InlineData("of another host", "thumbprint of leaf", "is for another host")]
     [InlineData("of a client", "thumbprint of middle", "NotValidForUsage")]
-    public async Task Provider_should_count_only_with_a_valid_chain_to_what_is_trusted(string kind, string trusted, string outcome)
+    public async Task Provider_should_count_only_with_a_valid_chain_to_what_is_trusted(
+        string kind, string trusted, string outcome)
     {
         using X509Certificate2 leaf = Leaf(kind, Middle);
         await using FakeProvider provider = await FakeProvider.StartAsync(leaf, Middle);
@@ -69,12 +70,15 @@ public sealed class ProviderTrustSpecs(IamDoor door) : IClassFixture<IamDoor>
         ProviderRole role = await ProviderRole.MakeAsync(door, provider);
         (string, string) arn = ("OpenIDConnectProviderArn", role.Provider);
         using ECDsa key = Root.GetECDsaPrivateKey()!;
-        IamReply refused = await door.SendAsync(WireDoor.Main, "UpdateOpenIDConnectProviderCa", arn, ("Ca", key.ExportPkcs8PrivateKeyPem()));
+        IamReply refused = await door.SendAsync(
+            WireDoor.Main, "UpdateOpenIDConnectProviderCa", arn, ("Ca", key.ExportPkcs8PrivateKeyPem()));
         Assert.Contains("is a private key", refused["Message"], StringComparison.Ordinal);
 
-        await door.AdminAsync("UpdateOpenIDConnectProviderCa", arn, ("Ca", $"{key.ExportPkcs8PrivateKeyPem()}\n{Root.ExportCertificatePem()}"));
+        await door.AdminAsync(
+            "UpdateOpenIDConnectProviderCa", arn, ("Ca", $"{key.ExportPkcs8PrivateKeyPem()}\n{Root.ExportCertificatePem()}"));
         Assert.Equal("session", await role.AssumeAsync(provider.Token()));
-        Assert.StartsWith("CN=root, until ", (await door.DoneAsync("GetOpenIDConnectProvider", arn))["CaList"], StringComparison.Ordinal);
+        Assert.StartsWith(
+            "CN=root, until ", (await door.DoneAsync("GetOpenIDConnectProvider", arn))["CaList"], StringComparison.Ordinal);
         var query = new ListIdentities { Kind = IdentityType.IdentityProvider, Account = WireDoor.Main.Account.Id };
         QueryResult rows = await door.Door.Store.QueryAsync(new Query { ListIdentities = query }, CancellationToken.None);
         Assert.Equal(Root.ExportCertificatePem(), rows.Identities.Single(row => row.Url == provider.Issuer).Ca.ToStringUtf8());
@@ -89,7 +93,7 @@ public sealed class ProviderTrustSpecs(IamDoor door) : IClassFixture<IamDoor>
         uint level = door.Door.Store.FeatureLevel;
         door.Door.Store.FeatureLevel = Feature.ProviderCa - 1;
         IamReply reply = await door.SendAsync(
-            WireDoor.Main, "CreateOpenIDConnectProvider", ("Url", "https://127.0.0.1:1/early"), ("Ca", Root.ExportCertificatePem()));
+            WireDoor.Main, "CreateOpenIDConnectProvider", ("Url", "https://127.0.0.1:1"), ("Ca", Root.ExportCertificatePem()));
         door.Door.Store.FeatureLevel = level;
         Assert.Contains("upgrade finish", reply["Message"], StringComparison.Ordinal);
     }
@@ -124,7 +128,8 @@ public sealed class ProviderTrustSpecs(IamDoor door) : IClassFixture<IamDoor>
     };
 
     private static X509Certificate2 Issue(
-        string name, X509Certificate2? issuer, bool isCa = false, int days = 1, string host = "127.0.0.1", string usage = "1.3.6.1.5.5.7.3.1")
+        string name, X509Certificate2? issuer, bool isCa = false, int days = 1,
+        string host = "127.0.0.1", string usage = "1.3.6.1.5.5.7.3.1")
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         using ECDsa? signer = issuer?.GetECDsaPrivateKey();

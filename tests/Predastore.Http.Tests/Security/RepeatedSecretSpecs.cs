@@ -33,8 +33,10 @@ public sealed class RepeatedSecretSpecs
         {
             "header" => (call with { Headers = [(name, Secret)] }).Head,
             "presigned" => (call with { Proof = Proof.Query, Query = [pair] }).Head,
-            "header of version 2" => $"GET /bucket/key HTTP/1.1\r\nDate: {call.Time:r}\r\n{name}: {Secret}\r\nAuthorization: AWS {id}:AAAA",
-            _ => $"GET /bucket/key?AWSAccessKeyId={id}&Expires={call.Time.ToUnixTimeSeconds() + 600}&Signature=AAAA&{pair} HTTP/1.1",
+            "header of version 2"
+                => $"GET /bucket/key HTTP/1.1\r\nDate: {call.Time:r}\r\n{name}: {Secret}\r\nAuthorization: AWS {id}:AAAA",
+            _ => $"GET /bucket/key?AWSAccessKeyId={id}&Expires={call.Time.ToUnixTimeSeconds() + 600}"
+                + $"&Signature=AAAA&{pair} HTTP/1.1",
         };
         string[] lines = head.Split("\r\n", StringSplitOptions.RemoveEmptyEntries);
         var headers = new HeaderDictionary();

@@ -60,7 +60,8 @@ public sealed class WireDoor : IAsyncDisposable
     public S3Call Call(string method, string path, byte[]? body = null) => new(Plain, method, path, body ?? []) { Key = Main };
 
     public static async Task<WireDoor> StartAsync(
-        S3Limits? limits = null, bool strictRegion = false, WireDoor? beside = null, TimeProvider? time = null, VaultSettings? vault = null,
+        S3Limits? limits = null, bool strictRegion = false, WireDoor? beside = null, TimeProvider? time = null,
+        VaultSettings? vault = null,
         Func<S3EndpointOptions, S3EndpointOptions>? change = null)
     {
         using DevelopmentCa ca = DevelopmentCa.Create("test");

@@ -8,12 +8,14 @@ namespace Predastore.Host.Commands.Admin.Identities;
 /// <summary><c>s3d admin provider</c>: the OpenID Connect providers whose tokens may assume roles.</summary>
 internal static class ProviderCommands
 {
-    private static readonly (string Title, string List)[] Lists = [("Client id", "ClientIDList"), ("Thumbprint", "ThumbprintList"), ("CA", "CaList")];
+    private static readonly (string Title, string List)[] Lists =
+        [("Client id", "ClientIDList"), ("Thumbprint", "ThumbprintList"), ("CA", "CaList")];
 
-    public static Command Create(CommandContext context) => new("provider", "OpenID Connect providers, whose tokens may assume roles.")
+    public static Command Create(CommandContext context) => new("provider", "The OpenID Connect providers of an account.")
     {
-        Make("list", "List providers.", "ListOpenIDConnectProviders", [], Table("OpenIDConnectProviderList", ("ARN", "Arn"))).Create(context),
-        Make("show", "Show the client ids of a provider, and which certificates it may have.", "GetOpenIDConnectProvider", [Arn()], Show)
+        Make("list", "List providers.", "ListOpenIDConnectProviders", [],
+            Table("OpenIDConnectProviderList", ("ARN", "Arn"))).Create(context),
+        Make("show", "Show the client ids, thumbprints and CA of a provider.", "GetOpenIDConnectProvider", [Arn()], Show)
             .Create(context),
         Make("add", "Add a provider.", "CreateOpenIDConnectProvider",
             [
@@ -21,7 +23,8 @@ internal static class ProviderCommands
                 (Several("--client-id", "A client whose tokens count.", "ID"), "ClientIDList"),
                 Ca("The CA of its certificate. Without it, the authorities of the system count."),
             ],
-            (console, result) => console.MarkupLineInterpolated($"{result["OpenIDConnectProviderArn"]?.ToString()}")).Create(context),
+            (console, result) => console.MarkupLineInterpolated($"{result["OpenIDConnectProviderArn"]?.ToString()}"))
+            .Create(context),
         Make("set-ca", "Name the CA of a provider's certificate.", "UpdateOpenIDConnectProviderCa",
             [Arn(), Ca("The CA. Without it, the provider has none, and the authorities of the system count again.")],
             Done("It applies from the next token on.")).Create(context),
@@ -29,9 +32,11 @@ internal static class ProviderCommands
             Done("The provider is removed.")).Create(context),
     };
 
-    private static (Option, string) Arn() => (Needed("--arn", "The provider, as 'provider list' shows it.", "ARN"), "OpenIDConnectProviderArn");
+    private static (Option, string) Arn()
+        => (Needed("--arn", "The provider, as 'provider list' shows it.", "ARN"), "OpenIDConnectProviderArn");
 
-    private static (Option, string) Ca(string description) => (new Option<FileInfo>("--ca") { Description = description, HelpName = "FILE" }, "Ca");
+    private static (Option, string) Ca(string description)
+        => (new Option<FileInfo>("--ca") { Description = description, HelpName = "FILE" }, "Ca");
 
     private static void Show(IAnsiConsole console, JsonObject result)
     {

@@ -61,7 +61,9 @@ export function copyField(label, value) {
     button('Copy', copy, { picture: 'copy', ariaLabel: `Copy the ${label.toLowerCase()}` }));
 }
 
-const option = choice => (Array.isArray(choice) ? el('option', { value: choice[0] }, choice[1]) : el('option', { value: choice }, choice));
+const option = choice => (Array.isArray(choice)
+  ? el('option', { value: choice[0] }, choice[1])
+  : el('option', { value: choice }, choice));
 
 // Does not use `disabled`, because a disabled button loses the focus.
 async function busy(element, work) {
