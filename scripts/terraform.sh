@@ -28,7 +28,8 @@ tidy() {
 }
 trap tidy EXIT
 "$ROOT/scripts/start.sh" -w "$CLUSTER" > /dev/null
-s3d admin events set --name hook --kind webhook --address "http://$NET.1:9464/" --config "$CONFIG" --tls-ca "$DIR/ca.pem"
+# A notification needs a target. Nobody reads its events, so it is a closed port of the first node.
+s3d admin events set --name hook --kind webhook --address "http://$NET.1:9/" --skip-test --config "$CONFIG" --tls-ca "$DIR/ca.pem"
 
 cp "$ROOT/tests/terraform/main.tf" "$work"
 echo "$NET.1 $DOMAIN" {"$ACCOUNT",site,logs,vault}".$DOMAIN" > "$work/hosts"
