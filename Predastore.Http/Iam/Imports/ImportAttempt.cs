@@ -117,6 +117,11 @@ internal sealed class ImportAttempt(IamCall call, bool dryRun, bool replace)
             (IdentityRow row, _) = KeyActions.New(call, new IdentityRow { Id = owner }, item.Name, item.Secret);
             (row.Inactive, row.ExpiresMs, row.Document, row.Description) = (item.Inactive, expires, policy, item.Description);
             row.CreatedMs = old?.CreatedMs ?? row.CreatedMs;
+
+            // A key that works again must not bring back the sessions from before it was disabled.
+            row.SessionsFromMs = old?.SessionsFromMs ?? 0;
+            if (old is not null && row.Inactive && call.Identities.Store.FeatureLevel >= Feature.SessionFacts)
+                SessionGrounds.End(row, call.NowMs);
             return row;
         });
 

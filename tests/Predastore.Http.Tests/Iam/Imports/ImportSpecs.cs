@@ -120,6 +120,22 @@ public sealed class ImportSpecs(IamDoor door) : IClassFixture<IamDoor>, IDisposa
     }
 
     [Fact]
+    public async Task Key_that_an_import_disabled_should_not_get_its_sessions_back()
+    {
+        var key = new ImportedKey { Name = "six-key", Secret = "secret of six-key" };
+        await ImportAsync(new ImportRequest { Items = [key] });
+        var signer = new AccessKey(key.Name, key.Secret, WireDoor.Main.Account);
+        AccessKey session = door.Session(await door.SendAsync(signer, "GetSessionToken"));
+        Assert.Equal("200", await door.S3Async(session, "GET", "/"));
+
+        await ImportAsync(new ImportRequest { Items = [key with { Inactive = true }], Replace = true });
+        await ImportAsync(new ImportRequest { Items = [key], Replace = true });
+
+        Assert.Equal("200", await door.S3Async(signer, "GET", "/"));
+        Assert.StartsWith("40", await door.S3Async(session, "GET", "/"), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Import_larger_than_a_command_should_be_done_in_parts()
     {
         string text = $$"""{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":"s3:GetObject","Resource":"arn:aws:s3:::{{new string('x', 18_000)}}"}]}""";
