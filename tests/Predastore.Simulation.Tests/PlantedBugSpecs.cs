@@ -8,15 +8,17 @@ using Xunit.Abstractions;
 namespace Predastore.Simulation.Tests;
 
 /// <summary>
-/// Every planted bug is found: here by the seed that found it, and with <c>PREDA_HUNT=1</c> by whichever seed of PREDA_SEEDS is the
-/// first, and finds nothing without the bug. A simulation that does not find them proves nothing.
+/// Every planted bug is found: here from the seed that found it onward, and with <c>PREDA_HUNT=1</c> by whichever seed of
+/// PREDA_SEEDS is the first, and finds nothing without the bug. A simulation that does not find them proves nothing.
 /// </summary>
 [Collection("seeds")]
 public sealed class PlantedBugSpecs(ITestOutputHelper output)
 {
     private const int HuntSecondsMax = 1_200;
 
-    /// <summary>Seeds of a bug without a seed of its own: one that nearly every run meets.</summary>
+    /// <summary>
+    /// Seeds that are tried for one bug. Any change of timing in the simulated code moves the seed that finds it.
+    /// </summary>
     private const ulong SearchMax = 2_000;
 
     /// <summary>Bug and the seed that finds it; on a hunt, every bug there is.</summary>
@@ -45,10 +47,11 @@ public sealed class PlantedBugSpecs(ITestOutputHelper output)
         string? found = null;
         SeedRunner.Run(() =>
         {
-            for (ulong at = seed == 0 ? 1 : seed; found is null && at <= (seed == 0 ? SearchMax : seed); at++)
-                found = Find(bug, at);
+            for (ulong at = Math.Max(seed, 1); found is null && at <= seed + SearchMax; at++)
+                found = Find(bug, at) is { } what ? $"{bug} is found by seed {at}: {what}" : null;
         });
-        Assert.True(found is not null, $"{bug} is not found by seed {seed} any more: look for another one with scripts/simulate.sh --planted");
+        Assert.True(found is not null,
+            $"{bug} is not found from seed {seed} on: look for another one with scripts/simulate.sh --planted");
         output.WriteLine(found);
     }
 

@@ -31,6 +31,8 @@ public sealed class GoldenClusterSpecs(ITestOutputHelper output)
                 Assert.Equal(expected, await ClusterPicture.TakeAsync(cluster.Client(node)));
             if (GoldenLevelTwo.IsIn(expected))
                 await GoldenLevelTwo.CheckAsync(cluster);
+            if (GoldenLevelThree.IsIn(expected))
+                await GoldenLevelThree.CheckAsync(cluster);
 
             // It goes on with what was under way: an open upload ends, shards that a dead node missed are rebuilt, garbage goes.
             AmazonS3Client s3 = cluster.Client(2);
@@ -48,6 +50,9 @@ public sealed class GoldenClusterSpecs(ITestOutputHelper output)
             // After the upgrade the old data gets its usage rows, without anybody asking.
             var admin = new ClusterAdmin(cluster);
             await admin.FinishUpgradeAsync();
+            if (!GoldenLevelThree.IsIn(expected))
+                Assert.Contains("admin upgrade/finish", await new Administrator(cluster).AdminAsync("audit", "--json"),
+                    StringComparison.Ordinal);
             output.WriteLine($"{Assert.Single((await admin.CheckUsageAsync()).Accounts)}");
         });
     }
@@ -61,8 +66,11 @@ public sealed class GoldenClusterSpecs(ITestOutputHelper output)
         await using S3Cluster cluster = await S3Cluster.StartAsync(ClusterShape.Three, output);
         await cluster.RunAsync(async () =>
         {
-            if ((await cluster.StatusAsync()).Nodes[0].LevelMax >= 2)
+            uint? level = (await cluster.StatusAsync()).Nodes[0].LevelMax;
+            if (level >= 2)
                 await GoldenLevelTwo.FillAsync(cluster);
+            if (level >= 3)
+                await GoldenLevelThree.FillAsync(cluster);
             await GoldenWorkload.FillAsync(cluster);
             IReadOnlyList<string> picture = await ClusterPicture.TakeAsync(cluster.Client(1));
             Assert.All(await Task.WhenAll(cluster.Process(1).TerminateAsync(), cluster.Process(2).TerminateAsync()), code => Assert.Equal(0, code));

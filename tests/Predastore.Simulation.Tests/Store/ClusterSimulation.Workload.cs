@@ -258,9 +258,16 @@ internal sealed partial class ClusterSimulation
     {
         long start = Clock.Now;
         BucketRow row = await BucketAsync(gate, bucket);
-        CommandResult created = await gate.Store.ExecuteAsync(
-            new Command { CreateUpload = new CreateUpload { Bucket = bucket, BucketId = row.Id, Upload = new UploadRow { Key = key, Owner = "o" } } },
-            CancellationToken.None);
+        var upload = new UploadRow { Key = key, Owner = "o" };
+        var create = new Command { CreateUpload = new CreateUpload { Bucket = bucket, BucketId = row.Id, Upload = upload } };
+
+        // Where an audit row is stored depends on its kind and on the level at its entry. All replicas must still get the same
+        // rows.
+        if (gate.Store.FeatureLevel >= Feature.Audit)
+            create.Audit = new AuditRow { Who = start % 2 == 0 ? AuditRow.Administrator("key") : "o" };
+        if (gate.Store.FeatureLevel >= Feature.UploadHeaders)
+            upload.FirstHeaders = new FirstHeaders();
+        CommandResult created = await gate.Store.ExecuteAsync(create, CancellationToken.None);
         if (created.Code != ResultCode.ResultOk)
             return;
         var complete = new CompleteUpload { Bucket = bucket, Key = key, UploadId = created.UploadId, PartBytesMin = 1 };

@@ -1,0 +1,87 @@
+using Google.Protobuf;
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Tests.Metadata;
+
+namespace Predastore.Actors.Tests.Golden;
+
+/// <summary>
+/// Goes on where <see cref="EveryCommand"/> ends, with all that feature level 3 adds to commands and to their rules.
+/// </summary>
+public sealed class LevelThreeGoldenLogWriter
+{
+    private const string Bucket = "third", Account = "000000000001", User = "arn:aws:iam::000000000001:user/ann";
+
+    [Fact]
+    public void Commands_of_level_3_should_be_applied()
+    {
+        using var bench = new Bench();
+        EveryCommand.Run(bench);
+        Run(bench, new Command { RaiseLevel = new RaiseLevel { Level = 2 } });
+        Run(bench, new Command { CreateBucket = new CreateBucket { Name = Bucket, Owner = Account }, Audit = By(User) });
+        Run(bench, new Command { RaiseLevel = new RaiseLevel { Level = 3 }, Audit = By(AuditRow.Administrator("key")) });
+        Buckets(bench);
+        Identities(bench);
+
+        // The disk that EveryCommand has replaced comes back.
+        Command disk = Bench.Register(1, "disk 1", empty: false);
+        (disk.RegisterStorage.LevelMin, disk.RegisterStorage.LevelMax) = (1, 3);
+        Run(bench, disk);
+
+        if (Environment.GetEnvironmentVariable("GOLDEN_LOGS") is { } folder)
+            new GoldenLog(GoldenLog.HashOf(bench.Store), bench.Log).Write(Path.Combine(folder, "level-3.log.gz"));
+    }
+
+    private static void Buckets(Bench bench)
+    {
+        BucketRow bucket = bench.Ask(new Query { GetBucket = new GetBucket { Name = Bucket } }).Bucket;
+        Run(bench, new Command { PutTarget = new TargetRow { Name = "hook", BytesMax = 1 << 20, DaysMax = 30 } });
+        var rule = new NotificationRule
+        {
+            Target = "hook", Arn = "arn:minio:sqs::hook:webhook", Events = { "ObjectCreated:*" }, MinioForm = true,
+        };
+        var update = new UpdateBucket
+        {
+            Name = Bucket,
+            IfGeneration = bucket.Generation,
+            PutDocuments = { ["mfaDeleteOff"] = ByteString.Empty },
+            Notifications = new() { Rules = { rule } },
+        };
+        Run(bench, new Command { UpdateBucket = update, Audit = By(User) });
+        Run(bench, new Command { UpdateBucket = update, Audit = By(User) }, ResultCode.ResultConflict);
+
+        Command put = bench.PutCommand(bucket, "key");
+        put.PutVersion.Version.Attributes =
+            new Attributes { ContentType = "text/plain", UserMetadata = { new Pair { Name = "m", Value = "1" } } };
+        Run(bench, put);
+        Run(bench, new Command { UpdateVersion = new UpdateVersion { Bucket = Bucket, Key = "key", SetTags = true } });
+        var acl = new UpdateVersion { Bucket = Bucket, Key = "key", Acl = "private" };
+        Run(bench, new Command { UpdateVersion = acl, Audit = By(User) });
+        Assert.Equal(
+            2, bench.Ask(new Query { ListEvents = new ListEvents { Target = "hook" } }).Events.Count(row => row.MinioForm));
+
+        var headers = new FirstHeaders { Items = { new Pair { Name = "x-amz-acl", Value = "private" } } };
+        var upload = new UploadRow { Key = "parts", FirstHeaders = headers };
+        Run(bench, new Command { CreateUpload = new CreateUpload { Bucket = Bucket, BucketId = bucket.Id, Upload = upload } });
+    }
+
+    private static void Identities(Bench bench)
+    {
+        IdentityRow[] rows =
+        [
+            new() { Kind = IdentityType.IdentityProvider, Id = "provider", Folded = "provider", Ca = Bench.Bytes("a CA") },
+            new() { Kind = IdentityType.IdentityKey, Id = "AKIAKEY", Folded = "ann/AKIAKEY", SessionsFromMs = bench.NowMs },
+            new() { Kind = IdentityType.IdentitySettings, Id = Account, Folded = Account, SessionsFromMs = bench.NowMs },
+        ];
+        var change = new ChangeIdentities { Account = Account, Puts = { rows }, Audit = By(User) };
+        Run(bench, new Command { ChangeIdentities = change });
+    }
+
+    private static AuditRow By(string who) => new() { Who = who, Action = "Change" };
+
+    private static void Run(Bench bench, Command command, ResultCode expected = ResultCode.ResultOk)
+    {
+        command.FeatureLevel = CommandLevel.Of(command);
+        CommandResult result = bench.Execute(command);
+        Assert.True(result.Code == expected, $"{command.OpCase}: {result.Code} {result.Message}");
+    }
+}
