@@ -25,14 +25,17 @@ public sealed partial class FailingCalls : IDisposable
     /// <param name="call">Name of the system call.</param>
     /// <param name="log">Where strace writes.</param>
     /// <param name="files">The only files on which it fails; none means all.</param>
-    public static async Task<FailingCalls> AttachAsync(int pid, string call, string log, IEnumerable<string> files)
+    /// <param name="fault">What happens to the call, in the words of strace.</param>
+    public static async Task<FailingCalls> AttachAsync(
+        int pid, string call, string log, IEnumerable<string> files, string fault = "error=EIO")
     {
         Process? strace = null;
         try
         {
             strace = Process.Start(new ProcessStartInfo(
                 "strace",
-                ["-f", "-q", "-y", "-p", $"{pid}", "-e", $"trace={call}", "-e", $"inject={call}:error=EIO", "-o", log, .. files.SelectMany(file => new[] { "-P", file })])
+                ["-f", "-q", "-y", "-p", $"{pid}", "-e", $"trace={call}", "-e", $"inject={call}:{fault}", "-o", log,
+                    .. files.SelectMany(file => new[] { "-P", file })])
             {
                 RedirectStandardError = true,
             });

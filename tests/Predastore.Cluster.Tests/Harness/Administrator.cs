@@ -40,15 +40,22 @@ internal sealed class Administrator(S3Cluster cluster)
 
     public Task<string> AdminAsync(params string[] verb) => RunAsync(["admin", .. verb, .. Target]);
 
-    public async Task ChangeMasterKeyAsync()
+    /// <summary>Puts a new master key in force, and returns its file.</summary>
+    public async Task<string> UseNewMasterKeyAsync()
     {
         string key = cluster.Files.KeyFile, next = cluster.Files["new.key"];
         string id = (await RunAsync("keygen", "--out", next)).Split([' ', '\n', '(', ')', '.', ',', ';', ':']).First(word => word.Length == 16 && word.All(char.IsAsciiHexDigit));
         Replace(key, [.. File.ReadAllBytes(key), .. File.ReadAllBytes(next)]);
         await S3Cluster.WaitUntilAsync(async () => (await TryAsync(["admin", "master-key", "use", "--key", id, .. Target])).ExitCode == 0, Limit, "all nodes have the new key");
+        return next;
+    }
+
+    public async Task ChangeMasterKeyAsync()
+    {
+        string next = await UseNewMasterKeyAsync();
         await S3Cluster.WaitUntilAsync(
             async () => (await cluster.TryStatusAsync())?.MasterKeys?.Keys.Any(one => one.State == "retired") == true, Limit, "the old key is not needed any more");
-        Replace(key, File.ReadAllBytes(next));
+        Replace(cluster.Files.KeyFile, File.ReadAllBytes(next));
     }
 
     /// <summary>What <c>s3d restore</c> says comes next, after node 1 has got the metadata.</summary>

@@ -1,0 +1,162 @@
+using System.Text.Json;
+using Predastore.Cluster.Tests.Events;
+using Predastore.Cluster.Tests.Harness;
+using Predastore.Host.Admin;
+using Predastore.Host.Config;
+using Predastore.Http.Admin.Events;
+using Predastore.Http.Admin.Identities;
+using Xunit.Abstractions;
+
+namespace Predastore.Cluster.Tests;
+
+/// <summary>
+/// Walks the admin actions of a real node: each one that changes something is run here, and must leave a row in the audit.
+/// </summary>
+public sealed class AuditSpecs(ITestOutputHelper output)
+{
+    private const string Bucket = "audited";
+
+    private static readonly string[] Elsewhere =
+    [
+        // It sends an event, and changes nothing.
+        "events/test",
+
+        // A new cluster has nothing to finish. GoldenClusterSpecs looks for this row.
+        "upgrade/finish",
+
+        // It is made of the steps of add, remove and promote.
+        "replica/replace",
+
+        // The ring lets go of a disk only after every session has reported. Its command gets its row like that of storage/drain.
+        "storage/remove",
+    ];
+
+    [Fact]
+    public async Task Every_admin_action_that_changes_something_should_leave_a_row()
+    {
+        await using S3Cluster cluster = await S3Cluster.StartAsync(ClusterShape.Three with { DisksPerNode = 2 }, output);
+        await cluster.RunAsync(async () =>
+        {
+            var admin = new Administrator(cluster);
+            await cluster.Client().PutBucketAsync(Bucket);
+            await new ClusterAdmin(cluster).UsageAsync();
+            (string Action, string Row, Func<Task> Run)[] steps = [.. Settings(cluster, admin), .. Members(cluster, admin)];
+            Assert.Empty((await ChangingActionsAsync(cluster)).Except(steps.Select(step => step.Action)).Except(Elsewhere));
+
+            List<string> missing = [];
+            foreach ((string action, string row, Func<Task> run) in steps)
+            {
+                AuditEntry? last = (await PageAsync(admin, "--limit", "1")).Entries.SingleOrDefault();
+                await run();
+                if (!(await PageAsync(admin)).Entries.TakeWhile(entry => entry != last).Any(entry
+                    => $"{entry.Action} {entry.Target}".Contains(row, StringComparison.Ordinal)
+                    && entry is { Who: $"administrator {ClusterFolder.AccessKeyId}", From.Length: > 0, RequestId.Length: > 0 }))
+                    missing.Add($"{action}: {row}");
+            }
+
+            output.WriteLine(await admin.AdminAsync("audit"));
+            Assert.True(missing.Count == 0, $"no row for\n{string.Join('\n', missing)}");
+            List<AuditEntry> paged = [];
+            for (ulong? before = 0; before is not null;)
+            {
+                AuditAnswer page = await PageAsync(admin, "--limit", "7", "--before", $"{before}");
+                paged.AddRange(page.Entries);
+                before = page.Next;
+            }
+
+            Assert.Equal((await PageAsync(admin, "--limit", "1000")).Entries, paged);
+        });
+    }
+
+    private static IEnumerable<(string, string, Func<Task>)> Settings(S3Cluster cluster, Administrator admin)
+    {
+        string policy = cluster.Files["policy.json"];
+        File.WriteAllText(policy, """
+            {"Statement": [{"Effect": "Allow", "Principal": "*", "Action": "s3:GetObject", "Resource": "arn:aws:s3:::audited/*"}]}
+            """);
+        var target = new TargetChange(new EventTarget("hook", "webhook", $"http://{cluster.Host(1)}:1/"), SkipTest: true);
+        var events = new ClusterAdmin(cluster);
+        yield return ("identity/change", "AddUser", Type(admin, "user add --name ann"));
+        yield return ("identity/change", $"bucket {Bucket}", Type(admin, $"limit bucket --name {Bucket} --requests 900"));
+        yield return ("identity/import", "new bucket imported", () => new AdminClient(TimeProvider.System).RunAsync(
+            TargetOf(cluster), "identity/import", changes: true,
+                new ImportRequest { Items = [new ImportedBucket { Name = "imported" }] },
+            IdentityAdminJson.Default.ImportRequest, IdentityAdminJson.Default.ImportAnswer, AdminClient.ActionTimeout, default));
+        yield return ("bucket/policy", "PutBucketPolicy",
+            () => admin.AdminAsync("bucket-policy", "set", "--bucket", Bucket, "--file", policy));
+        yield return ("bucket/policy", "DeleteBucketPolicy", Type(admin, $"bucket-policy remove --bucket {Bucket}"));
+        yield return ("quota/set", "SetQuota", Type(admin, $"quota set --bucket {Bucket} --objects 9"));
+        yield return ("events/set", "SetEventTarget", () => events.SetAsync(target));
+        yield return ("events/resend", "ResendEvents", Type(admin, "events resend --name hook"));
+        yield return ("events/skip", "SkipEvents", SkipAsync);
+        yield return ("events/remove", "RemoveEventTarget", Type(admin, "events remove --name hook --force"));
+        yield return ("master-key/use", "admin master-key/use master key", async () => await admin.UseNewMasterKeyAsync());
+
+        async Task SkipAsync()
+        {
+            await events.NotifyAsync(Bucket, "hook");
+            await admin.AdminAsync("events", "skip", "--name", "hook", "--through", "1");
+        }
+    }
+
+    private static IEnumerable<(string, string, Func<Task>)> Members(S3Cluster cluster, Administrator admin)
+    {
+        yield return ("storage/scrub", "admin storage/scrub", Type(admin, "storage scrub --id 1"));
+        yield return ("storage/drain", "admin storage/drain ids=101", Type(admin, "storage drain --id 101"));
+        yield return (
+            "storage/replace", "admin storage/replace old=102 by=101", Type(admin, "storage replace --id 102 --by 101"));
+        yield return ("storage/add", "admin storage/add ids=102", Type(admin, "storage add --id 102"));
+        yield return ("replica/remove", "admin replica/remove node=3", Type(admin, "replica remove --node 3 --fewer"));
+        yield return ("replica/add", "admin replica/add node=3", AddAsync);
+        yield return ("replica/promote", "admin replica/promote node=3", Type(admin, "replica promote --node 3"));
+        yield return ("node/add", "admin node/add node=2", AddNodeAsync);
+
+        // It is not waited for, and so ends with the code for a change that is under way.
+        yield return ("node/remove", "admin node/remove node=3",
+            () => admin.TryAsync(["admin", "node", "remove", "--node", "3", "--fewer", "--timeout", "0", .. admin.Target]));
+
+        async Task AddAsync()
+        {
+            await cluster.KillAsync(3);
+            Directory.Delete(cluster.Files.DbFolder(3), recursive: true);
+            cluster.StartNode(3, "--new-replica");
+            await cluster.WaitReadyAsync(3);
+            await admin.AdminAsync("replica", "add", "--node", "3");
+        }
+
+        async Task AddNodeAsync()
+        {
+            await admin.AdminAsync("storage", "drain", "--id", "102");
+            await admin.AdminAsync("node", "add", "--node", "2");
+        }
+    }
+
+    private static Func<Task> Type(Administrator admin, string words) => () => admin.AdminAsync(words.Split(' '));
+
+    private static async Task<AuditAnswer> PageAsync(Administrator admin, params string[] flags)
+        => JsonSerializer.Deserialize(
+            await admin.AdminAsync(["audit", "--json", .. flags]), IdentityAdminJson.Default.AuditAnswer)!;
+
+    private static StatusTarget TargetOf(S3Cluster cluster)
+        => StatusTarget.Resolve(ClusterFile.Load(cluster.Files.ConfigFile), null, cluster.Files.CaFile, _ => null);
+
+    // A node names its actions when it is asked for an unknown one, and says which methods each one takes.
+    private static async Task<string[]> ChangingActionsAsync(S3Cluster cluster)
+    {
+        HttpClient http = cluster.Http();
+        string[] all = (await RefusalAsync("none")).Split(": ")[^1].TrimEnd('.').Split(", ");
+        string[] refusals = await Task.WhenAll(all.Select(RefusalAsync));
+        string[] changing = [.. all.Where((_, at) => refusals[at].EndsWith("with POST.", StringComparison.Ordinal))];
+        Assert.Contains("storage/drain", changing);
+        return changing;
+
+        async Task<string> RefusalAsync(string action)
+        {
+            using var request = new HttpRequestMessage(HttpMethod.Put, new Uri(cluster.Endpoint(1), "/_/admin/" + action));
+            RequestSigner.Sign(request, ClusterFolder.AccessKeyId, ClusterFolder.SecretAccessKey, ClusterFolder.Region,
+                DateTimeOffset.UtcNow, []);
+            using HttpResponseMessage response = await http.SendAsync(request);
+            return AdminClient.MessageOf(await response.Content.ReadAsByteArrayAsync())!;
+        }
+    }
+}

@@ -1,0 +1,47 @@
+using Predastore.Cluster.Tests.Harness;
+using Predastore.Host.Config;
+using Predastore.Host.Monitoring;
+using Xunit.Abstractions;
+
+namespace Predastore.Cluster.Tests;
+
+public sealed class BackgroundJobSpecs(ITestOutputHelper output)
+{
+    private const string Job = "boot count of the metadata replica";
+
+    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
+
+    [Fact]
+    public async Task Failing_job_should_show_in_log_status_and_metrics_and_go_on_once_it_can()
+    {
+        var shape = new ClusterShape(1, 2, 1)
+        {
+            DisksPerNode = 3, Hocon = "predastore.count-interval = 300ms", MoreToml = "[metrics]",
+        };
+        await using S3Cluster cluster = await S3Cluster.StartAsync(shape, output);
+        await cluster.RunAsync(async () =>
+        {
+            // The node writes its new identity file under this name first, and a folder is in the way.
+            string obstacle = ClusterFolder.Identity(cluster.Files.DbFolder(1)) + ".new";
+            await S3Cluster.WaitUntilAsync(() => Task.FromResult(TryCreate(obstacle)), Limit, "a moment between two counts");
+
+            await S3Cluster.WaitUntilAsync(WarnsAsync, Limit, "a warning of the job");
+            Assert.True(cluster.Files.HasLogged(1, $"The {Job} failed"));
+            Assert.Matches($"predastore_job_failing{{.*{Job}.*}} 1", await MetricsAsync());
+
+            Directory.Delete(obstacle);
+            await S3Cluster.WaitUntilAsync(async () => !await WarnsAsync(), Limit, "the end of the warning");
+            Assert.Matches($"predastore_job_faults_total{{.*{Job}.*}} [1-9]", await MetricsAsync());
+        });
+
+        async Task<bool> WarnsAsync()
+            => (await cluster.StatusAsync())
+                .Warnings.Any(warning => warning.StartsWith($"Node 1: the {Job} fails", StringComparison.Ordinal));
+
+        Task<string> MetricsAsync()
+            => cluster.Http()
+                .GetStringAsync(MetricsAddress.Pages(ClusterFile.Load(cluster.Files.ConfigFile), _ => null).Single());
+    }
+
+    private static bool TryCreate(string folder) => Record.Exception(() => Directory.CreateDirectory(folder)) is null;
+}

@@ -1,0 +1,67 @@
+using System.Diagnostics;
+using Amazon.S3;
+using Amazon.S3.Model;
+using Predastore.Cluster.Tests.Harness;
+using Xunit.Abstractions;
+
+namespace Predastore.Cluster.Tests.Chaos;
+
+/// <summary>A snapshot takes far longer than the leader needs to raise its boot count.</summary>
+[Collection(Alone.Name)]
+public sealed class SlowSnapshotSpecs(ITestOutputHelper output)
+{
+    private const string Bucket = "markers";
+    private const int Away = 3;
+
+    // Delete markers of long keys fill the log fastest. These are more than the 32 MiB after which it is cut.
+    private const int Batches = 50, KeysEach = 1_000, KeyChars = 1_000;
+
+    private static readonly TimeSpan Transfer = TimeSpan.FromSeconds(10), Limit = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan Frozen = TimeSpan.FromMilliseconds(990), Thawed = TimeSpan.FromMilliseconds(10);
+
+    [SkippableFact]
+    public async Task Snapshot_that_takes_ten_seconds_should_be_installed_at_the_first_try()
+    {
+        ChaosOptions.RequireLong();
+        await using S3Cluster cluster = await S3Cluster.StartAsync(
+            ClusterShape.Three with { Hocon = "predastore.count-interval = 300ms" }, output);
+        await cluster.RunAsync(async () =>
+        {
+            string state = Path.Combine(cluster.Files.DbFolder(Away), "state");
+            await cluster.KillAsync(Away);
+            await FillAsync(cluster.Client());
+            cluster.StartNode(Away);
+            await S3Cluster.WaitUntilAsync(() => Task.FromResult(Folders().Length > 1), Limit, "the beginning of the transfer");
+
+            for (long began = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(began) < Transfer;)
+            {
+                cluster.Process(Away).Freeze();
+                await Task.Delay(Frozen);
+                cluster.Process(Away).Thaw();
+                await Task.Delay(Thawed);
+            }
+
+            Assert.False(cluster.Files.HasLogged(Away, "by a received snapshot"), "the transfer was not slow");
+            await S3Cluster.WaitUntilAsync(
+                () => Task.FromResult(Folders() is not ["state-0", "state-1"]), Limit, "the end of the transfer");
+            Assert.Equal(["state-1"], Folders());
+            await cluster.WaitReadyAsync();
+
+            string[] Folders()
+                => [.. Directory.GetDirectories(state).Select(path => Path.GetFileName(path)).Order(StringComparer.Ordinal)];
+        });
+    }
+
+    private static async Task FillAsync(AmazonS3Client s3)
+    {
+        await s3.PutBucketAsync(Bucket);
+        await s3.PutBucketVersioningAsync(
+            new() { BucketName = Bucket, VersioningConfig = new() { Status = VersionStatus.Enabled } });
+        for (int batch = 0; batch < Batches; batch++)
+        {
+            IEnumerable<KeyVersion> keys = Enumerable.Range(batch * KeysEach, KeysEach)
+                .Select(n => new KeyVersion { Key = $"{n}".PadRight(KeyChars, 'k') });
+            await s3.DeleteObjectsAsync(new DeleteObjectsRequest { BucketName = Bucket, Quiet = true, Objects = [.. keys] });
+        }
+    }
+}

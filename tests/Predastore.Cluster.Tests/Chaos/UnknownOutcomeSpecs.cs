@@ -1,0 +1,59 @@
+using System.Text.Json.Nodes;
+using Predastore.Cluster.Tests.Events;
+using Predastore.Cluster.Tests.Harness;
+using Predastore.Host;
+using Predastore.Host.Admin;
+using Predastore.Host.Config;
+using Predastore.Http.Admin.Identities;
+using Xunit.Abstractions;
+
+namespace Predastore.Cluster.Tests.Chaos;
+
+/// <summary>The journal of the replica stalls for longer than a node waits for a command, while reads go on.</summary>
+[Collection(Alone.Name)]
+public sealed class UnknownOutcomeSpecs(ITestOutputHelper output)
+{
+    // A node waits 30 s. A second send would find the disk working again.
+    private static readonly TimeSpan Stall = TimeSpan.FromSeconds(40), Limit = TimeSpan.FromMinutes(2);
+
+    [SkippableFact]
+    public async Task New_key_with_an_unknown_outcome_should_be_reported_and_not_be_made_twice()
+    {
+        ChaosOptions.RequireLong();
+        await using S3Cluster cluster = await S3Cluster.StartAsync(new ClusterShape(1, 2, 1) { DisksPerNode = 3 }, output);
+        await cluster.RunAsync(async () =>
+        {
+            await cluster.Client().PutBucketAsync("any");
+            await new ClusterAdmin(cluster).UsageAsync();
+            await cluster.IdentityAsync("CreateUser", ("UserName", "ann"));
+            using FailingCalls stall = await FailingCalls.AttachAsync(
+                cluster.Process(1).Pid, "fdatasync", cluster.Files["strace.log"],
+                Directory.GetFiles(Path.Combine(cluster.Files.DbFolder(1), "journal"), "*.log"),
+                    $"delay_enter={Limit.TotalSeconds}s");
+
+            Task<Exception?> adding = Record.ExceptionAsync(() => AddKeyAsync(cluster));
+            await Task.WhenAny(adding, Task.Delay(Stall));
+            await stall.DetachAsync();
+            var error = await adding as StartupException;
+
+            await S3Cluster.WaitUntilAsync(async () => await KeysAsync(cluster) > 0, Limit, "the key that was in doubt");
+            Assert.Equal((ExitCode.Refused, 1), (error?.ExitCode, await KeysAsync(cluster)));
+            Assert.Contains("look at 's3d admin audit'", error!.Message, StringComparison.Ordinal);
+        });
+    }
+
+    // The node is named twice, so that the client has a next one to ask.
+    private static Task<IdentityAnswer> AddKeyAsync(S3Cluster cluster)
+    {
+        StatusTarget target = StatusTarget.Resolve(
+            ClusterFile.Load(cluster.Files.ConfigFile), null, cluster.Files.CaFile, _ => null);
+        var user = new Dictionary<string, string> { ["UserName"] = "ann" };
+        var call = new IdentityCall { Action = "CreateAccessKey", Parameters = user };
+        return new AdminClient(TimeProvider.System).RunAsync(
+            target with { Endpoints = [.. target.Endpoints, .. target.Endpoints] }, "identity/change", changes: true, call,
+            IdentityAdminJson.Default.IdentityCall, IdentityAdminJson.Default.IdentityAnswer, AdminClient.ActionTimeout, default);
+    }
+
+    private static async Task<int> KeysAsync(S3Cluster cluster)
+        => ((await cluster.IdentityAsync("ListAccessKeys", ("UserName", "ann")))["AccessKeyMetadata"] as JsonArray)?.Count ?? 0;
+}
