@@ -68,7 +68,9 @@ public sealed partial class ActorSystemKeeper : IHostedService, IAsyncDisposable
     /// <summary>True while <see cref="Current"/> is an Up member of its cluster. False: S3 answers 503.</summary>
     public bool IsUp => _isUp;
 
-    /// <summary>Ends when this keeper builds no more actor systems. If it is faulted, the node cannot join the cluster again.</summary>
+    /// <summary>
+    /// Ends when this keeper builds no more actor systems. If it is faulted, the node cannot join the cluster again.
+    /// </summary>
     public Task Ended => _watch;
 
     /// <summary>How many actor systems this node has had, the running one included.</summary>

@@ -5,8 +5,8 @@ using Microsoft.Extensions.Logging;
 namespace Predastore.Actors.Hosting;
 
 /// <summary>
-/// Runs the background work of a node that is no actor. A fault does not end a job: it is logged and counted, and the job counts as failing
-/// until it works again. Names read like "check of the clocks". Thread-safe.
+/// Runs the background work of a node that is no actor. A fault does not end a job: it is logged and counted, and the job counts
+/// as failing until it works again. Names read like "check of the clocks". Thread-safe.
 /// </summary>
 public sealed partial class BackgroundJobs(ILogger log, TimeProvider time)
 {
@@ -21,8 +21,9 @@ public sealed partial class BackgroundJobs(ILogger log, TimeProvider time)
     private readonly ConcurrentDictionary<string, State> _jobs = new(StringComparer.Ordinal);
 
     /// <summary>One sentence for each job that is failing.</summary>
-    public IEnumerable<string> Troubles => _jobs.Where(job => job.Value.Reason is not null).OrderBy(job => job.Key, StringComparer.Ordinal)
-        .Select(job => $"the {job.Key} fails, and is tried again: {job.Value.Reason}");
+    public IEnumerable<string> Troubles
+        => _jobs.Where(job => job.Value.Reason is not null).OrderBy(job => job.Key, StringComparer.Ordinal)
+            .Select(job => $"the {job.Key} fails, and is tried again: {job.Value.Reason}");
 
     /// <summary>Runs a round after each pause, until it is cancelled. Never throws.</summary>
     public async Task RepeatAsync(string name, TimeSpan pause, Func<Task> round, CancellationToken cancel)
@@ -32,7 +33,9 @@ public sealed partial class BackgroundJobs(ILogger log, TimeProvider time)
             await TryAsync(name, round, cancel).ConfigureAwait(false);
     }
 
-    /// <summary>Runs a loop, and starts it again after each fault, until it ends by itself or is cancelled. Never throws.</summary>
+    /// <summary>
+    /// Runs a loop, and starts it again after each fault, until it ends by itself or is cancelled. Never throws.
+    /// </summary>
     public async Task KeepAsync(string name, Func<Task> loop, CancellationToken cancel)
     {
         do
@@ -48,13 +51,15 @@ public sealed partial class BackgroundJobs(ILogger log, TimeProvider time)
     public void Observe(Meter meter)
     {
         meter.CreateObservableGauge(
-            "predastore.job.failing", () => Measure(job => job.Reason is null ? 0 : 1), null, "1 while a background job of this node fails.");
+            "predastore.job.failing", () => Measure(job => job.Reason is null ? 0 : 1), null,
+            "1 while a background job of this node fails.");
         meter.CreateObservableCounter(
             "predastore.job.faults", () => Measure(job => job.Faults), null, "Faults of a background job of this node.");
 
         // Prometheus keeps the label "job" for itself.
         IEnumerable<Measurement<long>> Measure(Func<State, long> value)
-            => _jobs.Select(job => new Measurement<long>(value(job.Value), new KeyValuePair<string, object?>("job_name", job.Key)));
+            => _jobs.Select(
+                job => new Measurement<long>(value(job.Value), new KeyValuePair<string, object?>("job_name", job.Key)));
     }
 
     private async Task<bool> TryAsync(string name, Func<Task> work, CancellationToken cancel)

@@ -1,6 +1,8 @@
 namespace Predastore.Actors.Metadata;
 
-/// <summary>Each kind of audit row is kept apart, so that no flood of one kind pushes out another. The numbers are in keys.</summary>
+/// <summary>
+/// Each kind of audit row is kept apart, so that no flood of one kind pushes out another. The numbers are in keys.
+/// </summary>
 public enum AuditKind
 {
     /// <summary>What administrators of the cluster changed.</summary>

@@ -1,8 +1,8 @@
 namespace Predastore.Actors.Metadata;
 
 /// <summary>
-/// One change that an administrator asked for. It flows with the calls that carry the change out, so every command that they propose gets
-/// an audit row, and whoever answers knows whether anything may have happened. Thread-safe.
+/// One change that an administrator asked for. It flows with the calls that carry the change out, so every command that they
+/// propose gets an audit row, and whoever answers knows whether anything may have happened. Thread-safe.
 /// </summary>
 public sealed class ChangeScope : IDisposable
 {

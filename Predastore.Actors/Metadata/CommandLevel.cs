@@ -38,19 +38,24 @@ public static class CommandLevel
     [
         From(2, update is not { Quota: null, Notifications: null, TestOrigin: null }),
         From(Feature.BucketGeneration, update.HasIfGeneration),
-        From(3, update.Notifications?.Rules.Any(rule => rule.MinioForm) == true),
+        From(Feature.MinioEvents, update.Notifications?.Rules.Any(rule => rule.MinioForm) == true),
         .. update.PutDocuments.Keys.Select(DocumentLevels.OfBucket),
     ]);
 
     private static uint Of(PutVersion put) => Highest(From(2, put is not { Origin: null, DecidedOn: null }), Of(put.Version));
 
     private static uint Of(CompleteUpload complete) => Highest(
-        [From(2, complete.Origin is not null), Of(complete.ExpectedChecksum), .. complete.Parts.Select(part => Of(part.Checksum))]);
+    [
+        From(2, complete.Origin is not null),
+        Of(complete.ExpectedChecksum),
+        .. complete.Parts.Select(part => Of(part.Checksum)),
+    ]);
 
     private static uint Of(IdentityRow row) => Highest(
     [
         From(Feature.ProviderCa, !row.Ca.IsEmpty),
-        From(Feature.SessionFacts, row is { SessionsFromMs: not 0, Kind: IdentityType.IdentityKey or IdentityType.IdentitySettings }),
+        From(Feature.SessionFacts,
+            row is { SessionsFromMs: not 0, Kind: IdentityType.IdentityKey or IdentityType.IdentitySettings }),
         .. row.Documents.Keys.Select(DocumentLevels.OfIdentity),
     ]);
 

@@ -3,8 +3,8 @@ using System.Collections.Frozen;
 namespace Predastore.Actors.Metadata;
 
 /// <summary>
-/// The feature level from which every node heeds a document of a bucket or an identity. An older replica would store any name, and its gate
-/// would then ignore the setting. So a new name gets the level of the release that brings it.
+/// The feature level from which every node heeds a document of a bucket or an identity. An older replica would store any name,
+/// and its gate would then ignore the setting. So a new name gets the level of the release that brings it.
 /// </summary>
 public static class DocumentLevels
 {
@@ -16,7 +16,7 @@ public static class DocumentLevels
         ["lifecycle"] = 2,
         ["lifecycleRules"] = 2,
         ["logging"] = 2,
-        ["mfaDeleteOff"] = 3,
+        ["mfaDeleteOff"] = Feature.MfaDeleteOff,
         ["ownershipControls"] = 2,
         ["policy"] = 2,
         ["policyLocksOutRoot"] = 2,

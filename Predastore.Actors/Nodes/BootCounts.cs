@@ -24,7 +24,8 @@ internal sealed class BootCounts(ClusterNodeSettings settings, IDisk disk, NodeD
         if (replica is not null)
         {
             counts = counts.Append(CountAsync(
-                jobs, "boot count of the metadata replica", () => registrar.RegisterAsync(replica, replica.Count(), cancel), end, cancel));
+                jobs, "boot count of the metadata replica",
+                () => registrar.RegisterAsync(replica, replica.Count(), cancel), end, cancel));
         }
 
         return Task.WhenAll(counts);

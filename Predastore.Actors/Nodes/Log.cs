@@ -38,9 +38,6 @@ internal static partial class Log
     [LoggerMessage(11, LogLevel.Warning, "{What}")]
     public static partial void OlderDisk(ILogger log, string what);
 
-    [LoggerMessage(12, LogLevel.Warning, "Could not raise the boot count in {Folder}; trying again: {Why}")]
-    public static partial void NotCounted(ILogger log, string folder, string why);
-
     [LoggerMessage(13, LogLevel.Warning, "{Why}")]
     public static partial void DiskRefused(ILogger log, string why);
 

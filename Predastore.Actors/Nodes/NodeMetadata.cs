@@ -58,7 +58,8 @@ internal sealed class NodeMetadata(IMetadata? local, Func<bool> localAnswers, IM
         }
     }
 
-    private async Task<CommandResult> ProposeAsync(ChangeScope change, Command command, TimeSpan timeout, CancellationToken cancel)
+    private async Task<CommandResult> ProposeAsync(
+        ChangeScope change, Command command, TimeSpan timeout, CancellationToken cancel)
     {
         // Ask for the level. This node's view of it may be seconds old, or missing just after a start.
         if (command is { Audit: null, ChangeIdentities: null }

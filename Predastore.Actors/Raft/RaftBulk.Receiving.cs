@@ -27,7 +27,9 @@ public sealed partial class RaftBulk
     }
 
     /// <summary>Takes a snapshot (kind 2), puts it beside the state and tells the replica where it is.</summary>
-    /// <exception cref="ShardException">It is not for this replica, from an old copy, damaged, or another one is being received.</exception>
+    /// <exception cref="ShardException">
+    /// It is not for this replica, from an old copy, damaged, or another one is being received.
+    /// </exception>
     public async ValueTask HandleSnapshotAsync(Stream input, Stream output, PeerIdentity peer, CancellationToken cancel)
     {
         RaftMessage message = await ReadHeadAsync(input, cancel).ConfigureAwait(false);

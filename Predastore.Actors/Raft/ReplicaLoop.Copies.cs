@@ -25,8 +25,8 @@ internal sealed partial class ReplicaLoop
         return message;
     }
 
-    // A snapshot carries the count from its beginning, which was checked then. Its sender has counted on since, so only the start of
-    // another process makes it outdated.
+    // A snapshot carries the count from its beginning, which was checked then. Its sender has counted on since, so only the start
+    // of another process makes it outdated.
     private bool WasSenderReplaced(RaftMessage snapshot)
         => NewestStartOf(ReplicaId.From(snapshot.From)).Process != snapshot.Process && IsOfAnotherCopy(snapshot);
 

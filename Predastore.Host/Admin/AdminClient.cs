@@ -148,8 +148,10 @@ internal sealed class AdminClient(TimeProvider time)
 
     // Version 0.2.0 answers 503 also if a change of identities has an unknown outcome. Only its words tell.
     private static bool IsInDoubt(string why)
-        => why.Contains("may still take effect", StringComparison.Ordinal) || why.Contains("may have taken effect", StringComparison.Ordinal);
+        => why.Contains("may still take effect", StringComparison.Ordinal)
+            || why.Contains("may have taken effect", StringComparison.Ordinal);
 
     private static StartupException InDoubt(Uri endpoint, string why) => new(
-        $"{endpoint.Authority}: {why}; the cluster may have carried out the request, so check before you repeat it", ExitCode.Refused);
+        $"{endpoint.Authority}: {why}; the cluster may have carried out the request, so check before you repeat it",
+        ExitCode.Refused);
 }

@@ -133,10 +133,13 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
             node.Reports.AddWarnings(() => running._door.VaultTrouble is { } trouble ? [trouble] : []);
             running._telemetry = await OpenMetricsAsync(options, meters, loggers, running._door, cancel);
             running._certificates = new CertificateWatch(options.Tls, trust, running._log, node.Jobs, options.IsDevelopment);
-            running._masterKeys = new MasterKeyWatch(options.MasterKeyFiles, node.Masters.Keys, running._log, node.Jobs, options.IsDevelopment);
+            running._masterKeys = new MasterKeyWatch(
+                options.MasterKeyFiles, node.Masters.Keys, running._log, node.Jobs, options.IsDevelopment);
             CancellationToken stopping = running._stopping.Token;
-            running._buckets = node.Jobs.KeepAsync("creation of the cluster file's buckets", () => running.MakeBucketsAsync(stopping), stopping);
-            running._leading = node.Jobs.KeepAsync("work of the leader", () => LeaderWork.RunAsync(options, node, meters, loggers, stopping), stopping);
+            running._buckets = node.Jobs.KeepAsync(
+                "creation of the cluster file's buckets", () => running.MakeBucketsAsync(stopping), stopping);
+            running._leading = node.Jobs.KeepAsync(
+                "work of the leader", () => LeaderWork.RunAsync(options, node, meters, loggers, stopping), stopping);
             return running;
         }
         catch (IOException error)

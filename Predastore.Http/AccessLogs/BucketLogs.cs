@@ -48,7 +48,8 @@ internal sealed partial class BucketLogs : IAsyncDisposable
     private long _dropped;
     private bool _isFull;
 
-    public BucketLogs(Func<LogBatch, CancellationToken, Task> write, TimeSpan deliverAfter, ILogger log, BackgroundJobs? jobs = null)
+    public BucketLogs(
+        Func<LogBatch, CancellationToken, Task> write, TimeSpan deliverAfter, ILogger log, BackgroundJobs? jobs = null)
     {
         (_write, _deliverAfter, _log) = (write, deliverAfter, log);
         jobs ??= new BackgroundJobs(log, TimeProvider.System);

@@ -18,7 +18,8 @@ public static class AdminAudit
         if (ChangeScope.Current is not { } change)
             return;
         change.NoteChange();
-        if (await store.QueryAsync(new Query { GetCluster = new GetCluster() }, cancel) is not { Cluster.FeatureLevel: >= Feature.Audit })
+        if (await store.QueryAsync(new Query { GetCluster = new GetCluster() }, cancel)
+            is not { Cluster.FeatureLevel: >= Feature.Audit })
             return;
 
         // This command collects nothing. It only carries the row, and every replica that knows the audit can apply it.

@@ -3,8 +3,8 @@ using Predastore.Actors.Metadata;
 namespace Predastore.Http.Admin;
 
 /// <summary>
-/// What an admin action answers when the cluster fails under it. After 503 a client asks the next node, so a change gets that answer only
-/// if no part of it can have happened.
+/// What an admin action answers when the cluster fails under it. After 503 a client asks the next node, so a change gets that
+/// answer only if no part of it can have happened.
 /// </summary>
 internal static class AdminOutcome
 {
@@ -14,7 +14,8 @@ internal static class AdminOutcome
     public static AdminException? Of(Exception error, ChangeScope? change) => error switch
     {
         StoreException { Failure: StoreFailure.Unknown } when change is not null => Unknown(error),
-        StoreException or AdminException { Fault: AdminFault.Unavailable } when change is { MayHaveChanged: true } => Unknown(error),
+        StoreException or AdminException { Fault: AdminFault.Unavailable } when change is { MayHaveChanged: true }
+            => Unknown(error),
         StoreException { Failure: StoreFailure.Damaged } => new AdminException(AdminFault.Refused, error.Message),
         StoreException => new AdminException(AdminFault.Unavailable, $"The cluster cannot answer now: {error.Message}"),
         _ => null,

@@ -2,7 +2,9 @@ using Predastore.Actors.Metadata;
 
 namespace Predastore.Http.Admin;
 
-/// <summary>The metadata, for actions that need feature level 2. Below it every member throws <see cref="AdminException"/>.</summary>
+/// <summary>
+/// The metadata, for actions that need feature level 2. Below it every member throws <see cref="AdminException"/>.
+/// </summary>
 /// <param name="identities">Accounts, and the store.</param>
 /// <param name="feature">What older nodes do not know, in the plural.</param>
 internal sealed class AdminRows(Iam.Identities identities, string feature)
@@ -31,7 +33,10 @@ internal sealed class AdminRows(Iam.Identities identities, string feature)
     {
         if (identities.Store.FeatureLevel >= Iam.Identities.FromLevel)
             return await run();
-        string advice = identities.Hindrance is { } ask ? await ask(cancel) : "Finish the upgrade with 's3d admin upgrade finish'.";
-        throw new AdminException(AdminFault.Refused, $"The cluster is being upgraded, and its older nodes know no {feature}. {advice}");
+        string advice = identities.Hindrance is { } ask
+            ? await ask(cancel)
+            : "Finish the upgrade with 's3d admin upgrade finish'.";
+        throw new AdminException(
+            AdminFault.Refused, $"The cluster is being upgraded, and its older nodes know no {feature}. {advice}");
     }
 }

@@ -83,7 +83,8 @@ public sealed class S3Endpoint : IAsyncDisposable
         Keyrings? keyring = options.Accounts is not Identities stored ? null
             : new Keyrings(new StoredKeyring(stored), vault is null ? null : new VaultKeyring(vault, options.Time));
         var delivery = new LogDelivery(options.Store, options.Accounts, rules, keyring, options.Region, options.Time);
-        var logs = new BucketLogs(delivery.WriteAsync, options.LogsDeliverAfter, options.Loggers.CreateLogger<BucketLogs>(), jobs);
+        var logs = new BucketLogs(
+            delivery.WriteAsync, options.LogsDeliverAfter, options.Loggers.CreateLogger<BucketLogs>(), jobs);
         var metrics = new S3Metrics(options.Meters, options.AccessLog, logs);
         var pipeline = new RequestPipeline(options, new RequestWatch(metrics, options, new ServerLogs(logs, options.Accounts)), rules, keyring, keys);
         var console = new ConsoleDoor(pipeline.HandleAsync, options.Region, () => new Uri(app.Urls.First()).Port);

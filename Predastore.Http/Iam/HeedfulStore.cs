@@ -11,7 +11,8 @@ namespace Predastore.Http.Iam;
 /// <param name="heed">Is given every answer: it has the bucket, and says when identities last changed.</param>
 /// <param name="wrote">Is given every version that was written.</param>
 /// <param name="audit">Is given every command before it is proposed.</param>
-internal sealed class HeedfulStore(IObjectStore store, Func<QueryResult, ValueTask> heed, Action<VersionRow> wrote, Action<Command> audit)
+internal sealed class HeedfulStore(
+    IObjectStore store, Func<QueryResult, ValueTask> heed, Action<VersionRow> wrote, Action<Command> audit)
     : IObjectStore
 {
     /// <inheritdoc/>

@@ -75,37 +75,46 @@ public sealed class IdentityAdmin(Identities identities, string firstAccount, st
     }
 
     private static IamCaller CallerOf(AdminCaller admin, string account)
-        => new(PolicyPrincipal.Root(account), account, AuditRow.Administrator(admin.KeyId), admin.From, admin.RequestId, new RequestKeys());
+        => new(PolicyPrincipal.Root(account), account, AuditRow.Administrator(admin.KeyId), admin.From, admin.RequestId,
+            new RequestKeys());
 
     private async Task<AuditAnswer> AuditAsync(AuditQuestion asked, CancellationToken cancel)
     {
         var query = new ListAudit { Before = asked.Before, Limit = (uint)Math.Clamp(asked.Limit, 1, MetadataQueries.RowsMax) };
         QueryResult found = await identities.Store.QueryAsync(new Query { ListAudit = query }, cancel);
         AuditEntry[] entries = [.. found.Audit.Select(row => new AuditEntry(
-            DateTimeOffset.FromUnixTimeMilliseconds(row.TimeMs), row.Account, row.Who, row.From, row.RequestId, row.Action, row.Target,
-            row.Number))];
+            DateTimeOffset.FromUnixTimeMilliseconds(row.TimeMs), row.Account, row.Who, row.From, row.RequestId, row.Action,
+            row.Target, row.Number))];
 
         // A replica of version 0.2.0 does not say whether older rows follow.
-        bool hasMore = found.Truncated || (identities.Store.FeatureLevel < Feature.AuditKinds && entries is [.., { Number: > 1 }]);
+        bool hasMore = found.Truncated
+            || (identities.Store.FeatureLevel < Feature.AuditKinds && entries is [.., { Number: > 1 }]);
         return new AuditAnswer(entries, hasMore && entries.Length == query.Limit ? entries[^1].Number : null);
     }
 
     // A policy can shut out everybody who could mend it.
     private async Task<BucketPolicyChange> PolicyAsync(BucketPolicyChange asked, AdminCaller admin, CancellationToken cancel)
     {
-        QueryResult found = await identities.Store.QueryAsync(new Query { GetBucket = new GetBucket { Name = asked.Bucket } }, cancel);
+        QueryResult found = await identities.Store.QueryAsync(
+            new Query { GetBucket = new GetBucket { Name = asked.Bucket } }, cancel);
         if (found.Bucket is not { } bucket)
             throw new AdminException(AdminFault.NotFound, $"There is no bucket {asked.Bucket}.");
         if (asked.Policy is null)
-            return asked with { Policy = Encoding.UTF8.GetString(await BucketPolicies.ShowAsync(identities.Store, bucket, cancel) ?? []) };
+        {
+            byte[] text = await BucketPolicies.ShowAsync(identities.Store, bucket, cancel) ?? [];
+            return asked with { Policy = Encoding.UTF8.GetString(text) };
+        }
+
         UpdateBucket update = await GuardAsync(async () =>
         {
             await _api.RequireLevelAsync(cancel);
             return asked.Policy.Length == 0
                 ? BucketPolicies.Remove(bucket)
-                : await BucketPolicies.PutAsync(identities, identities.Store, _rules, bucket, Encoding.UTF8.GetBytes(asked.Policy), locksOutRoot: false, cancel);
+                : await BucketPolicies.PutAsync(identities, identities.Store, _rules, bucket,
+                    Encoding.UTF8.GetBytes(asked.Policy), locksOutRoot: false, cancel);
         });
-        AuditRow audit = admin.Audit(asked.Policy.Length == 0 ? "DeleteBucketPolicy" : "PutBucketPolicy", $"bucket {bucket.Name}");
+        AuditRow audit = admin.Audit(
+            asked.Policy.Length == 0 ? "DeleteBucketPolicy" : "PutBucketPolicy", $"bucket {bucket.Name}");
         audit.Account = bucket.Owner;
         CommandResult result = await identities.Store.ExecuteAsync(new Command { UpdateBucket = update, Audit = audit }, cancel);
         if (result.Code != ResultCode.ResultOk)

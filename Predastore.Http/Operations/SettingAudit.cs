@@ -4,8 +4,8 @@ using Predastore.Http.Rights;
 namespace Predastore.Http.Operations;
 
 /// <summary>
-/// Gives every command of an S3 request that changes a bucket or an access control list its row in the audit. It goes by the command and
-/// not by the route, so a new setting cannot be forgotten.
+/// Gives every command of an S3 request that changes a bucket or an access control list its row in the audit. It goes by the
+/// command and not by the route, so a new setting cannot be forgotten.
 /// </summary>
 internal static class SettingAudit
 {

@@ -71,8 +71,9 @@ public sealed partial class MetadataQueries
 
         return result;
 
-        byte[] KeyOf(string name)
-            => query.AllAccounts ? KeySchema.Identity(query.Kind, name) : KeySchema.IdentityByName(query.Account, query.Kind, name);
+        byte[] KeyOf(string name) => query.AllAccounts
+            ? KeySchema.Identity(query.Kind, name)
+            :  KeySchema.IdentityByName(query.Account, query.Kind, name);
     }
 
     private QueryResult Answer(ListAudit query)

@@ -4,8 +4,8 @@ using Predastore.Shards.Disk;
 namespace Predastore.Actors.Metadata.Storage;
 
 /// <summary>
-/// Reads the audit. All rows are numbered in one sequence. Those of feature level 2 lie in one ring, and later ones in one ring for each
-/// <see cref="AuditKind"/>.
+/// Reads the audit. All rows are numbered in one sequence. Those of feature level 2 lie in one ring, and later ones in one ring
+/// for each <see cref="AuditKind"/>.
 /// </summary>
 /// <param name="view">What is read; the caller disposes it.</param>
 internal sealed class AuditTables(IKvView view)

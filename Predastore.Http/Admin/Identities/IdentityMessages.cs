@@ -72,7 +72,8 @@ public sealed record AuditQuestion(int Limit = 100, ulong Before = 0);
 
 /// <summary>One change.</summary>
 public sealed record AuditEntry(
-    DateTimeOffset Time, string Account, string Who, string From, string RequestId, string Action, string Target, ulong Number = 0);
+    DateTimeOffset Time, string Account, string Who, string From, string RequestId, string Action, string Target,
+    ulong Number = 0);
 
 /// <summary>Some changes.</summary>
 /// <param name="Entries">Newest first.</param>

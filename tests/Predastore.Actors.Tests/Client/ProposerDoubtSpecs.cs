@@ -30,7 +30,8 @@ public sealed class ProposerDoubtSpecs
         {
             if (n > 0)
                 _session.MarkClosed();
-            return Task.FromException<CommandResult>(new StoreException(n == 0 ? StoreFailure.Unknown : StoreFailure.Unavailable, "no leader"));
+            return Task.FromException<CommandResult>(
+                new StoreException(n == 0 ? StoreFailure.Unknown : StoreFailure.Unavailable, "no leader"));
         };
 
         Assert.Equal(StoreFailure.Unknown, (await Assert.ThrowsAsync<StoreException>(() => RunAsync())).Failure);

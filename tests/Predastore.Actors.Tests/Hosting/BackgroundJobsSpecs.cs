@@ -48,7 +48,8 @@ public sealed class BackgroundJobsSpecs : IDisposable
         Assert.Empty(_jobs.Troubles);
         Assert.Equal(2, starts);
 
-        Task LoopAsync() => Interlocked.Increment(ref starts) == 1 ? throw new TaskCanceledException() : Task.Delay(-1, _stop.Token);
+        Task LoopAsync()
+            => Interlocked.Increment(ref starts) == 1 ? throw new TaskCanceledException() : Task.Delay(-1, _stop.Token);
     }
 
     private Task PassTimeUntilAsync(Func<bool> holds) => ScriptedMetadata.UntilAsync(() =>

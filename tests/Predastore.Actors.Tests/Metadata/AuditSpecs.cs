@@ -74,12 +74,15 @@ public sealed class AuditSpecs : IDisposable
         => new() { UpdateBucket = new UpdateBucket { Name = "b", SetTags = true }, Audit = new AuditRow { Who = who } };
 
     private static Command Acl()
-        => new() { UpdateVersion = new UpdateVersion { Bucket = "b", Key = "key", Acl = "private" }, Audit = new AuditRow { Who = User } };
+        => new() { UpdateVersion = new UpdateVersion { Bucket = "b", Key = "key", Acl = "private" },
+            Audit = new AuditRow { Who = User } };
 
     private static Command Identities(string account)
         => new() { ChangeIdentities = new ChangeIdentities { Account = account, Audit = new AuditRow { Who = User } } };
 
-    private void Raise(uint level) => _bench.Execute(new Command { FeatureLevel = level, RaiseLevel = new RaiseLevel { Level = level } });
+    private void Raise(uint level)
+        => _bench.Execute(new Command { FeatureLevel = level, RaiseLevel = new RaiseLevel { Level = level } });
 
-    private QueryResult Page(ulong before, uint limit) => _bench.Ask(new Query { ListAudit = new ListAudit { Before = before, Limit = limit } });
+    private QueryResult Page(ulong before, uint limit)
+        => _bench.Ask(new Query { ListAudit = new ListAudit { Before = before, Limit = limit } });
 }

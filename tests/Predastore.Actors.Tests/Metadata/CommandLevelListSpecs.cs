@@ -7,8 +7,8 @@ using Predastore.Actors.Metadata;
 namespace Predastore.Actors.Tests.Metadata;
 
 /// <summary>
-/// Walks all that a command can hold against <c>command-levels.txt</c>. A field with too low a level would reach an old replica, which
-/// would halt on it, or store other rows than the rest.
+/// Walks all that a command can hold against <c>command-levels.txt</c>. A field with too low a level would reach an old replica,
+/// which would halt on it, or store other rows than the rest.
 /// </summary>
 public sealed class CommandLevelListSpecs
 {

@@ -13,7 +13,8 @@ public sealed class ProposerSpecs
         var metadata = new Script(StoreFailure.Full);
         using var proposer = Proposer(metadata, out WriteSession session);
 
-        StoreException refused = await Assert.ThrowsAsync<StoreException>(() => proposer.RunAsync(new Command { DeleteBucket = new DeleteBucket() }, CancellationToken.None));
+        StoreException refused = await Assert.ThrowsAsync<StoreException>(
+            () => proposer.RunAsync(new Command { DeleteBucket = new DeleteBucket() }, CancellationToken.None));
 
         Assert.Equal(StoreFailure.Full, refused.Failure);
         Assert.Equal(2u, session.Low);

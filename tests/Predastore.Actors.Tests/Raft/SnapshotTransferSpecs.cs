@@ -11,7 +11,9 @@ using Predastore.Testing.Disk;
 
 namespace Predastore.Actors.Tests.Raft;
 
-/// <summary>A replica with real folders receives snapshots, while the boot count of the leader grows as it does every minute.</summary>
+/// <summary>
+/// A replica with real folders receives snapshots, while the boot count of the leader grows as it does every minute.
+/// </summary>
 public sealed class SnapshotTransferSpecs : IAsyncLifetime, IDisposable
 {
     private const uint Leader = 2;
@@ -83,7 +85,8 @@ public sealed class SnapshotTransferSpecs : IAsyncLifetime, IDisposable
         {
             ulong process = Process + round;
             await Assert.ThrowsAsync<ShardException>(() => SendAsync(_rows[..^9], process));
-            await Assert.ThrowsAsync<IOException>(() => SendAsync(_rows, process, () => throw new IOException("the connection broke")));
+            await Assert.ThrowsAsync<IOException>(
+                () => SendAsync(_rows, process, () => throw new IOException("the connection broke")));
 
             // The real replica starts while a copy of its folder is sending.
             await SendAsync(_rows, process, () => CountOnAsync(1, process + 1));
@@ -108,7 +111,8 @@ public sealed class SnapshotTransferSpecs : IAsyncLifetime, IDisposable
     private async Task CountOnAsync(int counts, ulong process = Process)
     {
         for (int count = 0; count < counts; count++)
-            _bench.From(Leader, new RaftMessage { Type = MessageType.MessageHeartbeat, Term = 1, Boots = ++_boots, Process = process, Round = _boots });
+            _bench.From(Leader, new RaftMessage { Type = MessageType.MessageHeartbeat, Term = 1, Boots = ++_boots,
+                Process = process, Round = _boots });
         await ShellBench.UntilAsync(() => _bench.Sent.Any(sent => sent.Message is RaftMessage reply && reply.Round == _boots));
     }
 

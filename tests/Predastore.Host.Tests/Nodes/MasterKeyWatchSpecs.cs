@@ -21,7 +21,8 @@ public sealed class MasterKeyWatchSpecs : IDisposable
         using MasterKeys keys = MasterKeys.Load(file);
         ulong old = keys.Current.Id;
         Assert.True(keys.Follow(Guid.Empty, keys.Current.Fingerprint(Guid.Empty), new HashSet<ulong>()));
-        await using var watch = new MasterKeyWatch([file], keys, NullLogger.Instance, new(NullLogger.Instance, TimeProvider.System));
+        await using var watch = new MasterKeyWatch(
+            [file], keys, NullLogger.Instance, new(NullLogger.Instance, TimeProvider.System));
 
         Put(file, [.. second, .. first]);
         watch.Look();

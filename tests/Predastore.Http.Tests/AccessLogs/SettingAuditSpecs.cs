@@ -7,7 +7,9 @@ using static Predastore.Http.Protocol.S3Operation;
 
 namespace Predastore.Http.Tests.AccessLogs;
 
-/// <summary>Walks the routes: each one that is no read is either audited here, or named as one that changes no right and no setting.</summary>
+/// <summary>
+/// Walks the routes: each one that is no read is either audited here, or named as one that changes no right and no setting.
+/// </summary>
 public sealed class SettingAuditSpecs
 {
     private const string Bucket = "audited", Key = "key";
@@ -33,9 +35,11 @@ public sealed class SettingAuditSpecs
             {"Statement": [{"Effect": "Allow", "Principal": "*", "Action": "s3:GetObject", "Resource": "arn:aws:s3:::audited/*"}]}
             """),
         (DeleteBucketPolicy, ""),
-        (PutPublicAccessBlock, "<PublicAccessBlockConfiguration><BlockPublicAcls>true</BlockPublicAcls></PublicAccessBlockConfiguration>"),
+        (PutPublicAccessBlock,
+            "<PublicAccessBlockConfiguration><BlockPublicAcls>true</BlockPublicAcls></PublicAccessBlockConfiguration>"),
         (DeletePublicAccessBlock, ""),
-        (PutBucketOwnershipControls, "<OwnershipControls><Rule><ObjectOwnership>ObjectWriter</ObjectOwnership></Rule></OwnershipControls>"),
+        (PutBucketOwnershipControls,
+            "<OwnershipControls><Rule><ObjectOwnership>ObjectWriter</ObjectOwnership></Rule></OwnershipControls>"),
         (DeleteBucketOwnershipControls, ""),
         (PutBucketEncryption, """
             <ServerSideEncryptionConfiguration><Rule><ApplyServerSideEncryptionByDefault><SSEAlgorithm>AES256</SSEAlgorithm>
@@ -48,27 +52,32 @@ public sealed class SettingAuditSpecs
             """),
         (DeleteBucketLifecycle, ""),
         (PutBucketCors, """
-            <CORSConfiguration><CORSRule><AllowedMethod>GET</AllowedMethod><AllowedOrigin>*</AllowedOrigin></CORSRule></CORSConfiguration>
+            <CORSConfiguration><CORSRule><AllowedMethod>GET</AllowedMethod><AllowedOrigin>*</AllowedOrigin></CORSRule>
+            </CORSConfiguration>
             """),
         (DeleteBucketCors, ""),
-        (PutBucketWebsite, "<WebsiteConfiguration><IndexDocument><Suffix>index.html</Suffix></IndexDocument></WebsiteConfiguration>"),
+        (PutBucketWebsite,
+            "<WebsiteConfiguration><IndexDocument><Suffix>index.html</Suffix></IndexDocument></WebsiteConfiguration>"),
         (DeleteBucketWebsite, ""),
         (PutBucketLogging, """
-            <BucketLoggingStatus><LoggingEnabled><TargetBucket>logs</TargetBucket><TargetPrefix/></LoggingEnabled></BucketLoggingStatus>
+            <BucketLoggingStatus><LoggingEnabled><TargetBucket>logs</TargetBucket><TargetPrefix/></LoggingEnabled>
+            </BucketLoggingStatus>
             """),
         (PutBucketNotification, """
             <NotificationConfiguration><QueueConfiguration><Queue>arn:aws:sqs:::hook</Queue><Event>s3:ObjectCreated:*</Event>
             </QueueConfiguration></NotificationConfiguration>
             """),
         (PutBucketVersioning, "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>"),
-        (PutObjectLockConfiguration, "<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled></ObjectLockConfiguration>"),
+        (PutObjectLockConfiguration,
+            "<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled></ObjectLockConfiguration>"),
         (S3Operation.DeleteBucket, ""),
     ];
 
     [Fact]
     public void Every_route_that_is_no_read_should_be_known_here()
-        => Assert.Empty(Routes.All.Where(route => route.Method is not ("GET" or "HEAD" or "OPTIONS")).Select(route => route.Operation)
-            .Except(Others).Except(Changes.Select(change => change.Operation)));
+        => Assert.Empty(
+            Routes.All.Where(route => route.Method is not ("GET" or "HEAD" or "OPTIONS")).Select(route => route.Operation)
+                .Except(Others).Except(Changes.Select(change => change.Operation)));
 
     [Fact]
     public async Task Every_change_of_a_bucket_or_an_acl_should_write_one_row()

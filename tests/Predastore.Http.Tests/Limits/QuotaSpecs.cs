@@ -84,7 +84,8 @@ public sealed class QuotaSpecs : IAsyncLifetime
         await RefusedAsync(new QuotaChange("missing", Bytes: 1), AdminFault.NotFound);
         await RefusedAsync(new QuotaChange(Account: "999", Bytes: 1), AdminFault.NotFound);
         await SetAsync(new QuotaChange("one", Bytes: 1));
-        Assert.Equal("bucket one", Assert.Single((await _door.Store.QueryAsync(new Query { ListAudit = new ListAudit() }, default)).Audit, row => row.IsOfAdministrator).Target);
+        QueryResult found = await _door.Store.QueryAsync(new Query { ListAudit = new ListAudit() }, default);
+        Assert.Equal("bucket one", Assert.Single(found.Audit, row => row.IsOfAdministrator).Target);
         _door.Store.FeatureLevel = 1;
         await RefusedAsync(new QuotaChange("one", Bytes: 2), AdminFault.Refused);
 

@@ -17,7 +17,11 @@ internal static class AuditCommand
             HelpName = "N",
             DefaultValueFactory = _ => 50,
         };
-        Option<ulong> before = new("--before") { Description = "Show only entries with a lower number: the next page.", HelpName = "NUMBER" };
+        Option<ulong> before = new("--before")
+        {
+            Description = "Show only entries with a lower number: the next page.",
+            HelpName = "NUMBER",
+        };
         return new AdminVerb<AuditQuestion, AuditAnswer>
         {
             Verb = "audit",
