@@ -12,7 +12,7 @@ internal static class KeyReview
     [
         "iam:", "aws:resourcetag", "aws:requesttag", "aws:tagkeys", "aws:resourceaccount", "aws:tokenissuetime",
         "aws:multifactorauthpresent", "aws:sourceidentity", "s3:object-lock-", "s3:requestobjecttag", "s3:existingobjecttag",
-        "s3:locationconstraint",
+        "s3:locationconstraint", "aws:viaawsservice",
     ];
 
     public static async Task<object?[]> ListAsync(IamCall call)
@@ -94,14 +94,8 @@ internal static class KeyReview
 
     // Without a value, a condition gave more if it made an Allow apply, or kept a Deny from applying.
     private static bool WasLax(ConditionAt condition, bool denies)
-    {
-        ConditionOperator how = condition.Operator;
-        bool held = how.Type == Policies.ValueType.Null
-            ? condition.Values.Contains("true", StringComparer.OrdinalIgnoreCase)
-            : how.Mode == SetMode.All || (how.Mode == SetMode.Plain && (how.IfExists || how.Negated));
-        return held != denies
+        => condition.Condition.HoldsWithoutValue != denies
             && Array.Exists(KeysWithoutValue, key => condition.Key.Name.StartsWith(key, StringComparison.Ordinal));
-    }
 
     // A batch was decided for the empty key, which only BUCKET/* fits.
     private static bool DeniesSomeDeletions(PolicyStatement statement)
