@@ -4,8 +4,8 @@ using System.Xml.Linq;
 namespace Predastore.Actors.Lifecycle;
 
 /// <summary>
-/// Version 0.2.0 passed over parts of a client's document, so the rules that it stored can be wider than the client meant. This narrows
-/// them by the document, which is stored beside them. It changes no rule that a later version has stored.
+/// Version 0.2.0 passed over parts of a client's document, so the rules that it stored can be wider than the client meant. This
+/// narrows them by the document, which is stored beside them. It changes no rule that a later version has stored.
 /// </summary>
 public static class StoredRules
 {
@@ -58,11 +58,13 @@ public static class StoredRules
     private static bool TryNarrow(LifecycleRule rule, XElement element)
     {
         XElement[] parts =
-            [.. element.Elements().Where(part => !Harmless.Contains(part.Name.LocalName)).SelectMany(part => part.DescendantsAndSelf())];
+            [.. element.Elements().Where(part => !Harmless.Contains(part.Name.LocalName))
+                .SelectMany(part => part.DescendantsAndSelf())];
         string[] prefixes = [.. parts.Where(part => part.Name.LocalName == "Prefix").Select(part => part.Value)];
         bool hasTwins = parts.Where(part => part.Name.LocalName is not ("Prefix" or "Tag" or "Key" or "Value"))
             .CountBy(part => part.Name.LocalName).Any(name => name.Value > 1);
-        if (hasTwins || !parts.All(IsClear) || NarrowestOf([rule.Prefix, .. prefixes.Length > 1 ? prefixes : []]) is not { } prefix)
+        if (hasTwins || !parts.All(IsClear)
+            || NarrowestOf([rule.Prefix, .. prefixes.Length > 1 ? prefixes : []]) is not { } prefix)
             return rule.Enabled = false;
         rule.Prefix = prefix;
 

@@ -1,6 +1,8 @@
 namespace Predastore.Actors.Metadata;
 
-/// <summary>The feature level from which a cluster has each feature. Nothing of a feature is written or sent below its level.</summary>
+/// <summary>
+/// The feature level from which a cluster has each feature. Nothing of a feature is written or sent below its level.
+/// </summary>
 public static class Feature
 {
     /// <summary>A disk that was replaced is taken back when it returns to its node.</summary>
@@ -15,7 +17,9 @@ public static class Feature
     /// <summary>A change of a bucket that holds only if nothing else has changed the bucket since it was read.</summary>
     public const uint BucketGeneration = 3;
 
-    /// <summary>Sessions that carry tags, a source identity and the key that made them, and the end of all sessions of a root.</summary>
+    /// <summary>
+    /// Sessions that carry tags, a source identity and the key that made them, and the end of all sessions of a root.
+    /// </summary>
     public const uint SessionFacts = 3;
 
     /// <summary>The certificates of the CA of an OpenID Connect provider in its row.</summary>

@@ -288,7 +288,8 @@ public sealed class ClusterNode : IAsyncDisposable
                 refused => _ended.TrySetException(new NodeRefusedException(refused.Result)),
                 cancel, TaskContinuationOptions.OnlyOnRanToCompletion, TaskScheduler.Default);
             var registrar = new Registrar(_settings, _disk, _objects.Metadata, _others, _log);
-            Guid clusterId = await new NodeJoin(_settings, registrar, Masters, _log).RunAsync(_replica?.Raft, cancel).ConfigureAwait(false);
+            Guid clusterId = await new NodeJoin(_settings, registrar, Masters, _log).RunAsync(_replica?.Raft, cancel)
+                .ConfigureAwait(false);
             if (_replica is { MadeClusterNow: true })
                 loops.Add(Jobs.KeepAsync("raise of the feature level", () => Levels.RaiseNewClusterAsync(cancel), cancel));
             await Disks.OpenAsync(clusterId, registrar).ConfigureAwait(false);

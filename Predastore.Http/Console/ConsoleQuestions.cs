@@ -37,7 +37,8 @@ internal sealed class ConsoleQuestions(S3EndpointOptions options, Authenticator 
         ConsoleJson json = ConsoleJson.Default;
         await (target.Path[Prefix.Length..] switch
         {
-            "caller" => WriteAsync(new ConsoleCaller(caller.Arn, caller.Account, caller.UserName, AdminRights.Allows(key)), json.ConsoleCaller),
+            "caller" => WriteAsync(
+                new ConsoleCaller(caller.Arn, caller.Account, caller.UserName, AdminRights.Allows(key)), json.ConsoleCaller),
             "refused" => WriteAsync(await RefusedAsync(caller, Read(body, json.RightsQuestion), cancel), json.StringArray),
             "folders" => WriteAsync(await FoldersAsync(caller, Read(body, json.FoldersQuestion).Bucket, cancel), json.StringArray),
             "policy" => WriteAsync(Check(Read(body, json.PolicyQuestion)), json.PolicyProblemArray),

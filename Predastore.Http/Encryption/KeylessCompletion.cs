@@ -4,8 +4,8 @@ using Predastore.Http.Operations;
 namespace Predastore.Http.Encryption;
 
 /// <summary>
-/// The metadata asks for the key of an SSE-C upload if its parts have checksums. But SDKs add a checksum to every part by themselves,
-/// and AWS asks only if the upload was created with an algorithm.
+/// The metadata asks for the key of an SSE-C upload if its parts have checksums. But SDKs add a checksum to every part by
+/// themselves, and AWS asks only if the upload was created with an algorithm.
 /// </summary>
 internal static class KeylessCompletion
 {
@@ -20,10 +20,12 @@ internal static class KeylessCompletion
         {
             var list = new Actors.Metadata.ListParts
             {
-                Bucket = request.Bucket, Key = request.Key, UploadId = Multipart.UploadId(request), After = after, Limit = PageParts,
+                Bucket = request.Bucket, Key = request.Key, UploadId = Multipart.UploadId(request), After = after,
+                Limit = PageParts,
             };
             QueryResult page = await request.Store.QueryAsync(new Query { ListParts = list }, request.Cancel);
-            if (page.Upload is not { InnerSeal.Kind: InnerSealKind.InnerSealCustomer, ChecksumAlgorithm: ChecksumAlgorithm.ChecksumNone })
+            if (page.Upload is not { InnerSeal.Kind: InnerSealKind.InnerSealCustomer,
+                ChecksumAlgorithm: ChecksumAlgorithm.ChecksumNone })
                 return false;
 
             // ceph/s3-tests expects a refusal where parts of different kinds meet.

@@ -10,7 +10,8 @@ internal sealed class PrincipalBuilder(IEnumerable<IdentityRow> rows)
 {
     /// <summary>AWS lets a session of GetSessionToken call IAM only with MFA, and there is none here.</summary>
     public static readonly Policy IamBar = Compile(
-        """{"Statement": {"Effect": "Deny", "Action": "iam:*", "Resource": "*"}}"""u8, "the rule for sessions of GetSessionToken");
+        """{"Statement": {"Effect": "Deny", "Action": "iam:*", "Resource": "*"}}"""u8,
+        "the rule for sessions of GetSessionToken");
 
     private readonly Dictionary<(IdentityType, string), IdentityRow> _rows = rows.Where(row => row.Id.Length > 0)
         .GroupBy(row => (row.Kind, row.Id)).ToDictionary(group => group.Key, group => group.First());

@@ -100,7 +100,8 @@ internal static class LifecycleDocument
                 _ => throw S3Error.MalformedXml.Because("ExpiredObjectDeleteMarker must be true or false."),
             };
             if (rule is { ExpireMarker: true, Tags.Count: > 0 })
-                throw S3Error.InvalidRequest.Because("ExpiredObjectDeleteMarker cannot be specified with Tags: a delete marker has none.");
+                throw S3Error.InvalidRequest.Because(
+                    "ExpiredObjectDeleteMarker cannot be specified with Tags: a delete marker has none.");
             if ((rule.ExpireDays > 0 ? 1 : 0) + (rule.ExpireDateMs > 0 ? 1 : 0) + (expiration["ExpiredObjectDeleteMarker"] is not null ? 1 : 0) != 1)
                 throw S3Error.MalformedXml.Because("Expiration must have one of Days, Date and ExpiredObjectDeleteMarker.");
         }

@@ -6,8 +6,8 @@ using Predastore.Http.Protocol;
 namespace Predastore.Http.Lifecycle;
 
 /// <summary>
-/// Reads which objects a rule is for. AWS wants several conditions inside And, and ceph/s3-tests puts some beside it. So both places
-/// count, and an object must meet all conditions.
+/// Reads which objects a rule is for. AWS wants several conditions inside And, and ceph/s3-tests puts some beside it. So both
+/// places count, and an object must meet all conditions.
 /// </summary>
 internal static class LifecycleFilter
 {
@@ -22,7 +22,8 @@ internal static class LifecycleFilter
 
         string[] prefixes = [.. All("Prefix").Select(prefix => prefix.Text).Distinct()];
         if (StoredRules.NarrowestOf(prefixes) is not { } narrowest || (prefixes.Length > 1 && prefixes.Contains("")))
-            throw S3Error.MalformedXml.Because("The Filter has one Prefix beside And and another in it. Keep only the one in And.");
+            throw S3Error.MalformedXml.Because(
+                "The Filter has one Prefix beside And and another in it. Keep only the one in And.");
         rule.Prefix = narrowest;
 
         rule.Tags.AddRange(All("Tag").Select(ReadTag));

@@ -73,7 +73,9 @@ internal static class BucketLifecycle
     private static void ShowMinimum(S3Request request, LifecycleRules? rules)
     {
         if (rules is not null)
-            request.Response.Headers[MinimumHeader] = rules.TransitionMinimum.Length > 0 ? rules.TransitionMinimum : DefaultMinimum;
+            request.Response.Headers[MinimumHeader] = rules.TransitionMinimum.Length > 0
+                ? rules.TransitionMinimum
+                : DefaultMinimum;
     }
 
     /// <summary>Says when an upload will be aborted.</summary>

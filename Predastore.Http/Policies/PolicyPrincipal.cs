@@ -89,14 +89,15 @@ public sealed record PolicyPrincipal
     public IReadOnlyList<Policy>? SessionPolicies { get; init; }
 
     /// <summary>
-    /// The bounds of the key and the sessions that a session was made with. Each counts as <see cref="SessionPolicies"/> does, and all
-    /// must allow. Empty where <see cref="SessionPolicies"/> is null.
+    /// The bounds of the key and the sessions that a session was made with. Each counts as <see cref="SessionPolicies"/> does,
+    /// and all must allow. Empty where <see cref="SessionPolicies"/> is null.
     /// </summary>
     public IReadOnlyList<IReadOnlyList<Policy>> InheritedBounds { get; init; } = [];
 
     /// <summary>Every policy on the caller's side of a decision.</summary>
     public IEnumerable<Policy> AllPolicies
-        => Policies.Append(Boundary).OfType<Policy>().Concat(SessionPolicies ?? []).Concat(InheritedBounds.SelectMany(bound => bound));
+        => Policies.Append(Boundary).OfType<Policy>().Concat(SessionPolicies ?? [])
+            .Concat(InheritedBounds.SelectMany(bound => bound));
 
     /// <summary>When the session began; null for a lasting key.</summary>
     public DateTimeOffset? TokenIssueTime { get; init; }

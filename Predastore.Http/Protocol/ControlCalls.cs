@@ -3,8 +3,8 @@ using Microsoft.AspNetCore.Http;
 namespace Predastore.Http.Protocol;
 
 /// <summary>
-/// Recognises calls of S3 Control, an API beside S3 with the same signatures. Its clients put the account before the host name, where
-/// S3 has the bucket. So the host says nothing, and path and header decide.
+/// Recognises calls of S3 Control, an API beside S3 with the same signatures. Its clients put the account before the host name,
+/// where S3 has the bucket. So the host says nothing, and path and header decide.
 /// </summary>
 public static class ControlCalls
 {
@@ -31,7 +31,8 @@ public static class ControlCalls
         if (!IsFor(target.Path, headers))
             return null;
         if (!target.Path.StartsWith(TagsPath, StringComparison.Ordinal))
-            throw S3Error.NotImplemented.Because("Of S3 Control only ListTagsForResource, TagResource and UntagResource are implemented.");
+            throw S3Error.NotImplemented.Because(
+                "Of S3 Control only ListTagsForResource, TagResource and UntagResource are implemented.");
         return PercentCoding.TryDecode(target.Path.AsSpan(TagsPath.Length), plusIsSpace: false, out string arn)
             && arn.StartsWith(BucketArn, StringComparison.Ordinal) && arn.Length > BucketArn.Length && !arn.Contains('/')
             ? new ResourceName(arn[BucketArn.Length..], "", VirtualHost: false)

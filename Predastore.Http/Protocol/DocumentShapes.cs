@@ -52,7 +52,8 @@ internal static class DocumentShapes
             Many("CloudFunctionConfiguration", ["CloudFunction", "InvocationRole", .. Events]), One("EventBridgeConfiguration")),
         One("ObjectLockConfiguration", "ObjectLockEnabled", One("Rule", One("DefaultRetention", "Mode", "Days", "Years"))),
         One("OwnershipControls", One("Rule", "ObjectOwnership")),
-        One("PublicAccessBlockConfiguration", "BlockPublicAcls", "IgnorePublicAcls", "BlockPublicPolicy", "RestrictPublicBuckets"),
+        One("PublicAccessBlockConfiguration", "BlockPublicAcls", "IgnorePublicAcls", "BlockPublicPolicy",
+            "RestrictPublicBuckets"),
         One("RequestPaymentConfiguration", "Payer"),
         One("Retention", "Mode", "RetainUntilDate"),
         One("ServerSideEncryptionConfiguration", One(

@@ -87,7 +87,8 @@ public sealed class XmlNode
         }
         catch (XmlException error) when (error.LineNumber > 0)
         {
-            throw S3Error.MalformedXml.Because($"Line {error.LineNumber}, column {error.LinePosition}: the XML is not well-formed.");
+            throw S3Error.MalformedXml.Because(
+                $"Line {error.LineNumber}, column {error.LinePosition}: the XML is not well-formed.");
         }
         catch (Exception error) when (error is XmlException or InvalidOperationException or ArgumentException)
         {
@@ -128,7 +129,8 @@ public sealed class XmlNode
             {
                 case XmlNodeType.Element:
                     if (++elements > ElementsMax || stack.Count >= DepthMax)
-                        throw S3Error.MalformedXml.Because($"A document has at most {ElementsMax} elements, in {DepthMax} levels.");
+                        throw S3Error.MalformedXml.Because(
+                            $"A document has at most {ElementsMax} elements, in {DepthMax} levels.");
                     var node = new XmlNode(reader.LocalName)
                     {
                         Type = reader.GetAttribute("type", "http://www.w3.org/2001/XMLSchema-instance"),

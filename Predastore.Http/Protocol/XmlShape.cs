@@ -1,8 +1,8 @@
 namespace Predastore.Http.Protocol;
 
 /// <summary>
-/// What an element of a request document may contain. Everything else is refused: a condition that the server passed over would let
-/// a rule delete or allow more than the client asked for.
+/// What an element of a request document may contain. Everything else is refused: a condition that the server passed over would
+/// let a rule delete or allow more than the client asked for.
 /// </summary>
 /// <param name="Name">Local name of the element.</param>
 /// <param name="Children">The elements in it; null if it holds text.</param>

@@ -83,7 +83,9 @@ internal sealed class RequestFacts(S3Request request, Subject on, string action)
 
     private string MaxKeys()
     {
-        string? text = IsListing ? request.Query(Operation == S3Operation.ListMultipartUploads ? "max-uploads" : "max-keys") : null;
+        string? text = IsListing
+            ? request.Query(Operation == S3Operation.ListMultipartUploads ? "max-uploads" : "max-keys")
+            : null;
         return int.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out int asked)
             ? asked.ToString(CultureInfo.InvariantCulture)
             : "1000";

@@ -18,8 +18,11 @@ internal static partial class RedirectLocation
             ? text
             : throw new S3Exception(Invalid);
 
-    /// <summary>Encodes text of the settings. It is part of a URL, so <c>#</c>, <c>?</c> and escapes keep their meaning.</summary>
-    public static string OfSettings(string text) => NotOfUrls().Replace(text, found => PercentCoding.Encode(found.Value, keepSlash: true));
+    /// <summary>
+    /// Encodes text of the settings. It is part of a URL, so <c>#</c>, <c>?</c> and escapes keep their meaning.
+    /// </summary>
+    public static string OfSettings(string text)
+        => NotOfUrls().Replace(text, found => PercentCoding.Encode(found.Value, keepSlash: true));
 
     [GeneratedRegex("[^A-Za-z0-9._~:/?#@!$&'()*+,;=%-]+|%(?![0-9A-Fa-f]{2})")]
     private static partial Regex NotOfUrls();

@@ -33,11 +33,14 @@ internal sealed record RoutingRule(string Prefix, int Status, Redirect To);
 /// <param name="Code">Status of the answer.</param>
 internal sealed record Redirect(string? Protocol, string? Host, string? Key, string? Prefix, int Code)
 {
-    /// <summary>What follows the host in the new URL. The part that the visitor wrote stays a key, whatever its characters.</summary>
+    /// <summary>
+    /// What follows the host in the new URL. The part that the visitor wrote stays a key, whatever its characters.
+    /// </summary>
     public string TargetFor(string path, string prefix) => this switch
     {
         { Key: { } key } => RedirectLocation.OfSettings(key),
-        { Prefix: { } start } => RedirectLocation.OfSettings(start) + PercentCoding.Encode(path[prefix.Length..], keepSlash: true),
+        { Prefix: { } start }
+            => RedirectLocation.OfSettings(start) + PercentCoding.Encode(path[prefix.Length..], keepSlash: true),
         _ => PercentCoding.Encode(path, keepSlash: true),
     };
 }

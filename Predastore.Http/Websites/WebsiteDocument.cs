@@ -16,10 +16,13 @@ internal static class WebsiteDocument
     {
         XmlNode root = XmlNode.Parse(document, Root);
         Website site = Read(root);
-        if (root["RoutingRules"]?.Children is { } rules && (rules.Count == 0 || rules.Any(rule => rule["Redirect"]!.Children is [])))
-            throw S3Error.MalformedXml.Because("RoutingRules needs at least one RoutingRule, and each Redirect at least one element.");
+        if (root["RoutingRules"]?.Children is { } rules
+            && (rules.Count == 0 || rules.Any(rule => rule["Redirect"]!.Children is [])))
+            throw S3Error.MalformedXml.Because(
+                "RoutingRules needs at least one RoutingRule, and each Redirect at least one element.");
         if (site.ErrorKey is "")
-            throw S3Error.InvalidArgument.Because("The ErrorDocument Key is not well formed: it must have at least one character.");
+            throw S3Error.InvalidArgument.Because(
+                "The ErrorDocument Key is not well formed: it must have at least one character.");
         string[] hosts = [.. site.Rules.Select(rule => rule.To.Host).Append(site.All?.Host).OfType<string>()];
         if (hosts.Any(host => host.Length == 0 || host[0] == '/'))
             throw S3Error.InvalidRequest.Because("HostName must begin with the name of a host.");
@@ -62,7 +65,8 @@ internal static class WebsiteDocument
         XmlNode to = node["Redirect"] ?? throw S3Error.MalformedXml.Because("A RoutingRule needs a Redirect.");
         XmlNode? when = node["Condition"];
         var redirect = new Redirect(
-            Protocol(to), to.TextOf("HostName") is { } host ? Host(host) : null, Key(to, "ReplaceKeyWith"), Key(to, "ReplaceKeyPrefixWith"),
+            Protocol(to), to.TextOf("HostName") is { } host ? Host(host) : null, Key(to, "ReplaceKeyWith"),
+            Key(to, "ReplaceKeyPrefixWith"),
             to.TextOf("HttpRedirectCode") is { } code ? Status("HttpRedirectCode", code, 300, 399) : 301);
         if (redirect is { Key: not null, Prefix: not null })
             throw S3Error.InvalidRequest.Because("You can only define ReplaceKeyPrefix or ReplaceKey but not both.");
@@ -96,7 +100,8 @@ internal static class WebsiteDocument
         return name.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or ':' or '[' or ']')
             && !text.Contains("://", StringComparison.Ordinal)
             ? name + RedirectLocation.OfSettings(text[name.Length..])
-            : throw S3Error.InvalidRequest.Because("HostName must be a host name without a protocol. A port and a path may follow.");
+            : throw S3Error.InvalidRequest.Because(
+                "HostName must be a host name without a protocol. A port and a path may follow.");
     }
 
     private static int Status(string name, string text, int min, int max)

@@ -29,7 +29,8 @@ public sealed class StoredRulesSpecs
         LifecycleRules rules = Read(rule, "<Expiration><Days>1</Days></Expiration>" + more, out IReadOnlyList<int> unclear);
 
         IEnumerable<string> expired = ((string[])["kept", "tall", "tmp/old"]).Where(key => LifecycleDecider.Decide(
-            rules, new FoundVersion(new VersionRow { Key = key }, 0, 0, false), LifecycleClock.Real, Later).Step == LifecycleStep.Expire);
+            rules, new FoundVersion(new VersionRow { Key = key }, 0, 0, false), LifecycleClock.Real, Later)
+                .Step == LifecycleStep.Expire);
         Assert.Equal(deleted, string.Join(' ', expired));
         Assert.Equal(deleted.Length == 0 ? [1] : [], unclear);
     }

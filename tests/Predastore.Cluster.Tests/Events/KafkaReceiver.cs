@@ -28,7 +28,8 @@ internal sealed class KafkaReceiver : Receiver
     public override EventTarget Target => new("kafka", "kafka", "kafka://" + _servers) { Topic = Topic };
 
     private SafeHandle Client => (SafeHandle)typeof(Handle)
-        .GetProperty("LibrdkafkaHandle", BindingFlags.Instance | BindingFlags.NonPublic | BindingFlags.Public)!.GetValue(_owner.Handle)!;
+        .GetProperty("LibrdkafkaHandle", BindingFlags.Instance | BindingFlags.NonPublic | BindingFlags.Public)!.GetValue(
+            _owner.Handle)!;
 
     private unsafe nint Cluster
         => ((delegate* unmanaged<nint, nint>)Export("rd_kafka_handle_mock_cluster"))(Client.DangerousGetHandle());

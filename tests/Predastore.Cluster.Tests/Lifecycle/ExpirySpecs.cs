@@ -57,7 +57,8 @@ public sealed class ExpirySpecs(ITestOutputHelper output)
             """);
         using var content = new ByteArrayContent(document);
         content.Headers.Add("x-amz-checksum-sha256", Convert.ToBase64String(SHA256.HashData(document)));
-        using HttpResponseMessage answer = await cluster.Http().PutAsync(new Uri($"/{Bucket}?lifecycle", UriKind.Relative), content);
+        using HttpResponseMessage answer = await cluster.Http()
+            .PutAsync(new Uri($"/{Bucket}?lifecycle", UriKind.Relative), content);
         return answer.StatusCode;
     }
 }

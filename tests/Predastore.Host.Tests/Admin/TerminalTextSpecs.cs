@@ -25,7 +25,8 @@ public sealed class TerminalTextSpecs : IDisposable
     [Fact]
     public async Task Sid_should_stay_within_its_line()
     {
-        await RunAsync(new { allowed = false, reason = Written, statements = new[] { Written } }, "access explain --action a --resource r");
+        await RunAsync(
+            new { allowed = false, reason = Written, statements = new[] { Written } }, "access explain --action a --resource r");
         Assert.Equal($"no: {Shown}\n  {Shown}\n", _runner.Out.ToString());
     }
 
@@ -79,7 +80,8 @@ public sealed class TerminalTextSpecs : IDisposable
 
     private async Task RunAsync(object answer, string command)
     {
-        await using FakeDoor door = await FakeDoor.StartAsync(http => http.Response.WriteAsJsonAsync(answer, JsonSerializerOptions.Default));
+        await using FakeDoor door = await FakeDoor.StartAsync(
+            http => http.Response.WriteAsJsonAsync(answer, JsonSerializerOptions.Default));
         await File.WriteAllTextAsync(_ca, door.CaPem);
         _runner.Environment["AWS_ACCESS_KEY_ID"] = RealDoor.Admin.AccessKeyId;
         _runner.Environment["AWS_SECRET_ACCESS_KEY"] = RealDoor.Admin.SecretAccessKey;

@@ -122,7 +122,8 @@ public sealed class SettingAuditSpecs
         {
             return door.Call(route.Method, ControlCalls.TagsPath + Uri.EscapeDataString($"arn:aws:s3:::{Bucket}"), body) with
             {
-                Query = operation == UntagResource ? ["tagKeys=a"] : [], Headers = [(ControlCalls.AccountHeader, WireDoor.Main.Account.Id)],
+                Query = operation == UntagResource ? ["tagKeys=a"] : [],
+                Headers = [(ControlCalls.AccountHeader, WireDoor.Main.Account.Id)],
             };
         }
 

@@ -271,7 +271,8 @@ public sealed class CustomerKeySpecs : IAsyncLifetime
 
     private Task<PutObjectResponse> PutAsync(string name, string? key) => _s3.PutObjectAsync(Put(_bucket, name, key));
 
-    private Task<UploadPartResponse> PartAsync(string upload, int number, string? key, ChecksumAlgorithm? checksum = null) => _s3.UploadPartAsync(new()
+    private Task<UploadPartResponse> PartAsync(string upload, int number, string? key, ChecksumAlgorithm? checksum = null)
+        => _s3.UploadPartAsync(new()
     {
         ChecksumAlgorithm = checksum,
         BucketName = _bucket,

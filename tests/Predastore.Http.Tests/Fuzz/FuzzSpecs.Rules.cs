@@ -13,7 +13,9 @@ public sealed partial class FuzzSpecs
     [Fact]
     public void Lifecycle_rules_should_mean_the_same_as_the_document_that_is_kept() => Fuzz(
         Inputs("<LifecycleConfiguration><Rule><Status>Enabled</Status><Filter><And><Prefix>logs/of/the/last/years/</Prefix><ObjectSizeLessThan>9</ObjectSizeLessThan></And></Filter><Expiration><Days>30</Days></Expiration></Rule></LifecycleConfiguration>",
-            ["<Rule>", "</Rule>", "<ID/>", "<ID>a</ID>", "<Prefix> </Prefix>", "&#13;", "&#1;", "<Tag><Key>k</Key><Value> </Value></Tag>", "<Date>2030-01-01T00:00:00Z</Date>", "<Transition><StorageClass>GLACIER</StorageClass></Transition>", "4294967296"]),
+            ["<Rule>", "</Rule>", "<ID/>", "<ID>a</ID>", "<Prefix> </Prefix>", "&#13;", "&#1;",
+                "<Tag><Key>k</Key><Value> </Value></Tag>", "<Date>2030-01-01T00:00:00Z</Date>",
+                "<Transition><StorageClass>GLACIER</StorageClass></Transition>", "4294967296"]),
         input => input.Length * 8,
         input =>
         {
@@ -23,7 +25,8 @@ public sealed partial class FuzzSpecs
             Assert.Null(Record.Exception(() => Assert.Equal(rules, LifecycleDocument.Read(kept))));
             var bucket = new BucketRow
             {
-                Documents = { [LifecycleOf.RulesDocument] = rules.ToByteString(), [LifecycleOf.ClientDocument] = ByteString.CopyFrom(kept) },
+                Documents = { [LifecycleOf.RulesDocument] = rules.ToByteString(),
+                    [LifecycleOf.ClientDocument] = ByteString.CopyFrom(kept) },
             };
             Assert.Equal(rules, LifecycleOf.Rules(bucket));
         });

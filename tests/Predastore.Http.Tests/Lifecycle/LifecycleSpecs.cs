@@ -45,11 +45,13 @@ public sealed class LifecycleSpecs(DoorFixture fixture) : IClassFixture<DoorFixt
     [InlineData("<Filter>" + Small + "<And>" + Small + "</And></Filter>" + Day, "MalformedXML")]
     [InlineData("<Filter><And>" + Tag + Tag + "</And></Filter>" + Day, "InvalidRequest")]
     [InlineData("<Filter><Tag><Value>1</Value></Tag></Filter>" + Day, "MalformedXML")]
-    [InlineData("<Filter><And><ObjectSizeGreaterThan>9</ObjectSizeGreaterThan>" + Small + "</And></Filter>" + Day, "InvalidRequest")]
+    [InlineData("<Filter><And><ObjectSizeGreaterThan>9</ObjectSizeGreaterThan>" + Small + "</And></Filter>" + Day,
+        "InvalidRequest")]
     [InlineData("<Filter>" + Small + "</Filter>" + Abort, "InvalidRequest")]
     [InlineData("<Filter>" + Tag + "</Filter><Expiration>" + Markers + "</Expiration>", "InvalidRequest")]
     [InlineData("<Expiration><ExpiredObjectDeleteMarker>yes</ExpiredObjectDeleteMarker></Expiration>", "MalformedXML")]
-    [InlineData("<Transition><Days>1</Days><Date>2030-01-01T00:00:00Z</Date><StorageClass>GLACIER</StorageClass></Transition>", "MalformedXML")]
+    [InlineData("<Transition><Days>1</Days><Date>2030-01-01T00:00:00Z</Date><StorageClass>GLACIER</StorageClass></Transition>",
+        "MalformedXML")]
     [InlineData("<ID>same</ID>" + Day, "InvalidArgument")]
     public async Task Rules_that_make_no_sense_should_be_refused(string rule, string code)
         => Assert.Equal("400 " + code, await SendAsync("PUT", body: Rules(rule, $"<ID>same</ID>{Day}")));
@@ -80,7 +82,8 @@ public sealed class LifecycleSpecs(DoorFixture fixture) : IClassFixture<DoorFixt
         Assert.Equal((200, false), (named.Status, named.Headers.ContainsKey("x-amz-expiration")));
 
         RawAnswer begun = await (fixture.Door.Call("POST", Path) with { Query = ["uploads"] }).SendAsync();
-        RawAnswer parts = await (fixture.Door.Call("GET", Path) with { Query = [$"uploadId={begun.Element("UploadId")}"] }).SendAsync();
+        RawAnswer parts = await (fixture.Door.Call("GET", Path) with { Query = [$"uploadId={begun.Element("UploadId")}"] })
+            .SendAsync();
         foreach (RawAnswer answer in (RawAnswer[])[begun, parts])
         {
             Assert.Equal("r", answer.Headers["x-amz-abort-rule-id"]);
@@ -88,7 +91,8 @@ public sealed class LifecycleSpecs(DoorFixture fixture) : IClassFixture<DoorFixt
             Assert.InRange((due - DateTimeOffset.UtcNow).TotalDays, 1.9, 3);
         }
 
-        RawAnswer other = await (fixture.Door.Call("POST", $"/{DoorFixture.Bucket}/new") with { Query = ["uploads"] }).SendAsync();
+        RawAnswer other = await (fixture.Door.Call("POST", $"/{DoorFixture.Bucket}/new") with { Query = ["uploads"] })
+            .SendAsync();
         Assert.DoesNotContain("x-amz-abort-rule-id", other.Headers.Keys);
         Assert.Equal("204 ", await SendAsync("DELETE"));
     }
@@ -99,7 +103,8 @@ public sealed class LifecycleSpecs(DoorFixture fixture) : IClassFixture<DoorFixt
     public async Task Thousand_rules_should_be_stored_or_refused_with_the_limit(int prefixChars, string outcome, string words)
     {
         string prefix = new('p', prefixChars);
-        string[] rules = [.. Enumerable.Range(0, 1000).Select(i => $"<ID>{i}</ID><Filter><Prefix>{prefix}{i}</Prefix></Filter>{Day}")];
+        string[] rules = [.. Enumerable.Range(0, 1000)
+            .Select(i => $"<ID>{i}</ID><Filter><Prefix>{prefix}{i}</Prefix></Filter>{Day}")];
         RawAnswer answer = await Call("PUT", body: Rules(rules)).SendAsync();
         Assert.Equal(outcome, $"{answer.Status} {answer.Code}");
         Assert.Contains(words, answer.Body, StringComparison.Ordinal);

@@ -41,8 +41,10 @@ public sealed class ResourceTagsSpecs : IAsyncLifetime
     {
         await Tag(("team", "red")).SendAsync();
         await _door.SetPolicyAsync(
-            PolicyDoor.Statement("Deny", "s3:TagResource", """, "Condition": {"StringEquals": {"aws:RequestTag/team": "blue"}}"""),
-            PolicyDoor.Statement("Deny", "s3:UntagResource", """, "Condition": {"ForAnyValue:StringEquals": {"aws:TagKeys": "team"}}"""));
+            PolicyDoor.Statement(
+                "Deny", "s3:TagResource", """, "Condition": {"StringEquals": {"aws:RequestTag/team": "blue"}}"""),
+            PolicyDoor.Statement(
+                "Deny", "s3:UntagResource", """, "Condition": {"ForAnyValue:StringEquals": {"aws:TagKeys": "team"}}"""));
 
         Assert.Equal(403, (await Tag(("team", "blue")).SendAsync()).Status);
         Assert.Equal(403, (await Untag("other", "team").SendAsync()).Status);
@@ -91,7 +93,8 @@ public sealed class ResourceTagsSpecs : IAsyncLifetime
     private S3Call Tag(params (string Key, string Value)[] tags)
     {
         string elements = string.Concat(tags.Select(tag => $"<Tag><Key>{tag.Key}</Key><Value>{tag.Value}</Value></Tag>"));
-        return Call("POST") with { Body = Encoding.UTF8.GetBytes($"<TagResourceRequest><Tags>{elements}</Tags></TagResourceRequest>") };
+        return Call("POST") with { Body = Encoding.UTF8.GetBytes(
+            $"<TagResourceRequest><Tags>{elements}</Tags></TagResourceRequest>") };
     }
 
     private S3Call Untag(params string[] keys) => Call("DELETE") with { Query = [.. keys.Select(key => $"tagKeys={key}")] };

@@ -11,7 +11,8 @@ using Predastore.Http.Tests.Wire;
 namespace Predastore.Http.Tests.Protocol;
 
 /// <summary>No document of a request may have anything that the server passes over.</summary>
-public sealed class DocumentShapeSpecs(MemberCalls calls, DoorFixture fixture) : IClassFixture<MemberCalls>, IClassFixture<DoorFixture>
+public sealed class DocumentShapeSpecs(MemberCalls calls, DoorFixture fixture) : IClassFixture<MemberCalls>,
+    IClassFixture<DoorFixture>
 {
     public static TheoryData<string> Roots => [.. DocumentShapes.All.Keys];
 
@@ -70,7 +71,8 @@ public sealed class DocumentShapeSpecs(MemberCalls calls, DoorFixture fixture) :
             DocumentShapes.All[root], (shape, child) => shape?.Children?.SingleOrDefault(known => known.Name == child))));
 
         S3Call call = (await calls.MakeAsync(name)).Call;
-        (string, string)[] headers = [.. call.Headers.Where(header => header.Name.ToLowerInvariant() is not ("content-md5" or "x-amz-acl"))];
+        (string, string)[] headers = [.. call.Headers.Where(
+            header => header.Name.ToLowerInvariant() is not ("content-md5" or "x-amz-acl"))];
         RawAnswer answer = await SendAsync(call with { Headers = headers }, $"<{root}>\n <Unheard/></{root}>");
 
         Assert.Equal(400, answer.Status);
@@ -89,10 +91,12 @@ public sealed class DocumentShapeSpecs(MemberCalls calls, DoorFixture fixture) :
     public async Task Mfa_delete_should_show_once_it_was_set()
     {
         await fixture.Door.Call("PUT", "/mfa").SendAsync();
-        foreach ((string element, string shown) in new[] { ("", ""), ("<MfaDelete>Disabled</MfaDelete>", "Disabled"), ("", "Disabled") })
+        foreach ((string element, string shown) in new[] { ("", ""), ("<MfaDelete>Disabled</MfaDelete>", "Disabled"),
+            ("", "Disabled") })
         {
             await SetVersioningAsync("mfa", element);
-            Assert.Equal(shown, (await (fixture.Door.Call("GET", "/mfa") with { Query = ["versioning"] }).SendAsync()).Element("MfaDelete"));
+            Assert.Equal(shown,
+                (await (fixture.Door.Call("GET", "/mfa") with { Query = ["versioning"] }).SendAsync()).Element("MfaDelete"));
         }
     }
 
@@ -100,7 +104,8 @@ public sealed class DocumentShapeSpecs(MemberCalls calls, DoorFixture fixture) :
     public void Stored_settings_with_unknown_elements_should_still_hold()
     {
         var bucket = new BucketRow();
-        Store(BucketRules.WebsiteSettings, "WebsiteConfiguration", "<IndexDocument><Suffix>i</Suffix></IndexDocument><RoutingRules/>");
+        Store(BucketRules.WebsiteSettings, "WebsiteConfiguration",
+            "<IndexDocument><Suffix>i</Suffix></IndexDocument><RoutingRules/>");
         Store(BucketRules.LoggingSettings, "BucketLoggingStatus",
             "<LoggingEnabled><TargetBucket>logs</TargetBucket><TargetPrefix/></LoggingEnabled>");
         Store(BucketRules.EncryptionSettings, "ServerSideEncryptionConfiguration",
@@ -117,10 +122,12 @@ public sealed class DocumentShapeSpecs(MemberCalls calls, DoorFixture fixture) :
     public async Task Control_characters_in_tags_should_be_refused_and_stored_ones_should_stay_readable()
     {
         S3Call tagging = fixture.Door.Call("PUT", "/" + DoorFixture.Bucket) with { Query = ["tagging"] };
-        RawAnswer put = await SendAsync(tagging, "<Tagging><TagSet><Tag><Key>a</Key><Value>&#27;</Value></Tag></TagSet></Tagging>");
+        RawAnswer put = await SendAsync(
+            tagging, "<Tagging><TagSet><Tag><Key>a</Key><Value>&#27;</Value></Tag></TagSet></Tagging>");
         Assert.Equal("InvalidTag", put.Code);
 
-        var update = new UpdateBucket { Name = DoorFixture.Bucket, SetTags = true, Tags = { new Pair { Name = "a", Value = "b\u001b" } } };
+        var update = new UpdateBucket { Name = DoorFixture.Bucket, SetTags = true,
+            Tags = { new Pair { Name = "a", Value = "b\u001b" } } };
         await fixture.Door.Store.ExecuteAsync(new Command { UpdateBucket = update }, CancellationToken.None);
         Assert.Equal("ab\uFFFD", XDocument.Parse((await (tagging with { Method = "GET" }).SendAsync()).Body).Root!.Value);
     }
@@ -130,7 +137,8 @@ public sealed class DocumentShapeSpecs(MemberCalls calls, DoorFixture fixture) :
     private static Task<RawAnswer> SendAsync(S3Call call, string document)
     {
         byte[] body = Encoding.UTF8.GetBytes(document);
-        return (call with { Body = body, Headers = [.. call.Headers, ("Content-MD5", Convert.ToBase64String(MD5.HashData(body)))] })
+        return (call with { Body = body,
+            Headers = [.. call.Headers, ("Content-MD5", Convert.ToBase64String(MD5.HashData(body)))] })
             .SendAsync();
     }
 

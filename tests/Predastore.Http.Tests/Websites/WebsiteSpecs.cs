@@ -61,9 +61,12 @@ public sealed class WebsiteSpecs : IAsyncLifetime
         "/old/x", "302 http://site.web.test/new/x")]
     [InlineData(Site + "<RoutingRules><RoutingRule><Condition><HttpErrorCodeReturnedEquals>404</HttpErrorCodeReturnedEquals></Condition><Redirect><HostName>other.test</HostName><ReplaceKeyWith>r</ReplaceKeyWith></Redirect></RoutingRule></RoutingRules>",
         "/nowhere", "301 http://other.test/r")]
-    [InlineData("<RedirectAllRequestsTo><HostName>app.test/log in</HostName></RedirectAllRequestsTo>", "/a", "301 http://app.test/log%20in/a")]
-    [InlineData(Redirect + "<ReplaceKeyPrefixWith>#/</ReplaceKeyPrefixWith>" + End, "/a%23%3F", "301 http://site.web.test/#/a%23%3F")]
-    [InlineData(Redirect + "<ReplaceKeyWith>ü?to=%2F&amp;5%</ReplaceKeyWith>" + End, "/a", "301 http://site.web.test/%C3%BC?to=%2F&5%25")]
+    [InlineData("<RedirectAllRequestsTo><HostName>app.test/log in</HostName></RedirectAllRequestsTo>", "/a",
+        "301 http://app.test/log%20in/a")]
+    [InlineData(Redirect + "<ReplaceKeyPrefixWith>#/</ReplaceKeyPrefixWith>" + End, "/a%23%3F",
+        "301 http://site.web.test/#/a%23%3F")]
+    [InlineData(Redirect + "<ReplaceKeyWith>ü?to=%2F&amp;5%</ReplaceKeyWith>" + End, "/a",
+        "301 http://site.web.test/%C3%BC?to=%2F&5%25")]
     public async Task Redirects_should_go_where_the_settings_say(string settings, string path, string expected)
     {
         await PutAsync(settings);

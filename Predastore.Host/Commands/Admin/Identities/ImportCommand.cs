@@ -26,7 +26,8 @@ internal static class ImportCommand
         Option<string?> root = IdentityVerb.Optional("--root-user", "The root user of MinIO. His service accounts become keys that may do everything in the account.");
         Option<string?> account = IdentityVerb.Account();
         Option<bool> json = new("--json") { Description = "Print the answer as JSON." };
-        var command = new Command("minio", "Take over users, access keys, groups, policies and buckets of MinIO. It can be repeated.")
+        var command = new Command(
+            "minio", "Take over users, access keys, groups, policies and buckets of MinIO. It can be repeated.")
         {
             iam, buckets, dryRun, replace, noQuotas, root, account, json,
         };
