@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Runs Terraform's AWS provider against a fresh cluster of three nodes: apply, empty plan, change, empty plan, destroy.
 #   scripts/terraform.sh PLUGINS
-# PLUGINS is a folder with registry.terraform.io/hashicorp/aws in it, as `tofu providers mirror` makes one. TOFU is the program
+# PLUGINS is a folder with HOST/hashicorp/aws in it, as `tofu providers mirror` makes one. TOFU is the program
 # (default tofu). The provider needs host names, so it runs in a mount namespace with a hosts file of its own. That needs Linux.
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
@@ -14,6 +14,7 @@ ACCOUNT=123456789012
 
 [[ $# == 1 ]] || die "usage: scripts/terraform.sh PLUGINS"
 plugins=$(cd "$1" && pwd -P) || die "the folder $1 does not exist"
+provider=$(cd "$plugins" && compgen -G '*/hashicorp/aws' | head -n 1) || die "$plugins has no folder HOST/hashicorp/aws"
 command -v "$TOFU" > /dev/null || die "$TOFU is not installed; put it on the PATH, or name it in TOFU"
 unshare --map-root-user --mount true || die "this user cannot make a mount namespace; run the script as root"
 
@@ -31,7 +32,7 @@ trap tidy EXIT
 # A notification needs a target. Nobody reads its events, so it is a closed port of the first node.
 s3d admin events set --name hook --kind webhook --address "http://$NET.1:9/" --skip-test --config "$CONFIG" --tls-ca "$DIR/ca.pem"
 
-cp "$ROOT/tests/terraform/main.tf" "$work"
+sed "s|\"hashicorp/aws\"|\"$provider\"|" "$ROOT/tests/terraform/main.tf" > "$work/main.tf"
 echo "$NET.1 $DOMAIN" {"$ACCOUNT",site,logs,vault}".$DOMAIN" > "$work/hosts"
 echo "hosts: files" > "$work/nsswitch.conf"
 AWS_ACCESS_KEY_ID=$(sed -n 's/^access_key_id = "\(.*\)"/\1/p' "$CONFIG")

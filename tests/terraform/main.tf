@@ -1,7 +1,7 @@
 # Every resource that docs/terraform.md lists. scripts/terraform.sh applies round 1, then round 2, and expects an empty plan after each.
 terraform {
   required_providers {
-    aws = { source = "registry.terraform.io/hashicorp/aws" }
+    aws = { source = "hashicorp/aws" }
   }
 }
 
