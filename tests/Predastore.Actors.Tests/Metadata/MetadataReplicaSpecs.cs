@@ -48,13 +48,15 @@ public sealed class MetadataReplicaSpecs
     [InlineData(1, 2, true)]
     [InlineData(2, 2, true)]
     [InlineData(1, 3, false)]
-    [InlineData(2, 3, false)]
+    [InlineData(2, 3, true)]
+    [InlineData(FeatureLevels.Max, FeatureLevels.Max + 1, false)]
     public async Task Level_should_be_raised_by_one_step_that_this_program_knows(uint inForce, uint level, bool proposed)
     {
         using var machine = new MetadataMachine("/state", new MemoryDisk(), new MemoryKvFactory());
         machine.Open("");
-        Command init = Bench.Init(), raise = new() { FeatureLevel = 2, RaiseLevel = new RaiseLevel { Level = 2 } };
-        machine.Apply([.. new[] { init, raise }.Take((int)inForce)
+        IEnumerable<Command> raises = Enumerable.Range(2, (int)inForce - 1)
+            .Select(next => new Command { FeatureLevel = (uint)next, RaiseLevel = new RaiseLevel { Level = (uint)next } });
+        machine.Apply([.. raises.Prepend(Bench.Init())
             .Select((command, i) => new CommittedEntry(new LogPosition((ulong)i + 1, 1), true, command.ToByteArray()))]);
         var replica = new MetadataReplica(new FixedGroup(readIndex: 0), machine);
         Task<CommandResult> asked = replica.ProposeAsync(
