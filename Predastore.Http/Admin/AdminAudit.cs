@@ -8,7 +8,7 @@ namespace Predastore.Http.Admin;
 /// <summary>The audit rows of admin actions.</summary>
 public static class AdminAudit
 {
-    private const int AttemptsMax = 40;
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
 
     /// <summary>Writes the row of a change that is no command of the metadata, after the change has happened.</summary>
@@ -18,24 +18,25 @@ public static class AdminAudit
         if (ChangeScope.Current is not { } change)
             return;
         change.NoteChange();
-        if (await store.QueryAsync(new Query { GetCluster = new GetCluster() }, cancel)
-            is not { Cluster.FeatureLevel: >= Feature.Audit })
-            return;
 
         // This command collects nothing. It only carries the row, and every replica that knows the audit can apply it.
         var command = new Command { CollectGarbage = new CollectGarbage() };
         command.Audit = change.Describe(command);
         command.Audit.Target = $"{command.Audit.Target} {detail}".Trim();
-        for (int attempt = 1; ; attempt++)
+        long started = TimeProvider.System.GetTimestamp();
+        while (true)
         {
             try
             {
-                await store.ExecuteAsync(command, cancel);
+                if (await store.QueryAsync(new Query { GetCluster = new GetCluster() }, cancel)
+                    is { Cluster.FeatureLevel: >= Feature.Audit })
+                    await store.ExecuteAsync(command, cancel);
                 return;
             }
-            catch (StoreException error) when (error.Failure != StoreFailure.Unknown && attempt < AttemptsMax)
+            catch (StoreException error)
+                when (error.Failure != StoreFailure.Unknown && TimeProvider.System.GetElapsedTime(started) < Patience)
             {
-                // A node that has just started has no write session yet.
+                // The change may have removed the leader, and a node that has just started has no write session yet.
                 await Task.Delay(Pause, cancel);
             }
         }
