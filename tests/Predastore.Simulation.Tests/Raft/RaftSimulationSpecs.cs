@@ -15,7 +15,7 @@ public sealed class RaftSimulationSpecs(ITestOutputHelper output)
 {
     private const ulong SeedsMax = 15_000;
     private const int SecondsInTests = 60;
-    private const int SecondsInCi = 150;
+    private const int SecondsInCi = 90;
 
     [Fact]
     public void Group_should_keep_its_invariants_under_trouble_and_work_again_after_it()

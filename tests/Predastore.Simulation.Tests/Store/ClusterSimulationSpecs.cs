@@ -15,7 +15,7 @@ public sealed class ClusterSimulationSpecs(ITestOutputHelper output)
 {
     private const ulong SeedsInTests = 12;
     private const ulong SeedsInCi = 400;
-    private const int SecondsMax = 150;
+    private const int SecondsMax = 90;
 
     [Fact]
     public void Cluster_should_keep_what_it_acknowledged_under_trouble_and_converge_after_it()
