@@ -29,6 +29,8 @@ internal sealed class TargetOptions
     {
         command.Options.Add(_config);
         command.Options.Add(_endpoint);
+        if (command.Options.Any(own => own.Name == "--ca"))
+            _ca.Aliases.Remove("--ca");
         command.Options.Add(_ca);
     }
 

@@ -42,6 +42,30 @@ public sealed class IdentityCommandSpecs : IDisposable
             _runner.Out.ToString().ReplaceLineEndings("\n"));
     }
 
+    [Theory]
+    [InlineData("key add --user ")]
+    [InlineData("key add --may-read ")]
+    [InlineData("access explain --action s3:GetObject --resource * --user ")]
+    public async Task Flag_without_a_value_should_never_mean_the_root_or_all_rights(string command)
+    {
+        Assert.Equal((int)ExitCode.Usage, await _runner.RunAsync(["admin", .. command.Split(' ')]));
+        Assert.Contains("is empty. Give it a value", _runner.Error.ToString(), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("bucket-policy set --bucket one --file", "")]
+    [InlineData("bucket-policy set --bucket one --file", " \r\n")]
+    [InlineData("provider set-ca --arn arn --ca", "\n")]
+    public async Task Empty_file_should_remove_nothing(string command, string text)
+    {
+        using var temp = new TempFolder();
+        await using RealDoor door = await RealDoor.StartAsync();
+        string error = await _runner.FailAsync(ExitCode.Usage,
+            ["admin", .. command.Split(' '), temp.Write("empty", text), "--endpoint", door.Address.ToString(), "--tls-ca",
+                door.CaFile]);
+        Assert.Contains("is empty, so nothing was changed", error, StringComparison.Ordinal);
+    }
+
     private async Task<IdentityCall> RunAsync(string verb, string answer, params string[] words)
     {
         var asked = new List<IdentityCall>();

@@ -57,11 +57,19 @@ internal static class IdentityVerb
         => new(name) { Description = description, HelpName = help, Required = true };
 
     /// <summary>A flag that may be there.</summary>
-    public static Option<string?> Optional(string name, string description, string help = "NAME") => new(name) { Description = description, HelpName = help };
+    public static Option<string?> Optional(string name, string description, string help = "NAME")
+        => NotEmpty(Text(name, description, help));
+
+    /// <summary>A flag that may be there, and may be empty.</summary>
+    public static Option<string?> Text(string name, string description, string help)
+        => new(name) { Description = description, HelpName = help };
 
     /// <summary>A flag that can be repeated.</summary>
     public static Option<string[]> Several(string name, string description, string help = "NAME")
-        => new(name) { Description = description + " Repeat the flag for more.", HelpName = help, AllowMultipleArgumentsPerToken = true };
+        => NotEmpty(new Option<string[]>(name)
+        {
+            Description = description + " Repeat the flag for more.", HelpName = help, AllowMultipleArgumentsPerToken = true,
+        });
 
     /// <summary>The flags that give rights, for users, groups and keys.</summary>
     public static (Option Flag, string Parameter)[] Rights() =>
@@ -91,17 +99,32 @@ internal static class IdentityVerb
     }
 
     /// <summary>The text of a file that a flag names.</summary>
-    /// <exception cref="StartupException">It is not there, or no text.</exception>
+    /// <exception cref="StartupException">It is not there, empty, or no text.</exception>
     public static string ReadFile(FileInfo file)
     {
         try
         {
-            return TextFile.Read(file.FullName);
+            string text = TextFile.Read(file.FullName);
+            return string.IsNullOrWhiteSpace(text)
+                ? throw new StartupException(
+                    $"{file} is empty, so nothing was changed. Check what wrote the file.", ExitCode.Usage)
+                : text;
         }
         catch (TextFileException error)
         {
             throw new StartupException($"{file}:{error.Line}: {error.Message}", ExitCode.Usage);
         }
+    }
+
+    // A shell variable that is not set gives an empty value. Without the flag, a command is often about the root.
+    private static Option<T> NotEmpty<T>(Option<T> flag)
+    {
+        flag.Validators.Add(result =>
+        {
+            if (result.Tokens.Any(token => token.Value.Length == 0))
+                result.AddError($"{flag.Name} is empty. Give it a value, or leave the flag out.");
+        });
+        return flag;
     }
 
     private static void Add(Dictionary<string, string> values, string parameter, Option flag, ParseResult result)
