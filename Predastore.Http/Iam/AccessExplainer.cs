@@ -24,11 +24,43 @@ internal sealed class AccessExplainer(Identities identities, string firstAccount
     {
         if (asked.Action.IndexOf(':', StringComparison.Ordinal) <= 0)
             throw new AdminException(AdminFault.Invalid, $"\"{asked.Action}\" is not an action; write one such as s3:GetObject.");
-        PolicyPrincipal caller = await CallerAsync(asked, cancel);
+        AccessKey? key = await KeyAsync(asked, cancel);
+        PolicyPrincipal caller = key?.Principal ?? await CallerAsync(asked, cancel);
         var given = new GivenKeys(asked.Keys, identities.Time, region);
-        if (!asked.Resource.StartsWith(S3Arn.Prefix, StringComparison.Ordinal))
-            return await OfIdentityAsync(caller, asked, given, cancel);
+        AccessAnswer answer = asked.Resource.StartsWith(S3Arn.Prefix, StringComparison.Ordinal)
+            ? await OfBucketAsync(caller, asked, given, cancel)
+            : await OfIdentityAsync(caller, asked, given, cancel);
+        if (answer.Allowed && FindBar(key, asked) is { } bar)
+            answer = answer with { Allowed = false, Reason = bar };
+        return answer with { Warnings = [.. answer.Warnings, .. FindSlips(asked, given)] };
+    });
 
+    private static string? FindBar(AccessKey? key, AccessQuestion asked)
+    {
+        if (key is null || !asked.Action.Equals("iam:CreateAccessKey", StringComparison.OrdinalIgnoreCase))
+            return null;
+        bool isOwn = asked.Resource is "" or "*" || asked.Resource.Equals(key.Principal.Arn, StringComparison.OrdinalIgnoreCase);
+        return KeyActions.FindBar(key, isForOwner: key.Session is null && isOwn);
+    }
+
+    // A slip in the question gives a true answer to a question that nobody meant.
+    private static IEnumerable<string> FindSlips(AccessQuestion asked, GivenKeys given)
+    {
+        if (asked.Anonymous && (asked.User ?? asked.Key) is { } who)
+            yield return $"This answer is for a request without a signature, not for {who}.";
+        else if (asked is { Key: { } id, User: { } user })
+            yield return $"This answer is for the key {id}, not for the user {user}.";
+        if (asked.Action.StartsWith("s3:", StringComparison.OrdinalIgnoreCase) && S3Actions.Find(asked.Action) is null)
+            yield return $"{asked.Action} is no action of this store. Check its spelling.";
+        if (asked.Resource is not ("" or "*") && !asked.Resource.StartsWith("arn:", StringComparison.Ordinal))
+            yield return $"{asked.Resource} is no ARN. For a bucket or object, write {S3Arn.Prefix}{asked.Resource}.";
+        foreach (string name in asked.Keys.Keys.Where(given.IsUnread))
+            yield return $"No statement read the value that you gave for {name}, so it changed nothing.";
+    }
+
+    private async Task<AccessAnswer> OfBucketAsync(
+        PolicyPrincipal caller, AccessQuestion asked, GivenKeys given, CancellationToken cancel)
+    {
         // Lists and ownership compare the name of an action with its case.
         string action = S3Actions.Find(asked.Action)?.Name ?? asked.Action;
         Subject on = await SubjectAsync(caller, action, asked.Resource, given.VersionId, cancel);
@@ -36,7 +68,7 @@ internal sealed class AccessExplainer(Identities identities, string firstAccount
         var facts = new Facts(on, action, given);
         Decision decision = BucketDecision.Decide(caller, on, rules, action, facts, out AccessRequest request);
         return Answer(request, decision, rules.Policy, given);
-    });
+    }
 
     private static AccessAnswer Answer(AccessRequest request, Decision decision, Policy? policy, GivenKeys given)
     {
@@ -100,20 +132,23 @@ internal sealed class AccessExplainer(Identities identities, string firstAccount
         return new Subject(found.Bucket, key, found.Code == ResultCode.ResultOk ? found.Version : null, versionId);
     }
 
+    private async Task<AccessKey?> KeyAsync(AccessQuestion asked, CancellationToken cancel)
+    {
+        if (asked is not { Anonymous: false, Key: { } id })
+            return null;
+        AccessKey? known = await identities.FindCallerAsync(id, asked.SessionToken, cancel);
+        AccessKey? key = known is not null ? await identities.ReadAgainAsync(known, cancel)
+            : asked.SessionToken is null ? identities.File.FindKey(id)
+            : null;
+        return key ?? throw new AdminException(AdminFault.NotFound, asked.SessionToken is null
+            ? $"There is no active access key {id}. It may be disabled. The key of a session also needs --session-token."
+            : $"The session of the key {id} has ended, or the token is that of another key.");
+    }
+
     private async Task<PolicyPrincipal> CallerAsync(AccessQuestion asked, CancellationToken cancel)
     {
         if (asked.Anonymous)
             return PolicyPrincipal.Anonymous;
-        if (asked.Key is { } id)
-        {
-            AccessKey? known = await identities.FindCallerAsync(id, asked.SessionToken, cancel);
-            AccessKey? key = known is not null ? await identities.ReadAgainAsync(known, cancel)
-                : asked.SessionToken is null ? identities.File.FindKey(id)
-                : null;
-            return key?.Principal ?? throw new AdminException(
-                AdminFault.NotFound, $"There is no active access key {id}. The key of a session also needs --session-token.");
-        }
-
         if (asked.SessionToken is not null)
             throw new AdminException(AdminFault.Invalid, "A session token needs the id of its access key. Add --key.");
         string account = asked.Account ?? firstAccount;
@@ -143,6 +178,7 @@ internal sealed class AccessExplainer(Identities identities, string firstAccount
     private sealed class GivenKeys : IRequestKeys
     {
         private readonly RequestKeys _keys = new();
+        private readonly HashSet<ConditionKey> _read = [];
         private readonly TimeProvider _time;
         private readonly string _region;
 
@@ -155,17 +191,25 @@ internal sealed class AccessExplainer(Identities identities, string firstAccount
 
         public SortedSet<string> Missing { get; } = new(StringComparer.Ordinal);
 
-        public string VersionId => _keys.Find(ConditionKey.Parse("s3:VersionId")).Single ?? "";
+        public string VersionId => Read(ConditionKey.Parse("s3:VersionId")).Single ?? "";
+
+        public bool IsUnread(string name) => !_read.Contains(ConditionKey.Parse(name));
 
         public KeyValues Find(ConditionKey key)
         {
-            KeyValues values = _keys.Find(key) is { Count: > 0 } given ? given : GeneralFacts.OfCluster(key, _time, _region);
+            KeyValues values = Read(key) is { Count: > 0 } given ? given : GeneralFacts.OfCluster(key, _time, _region);
             if (values.Count == 0)
                 Missing.Add(key.ToString());
             return values;
         }
 
         private static bool IsSet(string name) => name.EndsWith("TagKeys", StringComparison.OrdinalIgnoreCase);
+
+        private KeyValues Read(ConditionKey key)
+        {
+            _read.Add(key);
+            return _keys.Find(key);
+        }
     }
 
     private sealed class Facts(Subject on, string action, GivenKeys given) : S3Facts(on, action)

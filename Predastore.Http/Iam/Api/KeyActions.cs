@@ -95,6 +95,18 @@ internal static class KeyActions
             throw IamError.Exists($"The access key {id} of the cluster file");
     }
 
+    /// <summary>Why a key or session may make no key although its policies allow that; null if it may.</summary>
+    /// <param name="maker">The key or session that signs the call.</param>
+    /// <param name="isForOwner">True if the new key is for the owner of that key.</param>
+    public static string? FindBar(AccessKey maker, bool isForOwner) => maker switch
+    {
+        { Session.Kind: not IdentityType.IdentityRole }
+            => "A session of a user or root cannot make a lasting key. Sign with a lasting key.",
+        { Principal.SessionPolicies: not null } when !isForOwner
+            => "The key or session that signed this call has a policy. It cannot make a key for somebody else.",
+        _ => null,
+    };
+
     private static object?[] Content(IdentityRow key, IdentityRow owner) =>
     [
         owner.Kind == IdentityType.IdentityUser ? new XElement("UserName", owner.Name) : null, new XElement("AccessKeyId", key.Id),
@@ -118,13 +130,10 @@ internal static class KeyActions
     // A key passes its policy and its end on to a new key of the same owner. A key of another owner could do more.
     private static void KeepInside(IdentityRow key, AccessKey maker, IdentityRow? sibling)
     {
-        if (maker.Session is { Kind: not IdentityType.IdentityRole })
-            throw IamError.Denied("A session of a user or root cannot make a lasting key. Sign with a lasting key.");
+        if (FindBar(maker, isForOwner: sibling is not null) is { } bar)
+            throw IamError.Denied(bar);
         if (sibling is not null)
             (key.Document, key.ExpiresMs) = (sibling.Document, sibling.ExpiresMs);
-        else if (maker.Principal.SessionPolicies is not null)
-            throw IamError.Denied(
-                "The key or session that signed this call has a policy. It cannot make a key for somebody else.");
     }
 
     private static async Task<(IdentityRow Owner, IdentityRow Key)> FindAsync(IamCall call)

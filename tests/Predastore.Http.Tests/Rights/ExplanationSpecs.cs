@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Identities;
+using Predastore.Http.Auth;
 using Predastore.Http.Iam;
 using Predastore.Http.Tests.Iam;
 using Predastore.Http.Tests.Wire;
@@ -88,6 +89,53 @@ public sealed class ExplanationSpecs(IamDoor door) : IClassFixture<IamDoor>
     {
         var question = new AccessQuestion { Key = key, SessionToken = token, Action = "s3:ListAllMyBuckets", Resource = "*" };
         Assert.Equal(fault, (await Assert.ThrowsAsync<AdminException>(() => ExplainAsync(question))).Fault);
+    }
+
+    [Fact]
+    public async Task Explanation_of_making_a_key_should_agree_with_the_server()
+    {
+        AccessKey lasting = await door.UserAsync("maker");
+        await door.UserAsync("other");
+        string all = IamDoor.Policy("Allow", "*", "*");
+        await door.DoneAsync("PutUserPolicy", ("UserName", "maker"), ("PolicyName", "p"), ("PolicyDocument", all));
+        var limited = new AccessKey("LIMITEDMAKER", "secret of the limited key", lasting.Account);
+        await door.AdminAsync("ImportAccessKey",
+            ("UserName", "maker"), ("AccessKeyId", limited.Id), ("SecretAccessKey", "secret of the limited key"),
+            ("PolicyDocument", all));
+        IamReply made = await door.SendAsync(lasting, "AssumeRole", ("RoleSessionName", "session"));
+        (AccessKey Key, string? Token, string User, bool May)[] cases =
+        [
+            (lasting, null, "other", true), (limited, null, "maker", true), (limited, null, "other", false),
+            (door.Session(made), made["SessionToken"], "maker", false),
+        ];
+        foreach ((AccessKey key, string? token, string user, bool may) in cases)
+        {
+            AccessAnswer answer = await ExplainAsync(new AccessQuestion
+            {
+                Key = key.Id, SessionToken = token, Action = "iam:CreateAccessKey",
+                Resource = $"arn:aws:iam::111111111111:user/{user}",
+            });
+            IamReply reply = await door.SendAsync(key, "CreateAccessKey", ("UserName", user));
+            Assert.Equal((may, may ? 200 : 403), (answer.Allowed, reply.Status));
+        }
+    }
+
+    [Fact]
+    public async Task Slips_in_a_question_should_be_named()
+    {
+        AccessAnswer answer = await ExplainAsync(new AccessQuestion
+        {
+            Anonymous = true, User = "ann", Action = "s3:GetObjct", Resource = "demo/x",
+            Keys = new Dictionary<string, string> { ["aws:SourceIpp"] = "1" },
+        });
+        Assert.Equal(
+            [
+                "This answer is for a request without a signature, not for ann.",
+                "s3:GetObjct is no action of this store. Check its spelling.",
+                "demo/x is no ARN. For a bucket or object, write arn:aws:s3:::demo/x.",
+                "No statement read the value that you gave for aws:SourceIpp, so it changed nothing.",
+            ],
+            answer.Warnings);
     }
 
     private Task<AccessAnswer> ExplainAsync(AccessQuestion question)
