@@ -67,7 +67,8 @@ internal sealed class IamCall(Identities identities, IamCaller caller, string ac
             _change.Expected = _readAt ?? 0;
             _change.Audit = caller.Name.Length == 0 ? null : new AuditRow
             {
-                Account = Account, Who = caller.Name, From = caller.From, RequestId = caller.RequestId, Action = action, Target = _target,
+                Account = Account, Who = caller.Name, From = caller.From, RequestId = caller.RequestId, Action = action,
+                Target = IamAudit.TargetOf(_target, _change, this),
             };
             return _change;
         }
