@@ -4,6 +4,7 @@ using Predastore.Http.Admin.Identities;
 using Predastore.Http.Auth;
 using Predastore.Http.Iam.Api;
 using Predastore.Http.Policies;
+using Predastore.Http.Protocol;
 using Predastore.Http.Rights;
 
 namespace Predastore.Http.Iam;
@@ -32,7 +33,12 @@ internal sealed class AccessExplainer(Identities identities, string firstAccount
             : await OfIdentityAsync(caller, asked, given, cancel);
         if (answer.Allowed && FindBar(key, asked) is { } bar)
             answer = answer with { Allowed = false, Reason = bar };
-        return answer with { Warnings = [.. answer.Warnings, .. FindSlips(asked, given)] };
+
+        // Whoever may put a policy writes parts of these sentences, and programs print them.
+        return new AccessAnswer(answer.Allowed, SafeText.Line(answer.Reason), [.. answer.Statements.Select(SafeText.Line)])
+        {
+            Warnings = [.. answer.Warnings.Concat(FindSlips(asked, given)).Select(SafeText.Line)],
+        };
     });
 
     private static string? FindBar(AccessKey? key, AccessQuestion asked)

@@ -138,6 +138,22 @@ public sealed class ExplanationSpecs(IamDoor door) : IClassFixture<IamDoor>
             answer.Warnings);
     }
 
+    [Fact]
+    public async Task Sid_of_a_policy_should_bring_no_control_character_into_the_answer()
+    {
+        Assert.Equal(200, (await door.Door.Call("PUT", "/sid").SendAsync()).Status);
+        S3Call put = door.Door.Call("PUT", "/sid", """
+            {"Statement": {"Sid": "a\u001b[31m\nb", "Effect": "Deny", "Principal": "*", "Action": "s3:GetObject",
+             "Resource": "arn:aws:s3:::sid/*"}}
+            """u8.ToArray());
+        Assert.Equal(204, (await (put with { Query = ["policy"] }).SendAsync()).Status);
+        AccessAnswer answer = await ExplainAsync(
+            new AccessQuestion { Anonymous = true, Action = "s3:GetObject", Resource = "arn:aws:s3:::sid/a" });
+        Assert.All(
+            [answer.Reason, Assert.Single(answer.Statements)],
+            text => Assert.Contains(@"(a\u001B[31m\u000Ab)", text, StringComparison.Ordinal));
+    }
+
     private Task<AccessAnswer> ExplainAsync(AccessQuestion question)
         => new AccessExplainer(door.Door.Identities, WireDoor.Main.Account.Id, WireDoor.Region)
             .ExplainAsync(question, CancellationToken.None);
