@@ -17,6 +17,8 @@ internal sealed class RequestFacts(S3Request request, Subject on, string action)
 {
     private const string Header = "s3:x-amz-";
 
+    private readonly bool _isRightToList = action.StartsWith("s3:ListBucket", StringComparison.Ordinal);
+
     private S3Operation Operation => request.Route.Operation;
 
     // These say in headers what the new object is to be. A form has turned its fields into such headers.
@@ -79,7 +81,7 @@ internal sealed class RequestFacts(S3Request request, Subject on, string action)
     }
 
     // To ask for one key is to list what begins with it.
-    private string? Prefix() => On.Key.Length > 0 ? On.Key : IsListing ? request.Target["prefix"] : null;
+    private string? Prefix() => _isRightToList && On.Key.Length > 0 ? On.Key : IsListing ? request.Target["prefix"] : null;
 
     private string MaxKeys()
     {

@@ -38,6 +38,14 @@ public sealed class DrawnRightsSpecs(ITestOutputHelper output)
             kind => Assert.InRange(kind.Average(outcome => outcome.IsAllowed ? 1d : 0), 0.03, 0.99));
     }
 
+    /// <summary>This seed draws a policy with s3:prefix and a route that is not implemented, which few seeds do.</summary>
+    [Fact]
+    public async Task Key_of_an_object_should_be_a_prefix_only_for_the_right_to_list()
+    {
+        await using FakeProvider login = await FakeProvider.StartAsync();
+        Assert.All(await Drawing.RunAsync(132, login), outcome => Assert.Null(outcome.Disagreement));
+    }
+
     private static int? Number(string variable)
         => Environment.GetEnvironmentVariable(variable) is { Length: > 0 } text
             ? int.Parse(text, CultureInfo.InvariantCulture)

@@ -34,7 +34,9 @@ internal sealed class IdentityAttempts(IamDoor door, DrawnPolicies draw)
             "PutUserPolicy" => Call(
                 action, [.. user, ("PolicyName", "p"), ("PolicyDocument", IamDoor.Policy("Allow", "*", "*"))], changes: true,
                 new Need(right, arn)),
-            "ListUsers" => Call(action, [], changes: false, new Need(right, "*")),
+
+            // AWS decides a listing for the path: its refusal names the resource "user/".
+            "ListUsers" => Call(action, [], changes: false, new Need(right, arn[..^name.Length])),
             "ListAccessKeys" when caller.Principal.Kind == PrincipalKind.Root
                 => Call(action, [], changes: false, new Need(right, caller.Principal.Arn)),
             _ => Call(action, user, changes: action == "DeleteUser", new Need(right, arn)),
