@@ -24,6 +24,8 @@ public sealed class Proposer(IMetadata metadata, SessionHolder sessions, TimePro
     /// <summary>Runs a command under a fresh write id.</summary>
     public Task<CommandResult> RunAsync(Command command, CancellationToken cancel)
     {
+        // A command without a level throws here, before it takes a write id that nobody would decide.
+        command.FeatureLevel = CommandLevel.Of(command);
         WriteSession session = sessions.Require();
         return RunAsync(command, session, session.Allocate(), cancel);
     }

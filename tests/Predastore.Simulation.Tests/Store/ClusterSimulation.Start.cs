@@ -97,6 +97,25 @@ internal sealed partial class ClusterSimulation
         }
     }
 
+    // What has no feature level must not reach the log: an old replica would halt on it, or store what its gate ignores.
+    private async Task RequireNoLevelAsync(SimProcess gate, string bucket)
+    {
+        var update = new UpdateBucket { Name = bucket, PutDocuments = { ["unlisted"] = Google.Protobuf.ByteString.Empty } };
+        foreach (Command command in (Command[])[new(), new() { UpdateBucket = update }])
+        {
+            try
+            {
+                await gate.Store.ExecuteAsync(command, CancellationToken.None);
+            }
+            catch (ArgumentException)
+            {
+                continue;
+            }
+
+            Fail(new InvariantException($"a command that nobody listed was proposed with feature level {command.FeatureLevel}"));
+        }
+    }
+
     private static async Task<CommandResult> RaiseAsync(SimProcess process, uint level)
     {
         var command = new Command { FeatureLevel = level, RaiseLevel = new RaiseLevel { Level = level } };

@@ -258,6 +258,7 @@ internal sealed partial class ClusterSimulation
     {
         long start = Clock.Now;
         BucketRow row = await BucketAsync(gate, bucket);
+        await RequireNoLevelAsync(gate, bucket);
         var upload = new UploadRow { Key = key, Owner = "o" };
         var create = new Command { CreateUpload = new CreateUpload { Bucket = bucket, BucketId = row.Id, Upload = upload } };
 
