@@ -80,7 +80,8 @@ require_dotnet() {
 # The command line of a process, words separated by spaces; nothing if there is no such process or it is a zombie.
 command_of() {
   if [[ -d /proc/self ]]; then
-    [[ -r /proc/$1/cmdline ]] && tr '\0' ' ' < "/proc/$1/cmdline" 2> /dev/null
+    # The process may end at any moment, so errors are silenced before the file is opened.
+    tr '\0' ' ' 2> /dev/null < "/proc/$1/cmdline" || true
   else
     ps -ww -o args= -p "$1" 2> /dev/null
   fi
