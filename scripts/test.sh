@@ -8,6 +8,8 @@
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+# shellcheck source=scripts/results.sh
+source "$ROOT/scripts/results.sh"
 
 JOBS=${TEST_JOBS:-2}
 CONFIGURATION=${TEST_CONFIGURATION:-Release}
@@ -25,8 +27,9 @@ yield_cores() {
 }
 
 build_all() {
-  local stamp=$ROOT/artifacts/tests-$CONFIGURATION.stamp log=$RESULTS/build.log
-  if ! sources_newer_than "$stamp"; then
+  # A build without the analyzers does not stand for one with them.
+  local stamp=$ROOT/artifacts/tests-$CONFIGURATION-analyzers-$ANALYZERS.stamp log=$RESULTS/build.log
+  if ! sources_newer_than "$stamp" && [[ ! $ROOT/.editorconfig -nt $stamp ]]; then
     return 0
   fi
   echo "building ($CONFIGURATION)"
@@ -45,55 +48,29 @@ run_project() {
   local log=$RESULTS/$name.log started=$SECONDS
   # It counts no time but its own, on all cores; the tests beside it have deadlines.
   [[ $name != *Simulation.Tests ]] || yield_cores
+  echo "The script ended while the tests ran; see $log" | failure_row "$name" "$name did not end" > "$RESULTS/$name.rows"
   # --no-build: a build during the other script's run would replace assemblies it has loaded.
   dotnet test "$project" -c "$CONFIGURATION" --no-build --results-directory "$RESULTS/$name" --logger "trx;LogFileName=$name.trx" \
     --blame-hang-timeout "$HANG_LIMIT" --blame-hang-dump-type none > "$log" 2>&1 < /dev/null 9>&- || true
-  printf '%s\n' "$(count "$name") ($((SECONDS - started)) s) $name"
-}
-
-# "P passed, F failed, S skipped" of a project from its result file; a run without one has failed.
-count() {
-  local counters
-  counters=$(grep -o '<Counters [^>]*>' "$RESULTS/$1/$1.trx" 2> /dev/null | tail -n 1) || true
-  if [[ -z $counters ]] || grep -qiE 'test run (was )?(aborted|canceled)' "$RESULTS/$1.log"; then
-    echo "0 passed, 1 failed, 0 skipped"
-    return
-  fi
-  local passed total failed
-  passed=$(attribute "$counters" passed)
-  total=$(attribute "$counters" total)
-  failed=$(($(attribute "$counters" failed) + $(attribute "$counters" error) + $(attribute "$counters" timeout) + $(attribute "$counters" aborted)))
-  echo "$passed passed, $failed failed, $((total - passed - failed)) skipped"
-}
-
-attribute() {
-  local value
-  value=$(sed -n "s/.* $2=\"\([0-9]*\)\".*/\1/p" <<< "$1")
-  echo "${value:-0}"
+  project_rows "$name" "$RESULTS/$name/$name.trx" "$log" > "$RESULTS/$name.rows"
+  echo "$(count_rows < "$RESULTS/$name.rows") ($((SECONDS - started)) s) $name"
 }
 
 finish() {
-  local passed=0 failed=0 skipped=0 p f s name log
-  for log in "$RESULTS"/Predastore*.log; do
-    [[ -e $log ]] || continue
-    name=$(basename "$log" .log)
-    read -r p f s <<< "$(count "$name" | tr -dc '0-9 ')"
-    passed=$((passed + p)) failed=$((failed + f)) skipped=$((skipped + s))
-    if ((f > 0)); then
-      echo "--- $name (all of it in $log)"
-      grep -E -A 25 '^ *Failed |error|Unhandled|aborted' "$log" | head -n 200 || tail -n 40 "$log"
-    fi
+  local rows log counts
+  if ! grep -qsE '^(passed|failed)' "$RESULTS"/*.rows; then
+    echo "The arguments match no test that runs here." | failure_row test.sh "no test ran" > "$RESULTS/none.rows"
+  fi
+  for rows in "$RESULTS"/Predastore*.rows; do
+    log=${rows%.rows}.log
+    grep -qs '^failed' "$rows" || continue
+    echo "--- $(basename "$log" .log) (all of it in $log)"
+    grep -vE '^\[xUnit|^ *Skipped ' "$log" | grep -E -A 25 '^ *Failed |Unhandled|aborted' | head -n 200 || true
   done
-  if ((failed == 0 && passed == 0)); then
-    echo "no test ran" >&2
-    failed=1
-  fi
-  if ((skipped > 0)); then
-    echo "$passed passed, $failed failed, $skipped skipped"
-  else
-    echo "$passed passed, $failed failed"
-  fi
-  ((failed == 0))
+  cat "$RESULTS"/*.rows | print_failures
+  counts=$(cat "$RESULTS"/*.rows | count_rows)
+  echo "${counts%, 0 skipped}"
+  [[ $counts == *" 0 failed"* ]]
 }
 
 require_dotnet

@@ -1,0 +1,61 @@
+# shellcheck shell=bash
+# Reads and prints the results of tests. Source this file; do not run it.
+# A result is one row with tabs between its columns:
+#   passed|failed|skipped   project   seconds   name   message, with the byte 0x1F between its lines   file and line
+
+# Whoever sees only the last 60 lines of a run must see every failure. A few lines follow the list.
+FAILURE_LINES_MAX=54
+
+# Prints a row for a failure that is no test's, with standard input as its message.
+#   failure_row PROJECT NAME
+failure_row() {
+  printf 'failed\t%s\t0\t%s\t%s\t\n' "$1" "$2" "$(head -n 40 | tr '\t\n' ' \037')"
+}
+
+# Prints the rows of a project's run. A run that broke off has failed, whatever its tests did until then.
+#   project_rows PROJECT TRX-FILE LOG-FILE
+project_rows() {
+  local broke_off='test run (was )?(aborted|canceled)|test host process crashed|running when the crash occurred'
+  if [[ ! -s $2 ]]; then
+    tail -n 8 "$3" | failure_row "$1" "$1 wrote no results"
+    return
+  fi
+  awk -v project="$1" -f "$(dirname "${BASH_SOURCE[0]}")/trx.awk" "$2"
+  if grep -qiE "$broke_off" "$3"; then
+    # The tests that were running come first: one of them is the cause.
+    {
+      sed -n '/running when the crash occurred/,/^ *$/p' "$3"
+      grep -iE -A 3 -m 1 "$broke_off" "$3"
+    } | failure_row "$1" "$1 broke off"
+  fi
+}
+
+# Prints "P passed, F failed, S skipped" of the rows on standard input.
+count_rows() {
+  awk -F '\t' '{ n[$1]++ } END { printf "%d passed, %d failed, %d skipped\n", n["passed"], n["failed"], n["skipped"] }'
+}
+
+# Prints every failure among the rows on standard input. The more there are, the fewer lines each one gets.
+print_failures() {
+  awk -F '\t' -v room="$FAILURE_LINES_MAX" '
+    $1 == "failed" { n++; name[n] = substr($4, 1, 250) ($6 == "" ? "" : " (" $6 ")"); message[n] = $5 }
+    END {
+      if (n == 0) exit
+      print "--- what failed"
+      each = int(room / n) - 1
+      in_a_line = int((n + room - 1) / room)
+      for (i = 1; i <= n; i++) {
+        if (each < 1) {
+          gsub(/[\037 ]+/, " ", message[i])
+          printf "FAILED %s: %s%s", name[i], substr(message[i], 1, 200), (i % in_a_line && i < n ? " | " : "\n")
+          continue
+        }
+        print "FAILED " name[i]
+        lines = split(message[i], line, "\037")
+        shown = 0
+        for (j = 1; j <= lines && shown < each && shown < 12; j++) {
+          if (line[j] ~ /[^ ]/) { print "    " substr(line[j], 1, 300); shown++ }
+        }
+      }
+    }'
+}
