@@ -1,37 +1,37 @@
 #!/usr/bin/env bash
-# Downloads the S3 clients that the cluster tests use, if this machine does not have them. They go into a folder outside the repository, and
-# nothing is installed into the system. If a client cannot be downloaded, the script says so, and its test is skipped.
-#   scripts/clients.sh
+# Downloads the programs that the tests use, if this machine does not have them: S3 clients, nats-server, promtool and
+# Playwright. They go into a folder outside the repository, and nothing is installed into the system. If a download fails, the
+# script says so, and the tests that need the program are skipped.
+#   scripts/clients.sh [NAME...]     default: all that the tests need; lint.sh asks for shellcheck
 # PREDASTORE_CLIENTS is the folder (default ~/.cache/predastore/clients). CLIENT_SECONDS limits each download (default 180).
+# A download that failed is tried again after a day, or at once with CLIENT_RETRY=1.
 set -uo pipefail
+# shellcheck source=scripts/lib.sh
+source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
-FOLDER=${PREDASTORE_CLIENTS:-$HOME/.cache/predastore/clients}
 SECONDS_EACH=${CLIENT_SECONDS:-180}
-mkdir -p "$FOLDER/bin" "$FOLDER/work" "$FOLDER/python"
-export PATH=$PATH:$FOLDER/bin:$FOLDER/python/bin PYTHONPATH=$FOLDER/python
+mkdir -p "$CLIENTS/bin" "$CLIENTS/work" "$CLIENTS/python"
+export PATH=$PATH:$CLIENTS/python/bin:/usr/sbin PYTHONPATH=$CLIENTS/python
 
 have() {
-  command -v "$1" > /dev/null
+  case $1 in
+    boto3) python3 -c 'import boto3' 2> /dev/null ;;
+    sdk-js) [[ -d $CLIENTS/js/node_modules/@aws-sdk/lib-storage ]] ;;
+    playwright) [[ -d $CLIENTS/console/node_modules/playwright-core && -d $CLIENTS/console/node_modules/axe-core ]] ;;
+    *) command -v "$1" > /dev/null ;;
+  esac
 }
 
 # Try once a day, so that a machine without a network does not wait in every run.
 tried_today() {
-  [[ -n $(find "$FOLDER" -maxdepth 1 -name "tried-$1" -mmin -1440 2> /dev/null) ]]
+  [[ ${CLIENT_RETRY:-} != 1 && -n $(find "$CLIENTS" -maxdepth 1 -name "tried-$1" -mmin -1440 2> /dev/null) ]]
 }
 
-attempt() {
-  local name=$1
-  shift
-  if tried_today "$name"; then
-    return
-  fi
-  : > "$FOLDER/tried-$name"
-  "$@" > "$FOLDER/work/$name.log" 2>&1 < /dev/null || true
-}
-
-# Unpacks a Debian package with one program, and the packages with the Python modules that it needs. Installs nothing.
+# Unpacks a Debian package, and the packages with the Python modules that it needs. Installs nothing.
+#   from_debian PATH-OF-THE-PROGRAM PACKAGE...
 from_debian() {
-  local name=$1 package to=$FOLDER/debian/$1
+  local program=$1 name=${1##*/} package to=$CLIENTS/debian/${1##*/}
+  shift
   have apt-get && have dpkg-deb || return 1
   rm -rf "$to" && mkdir -p "$to" && cd "$to" || return 1
   if ! timeout "$SECONDS_EACH" apt-get download "$@"; then
@@ -41,36 +41,40 @@ from_debian() {
   for package in *.deb; do
     dpkg-deb -x "$package" . && rm -f "$package" || return 1
   done
-  printf '#!/bin/sh\nPYTHONPATH="%s" exec "%s" "$@"\n' "$to/usr/lib/python3/dist-packages" "$to/usr/bin/$name" > "$FOLDER/bin/$name"
-  chmod 755 "$FOLDER/bin/$name"
+  printf '#!/bin/sh\nPYTHONPATH="%s" exec "%s" "$@"\n' "$to/usr/lib/python3/dist-packages" "$to$program" > "$CLIENTS/bin/$name"
+  chmod 755 "$CLIENTS/bin/$name"
 }
 
 from_python() {
-  timeout "$SECONDS_EACH" python3 -m pip install --quiet --target "$FOLDER/python" "$@"
+  timeout "$SECONDS_EACH" python3 -m pip install --quiet --target "$CLIENTS/python" "$@"
 }
 
+#   from_npm FOLDER PACKAGE...
 from_npm() {
-  have npm && timeout "$SECONDS_EACH" npm install --silent --no-audit --no-fund --prefix "$FOLDER/js" @aws-sdk/client-s3 @aws-sdk/lib-storage
+  timeout "$SECONDS_EACH" npm install --loglevel error --no-audit --no-fund --prefix "$CLIENTS/$1" "${@:2}"
 }
 
-for name in rclone restic; do
-  have "$name" || attempt "$name" from_debian "$name"
-done
-have s3cmd || attempt s3cmd from_debian s3cmd python3-dateutil python3-six
-packages=()
-have aws || packages+=(awscli)
-have s3cmd || packages+=(s3cmd)
-python3 -c 'import boto3' 2> /dev/null || packages+=(boto3)
-if ((${#packages[@]} > 0)) && have python3; then
-  attempt python from_python "${packages[@]}"
-fi
-if have node && [[ ! -d $FOLDER/js/node_modules/@aws-sdk/lib-storage ]]; then
-  attempt js from_npm
-fi
+download() {
+  case $1 in
+    aws) from_python awscli ;;
+    boto3) from_python boto3 ;;
+    rclone | restic | shellcheck) from_debian "/usr/bin/$1" "$1" ;;
+    s3cmd) from_debian /usr/bin/s3cmd s3cmd python3-dateutil python3-six || from_python s3cmd ;;
+    nats-server) from_debian /usr/sbin/nats-server nats-server ;;
+    promtool) from_debian /usr/bin/promtool promtool || from_debian /usr/bin/promtool prometheus ;;
+    sdk-js) from_npm js @aws-sdk/client-s3 @aws-sdk/lib-storage ;;
+    playwright) from_npm console playwright-core@1.64.1 axe-core@4 ;;
+    *) die "there is no way to download '$1'" ;;
+  esac
+}
 
-for name in aws rclone restic s3cmd; do
-  have "$name" || echo "clients.sh: could not download $name; its test will be skipped"
+(($# > 0)) || set -- aws boto3 rclone restic s3cmd sdk-js nats-server promtool playwright
+for name in "$@"; do
+  have "$name" && continue
+  if ! tried_today "$name"; then
+    : > "$CLIENTS/tried-$name"
+    (download "$name") > "$CLIENTS/work/$name.log" 2>&1 < /dev/null
+  fi
+  have "$name" || echo "clients.sh: could not download $name; see $CLIENTS/work/$name.log"
 done
-python3 -c 'import boto3' 2> /dev/null || echo "clients.sh: could not download boto3; its test will be skipped"
-[[ -d $FOLDER/js/node_modules/@aws-sdk/lib-storage ]] || echo "clients.sh: could not download the AWS SDK for JavaScript; its test will be skipped"
 exit 0

@@ -6,6 +6,9 @@ ROOT=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd -P)
 PREDA_DIR=${PREDA_DIR:-/tmp/predastore}
 # shellcheck disable=SC2034 # used by the scripts that source this
 MARKER=.predastore-cluster
+# clients.sh downloads the programs that tests and checks need into this folder.
+CLIENTS=${PREDASTORE_CLIENTS:-${HOME:-}/.cache/predastore/clients}
+PATH=$PATH:$CLIENTS/bin
 export DOTNET_NOLOGO=1 DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_SKIP_FIRST_TIME_EXPERIENCE=1
 # Servers that outlive a build would hold its lock.
 export MSBUILDDISABLENODEREUSE=1 UseSharedCompilation=false DOTNET_CLI_USE_MSBUILD_SERVER=0
