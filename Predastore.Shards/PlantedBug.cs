@@ -91,6 +91,12 @@ internal enum PlantedBug
 
     /// <summary>A row names the target of a move before the shard is durable there.</summary>
     MoveNotCommitted,
+
+    /// <summary>A change of a bucket is applied although the bucket has changed since it was read.</summary>
+    BucketGenerationIgnored,
+
+    /// <summary>A replaced disk that returns counts as whole.</summary>
+    ReturnedDiskNotHealed,
 }
 
 /// <summary>

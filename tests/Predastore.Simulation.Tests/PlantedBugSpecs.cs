@@ -155,5 +155,7 @@ internal static class FindingSeeds
         (nameof(PlantedBug.CopyWithOldKey), 5),
         (nameof(PlantedBug.HealedUnseen), 7),
         (nameof(PlantedBug.MoveNotCommitted), 2),
+        (nameof(PlantedBug.BucketGenerationIgnored), 0),
+        (nameof(PlantedBug.ReturnedDiskNotHealed), 0),
     ];
 }

@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Predastore.Actors.Metadata.Storage;
+using Predastore.Shards;
 using Predastore.Shards.Disk;
 
 namespace Predastore.Actors.Metadata.Apply;
@@ -46,7 +47,8 @@ internal sealed partial class CommandApplier
     {
         BucketRow? row = BucketFor(update.Name, update.BucketId);
         if (row is null) return Refuse(ResultCode.ResultNoSuchBucket);
-        if (update.HasIfGeneration && update.IfGeneration != row.Generation) return Refuse(ResultCode.ResultConflict);
+        if (update.HasIfGeneration && update.IfGeneration != row.Generation && !Planted.Has(PlantedBug.BucketGenerationIgnored))
+            return Refuse(ResultCode.ResultConflict);
         Versioning versioning = update.HasVersioning ? update.Versioning : row.Versioning;
         bool objectLock = update.HasObjectLock ? update.ObjectLock : row.ObjectLock;
         if (versioning == Versioning.Off && row.Versioning != Versioning.Off)

@@ -1,4 +1,5 @@
 using Predastore.Actors.Metadata.Storage;
+using Predastore.Shards;
 
 namespace Predastore.Actors.Metadata.Apply;
 
@@ -79,7 +80,8 @@ internal sealed partial class CommandApplier
         row.FormerUuids.Remove(register.DiskUuid);
         row.FormerUuids.Add(row.DiskUuid);
         (row.DiskUuid, row.Boots, row.Nonce) = (register.DiskUuid, register.Boots, register.Nonce);
-        Renew(row, row.State == StorageState.StorageNormal ? StorageState.StorageHealing : row.State);
+        if (!Planted.Has(PlantedBug.ReturnedDiskNotHealed))
+            Renew(row, row.State == StorageState.StorageNormal ? StorageState.StorageHealing : row.State);
         _rows.PutStorage(row);
         string message = $"the replaced disk of storage id {row.Id} is back: what it lacks is rebuilt";
         return new CommandResult { Storage = row, Message = message };

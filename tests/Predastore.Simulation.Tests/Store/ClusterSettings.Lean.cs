@@ -60,6 +60,10 @@ internal sealed partial record ClusterSettings
                 Nodes = drawn.DataShards + drawn.ParityShards + 1, DisksPerNode = 1, Replicas = 3, MaintenanceMs = 300,
                 Troubles = [Trouble.NewRing, Trouble.Crash, Trouble.DiskErrors], TroubleMs = soon,
             },
+
+            // Rules of the highest feature level.
+            PlantedBug.BucketGenerationIgnored => drawn with { RaisePerMille = 0 },
+            PlantedBug.ReturnedDiskNotHealed => Returning(drawn with { Troubles = [], TroubleMs = soon, RaisePerMille = 0 }),
             _ => drawn,
         };
     }

@@ -66,6 +66,12 @@ internal sealed partial record ClusterSettings
 
     public int Operations { get; init; } = 220;
 
+    /// <summary>The part of the troubled time after which the feature level rises; null if it stays at 1.</summary>
+    public int? RaisePerMille { get; init; }
+
+    /// <summary>A disk that was replaced returns to its node.</summary>
+    public bool DisksReturn { get; init; }
+
     /// <summary>What operators do.</summary>
     public static readonly Trouble[] Changes = [Trouble.NewDisk, Trouble.NewRing];
 
@@ -118,14 +124,30 @@ internal sealed partial record ClusterSettings
     {
         var random = new SimRandom(~drawn.Seed);
         Trouble[] changes = [.. Changes.Where(_ => random.Chance(300))];
-        return drawn.Bug.Length > 0 || changes.Length == 0 ? drawn : drawn with { Troubles = [.. drawn.Troubles, .. changes], TroubledMs = 80_000 };
+        if (drawn.Bug.Length > 0)
+            return drawn;
+        if (changes.Length > 0)
+            drawn = drawn with { Troubles = [.. drawn.Troubles, .. changes], TroubledMs = 80_000 };
+        if (drawn.Seed % 4 != 1)
+            return drawn;
+        drawn = drawn with { RaisePerMille = random.Next(1000) };
+        return random.Chance(400) ? Returning(drawn) : drawn;
     }
+
+    // The node is away twice: for the exchange, and for the return.
+    private static ClusterSettings Returning(ClusterSettings drawn) => drawn with
+    {
+        Troubles = [.. drawn.Troubles, Trouble.NewDisk, Trouble.NewDisk],
+        DisksReturn = true,
+        TroubledMs = 110_000,
+    };
 
     public override string ToString() =>
         $"seed {Seed}{(Bug.Length > 0 ? $" with {Bug}" : "")}: {Nodes} nodes, {Replicas} replicas, {DisksPerNode} disks each, RS({DataShards},{ParityShards}), "
         + $"loss {LossPerMille}, dup {DuplicatePerMille}, replay {ReplayPerMille}, delay {DelayMs}, disk {DiskMs}, trouble {TroubleMs} "
         + $"[{string.Join(' ', Troubles)}], {Clients} clients, {Keys} keys, {BytesMax} bytes, segments {SegmentBytes}, compact {CompactMs} ms, "
-        + $"log {CompactEntries}+{CompactTail}, maintenance {MaintenanceMs}/{OrphanRounds}, until {TroubledMs}";
+        + $"log {CompactEntries}+{CompactTail}, maintenance {MaintenanceMs}/{OrphanRounds}, until {TroubledMs}"
+        + (RaisePerMille is { } raise ? $", level rises at {raise}" : "") + (DisksReturn ? ", disks return" : "");
 }
 
 /// <summary>Kinds of faults.</summary>

@@ -14,29 +14,41 @@ internal sealed partial class ClusterSimulation
 
     private readonly HashSet<(ShardKey Shard, uint StorageId)> _lost = [];
 
-    // Only where every object keeps as many good shards as it takes to read it, and as far as a replica knows that for certain.
     private void ExchangeDisk(SimHost host)
     {
         uint id = _troubleRandom.Pick(host.StorageIds);
+        if (Newest() is not { } replica || StoragesOf(replica).Any(row => row.State == StorageState.StorageHealing)
+            || TakeOut(host, id) is not { } old)
+            return;
+        Note($"the disk of storage id {id} is exchanged");
+        host.Exchange(id);
+        if (Settings.DisksReturn)
+            Clock.After(ExchangeMs + _troubleRandom.Next(10_000), () => ReturnDisk(host, id, old));
+    }
+
+    // Only where every object keeps as many good shards as it takes to read it, and as far as a replica knows that for certain.
+    private RemovedDisk? TakeOut(SimHost host, uint id)
+    {
         if (Clock.Now + ExchangeMs > _healsAt || Newest() is not { } replica || replica.Applied < KnownTo
             || host.Process is not { Frozen: false } process || process.Stores.Find(store => store.StorageId == id) is not { } store
-            || StoragesOf(replica).Any(row => row.State == StorageState.StorageHealing) || Hosts.Any(h => h.NewDisks.Count > 0))
-            return;
+            || StoragesOf(replica).Any(row => row.Id != id && row.State == StorageState.StorageHealing)
+            || Hosts.Any(h => h.NewDisks.Count > 0))
+            return null;
         IReadOnlyList<ShardRow> shards = AllOf(store.Store);
         Dictionary<ObjectHash, DataRow> rows = DataRows(replica).ToDictionary(row => new ObjectHash(row.ObjectHash.Span));
         if (!shards.All(shard => rows.TryGetValue(shard.Key.ObjectHash, out DataRow? row)
             ? Enumerable.Range(0, row.Placement.Count).Count(i => i != shard.Key.ShardIndex && IsBad(row, i)) < row.ParityShards
             : _damaged.All(damaged => damaged.Shard.ObjectHash != shard.Key.ObjectHash)))
-            return;
+            return null;
 
-        Note($"the disk of storage id {id} is exchanged");
         Kill(host, reset: true, losePower: true);
-        host.Exchange(id);
         _lost.UnionWith(shards.Select(shard => (shard.Key, id)));
-        foreach (var kept in _kept.Keys.Where(kept => kept.StorageId == id).ToArray())
+        var removed = new RemovedDisk(host.Disks[id], host.Uuids[id], _kept.Where(k => k.Key.StorageId == id).ToDictionary());
+        foreach (var kept in removed.Kept.Keys)
             _kept.Remove(kept);
         host.AwayUntil = Clock.Now + ExchangeMs;
         Clock.After(ExchangeMs, () => Start(host));
+        return removed;
     }
 
     private async Task ChangeRingAsync()

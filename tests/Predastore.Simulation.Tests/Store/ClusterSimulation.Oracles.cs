@@ -19,6 +19,7 @@ internal sealed partial class ClusterSimulation
     private readonly Dictionary<string, (ulong Index, long Ms)> _modified = [];
     private readonly HashSet<ulong> _done = [];
     private ulong _appliedTo;
+    private uint _level = 1;
 
     /// <summary>The same entry gives the same result on every replica.</summary>
     public void ObserveApply(SimReplica replica, CommittedEntry entry, ReadOnlySpan<byte> result)
@@ -41,8 +42,14 @@ internal sealed partial class ClusterSimulation
         // What disks hold is only asked when the first replica applies it: later they have gone on.
         _appliedTo = entry.Position.Index;
         CommandResult answer = CommandResult.Parser.ParseFrom(result);
+        if (command.UpdateBucket is { HasIfGeneration: true })
+            CheckBucketGeneration(command, answer);
+        if (command.RegisterStorage is { } disk)
+            CheckRegistered(disk, answer, entry.Position.Index);
         if (answer.Code != ResultCode.ResultOk)
             return;
+        if (command.RaiseLevel is { } raise)
+            _level = raise.Level;
 
         // A command that comes again changes nothing and gets its first answer, however long ago that was true.
         if (command.WriteId != 0 && !_done.Add(command.WriteId))

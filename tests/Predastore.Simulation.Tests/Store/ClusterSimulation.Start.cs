@@ -35,7 +35,7 @@ internal sealed partial class ClusterSimulation
         _ready = true;
     }
 
-    /// <summary>Tells the cluster of an empty disk; ends when it has taken it, or the process has died.</summary>
+    /// <summary>Tells the cluster of an empty or returning disk; ends when it has taken it, or the process has died.</summary>
     public Task RegisterDiskAsync(SimProcess process, uint id)
     {
         SimHost host = HostOf(id);
@@ -46,7 +46,7 @@ internal sealed partial class ClusterSimulation
                 Id = id,
                 Node = host.Node,
                 DiskUuid = ByteString.CopyFrom(host.Uuids[id].ToByteArray(bigEndian: true)),
-                Empty = true,
+                Empty = host.Disks[id].Files().Count == 0,
                 Replaces = host.NewDisks.Contains(id),
                 LevelMin = FeatureLevels.Min,
                 LevelMax = FeatureLevels.Max,
@@ -69,8 +69,16 @@ internal sealed partial class ClusterSimulation
                 continue;
             }
 
-            if (process.Acts && result.Code != ResultCode.ResultOk)
+            // A node with a returning disk is started again and again, until the feature level lets the disk in.
+            if (result.Code == ResultCode.ResultRefused && command.RegisterStorage is not null)
+            {
+                result = null;
+                await Task.Delay(TimeSpan.FromSeconds(2), process.Time);
+            }
+            else if (process.Acts && result.Code != ResultCode.ResultOk)
+            {
                 Fail(new InvariantException($"{command.OpCase} answered {result.Code} {result.Message}"));
+            }
         }
     }
 
@@ -80,7 +88,7 @@ internal sealed partial class ClusterSimulation
         try
         {
             await Clock.DelayAsync(afterMs);
-            for (uint level = 2; level <= FeatureLevels.Max && _working; await Clock.DelayAsync(100))
+            for (uint level = 2; level <= FeatureLevels.Max; await Clock.DelayAsync(100))
             {
                 if (Hosts.Select(h => h.Process).OfType<SimProcess>().FirstOrDefault() is not { } process)
                     continue;

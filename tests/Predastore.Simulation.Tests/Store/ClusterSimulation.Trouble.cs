@@ -167,8 +167,9 @@ internal sealed partial class ClusterSimulation
         if (reader is null)
             return;
         ExtentLocation extent = reader.Row.Extents[_troubleRandom.Next(reader.Row.Extents.Count)];
-        string path = $"{SimHost.StoragePath(store.StorageId)}/{SegmentStore.SegmentsFolder}/{extent.Segment:x8}.segment";
-        MemoryDisk disk = HostOf(store.StorageId).Disks[store.StorageId];
+        SimHost host = HostOf(store.StorageId);
+        string path = $"{host.StoragePath(store.StorageId)}/{SegmentStore.SegmentsFolder}/{extent.Segment:x8}.segment";
+        MemoryDisk disk = host.Disks[store.StorageId];
         long at = extent.Offset + ExtentHeader.Bytes;
         if (misdirect)
         {

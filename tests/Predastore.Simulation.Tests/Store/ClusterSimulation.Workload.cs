@@ -30,8 +30,11 @@ internal sealed partial class ClusterSimulation
         _working = true;
         for (int i = 0; i < Settings.Clients; i++)
             _ = ClientAsync();
-        if (Settings.Bug.Length == 0 && Settings.Seed % 4 == 1)
-            _ = RaiseLevelAsync((int)(Settings.Seed * 7919 % (ulong)Settings.TroubledMs));
+        if (Settings.RaisePerMille is not { } raise)
+            return;
+        _ = RaiseLevelAsync(Settings.TroubledMs * raise / 1000);
+        for (int i = 0; i < Taggers; i++)
+            _ = TaggerAsync();
     }
 
     private async Task ClientAsync()

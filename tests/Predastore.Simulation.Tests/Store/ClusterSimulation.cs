@@ -135,7 +135,7 @@ internal sealed partial class ClusterSimulation : IDisposable
 
     /// <summary>Limits of a store: small, so that segments fill, grow in steps and are compacted.</summary>
     public SegmentStoreOptions OptionsOf(SimHost host, uint storageId)
-        => new(SimHost.StoragePath(storageId), new Guid(ClusterId.Span, bigEndian: true), storageId, host.Uuids[storageId])
+        => new(host.StoragePath(storageId), new Guid(ClusterId.Span, bigEndian: true), storageId, host.Uuids[storageId])
         {
             SegmentBytesMax = Settings.SegmentBytes,
             ExtentBytesMax = 32 << 10,
@@ -234,13 +234,11 @@ internal sealed partial class ClusterSimulation : IDisposable
     private static void Mend(SimHost host)
     {
         foreach (MemoryDisk disk in host.Disks.Values.Append(host.ReplicaDisk))
-        {
-            disk.Fault = null;
-            disk.CapacityBytes = 1L << 40;
-        }
-
+            Mend(disk);
         host.Databases.Fault = null;
     }
+
+    private static void Mend(MemoryDisk disk) => (disk.Fault, disk.CapacityBytes) = (null, 1L << 40);
 
     /// <summary>Carries a snapshot over the data plane: all of it, or it did not arrive.</summary>
     public void SendSnapshot(SimProcess from, ReplicaId to, RaftMessage message, IReadOnlyList<byte[]> chunks, Action<bool> ended)

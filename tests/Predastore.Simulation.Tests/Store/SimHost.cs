@@ -1,5 +1,4 @@
 using Predastore.Shards.Disk;
-using Predastore.Shards.Segments;
 using Predastore.Testing.Disk;
 
 namespace Predastore.Simulation.Tests.Store;
@@ -50,15 +49,17 @@ internal sealed class SimHost
     /// <summary>Nothing starts here before this time.</summary>
     public long AwayUntil { get; set; }
 
-    /// <summary>Storage ids whose disks are new: the cluster has to be told before they are used.</summary>
+    /// <summary>Storage ids whose disks are new or have returned: the cluster has to be told before they are used.</summary>
     public HashSet<uint> NewDisks { get; } = [];
 
     /// <summary>Puts an empty disk into the place of another one. The process is dead.</summary>
     public void Exchange(uint id)
+        => Insert(id, new MemoryDisk(Power), new Guid((int)id, ++_exchanged, 0, [1, 2, 3, 4, 5, 6, 7, 8]));
+
+    /// <summary>Puts a disk into the place of another one. The process is dead.</summary>
+    public void Insert(uint id, MemoryDisk disk, Guid uuid)
     {
-        Disks[id] = new MemoryDisk(Power);
-        Databases.Delete($"{StoragePath(id)}/{SegmentStore.IndexFolder}");
-        Uuids[id] = new Guid((int)id, ++_exchanged, 0, [1, 2, 3, 4, 5, 6, 7, 8]);
+        (Disks[id], Uuids[id]) = (disk, uuid);
         NewDisks.Add(id);
     }
 
@@ -74,7 +75,8 @@ internal sealed class SimHost
 
     public static string ReplicaPath => "/replica";
 
-    public static string StoragePath(uint id) => $"/storage-{id}";
+    /// <summary>Each disk has a folder of its own, so that its index is still there when it returns.</summary>
+    public string StoragePath(uint id) => $"/storage-{id}-{Uuids[id]:N}";
 
     /// <summary>Disk as the process sees it.</summary>
     public IDisk DiskOf(uint id) => Disks[id];
