@@ -1,5 +1,6 @@
 using Predastore.Host.Commands;
 using Predastore.Host.Nodes;
+using Predastore.Host.Terminal;
 
 namespace Predastore.Host;
 

@@ -6,7 +6,7 @@ using Spectre.Console.Rendering;
 
 namespace Predastore.Host;
 
-/// <summary>What <see cref="Commands.TerminalWriter"/> is for plain output, for tables and colours.</summary>
+/// <summary>What <c>TerminalWriter</c> is for plain output, for tables and colours.</summary>
 internal static class SafeConsole
 {
     /// <summary>Escapes all text that the console draws. Its own colours stay.</summary>

@@ -12,6 +12,9 @@ public static class NodeConfiguration
     /// <summary>Name of every actor system of a cluster; part of every actor address.</summary>
     public const string SystemName = "predastore";
 
+    /// <summary>Scheme of control addresses; Akka.Remote puts <c>akka.</c> before it.</summary>
+    public const string Scheme = "tls";
+
     /// <summary>The values for a profile, without Akka's own defaults and without what code sets.</summary>
     public static Config Load(TimingProfile timing) => Read(FileOf(timing)).WithFallback(Read("predastore.conf"));
 

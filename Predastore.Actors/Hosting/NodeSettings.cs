@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Akka.Actor;
 using Akka.Configuration;
 using Predastore.Actors.Serialization;
 using Predastore.Shards.Transport;
@@ -48,7 +49,7 @@ public sealed record NodeSettings
     public IReadOnlyCollection<WireProtocol> Protocols { get; init; } = [];
 
     /// <summary>
-    /// Asks another node what <see cref="ActorSystemKeeper.DescribeTopology"/> says there, by a way that a quarantine between two actor
+    /// Asks another node what <c>DescribeTopology</c> says there, by a way that a quarantine between two actor
     /// systems does not close; null for none. It fails with any exception.
     /// </summary>
     public Func<uint, CancellationToken, Task<byte[]>>? ProbeAside { get; init; }
@@ -103,4 +104,8 @@ public sealed record NodeSettings
         if (Nodes.Values.GroupBy(a => a).FirstOrDefault(g => g.Count() > 1) is { } twice)
             throw new ArgumentException($"two nodes have the control address {twice.Key}");
     }
+
+    /// <summary>Address of a node's actor system.</summary>
+    public Address AkkaAddress(uint node)
+        => new($"akka.{NodeConfiguration.Scheme}", NodeConfiguration.SystemName, Nodes[node].Host, Nodes[node].Port);
 }

@@ -1,6 +1,5 @@
 using Akka.Configuration;
 using Akka.Dispatch;
-using Predastore.Actors.Remoting;
 
 namespace Predastore.Actors.Hosting;
 

@@ -12,6 +12,7 @@ using Predastore.Actors.Objects;
 using Predastore.Actors.Raft;
 using Predastore.Actors.Raft.Core;
 using Predastore.Actors.Stores;
+using Predastore.Actors.Systems;
 using Predastore.Actors.Topology;
 using Predastore.Shards.Crypto;
 using Predastore.Shards.Disk;

@@ -1,6 +1,7 @@
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Raft;
 using Predastore.Actors.Raft.Core;
+using Predastore.Actors.Systems;
 
 namespace Predastore.Actors.Nodes;
 

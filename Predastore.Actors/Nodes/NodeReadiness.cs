@@ -1,5 +1,6 @@
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Raft;
+using Predastore.Actors.Systems;
 
 namespace Predastore.Actors.Nodes;
 

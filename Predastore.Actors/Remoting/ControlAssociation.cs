@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using Akka.Actor;
 using Akka.Remote.Transport;
 using Google.Protobuf;
+using Predastore.Actors.Hosting;
 using Predastore.Shards.Transport;
 
 namespace Predastore.Actors.Remoting;

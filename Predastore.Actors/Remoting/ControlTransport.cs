@@ -26,9 +26,6 @@ namespace Predastore.Actors.Remoting;
 [SuppressMessage("Reliability", "CA1001", Justification = "Akka.Remote ends transports by Shutdown")]
 internal sealed class ControlTransport : Transport
 {
-    /// <summary>Scheme of control addresses; Akka.Remote puts <c>akka.</c> before it.</summary>
-    public const string Scheme = "tls";
-
     // What Akka.Remote's protocol puts around a message whose size it has checked.
     private const int EnvelopeBytesMax = 64;
 
@@ -54,12 +51,12 @@ internal sealed class ControlTransport : Transport
     {
         System = system;
         Config = config;
-        SchemeIdentifier = Scheme;
+        SchemeIdentifier = NodeConfiguration.Scheme;
         MaximumPayloadBytes = config.GetByteSize("maximum-frame-size")
             ?? throw new ConfigurationException("akka.remote.control.maximum-frame-size is missing");
         _setup = system.Settings.Setup.Get<ControlTransportSetup>().Value;
         _log = Logging.GetLogger(system, typeof(ControlTransport));
-        Own = new Address(Scheme, system.Name, _setup.Node.Address.Host, _setup.Node.Address.Port);
+        Own = new Address(NodeConfiguration.Scheme, system.Name, _setup.Node.Address.Host, _setup.Node.Address.Port);
     }
 
     private Address Own { get; }
@@ -163,7 +160,7 @@ internal sealed class ControlTransport : Transport
             AssociationTurns.Turn? turn = await _turns.AcceptAsync(connection.Node, system, _stopping.Token);
             // This is the address that the connection comes from. The peer sends its own address later, in Akka.Remote's handshake.
             var from = (IPEndPoint)connection.Remote!;
-            ControlAssociation association = Keep(connection, new Address(Scheme, System.Name, from.Address.ToString(), from.Port), turn);
+            ControlAssociation association = Keep(connection, new Address(NodeConfiguration.Scheme, System.Name, from.Address.ToString(), from.Port), turn);
             listener.Notify(new InboundAssociation(association));
             await association.Ended;
         }

@@ -1,4 +1,4 @@
-using Predastore.Host.Local;
+using Predastore.Host.Files;
 
 namespace Predastore.Host.Backups;
 

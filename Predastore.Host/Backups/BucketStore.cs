@@ -1,6 +1,6 @@
 using Amazon.Runtime;
 using Amazon.S3;
-using Predastore.Host.Admin;
+using Predastore.Host.Client;
 using Predastore.Host.Config;
 using Predastore.Http.Protocol;
 

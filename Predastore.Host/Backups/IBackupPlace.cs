@@ -1,3 +1,5 @@
+using Predastore.Host.Config;
+
 namespace Predastore.Host.Backups;
 
 /// <summary>Where the files of one backup are: a folder, or a prefix in a bucket.</summary>

@@ -2,9 +2,10 @@ using Predastore.Actors.Backups;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Metadata.Recovery;
 using Predastore.Actors.Raft;
-using Predastore.Host.Commands;
-using Predastore.Host.Local;
+using Predastore.Host.Config;
+using Predastore.Host.Files;
 using Predastore.Host.Setup;
+using Predastore.Host.Terminal;
 using Predastore.Shards.Disk;
 
 namespace Predastore.Host.Backups;

@@ -1,6 +1,7 @@
 using Predastore.Actors.Metadata.Recovery;
 using Predastore.Actors.Raft.Core;
-using Predastore.Host.Nodes;
+using Predastore.Host.Config;
+using Predastore.Host.Files;
 using Predastore.Shards.Disk;
 
 namespace Predastore.Host.Backups;
@@ -82,7 +83,7 @@ internal sealed class Survivors : IDisposable
     {
         if (Directory.Exists(to))
             Directory.Delete(to, recursive: true);
-        Local.PrivateFile.CreateFolder(to);
+        Files.PrivateFile.CreateFolder(to);
         foreach (string folder in Directory.EnumerateDirectories(from, "*", SearchOption.AllDirectories))
             Directory.CreateDirectory(Path.Combine(to, Path.GetRelativePath(from, folder)));
         foreach (string file in Directory.EnumerateFiles(from, "*", SearchOption.AllDirectories))

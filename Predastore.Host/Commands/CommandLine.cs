@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Parsing;
 using Predastore.Host.Commands.Admin;
 using Predastore.Host.Config;
+using Predastore.Host.Terminal;
 using Predastore.Shards.Crypto;
 
 namespace Predastore.Host.Commands;

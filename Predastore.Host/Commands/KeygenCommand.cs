@@ -1,4 +1,6 @@
 using System.CommandLine;
+using Predastore.Host.Config;
+using Predastore.Host.Terminal;
 using Predastore.Shards.Crypto;
 
 namespace Predastore.Host.Commands;

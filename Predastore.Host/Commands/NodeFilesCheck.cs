@@ -1,6 +1,7 @@
 using System.Globalization;
 using Predastore.Host.Config;
-using Predastore.Host.Local;
+using Predastore.Host.Files;
+using Predastore.Host.Terminal;
 using Predastore.Shards.Transport;
 
 namespace Predastore.Host.Commands;

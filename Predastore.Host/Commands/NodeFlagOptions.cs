@@ -1,6 +1,6 @@
 using System.CommandLine;
 using Microsoft.Extensions.Logging;
-using Predastore.Host.Monitoring;
+using Predastore.Host.Config;
 
 namespace Predastore.Host.Commands;
 

@@ -2,8 +2,10 @@ using System.CommandLine;
 using Microsoft.Extensions.Logging;
 using Predastore.Actors.Hosting;
 using Predastore.Host.Config;
-using Predastore.Host.Local;
+using Predastore.Host.Files;
 using Predastore.Host.Nodes;
+using Predastore.Host.Setup;
+using Predastore.Host.Terminal;
 
 namespace Predastore.Host.Commands;
 

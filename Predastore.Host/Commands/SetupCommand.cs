@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Predastore.Host.Config;
 using Predastore.Host.Setup;
+using Predastore.Host.Terminal;
 
 namespace Predastore.Host.Commands;
 

@@ -1,6 +1,9 @@
 using System.CommandLine;
 using System.Text.Json;
-using Predastore.Host.Admin;
+using Predastore.Host.Client;
+using Predastore.Host.Config;
+using Predastore.Host.Setup;
+using Predastore.Host.Terminal;
 using Predastore.Http.Admin;
 
 namespace Predastore.Host.Commands;

@@ -1,8 +1,8 @@
 using System.CommandLine;
-using Predastore.Host.Admin;
+using Predastore.Host.Client;
 using Predastore.Host.Config;
-using Predastore.Host.Local;
-using Predastore.Host.Monitoring;
+using Predastore.Host.Setup;
+using Predastore.Host.Terminal;
 
 namespace Predastore.Host.Commands;
 

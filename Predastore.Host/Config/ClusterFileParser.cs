@@ -2,7 +2,6 @@ using System.Net;
 using System.Security.Cryptography;
 using System.Text;
 using Predastore.Actors.Raft.Core;
-using Predastore.Host.Monitoring;
 using Predastore.Http.Auth;
 using Predastore.Http.Protocol;
 

@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Net;
-using Predastore.Http.Hosting;
+using Predastore.Http.Server;
 
 namespace Predastore.Host.Config;
 

@@ -10,7 +10,7 @@ using Microsoft.Extensions.Logging;
 using OpenTelemetry.Metrics;
 using Predastore.Actors.Hosting;
 using Predastore.Host.Config;
-using Predastore.Http.Hosting;
+using Predastore.Http.Server;
 
 namespace Predastore.Host.Monitoring;
 

@@ -3,6 +3,7 @@ using OpenTelemetry;
 using OpenTelemetry.Metrics;
 using OpenTelemetry.Resources;
 using Predastore.Actors.Metadata;
+using Predastore.Host.Config;
 using Predastore.Shards.Metrics;
 
 namespace Predastore.Host.Monitoring;

@@ -1,5 +1,5 @@
 using System.Diagnostics.Metrics;
-using Predastore.Host.Nodes;
+using Predastore.Host.Files;
 using Predastore.Shards.Metrics;
 
 namespace Predastore.Host.Monitoring;

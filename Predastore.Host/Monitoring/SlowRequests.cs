@@ -30,10 +30,6 @@ internal sealed partial class SlowRequests : IDisposable
             .SetResourceBuilder(NodeTelemetry.ResourceOf(node)).SetSampler(new AlwaysOnSampler()).AddSource(_source.Name).AddOtlpExporter().Build();
     }
 
-    /// <summary>True if a collector for traces is named in the usual way.</summary>
-    public static bool HasCollector(Func<string, string?> environment) => environment("OTEL_TRACES_EXPORTER") != "none"
-        && (environment("OTEL_EXPORTER_OTLP_ENDPOINT") is { Length: > 0 } || environment("OTEL_EXPORTER_OTLP_TRACES_ENDPOINT") is { Length: > 0 });
-
     public void Tell(TracedRequest request)
     {
         Export(request);

@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using Predastore.Actors.Events;
 using Predastore.Actors.Maintenance;
 using Predastore.Actors.Nodes;
+using Predastore.Host.Config;
 using Predastore.Host.Events;
 using Predastore.Host.Monitoring;
 using Predastore.Shards.Metrics;

@@ -1,4 +1,5 @@
-using Predastore.Host.Commands;
+using Predastore.Host.Config;
+using Predastore.Host.Terminal;
 
 namespace Predastore.Host.Nodes;
 

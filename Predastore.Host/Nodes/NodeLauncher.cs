@@ -4,6 +4,7 @@ using Microsoft.Extensions.Logging;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Nodes;
 using Predastore.Host.Config;
+using Predastore.Host.Files;
 using Predastore.Shards;
 using Predastore.Shards.Metrics;
 using Predastore.Shards.Placement;

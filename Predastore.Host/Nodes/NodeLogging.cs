@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Predastore.Host.Config;
 
 namespace Predastore.Host.Nodes;
 

@@ -1,6 +1,6 @@
 using System.Net.Sockets;
 using Microsoft.Extensions.Hosting.Systemd;
-using Predastore.Host.Commands;
+using Predastore.Host.Terminal;
 
 namespace Predastore.Host.Nodes;
 

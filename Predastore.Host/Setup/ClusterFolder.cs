@@ -1,7 +1,7 @@
 using System.Text;
-using Predastore.Host.Admin;
+using Predastore.Host.Client;
 using Predastore.Host.Config;
-using Predastore.Host.Local;
+using Predastore.Host.Files;
 using Predastore.Shards.Crypto;
 
 namespace Predastore.Host.Setup;

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
-using Predastore.Host.Monitoring;
+using Predastore.Host.Config;
 
 namespace Predastore.Host.Setup;
 

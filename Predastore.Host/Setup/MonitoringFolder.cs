@@ -1,7 +1,6 @@
 using System.Text;
 using Predastore.Host.Config;
-using Predastore.Host.Local;
-using Predastore.Host.Monitoring;
+using Predastore.Host.Files;
 
 namespace Predastore.Host.Setup;
 

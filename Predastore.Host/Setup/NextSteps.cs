@@ -1,5 +1,5 @@
 using Predastore.Host.Config;
-using Predastore.Host.Local;
+using Predastore.Host.Files;
 
 namespace Predastore.Host.Setup;
 

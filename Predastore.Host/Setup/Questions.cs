@@ -1,3 +1,5 @@
+using Predastore.Host.Config;
+
 namespace Predastore.Host.Setup;
 
 /// <summary>Asks whoever sits at the terminal, one line a question.</summary>

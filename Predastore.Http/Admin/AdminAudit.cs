@@ -1,6 +1,6 @@
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
-using Predastore.Http.AccessLogs;
+using Predastore.Http.Requests;
 using Predastore.Shards.Crypto;
 
 namespace Predastore.Http.Admin;

@@ -1,11 +1,10 @@
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using Predastore.Actors.Metadata;
-using Predastore.Http.AccessLogs;
 using Predastore.Http.Auth;
-using Predastore.Http.Hosting;
 using Predastore.Http.Protocol;
-using Predastore.Http.Rights;
+using Predastore.Http.Requests;
+using Predastore.Http.Requests.Rights;
 
 namespace Predastore.Http.Admin;
 

@@ -1,4 +1,5 @@
 using Predastore.Actors.Metadata;
+using Predastore.Http.Identity;
 
 namespace Predastore.Http.Admin;
 
@@ -7,7 +8,7 @@ namespace Predastore.Http.Admin;
 /// </summary>
 /// <param name="identities">Accounts, and the store.</param>
 /// <param name="feature">What older nodes do not know, in the plural.</param>
-internal sealed class AdminRows(Iam.Identities identities, string feature)
+internal sealed class AdminRows(Identities identities, string feature)
 {
     public Task<QueryResult> QueryAsync(Query query, CancellationToken cancel) => GuardAsync(() => identities.Store.QueryAsync(query, cancel), cancel);
 
@@ -31,7 +32,7 @@ internal sealed class AdminRows(Iam.Identities identities, string feature)
 
     private async Task<T> GuardAsync<T>(Func<Task<T>> run, CancellationToken cancel)
     {
-        if (identities.Store.FeatureLevel >= Iam.Identities.FromLevel)
+        if (identities.Store.FeatureLevel >= Identities.FromLevel)
             return await run();
         string advice = identities.Hindrance is { } ask
             ? await ask(cancel)

@@ -1,5 +1,4 @@
 using Predastore.Actors.Metadata;
-using Predastore.Http.Iam;
 using Predastore.Http.Policies;
 
 namespace Predastore.Http.Auth;

@@ -1,4 +1,3 @@
-using Predastore.Http.Forms;
 using Predastore.Http.Protocol;
 
 namespace Predastore.Http.Auth;

@@ -1,7 +1,5 @@
 using System.Globalization;
 using Microsoft.AspNetCore.Http;
-using Predastore.Http.Operations;
-using Predastore.Http.AccessLogs;
 using Predastore.Http.Protocol;
 
 namespace Predastore.Http.Auth;

@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
 using Microsoft.AspNetCore.Http;
-using Predastore.Http.Operations;
 using Predastore.Http.Protocol;
 
 namespace Predastore.Http.Auth;

@@ -3,17 +3,17 @@ using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Microsoft.AspNetCore.Http;
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Objects;
 using Predastore.Http.Auth;
-using Predastore.Http.Hosting;
-using Predastore.Http.Iam;
+using Predastore.Http.Identity;
 using Predastore.Http.Policies;
 using Predastore.Http.Protocol;
-using Predastore.Http.Rights;
+using Predastore.Http.Requests.Rights;
 
 namespace Predastore.Http.Console;
 
 /// <summary>What the page asks besides S3 and IAM: <c>POST /_/console/ask/NAME</c>, signed by any key. No question changes anything.</summary>
-internal sealed class ConsoleQuestions(S3EndpointOptions options, Authenticator authenticator, RuleCache rules)
+internal sealed class ConsoleQuestions(IObjectStore store, IAccounts accounts, Authenticator authenticator, RuleCache rules)
 {
     /// <summary>Everything below it is a question.</summary>
     public const string Prefix = "/_/console/ask/";
@@ -31,7 +31,7 @@ internal sealed class ConsoleQuestions(S3EndpointOptions options, Authenticator 
             throw S3Error.InvalidRequest.Because($"A question is a POST with 1 to {BodyBytesMax} bytes of JSON.");
         byte[] body = new byte[length];
         await http.Request.Body.ReadExactlyAsync(body, cancel);
-        AccessKey? stored = options.Accounts is Identities identities ? await identities.ReadCallerAsync(target, http.Request.Headers, cancel) : null;
+        AccessKey? stored = accounts is Identities identities ? await identities.ReadCallerAsync(target, http.Request.Headers, cancel) : null;
         AccessKey key = authenticator.AuthenticateApi("s3", http.Request.Method, target, http.Request.Headers, body, stored);
         PolicyPrincipal caller = key.Principal;
         ConsoleJson json = ConsoleJson.Default;
@@ -63,7 +63,7 @@ internal sealed class ConsoleQuestions(S3EndpointOptions options, Authenticator 
     private async Task<OwnRights> RightsAsync(PolicyPrincipal caller, string bucket, CancellationToken cancel)
     {
         BucketRow? row = ResourceName.IsValidBucket(bucket)
-            ? (await options.Store.QueryAsync(new Query { GetBucket = new GetBucket { Name = bucket } }, cancel)).Bucket
+            ? (await store.QueryAsync(new Query { GetBucket = new GetBucket { Name = bucket } }, cancel)).Bucket
             : null;
         return new OwnRights(caller, row is null ? null : (row, rules.Of(row)));
     }

@@ -1,6 +1,5 @@
 using Predastore.Actors.Nodes;
-using Predastore.Http.AccessLogs;
-using Predastore.Http.Hosting;
+using Predastore.Http.Requests;
 
 namespace Predastore.Http.Console;
 

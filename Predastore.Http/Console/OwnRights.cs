@@ -1,6 +1,7 @@
 using Predastore.Actors.Metadata;
 using Predastore.Http.Policies;
-using Predastore.Http.Rights;
+using Predastore.Http.Requests.Rights;
+using Predastore.Http.Settings;
 
 namespace Predastore.Http.Console;
 

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Hosting;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Auth;
-using Predastore.Http.Iam.Api;
+using Predastore.Http.Identity;
 using Predastore.Http.Policies;
 
 namespace Predastore.Http.Iam;

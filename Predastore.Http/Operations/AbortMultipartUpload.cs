@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Http;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Protocol;
+using Predastore.Http.Requests;
 
 namespace Predastore.Http.Operations;
 
@@ -20,7 +21,7 @@ internal static class AbortMultipartUpload
                 },
             },
             request.Cancel);
-        Results.Require(result.Code, result.Message);
+        StoreResults.Require(result.Code, result.Message);
         await request.Empty(StatusCodes.Status204NoContent);
     }
 

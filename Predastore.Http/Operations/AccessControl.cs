@@ -1,7 +1,8 @@
 using Microsoft.AspNetCore.Http;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Protocol;
-using Predastore.Http.Rights;
+using Predastore.Http.Requests;
+using Predastore.Http.Requests.Rights;
 
 namespace Predastore.Http.Operations;
 
@@ -25,7 +26,7 @@ internal static class BucketAcl
         else
             update.Acl = wanted.Canned;
         CommandResult result = await request.Store.ExecuteAsync(new Command { UpdateBucket = update }, request.Cancel);
-        Results.Require(result.Code, result.Message);
+        StoreResults.Require(result.Code, result.Message);
         await request.Empty(StatusCodes.Status200OK);
     }
 }

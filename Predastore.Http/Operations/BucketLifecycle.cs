@@ -2,8 +2,9 @@ using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
 using Predastore.Actors.Lifecycle;
 using Predastore.Actors.Metadata;
-using Predastore.Http.Lifecycle;
 using Predastore.Http.Protocol;
+using Predastore.Http.Requests;
+using Predastore.Http.Settings;
 
 namespace Predastore.Http.Operations;
 

@@ -1,12 +1,13 @@
 using Microsoft.AspNetCore.Http;
 using Predastore.Actors.Metadata;
-using Predastore.Http.AccessLogs;
 using Predastore.Http.Protocol;
-using Predastore.Http.Rights;
+using Predastore.Http.Requests;
+using Predastore.Http.Requests.Rights;
+using Predastore.Http.Settings;
 
 namespace Predastore.Http.Operations;
 
-/// <summary>GET and PUT bucket?logging. Each node writes the log of the requests that it serves: see <see cref="BucketLogs"/>.</summary>
+/// <summary>GET and PUT bucket?logging. Each node writes the log of the requests that it serves.</summary>
 internal static class BucketLogging
 {
     private const string Root = "BucketLoggingStatus";
@@ -50,9 +51,9 @@ internal static class BucketLogging
     private static async Task RequireTargetAsync(S3Request request, BucketRow bucket, LogTarget settings)
     {
         QueryResult found = await request.Store.QueryAsync(new Query { GetBucket = new GetBucket { Name = settings.Bucket } }, request.Cancel);
-        BucketRow target = LogDelivery.Require(found, bucket, settings);
+        BucketRow target = LogRights.Require(found, bucket, settings);
         BucketRules rules = request.Rules.Of(target);
-        if (LogDelivery.GrantsOf(request.Accounts, settings, target.Owner) is not null && rules.HasNoLists)
+        if (LogRights.GrantsOf(request.Accounts, settings, target.Owner) is not null && rules.HasNoLists)
             throw S3Error.AccessControlListNotSupported.Because($"TargetGrants are access control lists, and {target.Name} does not allow them.");
         if (LogRights.Hindrance(bucket, Owners.Of(request, bucket.Owner), target, rules, settings.Prefix) is { } hindrance)
             throw S3Error.AccessDenied.Because($"{target.Name} does not take the log: {hindrance}.");

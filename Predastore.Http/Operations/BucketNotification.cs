@@ -1,7 +1,8 @@
 using Microsoft.AspNetCore.Http;
 using Predastore.Actors.Metadata;
-using Predastore.Http.Events;
 using Predastore.Http.Protocol;
+using Predastore.Http.Requests;
+using Predastore.Http.Settings;
 
 namespace Predastore.Http.Operations;
 

@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Http;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Protocol;
+using Predastore.Http.Requests;
 
 namespace Predastore.Http.Operations;
 
@@ -34,6 +35,6 @@ internal static class BucketTagging
         var update = new UpdateBucket { Name = bucket.Name, BucketId = bucket.Id, SetTags = true };
         update.Tags.AddRange(tags);
         CommandResult result = await request.Store.ExecuteAsync(new Command { UpdateBucket = update }, request.Cancel);
-        Results.Require(result.Code, result.Message);
+        StoreResults.Require(result.Code, result.Message);
     }
 }

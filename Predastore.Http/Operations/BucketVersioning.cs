@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Protocol;
+using Predastore.Http.Requests;
 
 namespace Predastore.Http.Operations;
 
@@ -49,7 +50,7 @@ internal static class BucketVersioning
         CommandResult result = await request.Store.ExecuteAsync(new Command { UpdateBucket = update }, request.Cancel);
         if (result.Code == ResultCode.ResultInvalidState)
             throw S3Error.InvalidBucketState.Because("An Object Lock configuration is present on this bucket, so the versioning state cannot be changed.");
-        Results.Require(result.Code, result.Message);
+        StoreResults.Require(result.Code, result.Message);
         await request.Empty(StatusCodes.Status200OK);
     }
 }

@@ -1,9 +1,10 @@
 using System.Globalization;
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
-using Predastore.Http.Encryption;
-using Predastore.Http.Events;
+using Predastore.Http.Auth;
 using Predastore.Http.Protocol;
+using Predastore.Http.Requests;
+using Predastore.Http.Requests.Encryption;
 
 namespace Predastore.Http.Operations;
 
@@ -55,7 +56,7 @@ internal static class CompleteMultipartUpload
             result = await request.Store.ExecuteAsync(new Command { CompleteUpload = again }, request.Cancel);
         }
 
-        Results.Require(result.Code, result.Message);
+        StoreResults.Require(result.Code, result.Message);
 
         ObjectHeaders.WriteNewVersionId(request, result.Version);
         BucketLifecycle.WriteExpiry(request, bucket, result.Version);

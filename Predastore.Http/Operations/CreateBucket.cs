@@ -3,7 +3,9 @@ using Microsoft.AspNetCore.Http;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Policies;
 using Predastore.Http.Protocol;
-using Predastore.Http.Rights;
+using Predastore.Http.Requests;
+using Predastore.Http.Requests.Rights;
+using Predastore.Http.Settings;
 
 namespace Predastore.Http.Operations;
 
@@ -39,7 +41,7 @@ internal static class CreateBucket
             Region = request.Region,
             Acl = access.Canned,
             Grants = access.Grants,
-            ObjectLock = AsksForLock(request),
+            ObjectLock = Access.AsksForLock(request),
         };
         if (atOnce)
             create.Tags.AddRange(tags);
@@ -47,7 +49,7 @@ internal static class CreateBucket
             create.Documents.Add(BucketRules.OwnershipDocument, ByteString.CopyFrom(RightsDocuments.BytesOf(ownership)));
         CommandResult result = await request.Store.ExecuteAsync(new Command { CreateBucket = create }, request.Cancel);
         if (result.Code != ResultCode.ResultBucketOwnedByYou || request.Region != ForgivingRegion)
-            Results.Require(result.Code);
+            StoreResults.Require(result.Code);
         else
             RequireSame(request, result.Bucket, access, tags, atOnce ? ownership : ObjectOwnership.None);
         if (result.Code == ResultCode.ResultOk && tags.Count > 0 && !atOnce)
@@ -55,10 +57,6 @@ internal static class CreateBucket
         request.Response.Headers.Location = "/" + request.Bucket;
         await request.Empty(StatusCodes.Status200OK);
     }
-
-    /// <summary>True if the new bucket is to have object lock.</summary>
-    public static bool AsksForLock(S3Request request)
-        => string.Equals(request.Header("x-amz-bucket-object-lock-enabled"), "true", StringComparison.OrdinalIgnoreCase);
 
     // What only other kinds of buckets have is refused: the client would work with a bucket that it did not ask for.
     private static ObjectOwnership ReadKind(S3Request request)

@@ -1,7 +1,8 @@
 using Predastore.Actors.Metadata;
-using Predastore.Http.Encryption;
 using Predastore.Http.Protocol;
-using Predastore.Http.Rights;
+using Predastore.Http.Requests;
+using Predastore.Http.Requests.Encryption;
+using Predastore.Http.Requests.Rights;
 
 namespace Predastore.Http.Operations;
 
@@ -28,7 +29,7 @@ internal static class CreateMultipartUpload
         upload.InnerSeal = seal?.Row;
         CommandResult result = await request.Store.ExecuteAsync(
             new Command { CreateUpload = new CreateUpload { Bucket = bucket.Name, BucketId = bucket.Id, Upload = upload } }, request.Cancel);
-        Results.Require(result.Code, result.Message);
+        StoreResults.Require(result.Code, result.Message);
         if (upload.ChecksumAlgorithm != ChecksumAlgorithm.ChecksumNone)
         {
             request.Response.Headers["x-amz-checksum-algorithm"] = ChecksumNames.Name(upload.ChecksumAlgorithm);

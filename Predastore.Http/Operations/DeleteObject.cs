@@ -1,9 +1,9 @@
 using System.Globalization;
 using Microsoft.AspNetCore.Http;
 using Predastore.Actors.Metadata;
-using Predastore.Http.Events;
 using Predastore.Http.Protocol;
-using Predastore.Http.Rights;
+using Predastore.Http.Requests;
+using Predastore.Http.Requests.Rights;
 
 namespace Predastore.Http.Operations;
 
@@ -17,7 +17,7 @@ internal static class DeleteObject
     {
         // A malformed version id is refused before a missing bucket.
         _ = request.VersionId;
-        if (!await request.QuickWrites.TryDeleteAsync(request))
+        if (!await request.QuickWrites.TryDeleteAsync(request, DeleteAsync))
             await DeleteAsync(request, await request.QuickWrites.AskAsync(request));
     }
 
@@ -43,9 +43,9 @@ internal static class DeleteObject
             Preconditions = Conditions(request),
         });
         CommandResult result = await request.Store.ExecuteAsync(new Command { DeleteVersions = delete }, request.Cancel);
-        Results.Require(result.Code, result.Message);
+        StoreResults.Require(result.Code, result.Message);
         DeleteResult outcome = result.Deletes[0];
-        Results.Require(outcome.Code);
+        StoreResults.Require(outcome.Code);
         WriteOutcome(request, outcome);
         await request.Empty(StatusCodes.Status204NoContent);
     }

@@ -1,9 +1,8 @@
 using System.Text;
 using Predastore.Actors.Metadata;
-using Predastore.Http.AccessLogs;
-using Predastore.Http.Events;
 using Predastore.Http.Protocol;
-using Predastore.Http.Rights;
+using Predastore.Http.Requests;
+using Predastore.Http.Requests.Rights;
 
 namespace Predastore.Http.Operations;
 
@@ -53,13 +52,13 @@ internal static class DeleteObjects
             };
             delete.Items.AddRange(batch);
             CommandResult result = await request.Store.ExecuteAsync(new Command { DeleteVersions = delete }, request.Cancel);
-            Results.Require(result.Code, result.Message);
+            StoreResults.Require(result.Code, result.Message);
             outcomes.AddRange(batch.Zip(result.Deletes));
         }
 
         request.Deletions =
         [
-            .. outcomes.Select(one => new Deletion(one.Item.Key, NullIfEmpty(one.Item.VersionId), one.Result.Code == ResultCode.ResultOk ? null : Results.ErrorOf(one.Result.Code).Error)),
+            .. outcomes.Select(one => new Deletion(one.Item.Key, NullIfEmpty(one.Item.VersionId), one.Result.Code == ResultCode.ResultOk ? null : StoreResults.ErrorOf(one.Result.Code).Error)),
             .. judged.Where(one => one.Refusal is not null).Select(one => new Deletion(one.Item.Key, NullIfEmpty(one.Item.VersionId), one.Refusal)),
         ];
         await request.WriteAsync(xml =>
@@ -164,7 +163,7 @@ internal static class DeleteObjects
     {
         if (result.Code != ResultCode.ResultOk)
         {
-            WriteError(xml, item, Results.ErrorOf(result.Code).Error);
+            WriteError(xml, item, StoreResults.ErrorOf(result.Code).Error);
             return;
         }
 

@@ -2,8 +2,10 @@ using System.Globalization;
 using Microsoft.AspNetCore.Http;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
-using Predastore.Http.Encryption;
 using Predastore.Http.Protocol;
+using Predastore.Http.Requests;
+using Predastore.Http.Requests.Encryption;
+using Predastore.Http.Requests.Rights;
 
 namespace Predastore.Http.Operations;
 
@@ -77,7 +79,7 @@ internal static class GetObject
                 throw S3Error.MethodNotAllowed.With("ResourceType", "DeleteMarker");
         }
 
-        throw Results.ErrorOf(found.Code, found.Message);
+        throw StoreResults.ErrorOf(found.Code, found.Message);
     }
 
     // Send the checksum of the whole object or of the requested part. There is none for a range.

@@ -1,7 +1,9 @@
 using System.Globalization;
 using Predastore.Actors.Metadata;
-using Predastore.Http.Encryption;
 using Predastore.Http.Protocol;
+using Predastore.Http.Requests;
+using Predastore.Http.Requests.Encryption;
+using Predastore.Http.Requests.Rights;
 
 namespace Predastore.Http.Operations;
 

@@ -2,7 +2,8 @@ using System.Globalization;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Auth;
 using Predastore.Http.Protocol;
-using Predastore.Http.Rights;
+using Predastore.Http.Requests;
+using Predastore.Http.Requests.Rights;
 
 namespace Predastore.Http.Operations;
 

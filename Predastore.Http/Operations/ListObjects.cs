@@ -1,5 +1,6 @@
 using Predastore.Actors.Metadata;
 using Predastore.Http.Protocol;
+using Predastore.Http.Requests;
 
 namespace Predastore.Http.Operations;
 
@@ -74,7 +75,7 @@ internal static class ListObjects
                 },
             },
             request.Cancel);
-        Results.Require(page.Code, page.Message);
+        StoreResults.Require(page.Code, page.Message);
         return page;
     }
 }
@@ -105,7 +106,7 @@ internal static class ListObjectVersions
                 },
             },
             request.Cancel);
-        Results.Require(page.Code, page.Message);
+        StoreResults.Require(page.Code, page.Message);
         await request.WriteAsync(xml =>
         {
             xml.Declaration().Root("ListVersionsResult").Element("Name", request.Bucket)

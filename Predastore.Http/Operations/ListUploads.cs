@@ -2,6 +2,7 @@ using System.Globalization;
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Protocol;
+using Predastore.Http.Requests;
 
 namespace Predastore.Http.Operations;
 
@@ -28,7 +29,7 @@ internal static class ListParts
                 },
             },
             request.Cancel);
-        Results.Require(page.Code, page.Message);
+        StoreResults.Require(page.Code, page.Message);
         BucketLifecycle.WriteAbort(request, bucket, page.Upload);
         await request.WriteAsync(xml =>
         {
@@ -87,7 +88,7 @@ internal static class ListMultipartUploads
                 },
             },
             request.Cancel);
-        Results.Require(page.Code, page.Message);
+        StoreResults.Require(page.Code, page.Message);
         await request.WriteAsync(xml =>
         {
             xml.Declaration().Root("ListMultipartUploadsResult").Element("Bucket", request.Bucket)

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Protocol;
+using Predastore.Http.Requests;
 
 namespace Predastore.Http.Operations;
 

@@ -1,8 +1,8 @@
 using Predastore.Actors.Metadata;
-using Predastore.Http.Events;
 using Predastore.Http.Policies;
 using Predastore.Http.Protocol;
-using Predastore.Http.Rights;
+using Predastore.Http.Requests;
+using Predastore.Http.Requests.Rights;
 
 namespace Predastore.Http.Operations;
 
@@ -55,7 +55,7 @@ internal static class NamedVersion
     public static async Task ExecuteAsync(S3Request request, QueryResult found, UpdateVersion update)
     {
         CommandResult result = await request.Store.ExecuteAsync(new Command { UpdateVersion = update }, request.Cancel);
-        Results.Require(result.Code, result.Message);
+        StoreResults.Require(result.Code, result.Message);
         ObjectHeaders.WriteVersionId(request, found.Bucket, result.Version);
     }
 

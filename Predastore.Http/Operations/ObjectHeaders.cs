@@ -3,8 +3,9 @@ using Microsoft.AspNetCore.Http;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Auth;
 using Predastore.Http.Protocol;
-using Predastore.Http.Rights;
-using Predastore.Http.Websites;
+using Predastore.Http.Requests;
+using Predastore.Http.Requests.Rights;
+using Predastore.Http.Settings;
 
 namespace Predastore.Http.Operations;
 
@@ -24,14 +25,14 @@ internal static class ObjectHeaders
     {
         var attributes = new Attributes
         {
-            ContentType = HeaderText.Checked(request, "Content-Type"),
-            CacheControl = HeaderText.Checked(request, "Cache-Control"),
-            ContentDisposition = HeaderText.Checked(request, "Content-Disposition"),
-            ContentEncoding = WithoutChunked(HeaderText.Checked(request, "Content-Encoding")),
-            ContentLanguage = HeaderText.Checked(request, "Content-Language"),
-            Expires = HeaderText.Checked(request, "Expires"),
+            ContentType = request.CheckedHeader("Content-Type"),
+            CacheControl = request.CheckedHeader("Cache-Control"),
+            ContentDisposition = request.CheckedHeader("Content-Disposition"),
+            ContentEncoding = WithoutChunked(request.CheckedHeader("Content-Encoding")),
+            ContentLanguage = request.CheckedHeader("Content-Language"),
+            Expires = request.CheckedHeader("Expires"),
             StorageClass = request.Header("x-amz-storage-class") ?? "",
-            WebsiteRedirect = RedirectLocation.Checked(HeaderText.Checked(request, "x-amz-website-redirect-location")),
+            WebsiteRedirect = RedirectLocation.Checked(request.CheckedHeader("x-amz-website-redirect-location")),
         };
         WantedAccess access = AccessHeaders.Read(request);
         (attributes.Acl, attributes.Grants) = (access.Canned, access.Grants);
@@ -51,27 +52,6 @@ internal static class ObjectHeaders
         if (bytes > MetadataBytesMax)
             throw new S3Exception(S3Error.MetadataTooLarge);
         return attributes;
-    }
-
-    /// <summary>Tags of the <c>x-amz-tagging</c> header.</summary>
-    public static IReadOnlyCollection<Pair> Tags(S3Request request)
-    {
-        if (request.Header("x-amz-tagging") is not { } header)
-            return [];
-        var tags = new List<Pair>();
-        foreach (string item in header.Split('&', StringSplitOptions.RemoveEmptyEntries))
-        {
-            int at = item.IndexOf('=');
-            string name = at < 0 ? item : item[..at];
-            string value = at < 0 ? "" : item[(at + 1)..];
-            if (!PercentCoding.TryDecode(name, plusIsSpace: true, out string tag)
-                || !PercentCoding.TryDecode(value, plusIsSpace: true, out string text))
-                throw S3Error.InvalidArgument.With("ArgumentName", "x-amz-tagging");
-            tags.Add(new Pair { Name = tag, Value = text });
-        }
-
-        Tagging.Check(tags, Tagging.ObjectTagsMax, S3Error.BadRequest);
-        return tags;
     }
 
     /// <summary>Retention and legal hold asked for with a write.</summary>

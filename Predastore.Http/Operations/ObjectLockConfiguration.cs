@@ -2,6 +2,7 @@ using System.Globalization;
 using Microsoft.AspNetCore.Http;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Protocol;
+using Predastore.Http.Requests;
 
 namespace Predastore.Http.Operations;
 
@@ -45,7 +46,7 @@ internal static class ObjectLockConfiguration
         CommandResult result = await request.Store.ExecuteAsync(new Command { UpdateBucket = update }, request.Cancel);
         if (result.Code == ResultCode.ResultInvalidState)
             throw S3Error.InvalidBucketState.Because("Versioning must be 'Enabled' on the bucket to apply a Object Lock configuration");
-        Results.Require(result.Code, result.Message);
+        StoreResults.Require(result.Code, result.Message);
         await request.Empty(StatusCodes.Status200OK);
     }
 

@@ -1,7 +1,8 @@
 using Microsoft.AspNetCore.Http;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Protocol;
-using Predastore.Http.Rights;
+using Predastore.Http.Requests;
+using Predastore.Http.Requests.Rights;
 
 namespace Predastore.Http.Operations;
 
@@ -93,18 +94,4 @@ internal static class ObjectLocks
         Access.Require(request, bucket);
         throw S3Error.InvalidRequest.Because("Bucket is missing Object Lock Configuration");
     }
-}
-
-/// <summary>The names of lock modes.</summary>
-internal static class LockModes
-{
-    public static string Name(LockMode mode) => mode == LockMode.LockCompliance ? "COMPLIANCE" : "GOVERNANCE";
-
-    /// <summary>Null for anything else; case matters.</summary>
-    public static LockMode? Parse(string? name) => name switch
-    {
-        "GOVERNANCE" => LockMode.LockGovernance,
-        "COMPLIANCE" => LockMode.LockCompliance,
-        _ => null,
-    };
 }

@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Http;
 using Predastore.Actors.Metadata;
-using Predastore.Http.Rights;
+using Predastore.Http.Requests;
+using Predastore.Http.Requests.Rights;
 
 namespace Predastore.Http.Operations;
 

@@ -1,8 +1,8 @@
 using System.Collections.Frozen;
-using Predastore.Http.Encryption;
 using Predastore.Http.Protocol;
-using Predastore.Http.Rights;
-using Predastore.Http.Websites;
+using Predastore.Http.Requests;
+using Predastore.Http.Requests.Rights;
+using Predastore.Http.Settings;
 
 namespace Predastore.Http.Operations;
 

@@ -3,9 +3,11 @@ using Microsoft.AspNetCore.Http;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
 using Predastore.Http.Auth;
-using Predastore.Http.Encryption;
-using Predastore.Http.Forms;
 using Predastore.Http.Protocol;
+using Predastore.Http.Protocol.Forms;
+using Predastore.Http.Requests;
+using Predastore.Http.Requests.Encryption;
+using Predastore.Http.Requests.Rights;
 
 namespace Predastore.Http.Operations;
 

@@ -1,10 +1,12 @@
 using Microsoft.AspNetCore.Http;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
-using Predastore.Http.Encryption;
-using Predastore.Http.Events;
+using Predastore.Http.Auth;
+using Predastore.Http.Identity;
 using Predastore.Http.Protocol;
-using Predastore.Http.Rights;
+using Predastore.Http.Requests;
+using Predastore.Http.Requests.Encryption;
+using Predastore.Http.Requests.Rights;
 
 namespace Predastore.Http.Operations;
 
@@ -19,7 +21,7 @@ internal static class PutObject
 
     public static async Task RunAsync(S3Request request)
     {
-        if (await request.QuickWrites.TryPutAsync(request))
+        if (await request.QuickWrites.TryPutAsync(request, WriteAsync))
             return;
         BucketRow bucket = await request.QuickWrites.AskAsync(request);
         Access.Require(request, bucket);
@@ -36,7 +38,7 @@ internal static class PutObject
         BodyExpectations expected = Expect(request, BytesMax);
         PutVersion put = await PrepareAsync(request, bucket, expected);
         put.DecidedOn = basis;
-        if (expected.Length >= EarlyQuotaBytesMin && request.Store.FeatureLevel >= Iam.Identities.FromLevel)
+        if (expected.Length >= EarlyQuotaBytesMin && request.Store.FeatureLevel >= Identities.FromLevel)
             await RequireRoomAsync(request, bucket, expected.Length);
         using OpenSeal? seal = await Seals.NewAsync(request, bucket);
         if (beforeBody is not null)
@@ -74,7 +76,7 @@ internal static class PutObject
         put.Version.Checksum = body.Digest.Checksum;
         put.Version.InnerSeal = seal?.OfVersion();
         CommandResult result = await request.Store.PutAsync(staged, put, request.Cancel);
-        Results.Require(result.Code, result.Message);
+        StoreResults.Require(result.Code, result.Message);
 
         request.Response.Headers.ETag = ETags.Quote(put.Version.Etag);
         ObjectHeaders.WriteChecksum(request, body.Digest.Checksum, 0);
@@ -97,7 +99,7 @@ internal static class PutObject
             LegalHold = hold == true,
             LegalHoldKnown = hold is not null,
         };
-        version.Tags.AddRange(ObjectHeaders.Tags(request));
+        version.Tags.AddRange(Tagging.OfHeader(request));
         return version;
     }
 
@@ -105,7 +107,7 @@ internal static class PutObject
     {
         var check = new CheckQuota { BucketId = bucket.Id, Key = request.Key, Size = (ulong)size };
         QueryResult room = await request.Store.QueryAsync(new Query { CheckQuota = check }, request.Cancel);
-        Results.Require(room.Code, room.Message);
+        StoreResults.Require(room.Code, room.Message);
     }
 
     // This only saves the client a useless upload. The metadata checks the conditions again when it applies the write.

@@ -2,7 +2,8 @@ using Microsoft.AspNetCore.Http;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Policies;
 using Predastore.Http.Protocol;
-using Predastore.Http.Rights;
+using Predastore.Http.Requests;
+using Predastore.Http.Requests.Rights;
 
 namespace Predastore.Http.Operations;
 
@@ -64,7 +65,7 @@ internal static class ResourceTags
             CommandResult result = await request.Store.ExecuteAsync(new Command { UpdateBucket = update }, request.Cancel);
             if (result.Code == ResultCode.ResultConflict)
                 continue;
-            Results.Require(result.Code, result.Message);
+            StoreResults.Require(result.Code, result.Message);
             await request.Empty(StatusCodes.Status204NoContent);
             return;
         }

@@ -1,6 +1,8 @@
 using Predastore.Actors.Metadata;
-using Predastore.Http.Encryption;
 using Predastore.Http.Protocol;
+using Predastore.Http.Requests;
+using Predastore.Http.Requests.Encryption;
+using Predastore.Http.Settings;
 
 namespace Predastore.Http.Operations;
 
@@ -36,8 +38,8 @@ internal static class ServerSideEncryption
                 throw Wrong(KmsHeaders.Method, "The encryption method specified is not supported");
         }
 
-        if (request.Header(KmsHeaders.KeyIdHeader) is not null)
-            throw Wrong(KmsHeaders.KeyIdHeader, "The key id is only for the encryption method aws:kms");
+        if (request.Header(KeyName.Header) is not null)
+            throw Wrong(KeyName.Header, "The key id is only for the encryption method aws:kms");
         if (request.Header(KmsHeaders.ContextHeader) is not null)
             throw Wrong(KmsHeaders.ContextHeader, "The context is only for the encryption method aws:kms");
     }
@@ -61,7 +63,7 @@ internal static class ServerSideEncryption
                 return;
             case InnerSealKind.InnerSealKms:
                 headers[KmsHeaders.Method] = KmsHeaders.Kms;
-                headers[KmsHeaders.KeyIdHeader] = seal.KeyId;
+                headers[KeyName.Header] = seal.KeyId;
                 if (seal.BucketKey)
                     headers[KmsHeaders.BucketKeyHeader] = "true";
                 if (!seal.Context.IsEmpty && request.Route.Operation is S3Operation.PutObject or S3Operation.CopyObject or S3Operation.CreateMultipartUpload)

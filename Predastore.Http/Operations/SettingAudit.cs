@@ -1,5 +1,6 @@
 using Predastore.Actors.Metadata;
-using Predastore.Http.Rights;
+using Predastore.Http.Requests;
+using Predastore.Http.Requests.Rights;
 
 namespace Predastore.Http.Operations;
 

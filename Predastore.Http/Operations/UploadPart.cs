@@ -2,8 +2,10 @@ using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
-using Predastore.Http.Encryption;
+using Predastore.Http.Auth;
 using Predastore.Http.Protocol;
+using Predastore.Http.Requests;
+using Predastore.Http.Requests.Encryption;
 
 namespace Predastore.Http.Operations;
 
@@ -78,7 +80,7 @@ internal static class UploadPart
             },
         };
         CommandResult result = await request.Store.PutPartAsync(staged, put, request.Cancel);
-        Results.Require(result.Code, result.Message);
+        StoreResults.Require(result.Code, result.Message);
         return result.Part;
     }
 }

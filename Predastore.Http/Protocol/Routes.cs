@@ -18,8 +18,7 @@ public enum RouteScope
 /// <param name="Subresource">The query parameter that selects it; "" for none.</param>
 /// <param name="Header">A header that selects it; null for none.</param>
 /// <param name="Missing">
-/// For what is not implemented: the answer once the caller is allowed. Null for a sub-resource of a bucket that may be asked for as if it were:
-/// <see cref="Operations.BucketDocuments"/>.
+/// For what is not implemented: the answer once the caller is allowed. Null for a sub-resource of a bucket that may be asked for as if it were.
 /// </param>
 public sealed record Route(
     RouteScope Scope, string Method, string Subresource, S3Operation Operation, string? Header = null, S3Error? Missing = null);

@@ -1,6 +1,5 @@
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Host.Config;
-using Predastore.Host.Monitoring;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests;

@@ -5,7 +5,6 @@ using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Events;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Host.Config;
-using Predastore.Host.Monitoring;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests;

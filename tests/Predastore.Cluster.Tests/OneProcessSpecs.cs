@@ -4,7 +4,7 @@ using Amazon.Runtime;
 using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Harness;
-using Predastore.Host.Local;
+using Predastore.Host.Setup;
 
 namespace Predastore.Cluster.Tests;
 

@@ -4,7 +4,7 @@ using System.Text.RegularExpressions;
 using Predastore.Host.Commands;
 using Predastore.Host.Config;
 using Predastore.Host.Setup;
-using Predastore.Host.Tests.Admin;
+using Predastore.Host.Tests.Client;
 using Predastore.Host.Tests.Commands;
 using Xunit;
 

@@ -3,30 +3,40 @@ using Xunit;
 
 namespace Predastore.Host.Tests;
 
-/// <summary>The folders of Predastore.Actors stand on floors, and a folder uses only its own floor and those below it.</summary>
+/// <summary>The README of each project lists its folders as floors, and a folder uses only those below it.</summary>
 public sealed partial class FloorSpecs
 {
-    // From the bottom to the top.
-    private static readonly string[][] Floors =
-    [
-        ["Serialization"], ["Tracing"], ["Hosting", "Remoting", "Topology"], ["Raft"], ["Metadata"], ["Client"], ["Stores"], ["Objects"],
-        ["Maintenance"], ["Lifecycle"], ["Events"], ["Backups"], ["Nodes"],
-    ];
-
-    [Fact]
-    public void Folder_should_use_no_floor_above_it()
+    [Theory]
+    [InlineData("Shards")]
+    [InlineData("Actors")]
+    [InlineData("Http")]
+    [InlineData("Host")]
+    public void Folder_should_use_no_floor_above_it(string name)
     {
-        string project = Path.Combine(Repository.Root, "Predastore.Actors");
-        string[] folders = [.. new DirectoryInfo(project).EnumerateDirectories().Select(folder => folder.Name).Except(["bin", "obj"])];
-        Assert.Equal(Floors.SelectMany(floor => floor).Order(), folders.Order());
+        var project = new Project(name);
+        IEnumerable<string> folders = new DirectoryInfo(project.Root).EnumerateDirectories().Select(folder => folder.Name);
+        Assert.Equal(project.Floors.Order(), folders.Except(["bin", "obj"]).Order());
 
         IEnumerable<string> upward =
-            from folder in folders
-            from file in Directory.EnumerateFiles(Path.Combine(project, folder), "*", SearchOption.AllDirectories)
+            from folder in project.Floors
+            from file in project.Sources(folder)
             from line in File.ReadLines(file)
-            where LeadsUp(folder, line)
-            select $"{Path.GetRelativePath(project, file)}: {line}";
-        Assert.Equal("", string.Join('\n', upward));
+            where project.LeadsUp(folder, line)
+            select $"{Path.GetRelativePath(project.Root, file)}: {line}";
+        Assert.False(upward.Any(), $"These lines use a floor above their own:\n{string.Join('\n', upward)}");
+    }
+
+    // Every folder sees the types beside the project file without naming a folder.
+    [Theory]
+    [InlineData("Shards")]
+    [InlineData("Actors")]
+    [InlineData("Http")]
+    [InlineData("Host")]
+    public void File_outside_the_floors_should_use_none(string name)
+    {
+        var project = new Project(name);
+        IEnumerable<string> files = Directory.EnumerateFiles(project.Root, "*.cs").Where(f => Path.GetFileName(f) != "Program.cs");
+        Assert.DoesNotContain(files.SelectMany(File.ReadLines), line => project.LeadsUp(null, line));
     }
 
     [Theory]
@@ -34,14 +44,47 @@ public sealed partial class FloorSpecs
     [InlineData("using static Predastore.Actors.Metadata.Storage.KeySchema;", true)]
     [InlineData("using Node = Predastore.Actors.Nodes.ClusterNode;", true)]
     [InlineData("import \"Metadata/metadata.proto\";", true)]
+    [InlineData("Nodes.ClusterNode node = null;", true)]
+    [InlineData("int count = Nodes.Count;", false)]
     [InlineData("using Predastore.Actors.Raft.Core;", false)]
     [InlineData("using Predastore.Actors.Remoting;", false)]
-    public void Line_should_be_judged_by_the_folder_that_it_names(string line, bool up) => Assert.Equal(up, LeadsUp("Raft", line));
+    public void Line_should_be_judged_by_the_folder_that_it_names(string line, bool up)
+        => Assert.Equal(up, new Project("Actors").LeadsUp("Raft", line));
 
-    private static bool LeadsUp(string folder, string line) => NamedFolder().Matches(line).Any(named => FloorOf(named.Groups[1].Value) > FloorOf(folder));
+    [GeneratedRegex(@"^\| `(\w+)` \|")]
+    private static partial Regex FloorRow();
 
-    private static int FloorOf(string folder) => Array.FindIndex(Floors, floor => floor.Contains(folder));
+    [GeneratedRegex("""(?<![\w.])(?:Predastore\.)?(\w+)\.(\w+)|^import "(\w+)/""")]
+    private static partial Regex Name();
 
-    [GeneratedRegex("""(?:\bActors\.|^import ")(\w+)""")]
-    private static partial Regex NamedFolder();
+    private sealed class Project
+    {
+        private readonly string _name;
+        private readonly HashSet<string> _types;
+
+        public Project(string name)
+        {
+            (_name, Root) = (name, Path.Combine(Repository.Root, $"Predastore.{name}"));
+            Floors = [.. File.ReadLines(Path.Combine(Root, "README.md")).SkipWhile(line => line != "|---|---|").Skip(1)
+                .TakeWhile(line => line.Length > 0).Select(line => FloorRow().Match(line).Groups[1].Value)];
+            _types = [.. Floors.SelectMany(Sources, (floor, file) => $"{floor}.{Path.GetFileName(file).Split('.')[0]}")];
+        }
+
+        public string Root { get; }
+
+        /// <summary>From the top.</summary>
+        public string[] Floors { get; }
+
+        public IEnumerable<string> Sources(string floor)
+            => Directory.EnumerateFiles(Path.Combine(Root, floor), "*", SearchOption.AllDirectories)
+                .Where(file => Path.GetExtension(file) is ".cs" or ".proto");
+
+        public bool LeadsUp(string? floor, string line)
+            => Name().Matches(line).Select(FolderOf).Intersect(Floors.TakeWhile(above => above != floor)).Any();
+
+        // A folder is named after its project, in an import, or before one of its types.
+        private string FolderOf(Match name) => name.Groups[1].Value == _name ? name.Groups[2].Value
+            : _types.Contains(name.Value) ? name.Groups[1].Value
+            : name.Groups[3].Value;
+    }
 }

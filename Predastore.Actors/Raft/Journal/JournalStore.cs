@@ -1,3 +1,4 @@
+using Predastore.Actors.Hosting;
 using Predastore.Actors.Remoting;
 using Predastore.Shards.Disk;
 

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Predastore.Host.Commands.Admin.Identities;
+using Predastore.Host.Terminal;
 
 namespace Predastore.Host.Commands.Admin;
 

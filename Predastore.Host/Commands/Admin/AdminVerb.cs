@@ -1,7 +1,9 @@
 using System.CommandLine;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
-using Predastore.Host.Admin;
+using Predastore.Host.Client;
+using Predastore.Host.Config;
+using Predastore.Host.Terminal;
 using Spectre.Console;
 
 namespace Predastore.Host.Commands.Admin;

@@ -1,6 +1,8 @@
 using System.CommandLine;
 using System.Globalization;
 using Predastore.Actors.Maintenance;
+using Predastore.Host.Config;
+using Predastore.Host.Terminal;
 using Predastore.Http.Admin.Census;
 using Spectre.Console;
 

@@ -1,6 +1,8 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text.Json.Serialization.Metadata;
+using Predastore.Host.Config;
+using Predastore.Host.Terminal;
 using Predastore.Http.Admin.Events;
 using Spectre.Console;
 

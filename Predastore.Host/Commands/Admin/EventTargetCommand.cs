@@ -1,4 +1,6 @@
 using System.CommandLine;
+using Predastore.Host.Config;
+using Predastore.Host.Terminal;
 using Predastore.Http.Admin.Events;
 using Predastore.Shards;
 using Spectre.Console;

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Predastore.Host.Terminal;
 using Predastore.Http.Admin.Nodes;
 using Spectre.Console;
 

@@ -1,5 +1,7 @@
 using System.CommandLine;
-using Predastore.Host.Admin;
+using Predastore.Host.Client;
+using Predastore.Host.Config;
+using Predastore.Host.Terminal;
 using Predastore.Http.Admin.Quotas;
 using Spectre.Console;
 

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using Predastore.Host.Terminal;
 using Predastore.Http.Admin.Replicas;
 using Spectre.Console;
 

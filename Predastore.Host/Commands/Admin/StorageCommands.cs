@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using Predastore.Host.Terminal;
 using Predastore.Http.Admin.Storages;
 using Spectre.Console;
 

@@ -1,8 +1,10 @@
 using System.CommandLine;
 using Google.Protobuf;
 using Predastore.Actors.Tracing;
-using Predastore.Host.Admin;
+using Predastore.Host.Client;
+using Predastore.Host.Config;
 using Predastore.Host.Monitoring;
+using Predastore.Host.Terminal;
 using Predastore.Http.Admin.Traces;
 
 namespace Predastore.Host.Commands.Admin;

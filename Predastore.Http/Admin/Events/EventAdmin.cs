@@ -1,12 +1,13 @@
 using Predastore.Actors.Events;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Metadata.Queries;
-using Predastore.Http.Events;
+using Predastore.Http.Identity;
+using Predastore.Http.Settings;
 
 namespace Predastore.Http.Admin.Events;
 
 /// <summary>The actions of the area <c>events</c>. Only administrators of the cluster say which addresses the nodes connect to.</summary>
-public sealed class EventAdmin(Iam.Identities identities, SinkOpener open, TimeProvider time)
+public sealed class EventAdmin(Identities identities, SinkOpener open, TimeProvider time)
 {
     private readonly AdminRows _rows = new(identities, "events");
 

@@ -3,7 +3,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
-using Predastore.Http.Events;
+using Predastore.Http.Settings;
 using Predastore.Shards.Crypto;
 using Predastore.Shards.Transport;
 

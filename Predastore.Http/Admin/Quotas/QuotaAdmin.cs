@@ -1,9 +1,10 @@
 using Predastore.Actors.Metadata;
+using Predastore.Http.Identity;
 
 namespace Predastore.Http.Admin.Quotas;
 
 /// <summary>The actions of the areas <c>usage</c> and <c>quota</c>.</summary>
-public sealed class QuotaAdmin(Iam.Identities identities)
+public sealed class QuotaAdmin(Identities identities)
 {
     private readonly AdminRows _rows = new(identities, "usage and no quotas");
 

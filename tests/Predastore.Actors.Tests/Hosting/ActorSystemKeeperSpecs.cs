@@ -8,6 +8,7 @@ using Google.Protobuf.WellKnownTypes;
 using Microsoft.Extensions.Time.Testing;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Serialization;
+using Predastore.Actors.Systems;
 using Xunit;
 
 namespace Predastore.Actors.Tests.Hosting;

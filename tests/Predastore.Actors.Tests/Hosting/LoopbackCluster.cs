@@ -8,6 +8,7 @@ using Akka.Hosting;
 using Microsoft.Extensions.Logging;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Serialization;
+using Predastore.Actors.Systems;
 using Predastore.Shards.Transport;
 
 namespace Predastore.Actors.Tests.Hosting;

@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Microsoft.Extensions.Time.Testing;
 using Predastore.Actors.Hosting;
+using Predastore.Actors.Topology;
 using Predastore.Actors.Topology.Wire;
 using Xunit;
 

@@ -11,6 +11,7 @@ using Google.Protobuf.WellKnownTypes;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Remoting;
 using Predastore.Actors.Serialization;
+using Predastore.Actors.Systems;
 using Predastore.Actors.Tests.Hosting;
 using Predastore.Shards.Transport;
 using Xunit;

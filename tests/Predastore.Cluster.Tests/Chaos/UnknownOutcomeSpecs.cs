@@ -1,10 +1,9 @@
 using System.Text.Json.Nodes;
 using Predastore.Cluster.Tests.Events;
 using Predastore.Cluster.Tests.Harness;
-using Predastore.Host;
-using Predastore.Host.Admin;
+using Predastore.Host.Client;
 using Predastore.Host.Config;
-using Predastore.Http.Admin.Identities;
+using Predastore.Http.Admin.Users;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Chaos;

@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Net.Security;
 using Amazon.S3;
 using Predastore.Cluster.Tests.Harness;
-using Predastore.Http.Hosting;
+using Predastore.Http.Requests;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Clients;

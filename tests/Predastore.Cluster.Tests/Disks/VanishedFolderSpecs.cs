@@ -3,7 +3,6 @@ using Amazon.S3;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Maintenance;
 using Predastore.Host.Config;
-using Predastore.Host.Monitoring;
 using Predastore.Http.Admin;
 using Xunit.Abstractions;
 

@@ -1,5 +1,6 @@
 using Predastore.Host.Commands;
 using Predastore.Host.Nodes;
+using Predastore.Host.Terminal;
 using Xunit;
 
 namespace Predastore.Cluster.Tests.Harness;

@@ -5,12 +5,11 @@ using Amazon.Runtime;
 using Amazon.S3;
 using Predastore.Actors.Maintenance;
 using Predastore.Cluster.Tests.Links;
-using Predastore.Host;
-using Predastore.Host.Admin;
+using Predastore.Host.Client;
 using Predastore.Host.Config;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Census;
-using Predastore.Http.Admin.Identities;
+using Predastore.Http.Admin.Users;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Harness;

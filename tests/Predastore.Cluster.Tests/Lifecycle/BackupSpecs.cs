@@ -3,11 +3,11 @@ using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Maintenance;
 using Predastore.Cluster.Tests.Upgrades;
-using Predastore.Host.Admin;
 using Predastore.Host.Backups;
-using Predastore.Host.Commands;
+using Predastore.Host.Client;
 using Predastore.Host.Config;
 using Predastore.Host.Nodes;
+using Predastore.Host.Terminal;
 using Xunit;
 using Xunit.Abstractions;
 

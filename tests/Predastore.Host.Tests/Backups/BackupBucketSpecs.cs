@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using Microsoft.AspNetCore.Http;
 using Predastore.Host.Backups;
+using Predastore.Host.Config;
 using Xunit;
 
 namespace Predastore.Host.Tests.Backups;

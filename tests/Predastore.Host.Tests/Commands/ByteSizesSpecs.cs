@@ -1,4 +1,4 @@
-using Predastore.Host.Commands;
+using Predastore.Host.Terminal;
 
 namespace Predastore.Host.Tests.Commands;
 

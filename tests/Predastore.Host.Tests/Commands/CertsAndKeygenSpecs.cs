@@ -1,4 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
+using Predastore.Host.Config;
 using Predastore.Host.Tests.Config;
 using Predastore.Shards.Transport;
 using Xunit;

@@ -1,3 +1,4 @@
+using Predastore.Host.Config;
 using Predastore.Host.Tests.Config;
 using Predastore.Shards.Transport;
 using Xunit;

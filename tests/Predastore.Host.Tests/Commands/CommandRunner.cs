@@ -1,4 +1,6 @@
 using Predastore.Host.Commands;
+using Predastore.Host.Config;
+using Predastore.Host.Terminal;
 
 namespace Predastore.Host.Tests.Commands;
 

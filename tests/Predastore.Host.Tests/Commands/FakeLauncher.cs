@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Predastore.Host.Config;
 
 namespace Predastore.Host.Tests.Commands;
 

@@ -1,9 +1,9 @@
 using System.Net;
 using System.Net.Sockets;
 using Predastore.Host.Config;
-using Predastore.Host.Local;
-using Predastore.Shards.Crypto;
+using Predastore.Host.Files;
 using Predastore.Host.Tests.Config;
+using Predastore.Shards.Crypto;
 using Xunit;
 
 namespace Predastore.Host.Tests.Commands;

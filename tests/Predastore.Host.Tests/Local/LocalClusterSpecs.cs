@@ -1,5 +1,5 @@
 using Predastore.Host.Config;
-using Predastore.Host.Local;
+using Predastore.Host.Setup;
 using Predastore.Host.Tests.Commands;
 using Xunit;
 

@@ -1,5 +1,4 @@
 using Predastore.Host.Config;
-using Predastore.Host.Monitoring;
 using Predastore.Host.Tests.Config;
 using Xunit;
 

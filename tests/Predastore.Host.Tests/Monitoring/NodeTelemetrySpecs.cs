@@ -120,7 +120,7 @@ public sealed class NodeTelemetrySpecs : IDisposable
             ["OTEL_EXPORTER_OTLP_ENDPOINT"] = "http://127.0.0.1", ["OTEL_METRICS_EXPORTER"] = "none",
         };
         Assert.False(MetricsOptions.HasCollector(variables.GetValueOrDefault));
-        Assert.True(SlowRequests.HasCollector(variables.GetValueOrDefault));
+        Assert.True(MetricsOptions.HasCollector(variables.GetValueOrDefault, "TRACES"));
     }
 
     private static async Task<NodeTelemetry> StartAsync(NodeMeters meters, string? token = null) =>

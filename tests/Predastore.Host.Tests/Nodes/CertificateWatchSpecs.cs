@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging.Abstractions;
-using Predastore.Host.Nodes;
+using Predastore.Host.Config;
+using Predastore.Host.Files;
 using Predastore.Shards.Transport;
 using Xunit;
 

@@ -5,7 +5,7 @@ using Predastore.Actors.Raft;
 using Predastore.Actors.Raft.Core;
 using Predastore.Actors.Topology;
 using Predastore.Host.Config;
-using Predastore.Host.Nodes;
+using Predastore.Host.Status;
 using Predastore.Host.Tests.Config;
 using Predastore.Http.Admin;
 using Predastore.Shards.Crypto;

@@ -1,7 +1,7 @@
 using Predastore.Host.Config;
-using Predastore.Host.Nodes;
+using Predastore.Host.Files;
 using Predastore.Host.Tests.Config;
-using Predastore.Http.Hosting;
+using Predastore.Http.Requests;
 using Xunit;
 
 namespace Predastore.Host.Tests.Nodes;

@@ -1,6 +1,6 @@
 using System.Net.Sockets;
 using Predastore.Host.Config;
-using Predastore.Host.Nodes;
+using Predastore.Host.Files;
 using Predastore.Host.Tests.Config;
 using Xunit;
 

@@ -1,5 +1,5 @@
 using Microsoft.Extensions.Time.Testing;
-using Predastore.Host.Nodes;
+using Predastore.Host.Status;
 using Xunit;
 
 namespace Predastore.Host.Tests.Nodes;

@@ -1,8 +1,8 @@
 using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Predastore.Http.Admin.Identities;
 using Predastore.Http.Admin.Storages;
+using Predastore.Http.Admin.Users;
 
 namespace Predastore.Http.Tests.Admin;
 

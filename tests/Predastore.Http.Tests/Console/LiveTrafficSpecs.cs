@@ -1,7 +1,7 @@
 using Microsoft.AspNetCore.Http;
 using Predastore.Actors.Nodes;
 using Predastore.Http.Console;
-using Predastore.Http.Hosting;
+using Predastore.Http.Requests;
 
 namespace Predastore.Http.Tests.Console;
 

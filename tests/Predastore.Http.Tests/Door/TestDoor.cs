@@ -4,10 +4,11 @@ using System.Security.Cryptography.X509Certificates;
 using Amazon.Runtime;
 using Amazon.S3;
 using Microsoft.Extensions.Logging.Abstractions;
-using Predastore.Http.AccessLogs;
 using Predastore.Http.Admin;
 using Predastore.Http.Auth;
-using Predastore.Http.Hosting;
+using Predastore.Http.Logs;
+using Predastore.Http.Requests;
+using Predastore.Http.Server;
 using Predastore.Shards.Metrics;
 
 namespace Predastore.Http.Tests.Door;

@@ -1,5 +1,5 @@
 using System.Text.Json.Nodes;
-using Predastore.Http.Encryption.Vault;
+using Predastore.Http.Identity.Vault;
 using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Encryption;

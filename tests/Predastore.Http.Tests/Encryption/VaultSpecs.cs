@@ -4,7 +4,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging.Testing;
 using Microsoft.Extensions.Time.Testing;
 using Predastore.Actors.Metadata;
-using Predastore.Http.Encryption.Vault;
+using Predastore.Http.Identity.Vault;
 using Predastore.Http.Protocol;
 using Predastore.Http.Tests.Wire;
 using Predastore.Shards.Crypto;

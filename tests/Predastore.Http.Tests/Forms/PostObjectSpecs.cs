@@ -1,5 +1,4 @@
 using System.Security.Cryptography;
-using Predastore.Http.Auth;
 using Predastore.Http.Tests.Rights;
 using Predastore.Http.Tests.Wire;
 

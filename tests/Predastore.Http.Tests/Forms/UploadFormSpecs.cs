@@ -1,7 +1,6 @@
 using System.Text;
 using CsCheck;
-using Predastore.Http.Forms;
-using Predastore.Http.Protocol;
+using Predastore.Http.Protocol.Forms;
 using Predastore.Http.Tests.Rights;
 using Predastore.Http.Tests.Wire;
 using Predastore.Shards;

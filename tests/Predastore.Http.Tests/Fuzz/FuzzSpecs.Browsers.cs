@@ -1,8 +1,8 @@
 using System.Text;
 using CsCheck;
-using Predastore.Http.AccessLogs;
-using Predastore.Http.Cors;
-using Predastore.Http.Forms;
+using Predastore.Http.Operations;
+using Predastore.Http.Protocol.Forms;
+using Predastore.Http.Settings;
 
 namespace Predastore.Http.Tests.Fuzz;
 

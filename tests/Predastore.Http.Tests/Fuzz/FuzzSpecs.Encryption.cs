@@ -1,5 +1,6 @@
 using System.Text;
-using Predastore.Http.Encryption;
+using Predastore.Http.Requests.Encryption;
+using Predastore.Http.Settings;
 
 namespace Predastore.Http.Tests.Fuzz;
 

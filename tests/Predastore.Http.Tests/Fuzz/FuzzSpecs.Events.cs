@@ -3,8 +3,8 @@ using System.Text;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Events;
-using Predastore.Http.Events;
 using Predastore.Http.Protocol;
+using Predastore.Http.Settings;
 
 namespace Predastore.Http.Tests.Fuzz;
 

@@ -2,11 +2,11 @@ using System.IO.Compression;
 using System.Text;
 using System.Text.Json;
 using CsCheck;
-using Predastore.Http.Admin.Identities;
-using Predastore.Http.Iam.Minio;
+using Predastore.Http.Admin.Users;
+using Predastore.Http.Minio;
 using Predastore.Http.Policies;
 using Predastore.Http.Protocol;
-using Predastore.Http.Tests.Iam.Minio;
+using Predastore.Http.Tests.Minio;
 
 namespace Predastore.Http.Tests.Fuzz;
 

@@ -2,8 +2,7 @@ using System.Text;
 using Google.Protobuf;
 using Predastore.Actors.Lifecycle;
 using Predastore.Actors.Metadata;
-using Predastore.Http.Lifecycle;
-using Predastore.Http.Websites;
+using Predastore.Http.Settings;
 
 namespace Predastore.Http.Tests.Fuzz;
 

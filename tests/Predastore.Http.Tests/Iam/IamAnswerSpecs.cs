@@ -2,7 +2,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Auth;
-using Predastore.Http.Iam;
+using Predastore.Http.Policies;
 using Predastore.Http.Tests.Wire;
 using static Predastore.Http.Tests.Iam.IamCast;
 

@@ -1,9 +1,8 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Predastore.Http.Admin;
-using Predastore.Http.Admin.Identities;
+using Predastore.Http.Admin.Users;
 using Predastore.Http.Auth;
-using Predastore.Http.Iam;
 using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Iam;

@@ -1,5 +1,5 @@
 using Predastore.Http.Auth;
-using Predastore.Http.Iam.Api;
+using Predastore.Http.Iam;
 using Predastore.Http.Tests.Wire;
 using static Predastore.Http.Tests.Iam.IamCast;
 

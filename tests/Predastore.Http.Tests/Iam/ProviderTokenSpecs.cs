@@ -4,9 +4,8 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using Microsoft.IdentityModel.Tokens;
-using Predastore.Http.Iam;
-using Predastore.Http.Iam.Api;
-using Predastore.Http.Iam.Providers;
+using Predastore.Http.Identity;
+using Predastore.Http.Identity.Providers;
 using Predastore.Http.Tests.Wire;
 using Predastore.Testing;
 

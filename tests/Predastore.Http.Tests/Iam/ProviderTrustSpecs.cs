@@ -3,8 +3,8 @@ using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Predastore.Actors.Metadata;
-using Predastore.Http.Encryption.Vault;
-using Predastore.Http.Iam.Providers;
+using Predastore.Http.Identity.Providers;
+using Predastore.Http.Identity.Vault;
 using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Iam;

@@ -1,6 +1,6 @@
 using Predastore.Http.Admin;
 using Predastore.Http.Auth;
-using Predastore.Http.Iam;
+using Predastore.Http.Identity;
 using Predastore.Http.Tests.Wire;
 using static Predastore.Http.Tests.Iam.IamCast;
 

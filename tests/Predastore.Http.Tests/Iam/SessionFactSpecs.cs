@@ -2,7 +2,7 @@ using System.Text.Json;
 using Microsoft.IdentityModel.JsonWebTokens;
 using Predastore.Http.Auth;
 using Predastore.Http.Iam;
-using Predastore.Http.Iam.Api;
+using Predastore.Http.Identity;
 using Predastore.Http.Tests.Wire;
 using static Predastore.Http.Tests.Iam.IamCast;
 

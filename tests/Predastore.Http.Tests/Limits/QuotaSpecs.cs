@@ -1,11 +1,11 @@
 using System.Text;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Admin;
-using Predastore.Http.Admin.Identities;
+using Predastore.Http.Admin.Imports;
 using Predastore.Http.Admin.Quotas;
-using Predastore.Http.Iam.Imports;
-using Predastore.Http.Iam.Minio;
-using Predastore.Http.Tests.Iam.Minio;
+using Predastore.Http.Admin.Users;
+using Predastore.Http.Minio;
+using Predastore.Http.Tests.Minio;
 using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Limits;

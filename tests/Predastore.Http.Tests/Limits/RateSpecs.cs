@@ -1,7 +1,7 @@
 using CsCheck;
 using Microsoft.Extensions.Time.Testing;
 using Predastore.Actors.Metadata;
-using Predastore.Http.Limits;
+using Predastore.Http.Requests;
 using Predastore.Testing;
 
 namespace Predastore.Http.Tests.Limits;

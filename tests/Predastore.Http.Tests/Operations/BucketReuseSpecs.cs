@@ -1,5 +1,4 @@
 using Predastore.Actors.Metadata;
-using Predastore.Http.Tests.Door;
 using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Operations;

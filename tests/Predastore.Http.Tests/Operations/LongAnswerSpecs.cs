@@ -4,7 +4,7 @@ using Amazon.S3;
 using Amazon.S3.Model;
 using Microsoft.Extensions.Time.Testing;
 using Predastore.Actors.Metadata;
-using Predastore.Http.Operations;
+using Predastore.Http.Requests;
 using Predastore.Http.Tests.Door;
 using Predastore.Http.Tests.Wire;
 

@@ -1,6 +1,6 @@
 using System.Net;
 using Amazon.S3;
-using Predastore.Http.Hosting;
+using Predastore.Http.Requests;
 using Predastore.Http.Tests.Door;
 
 namespace Predastore.Http.Tests.Operations;

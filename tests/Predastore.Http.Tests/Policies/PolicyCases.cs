@@ -18,7 +18,7 @@ internal static class PolicyCases
     public static PolicyDocument Document(PolicyKind kind, string statements, string version = "2012-10-17")
         => PolicyDocument.Parse(Encoding.UTF8.GetBytes($$"""{"Version": "{{version}}", "Statement": [{{statements}}]}"""), kind);
 
-    public static Policy Identity(string statements, string name = "identity") => Policy.Compile(Document(PolicyKind.Identity, statements), name);
+    public static Policy IdentityPolicy(string statements, string name = "identity") => Policy.Compile(Document(PolicyKind.Identity, statements), name);
 
     public static Policy OfBucket(string statements) => Policy.Compile(Document(PolicyKind.Bucket, statements), "bucket", Home);
 

@@ -8,9 +8,9 @@ public sealed class PolicyEngineSpecs
 {
     private const string Everybody = "\"*\"";
 
-    private static readonly Policy Reader = Identity(Statement("Allow", "s3:Get*", "arn:aws:s3:::reports/*"), "reader");
+    private static readonly Policy Reader = IdentityPolicy(Statement("Allow", "s3:Get*", "arn:aws:s3:::reports/*"), "reader");
 
-    private static readonly Policy Nothing = Identity(Statement("Allow", "s3:ListBucket", "*"), "nothing");
+    private static readonly Policy Nothing = IdentityPolicy(Statement("Allow", "s3:ListBucket", "*"), "nothing");
 
     private static readonly PolicyPrincipal Root = PolicyPrincipal.Root(Home);
 
@@ -54,7 +54,7 @@ public sealed class PolicyEngineSpecs
     public void A_Deny_anywhere_should_end_it()
     {
         string all = Statement("Allow", "*", "*"), deny = $$"""{"Sid": "No", "Effect": "Deny", "Action": "s3:GetObject", "Resource": "arn:aws:s3:::reports/a/*"}""";
-        Policy allows = Identity(all), denies = Identity($"{all}, {deny}", "strict");
+        Policy allows = IdentityPolicy(all), denies = IdentityPolicy($"{all}, {deny}", "strict");
         PolicyPrincipal bob = Bob with { Policies = [allows] };
         foreach (PolicyPrincipal one in new[] { bob with { Policies = [allows, denies] }, bob with { Boundary = denies }, bob with { SessionPolicies = [allows, denies] } })
         {
@@ -76,7 +76,7 @@ public sealed class PolicyEngineSpecs
         {
             DecisionReason of(PolicyPrincipal caller) => PolicyEngine.Decide(new AccessRequest(caller, action, S3Arn.Bucket(Bucket), new RequestKeys()), bucket).Reason;
             Assert.Equal(DecisionReason.Owner, of(Root));
-            Assert.Equal(DecisionReason.ExplicitDeny, of(Bob with { Policies = [Identity(Statement("Allow", "*", "*"))] }));
+            Assert.Equal(DecisionReason.ExplicitDeny, of(Bob with { Policies = [IdentityPolicy(Statement("Allow", "*", "*"))] }));
             Assert.Equal(DecisionReason.ExplicitDeny, of(PolicyPrincipal.Root(Abroad)));
             Assert.Equal(DecisionReason.NotAllowed, of(Root with { SessionPolicies = [Reader] }));
         }
@@ -178,7 +178,7 @@ public sealed class PolicyEngineSpecs
     [Fact]
     public void Nobody_should_assume_a_role_that_does_not_trust_him()
     {
-        Policy all = Identity(Statement("Allow", "sts:*", "*"));
+        Policy all = IdentityPolicy(Statement("Allow", "sts:*", "*"));
         Decision assume(PolicyPrincipal caller, string principal, string action = "sts:AssumeRole") => PolicyEngine.Decide(
             new AccessRequest(caller, action, "arn:aws:iam::111122223333:role/r", new RequestKeys()),
             new AccessTarget { Owner = Home, Policy = Policy.Compile(Document(PolicyKind.Trust, $$"""{"Effect": "Allow", "Principal": {{principal}}, "Action": "{{action}}"}"""), "trust", Home) });
@@ -195,7 +195,7 @@ public sealed class PolicyEngineSpecs
     [Fact]
     public void Explanations_should_name_what_decided_and_what_nearly_did()
     {
-        Policy almost = Identity($$"""
+        Policy almost = IdentityPolicy($$"""
             {{Statement("Allow", "s3:PutObject", "*")}}, {{Statement("Allow", "s3:GetObject", "arn:aws:s3:::reports")}},
             {{Statement("Allow", "s3:GetObject", "*", """{"StringEquals": {"aws:username": "alice"}}""")}}
             """, "almost");

@@ -4,7 +4,7 @@ using System.Xml.Linq;
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Protocol;
-using Predastore.Http.Rights;
+using Predastore.Http.Settings;
 using Predastore.Http.Tests.Members;
 using Predastore.Http.Tests.Wire;
 

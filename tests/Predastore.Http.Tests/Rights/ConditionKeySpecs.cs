@@ -3,10 +3,10 @@ using System.Net;
 using System.Security.Cryptography;
 using System.Text;
 using Predastore.Actors.Metadata;
-using Predastore.Http.AccessLogs;
 using Predastore.Http.Auth;
 using Predastore.Http.Policies;
-using Predastore.Http.Rights;
+using Predastore.Http.Requests.Rights;
+using Predastore.Http.Settings;
 using Predastore.Http.Tests.Iam;
 using Predastore.Http.Tests.Wire;
 

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Net.Sockets;
 using System.Text;
-using Predastore.Http.Hosting;
+using Predastore.Http.Requests;
 using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Security;

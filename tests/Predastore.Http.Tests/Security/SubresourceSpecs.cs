@@ -1,4 +1,3 @@
-using Predastore.Http.Protocol;
 using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Security;

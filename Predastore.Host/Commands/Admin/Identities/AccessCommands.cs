@@ -1,5 +1,7 @@
 using System.CommandLine;
-using Predastore.Http.Admin.Identities;
+using Predastore.Host.Config;
+using Predastore.Host.Terminal;
+using Predastore.Http.Admin.Users;
 using Predastore.Http.Protocol;
 using Spectre.Console;
 

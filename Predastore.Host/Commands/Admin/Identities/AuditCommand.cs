@@ -1,7 +1,8 @@
 using System.CommandLine;
 using System.Globalization;
 using Predastore.Actors.Metadata.Queries;
-using Predastore.Http.Admin.Identities;
+using Predastore.Host.Terminal;
+using Predastore.Http.Admin.Users;
 using Spectre.Console;
 
 namespace Predastore.Host.Commands.Admin.Identities;

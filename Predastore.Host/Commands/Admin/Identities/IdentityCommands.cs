@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
+using Predastore.Host.Terminal;
 using Spectre.Console;
 using static Predastore.Host.Commands.Admin.Identities.IdentityVerb;
 

@@ -1,6 +1,8 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
-using Predastore.Http.Admin.Identities;
+using Predastore.Host.Config;
+using Predastore.Host.Terminal;
+using Predastore.Http.Admin.Users;
 using Predastore.Shards;
 using Spectre.Console;
 

@@ -1,8 +1,10 @@
 using System.CommandLine;
 using System.Text.Json;
-using Predastore.Host.Admin;
-using Predastore.Http.Admin.Identities;
-using Predastore.Http.Iam.Minio;
+using Predastore.Host.Client;
+using Predastore.Host.Config;
+using Predastore.Host.Terminal;
+using Predastore.Http.Admin.Users;
+using Predastore.Http.Minio;
 
 namespace Predastore.Host.Commands.Admin.Identities;
 

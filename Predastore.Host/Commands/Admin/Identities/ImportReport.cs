@@ -1,4 +1,4 @@
-using Predastore.Http.Admin.Identities;
+using Predastore.Http.Admin.Users;
 
 namespace Predastore.Host.Commands.Admin.Identities;
 

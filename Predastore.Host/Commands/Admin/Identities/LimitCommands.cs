@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Predastore.Host.Terminal;
 using static Predastore.Host.Commands.Admin.Identities.IdentityVerb;
 
 namespace Predastore.Host.Commands.Admin.Identities;

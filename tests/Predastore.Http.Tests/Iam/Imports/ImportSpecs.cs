@@ -2,12 +2,12 @@ using System.Text;
 using System.Text.Json;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Admin;
-using Predastore.Http.Admin.Identities;
+using Predastore.Http.Admin.Users;
 using Predastore.Http.Auth;
-using Predastore.Http.Iam;
-using Predastore.Http.Iam.Minio;
+using Predastore.Http.Identity;
+using Predastore.Http.Minio;
 using Predastore.Http.Protocol;
-using Predastore.Http.Tests.Iam.Minio;
+using Predastore.Http.Tests.Minio;
 using Predastore.Http.Tests.Wire;
 using Predastore.Shards.Crypto;
 

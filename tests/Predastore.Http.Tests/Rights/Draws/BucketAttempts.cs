@@ -1,5 +1,5 @@
 using Predastore.Http.Protocol;
-using Predastore.Http.Rights;
+using Predastore.Http.Requests.Rights;
 using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Rights.Draws;

@@ -2,7 +2,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Predastore.Http.Admin;
-using Predastore.Http.Iam;
+using Predastore.Http.Admin.Users;
 using Predastore.Http.Protocol;
 using Predastore.Http.Tests.Iam;
 using Predastore.Http.Tests.Wire;

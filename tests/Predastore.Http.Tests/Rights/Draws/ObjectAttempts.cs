@@ -1,6 +1,6 @@
 using System.Globalization;
 using Predastore.Http.Protocol;
-using Predastore.Http.Rights;
+using Predastore.Http.Requests.Rights;
 using Predastore.Http.Tests.Wire;
 using Fact = (string Key, string Value);
 

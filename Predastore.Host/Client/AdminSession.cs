@@ -1,0 +1,69 @@
+using System.Net;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using Predastore.Host.Config;
+
+namespace Predastore.Host.Client;
+
+/// <summary>Asks a cluster many times for actions that change nothing. It keeps its connections, and stays with a node while that answers. Thread-safe.</summary>
+internal sealed class AdminSession(StatusTarget target, TimeProvider time, TimeSpan timeout) : IDisposable
+{
+    private const int AnswerBytesMax = 64 << 20;
+
+    private readonly AdminClient _signer = new(time);
+    private readonly HttpClient _http = new(ClusterHttp.CreateHandler(target.CaFile, timeout)) { Timeout = timeout, MaxResponseContentBufferSize = AnswerBytesMax };
+    private volatile int _preferred;
+
+    /// <exception cref="StartupException">With <see cref="ExitCode.Refused"/> if a node refused, else nobody answered.</exception>
+    public async Task<byte[]> AskAsync<T>(string action, T request, JsonTypeInfo<T> form, CancellationToken cancel)
+    {
+        byte[] body = JsonSerializer.SerializeToUtf8Bytes(request, form);
+        List<string> reasons = [];
+        foreach (int at in Enumerable.Range(_preferred, target.Endpoints.Count).Select(at => at % target.Endpoints.Count))
+        {
+            (byte[]? answer, string why) = await TryAsync(target.Endpoints[at], action, body, cancel);
+            if (answer is not null)
+            {
+                _preferred = at;
+                return answer;
+            }
+
+            reasons.Add($"{target.Endpoints[at].Authority}: {why}");
+        }
+
+        throw new StartupException($"no node answered ({string.Join("; ", reasons)})", ExitCode.Unreachable);
+    }
+
+    /// <summary>Asks all nodes at once.</summary>
+    /// <returns>Null if one or more have answered, else why they have not.</returns>
+    public async Task<string?> TellAllAsync<T>(string action, T request, JsonTypeInfo<T> form, CancellationToken cancel)
+    {
+        byte[] body = JsonSerializer.SerializeToUtf8Bytes(request, form);
+        (byte[]? Answer, string Why)[] all = await Task.WhenAll(target.Endpoints.Select(endpoint => TryAsync(endpoint, action, body, cancel)));
+        return all.Any(one => one.Answer is not null) ? null : string.Join("; ", all.Select(one => one.Why).Distinct());
+    }
+
+    public void Dispose() => _http.Dispose();
+
+    private async Task<(byte[]? Answer, string Why)> TryAsync(Uri endpoint, string action, byte[] body, CancellationToken cancel)
+    {
+        try
+        {
+            using HttpRequestMessage message = _signer.Sign(target, new Uri(endpoint, "/_/admin/" + action), body);
+            using HttpResponseMessage response = await _http.SendAsync(message, cancel);
+            byte[] answer = await response.Content.ReadAsByteArrayAsync(cancel);
+            if (response.IsSuccessStatusCode)
+                return (answer, "");
+            string why = AdminClient.MessageOf(answer) ?? $"{(int)response.StatusCode} {response.ReasonPhrase}";
+            return response.StatusCode == HttpStatusCode.Conflict ? throw new StartupException(why, ExitCode.Refused) : (null, why);
+        }
+        catch (HttpRequestException error)
+        {
+            return (null, ClusterHttp.Explain(error, endpoint));
+        }
+        catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
+        {
+            return (null, $"no answer within {timeout.TotalSeconds:0} s");
+        }
+    }
+}

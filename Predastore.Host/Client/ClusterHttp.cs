@@ -1,0 +1,80 @@
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Authentication;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Predastore.Host.Config;
+using Predastore.Host.Files;
+using Predastore.Shards.Transport;
+
+namespace Predastore.Host.Client;
+
+/// <summary>HTTPS to nodes whose certificates come from the cluster's CA. Verification is never skipped.</summary>
+internal static class ClusterHttp
+{
+    /// <param name="caFile">PEM file of the CA; null for the operating system's trust store.</param>
+    /// <exception cref="StartupException">The file cannot be read.</exception>
+    public static SocketsHttpHandler CreateHandler(string? caFile, TimeSpan connectTimeout)
+    {
+        var handler = new SocketsHttpHandler { AllowAutoRedirect = false, UseProxy = false, ConnectTimeout = connectTimeout };
+        handler.SslOptions = new SslClientAuthenticationOptions { RemoteCertificateValidationCallback = RequireValid };
+        if (caFile is null)
+            return handler;
+        var policy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
+        try
+        {
+            policy.CustomTrustStore.AddRange(PemText.Certificates(PemText.Read(caFile), caFile));
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or CryptographicException or InvalidDataException)
+        {
+            throw new StartupException($"cannot read the CA file {caFile}: {e.Message}; correct --tls-ca");
+        }
+
+        // The name in the certificate is still compared with the one dialled.
+        handler.SslOptions.CertificateChainPolicy = policy;
+        return handler;
+    }
+
+    /// <summary>Why a node could not be asked, in words for whoever asked.</summary>
+    public static string Explain(HttpRequestException error, Uri endpoint)
+    {
+        if (Inner<CertificateRefusedException>(error) is { } refused)
+            return refused.Message;
+        return Inner<SocketException>(error)?.SocketErrorCode switch
+        {
+            SocketError.HostNotFound or SocketError.NoData or SocketError.TryAgain =>
+                $"the name {endpoint.Host} has no address; correct the host in the cluster file, or the entry in DNS or /etc/hosts",
+            SocketError.ConnectionRefused => "nothing listens there; start the node",
+            SocketError.HostUnreachable or SocketError.NetworkUnreachable => "there is no route to this host",
+            SocketError.TimedOut => "the host does not answer",
+            _ => error.GetBaseException().Message,
+        };
+    }
+
+    // What the platform found decides.
+    private static bool RequireValid(object sender, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
+        => errors == SslPolicyErrors.None || Refuse(certificate as X509Certificate2, chain, errors);
+
+    // Throws in place of answering false: the exception carries the reason to Explain.
+    private static bool Refuse(X509Certificate2? cert, X509Chain? chain, SslPolicyErrors errors)
+    {
+        if (cert is null || chain is null)
+            throw new CertificateRefusedException("it sends no certificate");
+        throw new CertificateRefusedException((errors & SslPolicyErrors.RemoteCertificateChainErrors) != 0
+            ? $"its certificate is not valid: {CertificateFault.Explain(cert, chain, DateTimeOffset.UtcNow)}"
+                + (chain.ChainPolicy.CustomTrustStore.Count == 0 ? "; name the cluster's CA with --tls-ca" : "")
+            : $"its certificate is for {string.Join(", ", NodeCertificate.NamesOf(cert))} and not for the address that was asked; "
+                + "make a new one, or ask one of these");
+    }
+
+    private static T? Inner<T>(Exception error)
+        where T : Exception
+    {
+        for (Exception? at = error; at is not null; at = at.InnerException)
+            if (at is T found)
+                return found;
+        return null;
+    }
+
+    private sealed class CertificateRefusedException(string message) : AuthenticationException(message);
+}

@@ -1,0 +1,53 @@
+using Microsoft.Extensions.Logging;
+using Predastore.Actors.Hosting;
+using Predastore.Host.Config;
+using Predastore.Shards.Transport;
+
+namespace Predastore.Host.Files;
+
+/// <summary>
+/// Takes new certificates from their files while the node runs. A node that was given wrong ones says so and goes on with those it has.
+/// </summary>
+internal sealed partial class CertificateWatch : IAsyncDisposable
+{
+    private readonly TlsFiles _files;
+    private readonly ClusterTrust _trust;
+    private readonly ILogger _log;
+    private readonly FileWatch _watch;
+
+    /// <param name="files">What to look at.</param>
+    /// <param name="trust">What was read from them, and gets what is new.</param>
+    /// <param name="log">Hears of every change.</param>
+    /// <param name="jobs">Runs the looks.</param>
+    /// <param name="often">True on a machine for development.</param>
+    public CertificateWatch(TlsFiles files, ClusterTrust trust, ILogger log, BackgroundJobs jobs, bool often = false)
+    {
+        (_files, _trust, _log) = (files, trust, log);
+        _watch = new FileWatch("the certificate files", [files.CaFile, files.CertFile, files.KeyFile], Renew, jobs, often);
+    }
+
+    /// <inheritdoc/>
+    public ValueTask DisposeAsync() => _watch.DisposeAsync();
+
+    /// <summary>Looks once at the files.</summary>
+    internal void Look() => _watch.Look();
+
+    private void Renew()
+    {
+        try
+        {
+            _trust.Renew(NodeFiles.LoadCertificate(_files, _trust.Node));
+            LogRenewed(_log, _trust.Certificate.NotAfter.ToUniversalTime());
+        }
+        catch (Exception error) when (error is StartupException or InvalidDataException)
+        {
+            LogRefused(_log, error.Message, _trust.Certificate.NotAfter.ToUniversalTime());
+        }
+    }
+
+    [LoggerMessage(Level = LogLevel.Information, Message = "The node has taken its new certificate, which ends on {Ends:yyyy-MM-dd}; open connections go on with the old one")]
+    private static partial void LogRenewed(ILogger log, DateTime ends);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "The certificate files have changed, and the node cannot use them: {Reason}. It goes on with its old certificate, which ends on {Ends:yyyy-MM-dd}")]
+    private static partial void LogRefused(ILogger log, string reason, DateTime ends);
+}

@@ -1,0 +1,77 @@
+using Microsoft.Extensions.Logging;
+using Predastore.Actors.Hosting;
+using Predastore.Actors.Nodes;
+using Predastore.Host.Config;
+using Predastore.Shards.Transport;
+
+namespace Predastore.Host.Files;
+
+/// <summary>
+/// The cluster file of a running node. The node reads it again when it changes, and takes from it where the other nodes are, and which disks may be
+/// added. Everything else stays as it was when the node started.
+/// </summary>
+internal sealed partial class CurrentFile : IAsyncDisposable
+{
+    private readonly ClusterNode _node;
+    private readonly NodeOptions _options;
+    private readonly ILogger _log;
+    private readonly FileWatch _watch;
+    private volatile ClusterFile _now;
+
+    public CurrentFile(NodeOptions options, ClusterNode node, ILogger log)
+    {
+        (_options, _node, _log, _now) = (options, node, log, options.Cluster);
+        _watch = new FileWatch("the cluster file", [options.Cluster.Source], Read, node.Jobs, options.IsDevelopment);
+    }
+
+    /// <summary>As it was last read.</summary>
+    public ClusterFile Now => _now;
+
+    /// <summary>What a running node takes from a cluster file.</summary>
+    public static ClusterAddresses AddressesOf(ClusterFile file) => new(
+        file.Nodes.ToDictionary(node => node, node => new ControlAddress(file.ControlOf(node).Host, file.ControlOf(node).Port)),
+        [.. file.Dbs.Select(db => db.Node)],
+        file.Nodes.ToDictionary(node => node, node => new Peer(node, file.DataOf(node).Host, file.DataOf(node).Port)),
+        file.SharedDigest(), file.SharedKeys());
+
+    /// <inheritdoc/>
+    public ValueTask DisposeAsync() => _watch.DisposeAsync();
+
+    private void Read()
+    {
+        try
+        {
+            ClusterFile file = ClusterFile.Load(_options.Cluster.Source);
+            if (!file.Nodes.Contains(_node.Node))
+                throw new StartupException($"{file.Source} does not have node {_node.Node} any more");
+            ClusterFile before = _now;
+            _node.Take(AddressesOf(file));
+            _now = file;
+            LogRead(_log, string.Join(", ", file.Nodes));
+            if (NeedsStart(before, file))
+                LogNeedsStart(_log, _node.Node);
+        }
+        catch (Exception error) when (error is ClusterFileException or StartupException or IOException or UnauthorizedAccessException)
+        {
+            LogRefused(_log, error.Message);
+        }
+    }
+
+    // Where this node is, what it stores, and who may use it.
+    private bool NeedsStart(ClusterFile before, ClusterFile now)
+    {
+        uint node = _node.Node;
+        return before.ControlOf(node) != now.ControlOf(node) || before.DataOf(node) != now.DataOf(node) || before.DbOf(node)?.Path != now.DbOf(node)?.Path
+            || !before.StoragesOf(node).Select(storage => (storage.Id, storage.Path)).SequenceEqual(now.StoragesOf(node).Select(storage => (storage.Id, storage.Path)))
+            || !ClusterFileKeys.Accounts(before).AsSpan().SequenceEqual(ClusterFileKeys.Accounts(now));
+    }
+
+    [LoggerMessage(Level = LogLevel.Information, Message = "The node has read the cluster file again, and knows these nodes now: {Nodes}. Its own settings stay as they were when it started")]
+    private static partial void LogRead(ILogger log, string nodes);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "The cluster file has other accounts, or another address or other disks for node {Node}: restart the node to use them")]
+    private static partial void LogNeedsStart(ILogger log, uint node);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "The cluster file has changed, and the node cannot use it: {Reason}. It goes on with what it knows, but could not start again: correct the file")]
+    private static partial void LogRefused(ILogger log, string reason);
+}

@@ -1,0 +1,74 @@
+using System.Security.Cryptography;
+using Predastore.Actors.Hosting;
+
+namespace Predastore.Host.Files;
+
+/// <summary>
+/// Tells when files have changed. It reads them: where they are links, as in Kubernetes, their times say nothing. Several files are replaced one
+/// after the other, and a copy takes a moment, so a change counts once nothing has changed since the look before.
+/// </summary>
+internal sealed class FileWatch : IAsyncDisposable
+{
+    // Between two looks at the files.
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(10), DevelopmentInterval = TimeSpan.FromSeconds(1);
+
+    private readonly IReadOnlyList<string> _files;
+    private readonly Action _changed;
+    private readonly CancellationTokenSource _stopping = new();
+    private readonly Task _running;
+    private string _known;
+    private string _seen;
+
+    /// <param name="what">What the files are, for the operator.</param>
+    /// <param name="files">What to look at.</param>
+    /// <param name="changed">Called after each change, and again at the next look if it throws.</param>
+    /// <param name="jobs">Runs the looks.</param>
+    /// <param name="often">True on a machine for development.</param>
+    public FileWatch(string what, IReadOnlyList<string> files, Action changed, BackgroundJobs jobs, bool often = false)
+    {
+        (_files, _changed) = (files, changed);
+        _known = _seen = Read();
+        _running = jobs.RepeatAsync($"watch of {what}", often ? DevelopmentInterval : Interval, LookAsync, _stopping.Token);
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask DisposeAsync()
+    {
+        await _stopping.CancelAsync();
+        await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _stopping.Dispose();
+    }
+
+    /// <summary>Looks once.</summary>
+    internal void Look()
+    {
+        string now = Read();
+        if (now != _seen || now == _known)
+        {
+            _seen = now;
+            return;
+        }
+
+        _changed();
+        _known = now;
+    }
+
+    private Task LookAsync()
+    {
+        Look();
+        return Task.CompletedTask;
+    }
+
+    // A file that is away for a moment is a change like any other.
+    private string Read() => string.Join(' ', _files.Select(static file =>
+    {
+        try
+        {
+            return Convert.ToHexString(SHA256.HashData(File.ReadAllBytes(file)));
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            return error.GetType().Name;
+        }
+    }));
+}

@@ -1,0 +1,115 @@
+using Predastore.Host.Config;
+using Predastore.Shards.Disk;
+
+namespace Predastore.Host.Files;
+
+/// <summary>
+/// Locks on the data folders of the nodes of this process, taken before anything else is done with them: a second process on the same disks
+/// would close the write sessions of the first one, and count itself as its successor. The locks end with the process, however it ends.
+/// </summary>
+internal sealed class FolderLocks : IDisposable
+{
+    /// <summary>The file in each folder that is locked. What it holds does not matter.</summary>
+    public const string FileName = "lock";
+
+    // Databases of a node lock themselves when they are opened. A process of an earlier version has no other locks.
+    private const string DatabaseLock = "LOCK";
+
+    private static readonly string[] Databases = ["journal", "index"];
+
+    private readonly List<FileStream> _held = [];
+
+    /// <summary>Takes the folders of a node.</summary>
+    /// <exception cref="StartupException">Another process has one of them.</exception>
+    public void Take(NodeOptions options)
+    {
+        IEnumerable<string> folders = options.Storages.Select(storage => storage.Folder);
+        if (options.Db is { } db)
+            folders = folders.Prepend(db.Folder);
+        foreach (string folder in folders)
+        {
+            try
+            {
+                new FileDisk().CreateDurableDirectory(folder);
+                string file = Path.Combine(folder, FileName);
+                _held.Add(TryLock(file, FileMode.OpenOrCreate) ?? throw Taken(options.Node, folder, file));
+                foreach (string database in Databases.Select(name => Path.Combine(folder, name, DatabaseLock)).Where(File.Exists))
+                {
+                    // Given back at once: the database takes it when it is opened.
+                    using FileStream free = TryLock(database, FileMode.Open) ?? throw Taken(options.Node, folder, database);
+                }
+            }
+            catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+            {
+                throw new StartupException($"cannot write to {folder}: {e.Message}; correct the path or the permissions of the folder");
+            }
+        }
+    }
+
+    /// <summary>Makes sure that no process has the folder of a node that has stopped. Changes nothing in it.</summary>
+    /// <exception cref="StartupException">One has it.</exception>
+    public static void RequireFree(string folder)
+    {
+        foreach (string file in Databases.Select(name => Path.Combine(folder, name, DatabaseLock)).Prepend(Path.Combine(folder, FileName)).Where(File.Exists))
+        {
+            try
+            {
+                using FileStream free = TryLock(file, FileMode.Open)
+                    ?? throw new StartupException($"{folder} is in use by {WhoHas(file)}; stop that process first");
+            }
+            catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+            {
+                // Whoever may not write there has a copy, or a disk that is mounted to be read.
+            }
+        }
+    }
+
+    public void Dispose()
+    {
+        foreach (FileStream file in _held)
+            file.Dispose();
+    }
+
+    // Locked as databases do it, which lets others read and copy the file.
+    private static FileStream? TryLock(string path, FileMode mode)
+    {
+        var file = new FileStream(path, mode, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete);
+        if (OperatingSystem.IsMacOS())
+            return file;
+        try
+        {
+            file.Lock(0, 0);
+            return file;
+        }
+        catch (IOException)
+        {
+            file.Dispose();
+            return null;
+        }
+    }
+
+    private static StartupException Taken(uint node, string folder, string file) => new(
+        $"{folder} of node {node} is in use by {WhoHas(file)}; stop that process first, or give this node its own folders");
+
+    // The system tells who has a file open; another user's processes, and those of other containers, stay unnamed.
+    private static string WhoHas(string file)
+    {
+        string target = Path.GetFullPath(file);
+        foreach (string process in Directory.Exists("/proc/self/fd") ? Directory.EnumerateDirectories("/proc") : [])
+        {
+            if (!int.TryParse(Path.GetFileName(process), out int pid) || pid == Environment.ProcessId)
+                continue;
+            try
+            {
+                if (Directory.EnumerateFiles(Path.Combine(process, "fd")).Any(open => new FileInfo(open).LinkTarget == target))
+                    return $"process {pid} ({File.ReadAllText(Path.Combine(process, "cmdline")).Replace('\0', ' ').Trim()})";
+            }
+            catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+            {
+                // It has ended, or is not for this user to look at.
+            }
+        }
+
+        return "another process, which this user cannot see";
+    }
+}

@@ -1,0 +1,50 @@
+using Predastore.Host.Config;
+using Predastore.Shards.Crypto;
+using Predastore.Shards.Transport;
+
+namespace Predastore.Host.Files;
+
+/// <summary>Certificates and keys, checked in the same way by a start and by <c>s3d check</c>.</summary>
+internal static class NodeFiles
+{
+    /// <summary>Reads the TLS files of a node.</summary>
+    /// <exception cref="StartupException">A file is missing, or other nodes would refuse the certificate.</exception>
+    public static ClusterTrust LoadCertificate(TlsFiles tls, uint node)
+    {
+        foreach ((string file, string flag) in new[] { (tls.CaFile, "--tls-ca"), (tls.CertFile, "--tls-cert"), (tls.KeyFile, "--tls-key") })
+            if (!File.Exists(file))
+                throw new StartupException($"{flag} {file} does not exist; correct it or make certificates with s3d certs");
+        try
+        {
+            ClusterTrust trust = ClusterTrust.LoadFiles(tls.CaFile, tls.CertFile, tls.KeyFile);
+            if (trust.Node == node)
+                return trust;
+            uint other = trust.Node;
+            trust.Dispose();
+            throw new StartupException($"the certificate {tls.CertFile} is that of node {other}, and this is node {node}; give its own");
+        }
+        catch (InvalidDataException e)
+        {
+            throw new StartupException($"TLS files of node {node}: {e.Message}");
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw new StartupException($"TLS files of node {node} cannot be read: {e.Message}; correct their owner and rights");
+        }
+    }
+
+    /// <summary>Reads the master keys, and returns their ids.</summary>
+    /// <exception cref="StartupException">A file is missing, open to others or no key.</exception>
+    public static IReadOnlyList<string> CheckMasterKeys(IReadOnlyList<string> files)
+    {
+        try
+        {
+            using MasterKeys keys = MasterKeys.Load(files);
+            return [.. keys.All.Select(key => MasterKey.NameOf(key.Id))];
+        }
+        catch (MasterKeyException e)
+        {
+            throw new StartupException(e.Message);
+        }
+    }
+}

@@ -1,0 +1,97 @@
+using System.Globalization;
+using Predastore.Host.Config;
+using Predastore.Http.Requests;
+using Predastore.Shards.Disk;
+using Predastore.Shards.Segments;
+
+namespace Predastore.Host.Files;
+
+/// <summary>
+/// How many files and sockets the system lets this process open, and what its nodes need. The runtime raises the soft limit to the hard one
+/// when it starts. A node that runs out of them fails in ways that name everything but the cause.
+/// </summary>
+internal static class OpenFiles
+{
+    // Assemblies, logs, event queues, listeners.
+    private const int Runtime = 250;
+
+    // Tables of a database: as many as it may hold open, and the fewest that it works with.
+    private const int DatabaseMax = 260, DatabaseMin = 30;
+
+    // Connections with one other node, both ways.
+    private const int PeerMax = 100, PeerMin = 10;
+
+    // Clients that are connected and idle; more come with requests.
+    private const int ClientsMax = 1000, ClientsMin = 50;
+
+    /// <summary>The limit of this process; null where the system has none or does not say.</summary>
+    public static int? Limit()
+    {
+        if (!File.Exists("/proc/self/limits"))
+            return null;
+        string? line = File.ReadLines("/proc/self/limits").FirstOrDefault(text => text.StartsWith("Max open files", StringComparison.Ordinal));
+        string[] words = line?.Split(' ', StringSplitOptions.RemoveEmptyEntries) ?? [];
+        return words.Length > 3 && int.TryParse(words[3], CultureInfo.InvariantCulture, out int soft) ? soft : null;
+    }
+
+    /// <summary>What nodes need to serve everything that they should serve at once, and the least with which they run.</summary>
+    public static (int Enough, int Least) Need(IReadOnlyList<NodeOptions> nodes)
+    {
+        int enough = Runtime, least = Runtime;
+        foreach (NodeOptions node in nodes)
+        {
+            // A replica has its journal and its state, a disk its index.
+            int databases = (node.Db is null ? 0 : 2) + node.Storages.Count, peers = node.Cluster.Nodes.Count - 1;
+            enough += (databases * DatabaseMax) + node.Storages.Sum(SegmentsMax) + (peers * PeerMax) + ClientsMax;
+            least += (databases * DatabaseMin) + node.Storages.Sum(Segments) + (peers * PeerMin) + ClientsMin;
+        }
+
+        return (enough, least);
+    }
+
+    /// <summary>The limits of the door of one of so many nodes: clients must not take the files that the rest of the node needs.</summary>
+    public static S3Limits ForClients(IReadOnlyList<NodeOptions> nodes, int? limit)
+    {
+        var limits = new S3Limits();
+        if (limit is not { } files)
+            return limits;
+        int rest = files - Need(nodes).Enough + (nodes.Count * ClientsMax);
+        int connections = Math.Min(limits.ConnectionsMax, Math.Max(rest, files / 4) / nodes.Count);
+        return limits with { ConnectionsMax = connections, IdleConnectionsMax = Math.Min(limits.IdleConnectionsMax, Math.Max(1, connections / 2)) };
+    }
+
+    // Every segment of a disk is open.
+    private static int SegmentsMax(StorageOptions storage)
+    {
+        long bytes = new FileDisk().Space(NearestFolder(storage.Folder)).TotalBytes;
+        return 1 + (int)(bytes / new SegmentStoreOptions(storage.Folder, Guid.Empty, storage.Entry.Id, Guid.Empty).SizedFor(bytes).SegmentBytesMax);
+    }
+
+    private static int Segments(StorageOptions storage)
+    {
+        string folder = Path.Combine(storage.Folder, SegmentStore.SegmentsFolder);
+        return 1 + (Directory.Exists(folder) ? Directory.EnumerateFiles(folder).Count() : 0);
+    }
+
+    // What is made later lies on the disk of the nearest folder that is there.
+    private static string NearestFolder(string folder)
+    {
+        while (!Directory.Exists(folder) && Path.GetDirectoryName(folder) is { } parent)
+            folder = parent;
+        return folder;
+    }
+
+    /// <summary>Compares the two.</summary>
+    /// <returns>A warning, or null where there are enough.</returns>
+    /// <exception cref="StartupException">There are too few to run.</exception>
+    public static string? Check(IReadOnlyList<NodeOptions> nodes, int? limit)
+    {
+        (int enough, int least) = Need(nodes);
+        if (limit is not { } files || files >= enough)
+            return null;
+        string raise = $"raise the limit to {enough}: 'ulimit -n {enough}' in a shell, LimitNOFILE={enough} in a systemd unit, '--ulimit nofile={enough}' for a container";
+        return files < least
+            ? throw new StartupException($"this process may open {files} files and sockets, and needs at least {least}; {raise}")
+            : $"this process may open {files} files and sockets, which is too few under load; {raise}";
+    }
+}

@@ -1,0 +1,171 @@
+using System.Net;
+using System.Net.Sockets;
+using Predastore.Actors.Hosting;
+using Predastore.Actors.Nodes;
+using Predastore.Actors.Raft.Bootstrap;
+using Predastore.Host.Config;
+using Predastore.Shards.Disk;
+
+namespace Predastore.Host.Files;
+
+/// <summary>
+/// Checks certificates, key files, folders, free space and ports before anything starts, so that common mistakes give an error of one line. A port
+/// can still be taken between this check and the start. The launcher then reports that.
+/// </summary>
+internal static class Preflight
+{
+    /// <summary>Below this a database cannot be opened; a disk that merely fills up still starts, to delete.</summary>
+    private const long FreeBytesMin = 16L << 20;
+
+    // A name server that does not answer must not hold up a start.
+    private static readonly TimeSpan NameMax = TimeSpan.FromSeconds(3);
+
+    /// <param name="options">The node.</param>
+    /// <param name="locks">Takes its folders: a node that runs already has its ports too, and the process that has them is the better cause.</param>
+    /// <param name="cancel">Ends the look.</param>
+    /// <exception cref="StartupException">Something is not as the node needs it.</exception>
+    public static async Task CheckAsync(NodeOptions options, FolderLocks locks, CancellationToken cancel)
+    {
+        NodeFiles.LoadCertificate(options.Tls, options.Node).Dispose();
+        NodeFiles.CheckMasterKeys(options.MasterKeyFiles);
+        CheckMetadata(options);
+        options = WithoutUnmounted(options);
+        CheckFolder(options);
+        CheckRoom(options.NodeFolder);
+        if (options.Db is { } db)
+            CheckRoom(db.Folder);
+        foreach (StorageOptions storage in options.Storages)
+            CheckRoom(storage.Folder);
+        locks.Take(options);
+        await CheckPortAsync(options.S3, SocketType.Stream, "S3", "--port or [s3] port", "--host", cancel);
+        if (options.S3Plain is { } plain)
+            await CheckPortAsync(plain, SocketType.Stream, "plain-HTTP S3", "[s3] plain_port", "--host", cancel);
+        if (options.Console is { } console)
+            await CheckPortAsync(console, SocketType.Stream, "the console", "[s3] console_port", "--host", cancel);
+        if (options.Metrics.Listen is { } metrics)
+            await CheckPortAsync(metrics, SocketType.Stream, "metrics", "--metrics or [metrics] port", "[metrics] bind", cancel);
+        string controlKey = options.Db is null ? "[cluster] port" : $"port of [[db]] id {options.Node}";
+        await CheckPortAsync(options.Control with { Host = options.ControlBind }, SocketType.Stream, "control", controlKey, "host", cancel);
+        HostPort bind = options.Data with { Host = options.DataBind };
+        string dataKey = options.Storages is [var first, ..]
+            ? $"port of [[storage]] id {first.Entry.Id}"
+            : $"data_port of [[db]] id {options.Node}";
+        if (options.Transport != TransportChoice.Quic)
+            await CheckPortAsync(bind, SocketType.Stream, "data", dataKey, "host", cancel);
+        if (options.Transport != TransportChoice.Tls)
+            await CheckPortAsync(bind, SocketType.Dgram, "data (QUIC)", dataKey, "host", cancel);
+    }
+
+    /// <summary>
+    /// Names of other nodes that have no address now, as warnings. A name server may come up later than this node, so they refuse no start.
+    /// </summary>
+    /// <param name="nodes">Those of this process.</param>
+    /// <param name="resolve">Finds the address of a name, or throws <see cref="SocketException"/>.</param>
+    /// <param name="cancel">Ends the look.</param>
+    public static async Task<IReadOnlyList<string>> FindUnknownNamesAsync(
+        IReadOnlyList<NodeOptions> nodes, Func<string, CancellationToken, Task> resolve, CancellationToken cancel)
+    {
+        ClusterFile file = nodes[0].Cluster;
+        string?[] found = await Task.WhenAll(file.Nodes.Except(nodes.Select(node => node.Node))
+            .SelectMany(node => new[] { (Node: node, file.ControlOf(node).Host), (Node: node, file.DataOf(node).Host) }).Distinct()
+            .Select(async peer =>
+            {
+                using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+                limit.CancelAfter(NameMax);
+                try
+                {
+                    await resolve(peer.Host, limit.Token);
+                    return null;
+                }
+                catch (Exception e) when (e is SocketException || (e is OperationCanceledException && !cancel.IsCancellationRequested))
+                {
+                    return $"the name {peer.Host} of node {peer.Node} has no address, so this node does not reach it; correct it in {file.Source}, or enter it in DNS or /etc/hosts";
+                }
+            }));
+        return [.. found.OfType<string>()];
+    }
+
+    // With several replicas the others may have the metadata, so the bootstrap decides.
+    private static void CheckMetadata(NodeOptions options)
+    {
+        if (options is { Db: { } db, Cluster.Dbs.Count: 1 } && !File.Exists(Path.Combine(db.Folder, IdentityFile.Name))
+            && !Directory.Exists(ReplicaFolder.JournalOf(db.Folder))
+            && UsedDisk.Among(new FileDisk(), options.Storages.Select(storage => storage.Folder)) is { } used)
+        {
+            throw new StartupException(used.Refusal(db.Folder));
+        }
+    }
+
+    // The node goes on without a disk that is not mounted, and writes nothing into its mount point.
+    private static NodeOptions WithoutUnmounted(NodeOptions options)
+    {
+        var places = new DiskPlaces(new FileDisk(), options.NodeFolder, MountTable.Read);
+        string?[] reasons = [.. options.Storages.Select(storage =>
+            options.NewDisks.Contains(storage.Entry.Id) ? null : places.WhyUnmounted(storage.Entry.Id, storage.Folder))];
+        return reasons is [{ } first, ..] && reasons.All(why => why is not null)
+            ? throw new StartupException($"node {options.Node} has none of its disks. {first}")
+            : options with { Storages = [.. options.Storages.Where((_, i) => reasons[i] is null)] };
+    }
+
+    private static void CheckFolder(NodeOptions options)
+    {
+        try
+        {
+            Directory.CreateDirectory(options.NodeFolder);
+            string probe = Path.Combine(options.NodeFolder, $".probe-{Environment.ProcessId}");
+            using (new FileStream(probe, FileMode.Create, FileAccess.Write, FileShare.None, 1, FileOptions.DeleteOnClose))
+            {
+            }
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw new StartupException($"cannot write to {options.NodeFolder}: {e.Message}; correct --base-path or the permissions of the folder");
+        }
+    }
+
+    private static void CheckRoom(string folder)
+    {
+        // A folder that does not exist yet will be on the disk of its nearest existing parent.
+        string at = folder;
+        while (!Directory.Exists(at) && Path.GetDirectoryName(at) is { } parent)
+            at = parent;
+        long free = new FileDisk().Space(at).FreeBytes;
+        if (free < FreeBytesMin)
+        {
+            throw new StartupException(
+                $"no space for {folder}: its disk has {free >> 10} KiB free, and a node needs {FreeBytesMin >> 20} MiB to start; free some space or choose another disk");
+        }
+    }
+
+    private static async Task CheckPortAsync(
+        HostPort address, SocketType type, string what, string portKey, string hostKey, CancellationToken cancel)
+    {
+        ProtocolType protocol = type == SocketType.Stream ? ProtocolType.Tcp : ProtocolType.Udp;
+        try
+        {
+            IPAddress ip = await ListenAddress.ResolveAsync(address.Host, cancel);
+            using var socket = new Socket(ip.AddressFamily, type, protocol);
+            if (ip.Equals(IPAddress.IPv6Any))
+                socket.DualMode = true;
+            socket.Bind(new IPEndPoint(ip, address.Port));
+            if (type == SocketType.Stream)
+                socket.Listen(1);
+        }
+        catch (SocketException e)
+        {
+            throw new StartupException(e.SocketErrorCode switch
+            {
+                SocketError.AddressAlreadyInUse =>
+                    $"port {address} ({what}) is in use; stop the process that has it, or choose another with {portKey}",
+                SocketError.AccessDenied =>
+                    $"port {address} ({what}) needs permissions that this process does not have; choose a port above 1023 with {portKey}",
+                SocketError.AddressNotAvailable =>
+                    $"{address.Host} ({what}) is not an address of this machine; correct {hostKey}"
+                    + (OperatingSystem.IsMacOS() && HostAddress.IsLoopback(address.Host) ? $", or run: sudo ifconfig lo0 alias {address.Host}" : ""),
+                SocketError.HostNotFound or SocketError.TryAgain or SocketError.NoData or SocketError.NoRecovery =>
+                    $"the name {address.Host} ({what}) has no address: {e.Message}; correct it in the cluster file, or enter it in DNS or /etc/hosts",
+                _ => $"cannot listen on {address} ({what}): {e.Message}",
+            });
+        }
+    }
+}

@@ -1,0 +1,52 @@
+using System.Globalization;
+using Predastore.Actors.Client;
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Nodes;
+using Predastore.Host.Status;
+using Predastore.Http.Admin;
+using Predastore.Http.Admin.MasterKeys;
+using Predastore.Http.Identity;
+using Predastore.Shards.Crypto;
+
+namespace Predastore.Host.Operate;
+
+/// <summary>Master keys for the operator, who says when a new one is used.</summary>
+internal sealed class MasterKeyAdmin(ClusterNode node) : IMasterKeyAdmin
+{
+    public async Task<MasterKeyList> ListAsync(CancellationToken cancel)
+    {
+        (MasterKeyList keys, _) = await ReadAsync(cancel);
+        return keys with { Message = keys.Message.Length > 0 ? keys.Message : "All nodes that answer have the one master key of the cluster: there is nothing to do." };
+    }
+
+    public async Task<MasterKeyList> UseAsync(string key, CancellationToken cancel)
+    {
+        if (!ulong.TryParse(key, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out ulong id) || key.Length != 16)
+            throw new AdminException(AdminFault.Invalid, $"'{key}' is no id of a master key: it has 16 hex digits, and 's3d admin master-key list' shows it.");
+        UpgradeCheck cluster = await node.Levels.CheckUpgradeAsync(cancel);
+        if (cluster.Level < Identities.FromLevel)
+            throw new AdminException(AdminFault.Refused, $"Older nodes know only one master key. {UpgradeAdmin.Show(cluster).Message}");
+        (MasterKeyList keys, HashSet<uint> answering) = await ReadAsync(cancel);
+        MasterKeyStatus next = keys.Keys.FirstOrDefault(known => known.Id == MasterKey.NameOf(id))
+            ?? throw new AdminException(AdminFault.NotFound, $"No node has master key {key}: add it to the key file of every node. A running node reads the file again within 20 seconds.");
+        if (next.State == "current")
+            return keys;
+        string[] hindrances =
+        [
+            .. next.MissingOn.Select(number => $"node {number} does not have it: give it the same key file as the others, which it reads within 20 seconds"),
+            .. cluster.Nodes.Where(other => !answering.Contains(other.Node)).Select(other => $"node {other.Node} does not answer: start it, or, if it is gone for good, take it out of the cluster and of the cluster file"),
+        ];
+        if (hindrances.Length > 0)
+            throw new AdminException(AdminFault.Refused, $"Master key {key} cannot be used yet: {string.Join("; ", hindrances)}.");
+        await node.Masters.UseAsync(node.Masters.Keys.All.First(own => own.Id == id), cancel);
+        (keys, _) = await ReadAsync(cancel);
+        return keys with { Message = $"The cluster uses master key {key} now, and wraps its secrets under it. 's3d status' shows how many are left, and when the old key can go." };
+    }
+
+    private async Task<(MasterKeyList Keys, HashSet<uint> Answering)> ReadAsync(CancellationToken cancel)
+    {
+        QueryResult rows = await node.Reports.ClusterRowsAsync(cancel);
+        IReadOnlyDictionary<uint, NodeReport> reports = await node.Reports.AllAsync(cancel);
+        return (MasterKeysOf.Make(rows, reports, node.Node), [.. reports.Keys]);
+    }
+}

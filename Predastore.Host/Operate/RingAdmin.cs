@@ -1,0 +1,110 @@
+using Predastore.Actors.Client;
+using Predastore.Actors.Maintenance;
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Nodes;
+using Predastore.Host.Config;
+using Predastore.Host.Files;
+using Predastore.Http.Admin;
+using Predastore.Http.Admin.Storages;
+using StorageEntry = Predastore.Http.Admin.Storages.StorageEntry;
+
+namespace Predastore.Host.Operate;
+
+/// <summary>The storage actions of an operator: host, zone and weight come from the cluster file, everything else from Raft.</summary>
+internal sealed class RingAdmin(CurrentFile current, ClusterNode node) : IStorageAdmin
+{
+    private ClusterFile File => current.Now;
+
+    public Task<StorageList> ListAsync(CancellationToken cancel) => GuardAsync(() => Task.CompletedTask, cancel);
+
+    public Task<StorageList> AddAsync(StorageIds ids, CancellationToken cancel)
+    {
+        RingMember[] members = [.. ids.Ids.Select(Member)];
+        return GuardAsync(() => node.Maintenance.Storages.AddAsync(members, cancel), cancel);
+    }
+
+    public Task<StorageList> DrainAsync(StorageIds ids, CancellationToken cancel) => GuardAsync(async () =>
+    {
+        foreach (uint id in ids.Ids)
+            await node.Maintenance.Storages.DrainAsync(id, cancel);
+    }, cancel);
+
+    public Task<StorageList> RemoveAsync(StorageIds ids, CancellationToken cancel) => GuardAsync(async () =>
+    {
+        foreach (uint id in ids.Ids)
+            await node.Maintenance.Storages.RemoveAsync(id, cancel);
+    }, cancel);
+
+    public Task<StorageList> ReplaceAsync(StorageReplacement ids, CancellationToken cancel)
+    {
+        RingMember by = Member(ids.By);
+        return GuardAsync(() => node.Maintenance.Storages.ReplaceAsync(ids.Old, by, cancel), cancel);
+    }
+
+    public async Task<StorageIds> ScrubAsync(StorageIds ids, CancellationToken cancel)
+    {
+        var begun = new StorageIds { Ids = await node.Scrubs.BeginAsync([.. ids.Ids], cancel) };
+        await AdminAudit.WriteAsync(node.Store, $"began on {string.Join(',', begun.Ids)}", cancel);
+        return begun;
+    }
+
+    private RingMember Member(uint id)
+    {
+        Config.StorageEntry entry = File.Storages.FirstOrDefault(storage => storage.Id == id)
+            ?? throw new AdminException(AdminFault.NotFound, $"The cluster file of node {node.Node} does not have storage id {id}. Give every node the same file.");
+        return new RingMember
+        {
+            StorageId = id, Node = entry.Node, Host = File.HostOf(entry.Node), Zone = entry.Zone ?? "", Weight = (uint)entry.Weight,
+        };
+    }
+
+    private async Task<StorageList> GuardAsync(Func<Task> change, CancellationToken cancel)
+    {
+        try
+        {
+            await change();
+            QueryResult rows = await node.Maintenance.Storages.RowsAsync(cancel);
+            uint[] nodes = [.. rows.Storages.Select(storage => storage.Node).Concat(File.Storages.Select(storage => storage.Node)).Distinct()];
+            NodeReport?[] reports = await Task.WhenAll(nodes.Select(number => node.Reports.OfAsync(number, cancel)));
+            return Show(rows, [.. reports.OfType<NodeReport>().SelectMany(report => report.Storages).Select(storage => storage.Id)]);
+        }
+        catch (StorageChangeException error)
+        {
+            throw new AdminException(error.Refused ? AdminFault.Refused : AdminFault.NotFound, error.Message);
+        }
+    }
+
+    private StorageList Show(QueryResult rows, HashSet<uint> answering)
+    {
+        RingRow ring = rows.Rings.FirstOrDefault() ?? throw new AdminException(AdminFault.Unavailable, "The cluster has no ring yet: its nodes are still starting.");
+        IEnumerable<uint> ids = ring.Members.Select(member => member.StorageId)
+            .Concat(rows.Storages.Select(storage => storage.Id)).Concat(File.Storages.Select(storage => storage.Id));
+        return new StorageList
+        {
+            Epoch = ring.Epoch,
+            Shards = (int)(ring.DataShards + ring.ParityShards),
+            Storages = [.. ids.Distinct().Order().Select(id => Show(id, ring, rows, answering))],
+        };
+    }
+
+    private StorageEntry Show(uint id, RingRow ring, QueryResult rows, HashSet<uint> answering)
+    {
+        RingMember? member = ring.Members.FirstOrDefault(of => of.StorageId == id);
+        StorageRow? row = rows.Storages.FirstOrDefault(of => of.Id == id);
+        uint onNode = row?.Node ?? member?.Node ?? File.Storages.First(of => of.Id == id).Node;
+        string state = row is null ? "unregistered" : row.State switch
+        {
+            StorageState.StorageHealing => "healing",
+            StorageState.StorageDraining => "draining",
+            StorageState.StorageRemoved => "removed",
+            _ => "normal",
+        };
+        long named = (long)(rows.StorageUse.FirstOrDefault(use => use.StorageId == id)?.DataRows ?? 0);
+        return new StorageEntry(
+            id, onNode, member is not null, state, named, member?.Weight ?? 0, member?.Zone ?? "", member?.Host ?? "")
+        {
+            Reachable = answering.Contains(id),
+            HostInFile = member is not null && File.Nodes.Contains(onNode) && File.HostOf(onNode) is var now && now != member.Host ? now : null,
+        };
+    }
+}

@@ -1,0 +1,43 @@
+using Predastore.Host.Client;
+using Predastore.Host.Config;
+using Predastore.Host.Files;
+
+namespace Predastore.Host.Setup;
+
+/// <summary>What somebody with a fresh development cluster needs: endpoint, CA file, keys and four commands to try.</summary>
+internal static class Guide
+{
+    public static void Write(TextWriter output, ClusterFile file, string configFile, string caFile, string dataFolder, IEnumerable<Uri> metrics)
+    {
+        Uri[] endpoints = [.. file.Nodes.Select(node => StatusTarget.EndpointOf(file, node))];
+        string first = endpoints[0].GetLeftPart(UriPartial.Authority);
+        AuthEntry auth = file.Auths[0];
+        string pages = string.Join(' ', metrics);
+        output.WriteLine(
+            $"""
+
+            Endpoint     {string.Join(' ', endpoints.Select(endpoint => endpoint.GetLeftPart(UriPartial.Authority)))}
+            CA file      {caFile}
+            Access key   {auth.AccessKeyId}
+            Secret key   {auth.SecretAccessKey}
+            Region       {file.Region}
+            Data folder  {dataFolder}
+            Console      {(file.S3.ConsolePort is int console ? $"https://{endpoints[0].Host}:{console}/ (sign in with the access key)" : "off")}
+            Metrics      {(pages.Length > 0 ? pages : "off")}
+
+            To try it, in a shell:
+
+              export AWS_ENDPOINT_URL={first} AWS_CA_BUNDLE={caFile} AWS_DEFAULT_REGION={file.Region}
+              export AWS_ACCESS_KEY_ID={auth.AccessKeyId} AWS_SECRET_ACCESS_KEY={auth.SecretAccessKey}
+
+            Go programs on the older AWS SDK stop with LoadCustomCABundleError where AWS_CA_BUNDLE is set.
+            Run "unset AWS_CA_BUNDLE" for them and name the CA in their own way, like: rclone --ca-cert {caFile}
+
+              aws s3 mb s3://demo
+              aws s3 cp {caFile} s3://demo/hello.pem
+              aws s3 ls s3://demo
+              {ThisProgram.Name} status --config {configFile} --tls-ca {caFile}
+
+            """);
+    }
+}

@@ -1,0 +1,130 @@
+using System.Reflection;
+using Predastore.Actors.Client;
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Topology;
+using Predastore.Host.Config;
+using Predastore.Http.Admin;
+using Predastore.Shards.Transport;
+
+namespace Predastore.Host.Status;
+
+/// <summary>Inputs -> what <c>GET /_/status</c> answers. Pure. What is in force comes from the metadata group, the rest from the cluster file.</summary>
+internal static class ClusterStatusOf
+{
+    private static readonly string Version =
+        typeof(ClusterStatusOf).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion ?? "0";
+
+    public static ClusterStatus Make(ClusterFile file, StatusInputs inputs, IReadOnlyList<TransportStatus> transports) => new()
+    {
+        Cluster = file.Cluster.Name,
+        ClusterId = ClusterId(inputs),
+        AnsweredBy = inputs.Node,
+        Version = Version,
+        FeatureLevel = inputs.Rows?.Cluster?.FeatureLevel,
+        MasterKeys = MasterKeysOf.Make(inputs.Rows, inputs.Reports, inputs.Node),
+        Raft = Raft(file, inputs),
+        Ring = Ring(file, inputs) with { ShardsPerNode = inputs.LastSeen?.Spread.PerNode, ShardsPerZone = inputs.LastSeen?.Spread.PerZone },
+        Nodes = [.. file.Nodes.Select(number => Node(file, number, inputs))],
+        Storages = [.. StorageIds(file, inputs).Select(id => Storage(file, id, inputs))],
+        Transports = [.. file.Nodes.Where(number => number != inputs.Node).Select(number => Transport(number, transports))],
+        Maintenance = MaintenanceStatusOf.Make(inputs.Rows, inputs.Reports),
+        Sessions = [.. (inputs.Rows?.Sessions ?? []).Where(session => !session.Closed)
+            .Select(session => new SessionStatus(session.Id, session.Node, session.Low, session.Epoch))],
+        Warnings = [.. StatusWarnings.Of(file, inputs)],
+    };
+
+    // Without a majority nobody answers for the group, and each replica still knows whose it is.
+    private static string? ClusterId(StatusInputs inputs) =>
+        inputs.Rows?.Cluster is { } cluster ? Convert.ToHexStringLower(cluster.ClusterId.Span)
+        : inputs.LastSeen is { } seen ? Convert.ToHexStringLower(seen.ClusterId.ToByteArray(bigEndian: true))
+        : inputs.Reports.Values.FirstOrDefault(report => report.Replica?.ClusterId.Length > 0) is { } report
+            ? Convert.ToHexStringLower(report.Replica.ClusterId.Span)
+        : null;
+
+    private static RaftStatus Raft(ClusterFile file, StatusInputs inputs)
+    {
+        ReplicaReport[] replicas = [.. inputs.Reports.Values.Select(report => report.Replica).OfType<ReplicaReport>()];
+        var voters = inputs.Members.Voters;
+        return new RaftStatus(
+            inputs.Leader?.Key, replicas.Select(replica => replica.Term).DefaultIfEmpty().Max(),
+            replicas.Select(replica => replica.Commit).DefaultIfEmpty().Max(),
+            voters.Length > 0 ? voters.Length : file.Dbs.Count, voters.Count(inputs.Votes));
+    }
+
+    private static RingStatus Ring(ClusterFile file, StatusInputs inputs) =>
+        inputs.Rows?.Rings.FirstOrDefault() is { } ring ? new RingStatus(ring.Epoch, (int)ring.DataShards, (int)ring.ParityShards)
+        : inputs.LastSeen is { } seen ? new RingStatus(seen.Epoch, seen.Geometry.K, seen.Geometry.M)
+        : new RingStatus(0, file.Rs.Data, file.Rs.Parity);
+
+    private static NodeStatus Node(ClusterFile file, uint number, StatusInputs inputs)
+    {
+        List<string> roles = [];
+        if (file.DbOf(number) is not null)
+            roles.Add("db");
+        if (file.StoragesOf(number).Count > 0)
+            roles.Add("storage");
+        roles.Add("gate");
+        NodeView? seen = inputs.Topology.Nodes.GetValueOrDefault(number);
+        string state = seen is null ? "down" : seen.Alive ? "up" : seen.Up ? "unreachable" : "down";
+        NodeReport? report = inputs.Reports.GetValueOrDefault(number);
+        string host = inputs.Files.TryGetValue(number, out IReadOnlyDictionary<string, string>? own) ? ClusterFileKeys.ControlOf(own, number) ?? "" : "";
+        return new NodeStatus(number, host.Length > 0 ? host : file.ControlOf(number).ToString(), roles, state, report?.Replica is { } replica
+            ? new ReplicaStatus(replica.Role, replica.Term, replica.Commit, replica.Applied)
+            : null)
+        {
+            Version = report?.Version is { Length: > 0 } version ? version : null,
+            // A program that knows only the first level leaves the range out.
+            LevelMin = report is null ? null : Math.Max(report.LevelMin, 1),
+            LevelMax = report is null ? null : Math.Max(report.LevelMax, 1),
+            Stopping = report?.Stopping == true,
+            ClockAheadMs = inputs.ClocksAheadMs.TryGetValue(number, out long ahead) ? ahead : null,
+            CertificateEnds = report?.CertificateEndsMs is > 0 and var ends ? DateTimeOffset.FromUnixTimeMilliseconds(ends) : null,
+        };
+    }
+
+    // A disk that another node's newer file has is a disk of the cluster, too.
+    private static IEnumerable<uint> StorageIds(ClusterFile file, StatusInputs inputs) => file.Storages.Select(storage => storage.Id)
+        .Concat((inputs.Rows?.Storages ?? []).Where(row => row.State != StorageState.StorageRemoved).Select(row => row.Id))
+        .Distinct().Order();
+
+    private static StorageStatus Storage(ClusterFile file, uint id, StatusInputs inputs)
+    {
+        StorageEntry? entry = file.Storages.FirstOrDefault(storage => storage.Id == id);
+        StorageRow? row = inputs.Rows?.Storages.FirstOrDefault(storage => storage.Id == id);
+        RingMember? member = inputs.Rows?.Rings.FirstOrDefault()?.Members.FirstOrDefault(storage => storage.StorageId == id);
+        uint node = row?.Node ?? entry!.Node;
+        StorageReport? disk = inputs.Reports.GetValueOrDefault(node)?.Storages.FirstOrDefault(storage => storage.Id == id);
+        string state = row?.State == StorageState.StorageRemoved ? "removed"
+            : disk is null ? "unreachable"
+            : disk.FencedSegments > 0 || disk.Failure.Length > 0 ? "fenced"
+            : disk.Space != "normal" ? disk.Space
+            : row?.State switch
+            {
+                StorageState.StorageHealing => "healing",
+                StorageState.StorageDraining => "draining",
+                _ => "ok",
+            };
+
+        // A disk that is out of service has no numbers.
+        StorageReport? open = disk is { BytesTotal: 0, Failure.Length: > 0 } ? null : disk;
+        return new StorageStatus(
+            id, node, state, open?.BytesTotal, open?.BytesFree, open?.BytesLive, open?.Shards,
+            (int?)member?.Weight ?? entry?.Weight ?? 0, member?.Zone ?? entry?.Zone ?? "")
+        {
+            Scrub = MaintenanceStatusOf.Make(disk?.Scrub),
+        };
+    }
+
+    private static PeerTransportStatus Transport(uint number, IReadOnlyList<TransportStatus> transports)
+    {
+        TransportStatus? status = transports.FirstOrDefault(transport => transport.Peer.Node == number);
+        string kind = status?.Kind switch
+        {
+            TransportKind.Quic => "quic",
+            TransportKind.Tls => "tls",
+            TransportKind.InProcess => "in-process",
+            _ => "none",
+        };
+        return new PeerTransportStatus(number, kind, status?.FellBack == true ? status.LastError : null);
+    }
+}

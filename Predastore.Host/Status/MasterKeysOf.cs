@@ -1,0 +1,79 @@
+using System.Globalization;
+using Predastore.Actors.Client;
+using Predastore.Actors.Metadata;
+using Predastore.Http.Admin.MasterKeys;
+using Predastore.Http.Identity;
+using Predastore.Shards.Crypto;
+
+namespace Predastore.Host.Status;
+
+/// <summary>What the cluster's rows and its nodes say -> the master keys, and where a change of them stands. Pure.</summary>
+internal static class MasterKeysOf
+{
+    /// <param name="rows">Answer to <see cref="GetCluster"/>; null if the metadata group does not answer.</param>
+    /// <param name="reports">What the nodes say of themselves.</param>
+    /// <param name="asked">The node that answers.</param>
+    public static MasterKeyList Make(QueryResult? rows, IReadOnlyDictionary<uint, NodeReport> reports, uint asked)
+    {
+        Dictionary<ulong, MasterKeyRow> known = (rows?.Cluster?.MasterKeys ?? []).ToDictionary(key => key.Id);
+        ulong? current = known.Values.FirstOrDefault(key => key.State == MasterKeyState.MasterKeyCurrent)?.Id
+            ?? reports.GetValueOrDefault(asked)?.MasterKeys.Cast<ulong?>().FirstOrDefault();
+
+        // A program of an earlier version names no keys.
+        NodeReport[] nodes = [.. reports.Values.Where(report => report.MasterKeys.Count > 0).OrderBy(report => report.Node)];
+        MasterKeyReport? work = reports.Values.Select(report => report.Rewrapping).FirstOrDefault(report => report is not null);
+        MasterKeyStatus[] keys = [.. nodes.SelectMany(node => node.MasterKeys)
+            .Concat(known.Values.Where(key => key.State != MasterKeyState.MasterKeyRetired).Select(key => key.Id)).Distinct()
+            .Select(id => Key(id, id == current, known.GetValueOrDefault(id), nodes, work)).OrderBy(key => Array.IndexOf(States, key.State))];
+        return new MasterKeyList { Keys = keys, Message = string.Join(' ', Sentences(keys, work)) };
+    }
+
+    private static readonly string[] States = ["current", "former", "retired", "new"];
+
+    private static MasterKeyStatus Key(ulong id, bool isCurrent, MasterKeyRow? row, NodeReport[] nodes, MasterKeyReport? work)
+    {
+        string state = isCurrent ? "current" : row?.State switch
+        {
+            MasterKeyState.MasterKeyFormer => "former",
+            MasterKeyState.MasterKeyRetired => "retired",
+            _ => "new",
+        };
+        return new MasterKeyStatus(
+            MasterKey.NameOf(id), state, [.. nodes.Where(node => node.MasterKeys.Contains(id)).Select(node => node.Node)],
+            [.. nodes.Where(node => !node.MasterKeys.Contains(id)).Select(node => node.Node)])
+        {
+            SecretsLeft = state == "former" ? (long?)work?.Left : null,
+            SessionsEnd = state == "retired" ? DateTimeOffset.FromUnixTimeMilliseconds(row!.SinceMs) + SessionTimes.Max : null,
+        };
+    }
+
+    private static IEnumerable<string> Sentences(MasterKeyStatus[] keys, MasterKeyReport? work)
+    {
+        foreach (MasterKeyStatus key in keys)
+        {
+            string missing = key.MissingOn.Count == 0 ? "" : $"{(key.MissingOn.Count == 1 ? "node" : "nodes")} {string.Join(", ", key.MissingOn)}";
+            switch (key.State)
+            {
+                case "current" or "former" when missing.Length > 0:
+                    yield return $"Master key {key.Id} is missing on {missing}, and is needed there: give all nodes the same key file.";
+                    break;
+                case "new":
+                    yield return missing.Length > 0 ? $"Master key {key.Id} is new, and is still missing on {missing}: give all nodes the same key file."
+                        : $"Master key {key.Id} is new, and all nodes that answer have it: 's3d admin master-key use --key {key.Id}' puts it in force.";
+                    break;
+                case "retired":
+                    yield return $"Master key {key.Id} is not needed any more: take it out of the key files. Temporary credentials from before the change may end with it; "
+                        + $"the last ones end on {key.SessionsEnd:yyyy-MM-dd} at {key.SessionsEnd:HH:mm} UTC.";
+                    break;
+            }
+        }
+
+        string[] former = [.. keys.Where(key => key.State == "former").Select(key => key.Id)];
+        if (former.Length == 0)
+            yield break;
+        yield return (work is null ? "Secrets are" : $"{work.Left.ToString("N0", CultureInfo.InvariantCulture)} secrets are")
+            + $" still to be wrapped under the new master key. Until then all nodes need {string.Join(" and ", former)} as well.";
+        if (work is { Trouble.Length: > 0 })
+            yield return $"This does not go on, because {work.Trouble}";
+    }
+}

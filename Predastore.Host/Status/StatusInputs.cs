@@ -1,0 +1,49 @@
+using Predastore.Actors.Client;
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Raft.Core;
+using Predastore.Actors.Topology;
+
+namespace Predastore.Host.Status;
+
+/// <summary>What the status is made of: one moment's answers of everybody who answered.</summary>
+internal sealed record StatusInputs
+{
+    /// <summary>The node that answers.</summary>
+    public required uint Node { get; init; }
+
+    /// <summary>Rows of the metadata group; null if it does not answer.</summary>
+    public required QueryResult? Rows { get; init; }
+
+    /// <summary>The cluster as this node last saw it.</summary>
+    public required ClusterView? LastSeen { get; init; }
+
+    /// <summary>What the nodes say of themselves; those that do not answer are missing.</summary>
+    public required IReadOnlyDictionary<uint, NodeReport> Reports { get; init; }
+
+    /// <summary>Membership.</summary>
+    public required TopologyView Topology { get; init; }
+
+    /// <summary>Milliseconds by which the clock of each node that answers is ahead of this one's.</summary>
+    public IReadOnlyDictionary<uint, long> ClocksAheadMs { get; init; } = new Dictionary<uint, long>();
+
+    /// <summary>Cluster files of nodes whose file differs from this node's, and this node's.</summary>
+    public IReadOnlyDictionary<uint, IReadOnlyDictionary<string, string>> Files { get; init; } = new Dictionary<uint, IReadOnlyDictionary<string, string>>();
+
+    public required DateTimeOffset Now { get; init; }
+
+    /// <summary>The replica that knows most of the group: the newest leader, else whoever has committed most.</summary>
+    public ReplicaReport? BestReplica => Leader?.Value ?? Reports.Values.Select(report => report.Replica).OfType<ReplicaReport>()
+        .Where(replica => replica.Members?.Members.Count > 0).MaxBy(replica => replica.Commit);
+
+    /// <summary>Whoever was leader in an earlier term may not know yet.</summary>
+    public KeyValuePair<uint, ReplicaReport>? Leader => Reports.Where(report => report.Value.Replica?.Role == "leader")
+        .Select(report => KeyValuePair.Create(report.Key, report.Value.Replica)).OrderByDescending(replica => replica.Value.Term)
+        .Cast<KeyValuePair<uint, ReplicaReport>?>().FirstOrDefault();
+
+    /// <summary>Who votes, as the best replica knows it; empty if none answers.</summary>
+    public Membership Members => Membership.From(BestReplica?.Members);
+
+    /// <summary>True if this very replica answers and takes part: a new one in an emptied folder of its node is another.</summary>
+    public bool Votes(ReplicaId voter) => Reports.GetValueOrDefault(voter.Node)?.Replica is { } replica
+        && replica.Incarnation == voter.Incarnation && replica.Role is "leader" or "follower" or "candidate";
+}

@@ -1,0 +1,113 @@
+using Predastore.Actors.Client;
+using Predastore.Host.Config;
+using Predastore.Host.Files;
+
+namespace Predastore.Host.Status;
+
+/// <summary>What an operator should look at: what is wrong, where, and what to do, one sentence or two each.</summary>
+internal static class StatusWarnings
+{
+    /// <summary>Clocks that differ by more than this are wrong; from 15 minutes on a gate refuses its clients.</summary>
+    private static readonly TimeSpan ClockDifferenceMax = TimeSpan.FromSeconds(10);
+
+    private static readonly TimeSpan RestoreShownFor = TimeSpan.FromDays(1);
+
+    public static IEnumerable<string> Of(ClusterFile file, StatusInputs inputs) =>
+    [
+        .. Group(inputs), .. Restored(inputs), .. Nodes(file, inputs), .. Clocks(inputs), .. Replicas(inputs.Reports), .. Disks(inputs.Reports), .. FileWarnings.Of(inputs),
+        .. SingleCopy(file, inputs),
+        .. inputs.Rows?.HealBacklog > 0 ? [$"{inputs.Rows.HealBacklog} {(inputs.Rows.HealBacklog == 1 ? "object is" : "objects are")} waiting to be healed."] : Array.Empty<string>(),
+    ];
+
+    private static IEnumerable<string> Group(StatusInputs inputs)
+    {
+        if (inputs.Rows is not null)
+            yield break;
+        var members = inputs.Members;
+        int answer = members.Voters.Count(inputs.Votes);
+        yield return answer < members.Quorum && members.Voters.Length > 0
+            ? $"Nothing can be read or written: the metadata group needs {members.Quorum} of its {members.Voters.Length} voters, and {answer} answer. "
+                + $"Start the others: node {string.Join(", ", members.Voters.Where(voter => !inputs.Votes(voter)).Select(voter => voter.Node))}."
+            : "The metadata group does not answer: nothing can be read or written.";
+    }
+
+    // Parity promises that a disk may be lost. Without parity everything has one copy, and nobody expects more.
+    private static IEnumerable<string> SingleCopy(ClusterFile file, StatusInputs inputs)
+    {
+        if (inputs.Members.Voters is [var only] && (inputs.LastSeen?.Geometry.M ?? file.Rs.Parity) > 0)
+        {
+            yield return $"The metadata has a single copy, on node {only.Node}, and no object can be read without it: "
+                + "keep its folder on mirrored disks and run 's3d admin backup' regularly, "
+                + "or add metadata replicas on other hosts.";
+        }
+    }
+
+    private static IEnumerable<string> Restored(StatusInputs inputs)
+    {
+        if (inputs.Rows?.Cluster is not { RestoredMs: > 0 } cluster || inputs.Now - DateTimeOffset.FromUnixTimeMilliseconds(cluster.RestoredMs) > RestoreShownFor)
+            yield break;
+        string lost = cluster.RestoredUntilMs == 0 ? "The newest changes may be" : $"Changes after {Moment(cluster.RestoredUntilMs)} are";
+        yield return $"The metadata was restored at {Moment(cluster.RestoredMs)}. {lost} missing. 's3d admin census' finds objects that lack shards.";
+
+        static string Moment(long ms) => $"{DateTimeOffset.FromUnixTimeMilliseconds(ms):yyyy-MM-dd HH:mm:ss} UTC";
+    }
+
+    private static IEnumerable<string> Nodes(ClusterFile file, StatusInputs inputs)
+    {
+        foreach (uint silent in file.Nodes.Where(number => !inputs.Reports.ContainsKey(number)))
+            yield return $"Node {silent} does not answer.";
+        foreach ((uint node, NodeReport report) in inputs.Reports.OrderBy(report => report.Key))
+        {
+            foreach (string warning in report.Warnings)
+                yield return $"Node {node}: {warning.TrimEnd('.')}.";
+            if (report.CertificateEndsMs <= 0)
+                continue;
+            var ends = DateTimeOffset.FromUnixTimeMilliseconds(report.CertificateEndsMs);
+            if (ends < inputs.Now)
+                yield return $"The certificate of node {node} ended on {NodeCertificate.Day(ends.UtcDateTime)}, so other nodes and clients refuse it: replace its files.";
+            else if (ends - inputs.Now < NodeCertificate.EndsSoon)
+                yield return $"The certificate of node {node} ends on {NodeCertificate.Day(ends.UtcDateTime)}: replace its files before.";
+        }
+    }
+
+    private static IEnumerable<string> Clocks(StatusInputs inputs)
+    {
+        // Against the median of all, for it may be this node's clock that is wrong. Of two nobody knows which one it is.
+        Dictionary<uint, long> clocks = new(inputs.ClocksAheadMs) { [inputs.Node] = 0 };
+        long right = clocks.Count < 3 ? 0 : clocks.Values.Order().ElementAt(clocks.Count / 2);
+        foreach ((uint node, long ahead) in clocks.OrderBy(clock => clock.Key))
+        {
+            var difference = TimeSpan.FromMilliseconds(ahead - right);
+            if (difference.Duration() > ClockDifferenceMax)
+                yield return $"The clock of node {node} is {Length(difference.Duration())} {(difference > TimeSpan.Zero ? "ahead of" : "behind")} those of the other nodes: set it right.";
+        }
+    }
+
+    private static IEnumerable<string> Replicas(IReadOnlyDictionary<uint, NodeReport> reports)
+    {
+        foreach ((uint number, NodeReport report) in reports.Where(report => report.Value.Replica is not null).OrderBy(report => report.Key))
+        {
+            if (report.Replica.Reason.Length > 0)
+                yield return $"The metadata replica of node {number} is {report.Replica.Role}: {report.Replica.Reason}";
+            if (report.Replica.Full)
+                yield return $"The disk of the metadata replica of node {number} has less than 5 % free space, so uploads are refused there: free some space.";
+            if (report.Replica.Role is "waiting" or "removed")
+                yield return $"The metadata replica of node {number} is not in the group: look at 's3d admin replica list'.";
+        }
+    }
+
+    private static IEnumerable<string> Disks(IReadOnlyDictionary<uint, NodeReport> reports)
+    {
+        foreach (StorageReport disk in reports.Values.SelectMany(report => report.Storages).OrderBy(disk => disk.Id))
+        {
+            if (disk.Failure.Length > 0)
+                yield return $"Storage {disk.Id} has failed: {disk.Failure}";
+            else if (disk.FencedSegments > 0)
+                yield return $"Storage {disk.Id} has {disk.FencedSegments} segments that take no more writes, because a sync failed: check the disk.";
+            else if (disk.Space != "normal")
+                yield return disk.Space == "full" ? $"Storage {disk.Id} is full: free some space or add disks." : $"Storage {disk.Id} is low on space: add disks.";
+        }
+    }
+
+    private static string Length(TimeSpan time) => time.TotalHours >= 1 ? $"{time.TotalHours:0.#} hours" : time.TotalMinutes >= 2 ? $"{time.TotalMinutes:0} minutes" : $"{time.TotalSeconds:0} seconds";
+}

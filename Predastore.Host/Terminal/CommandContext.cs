@@ -1,0 +1,38 @@
+using Microsoft.Extensions.Hosting.Systemd;
+using Predastore.Host.Config;
+
+namespace Predastore.Host.Terminal;
+
+/// <summary>What commands may touch of the world; tests bring their own.</summary>
+internal sealed record CommandContext
+{
+    public required TextWriter Out { get; init; }
+
+    public required TextWriter Error { get; init; }
+
+    /// <summary>Answers to questions.</summary>
+    public TextReader In { get; init; } = TextReader.Null;
+
+    /// <summary>Looks up an environment variable; null where it is not set.</summary>
+    public required Func<string, string?> Environment { get; init; }
+
+    public required INodeLauncher Launcher { get; init; }
+
+    /// <summary>The service manager that started this process; null if it does not want to hear from it.</summary>
+    public ISystemdNotifier? ServiceManager { get; init; }
+
+    public TimeProvider Time { get; init; } = TimeProvider.System;
+
+    /// <summary>Asks running nodes to stop, beside SIGTERM and SIGINT.</summary>
+    public CancellationToken Stop { get; init; }
+
+    public static CommandContext OfProcess(INodeLauncher launcher) => new()
+    {
+        Out = Console.Out,
+        Error = Console.Error,
+        In = Console.In,
+        Environment = System.Environment.GetEnvironmentVariable,
+        Launcher = launcher,
+        ServiceManager = new SystemdNotifier() is { IsEnabled: true } systemd ? systemd : null,
+    };
+}

@@ -1,0 +1,127 @@
+using System.Text;
+using Google.Protobuf;
+using Predastore.Actors.Metadata;
+using Predastore.Http.Admin.Users;
+using Predastore.Http.Identity;
+using Predastore.Http.Identity.Vault;
+using Predastore.Http.Policies;
+using Predastore.Http.Protocol;
+using Predastore.Http.Requests;
+using Predastore.Http.Requests.Rights;
+using Predastore.Http.Settings;
+
+namespace Predastore.Http.Admin.Imports;
+
+/// <summary>Takes over a bucket with its settings. Its objects are copied by other programs.</summary>
+internal sealed class BucketImport(Identities identities, string region, string account, bool dryRun, bool replace)
+{
+    private readonly RuleCache _rules = new(identities);
+
+    /// <summary>Takes it over. A setting that cannot be had stays behind alone.</summary>
+    /// <returns>What became of the bucket, and which settings do not carry over.</returns>
+    public async Task<IReadOnlyList<ImportResult>> RunAsync(ImportedBucket item, CancellationToken cancel)
+    {
+        QueryResult found = await identities.Store.QueryAsync(new Query { GetBucket = new GetBucket { Name = item.Name } }, cancel);
+        if (found.Bucket is null && (!ResourceName.IsValidBucket(item.Name) || ReservedBuckets.Has(item.Name)))
+            return [ImportResult.Of(item, ImportOutcome.Lost, "No bucket here can have this name.")];
+        if (found.Bucket is { } other && other.Owner != account)
+            return [ImportResult.Of(item, ImportOutcome.Lost, $"Account {other.Owner} has a bucket of this name.")];
+        var results = new List<ImportResult>();
+        BucketRow bucket = found.Bucket ?? new BucketRow { Name = item.Name, Owner = account };
+        (UpdateBucket update, List<string> differences) = await ChangeAsync(item, bucket, results, cancel);
+        string difference = $"Another {string.Join(", ", differences)} here.";
+        try
+        {
+            if (found.Bucket is not null && differences.Count == 0)
+                results.Insert(0, ImportResult.Of(item, ImportOutcome.Same));
+            else if (found.Bucket is not null && !replace)
+                results.Insert(0, ImportResult.Of(item, ImportOutcome.Differs, difference));
+            else
+            {
+                if (!dryRun)
+                    await ExecuteAsync(bucket, update, cancel);
+                results.Insert(0, found.Bucket is null ? ImportResult.Of(item, ImportOutcome.Made) : ImportResult.Of(item, ImportOutcome.Replaced, difference));
+            }
+        }
+        catch (S3Exception error)
+        {
+            string part = found.Bucket is null && update.BucketId > 0 ? "The bucket is there, without its settings" : "The bucket";
+            results.Insert(0, ImportResult.Of(item, ImportOutcome.Lost, $"{part}: {error.Error.Message}"));
+        }
+
+        return results;
+    }
+
+    private async Task<(UpdateBucket Update, List<string> Differences)> ChangeAsync(ImportedBucket item, BucketRow bucket, List<ImportResult> losses, CancellationToken cancel)
+    {
+        var update = new UpdateBucket { Name = bucket.Name, BucketId = bucket.Id };
+        var differences = new List<string>();
+        if (item.Policy is not null)
+            await TryAsync("policy", () => PolicyAsync(item.Policy));
+        foreach ((string name, string document) in item.Settings)
+        {
+            await TryAsync(name, () => BucketSettings.All.TryGetValue(name, out BucketSetting? put)
+                ? Task.FromResult(put(bucket, Encoding.UTF8.GetBytes(document), update))
+                : throw S3Error.NotImplemented.Because("This store has no such setting."));
+        }
+
+        if (update.PutDocuments.TryGetValue(BucketRules.EncryptionSettings, out ByteString? encryption)
+            && await KeyFaultAsync(DefaultEncryption.Read(encryption.ToByteArray()).KeyId, cancel) is { } fault)
+            losses.Add(ImportResult.Of(item, ImportOutcome.Lost, fault));
+        if (item.QuotaBytes > 0 && item.QuotaBytes != bucket.Quota?.Bytes)
+        {
+            update.Quota = new Quota { Bytes = item.QuotaBytes, Objects = bucket.Quota?.Objects ?? 0 };
+            differences.Add("quota");
+        }
+
+        return (update, differences);
+
+        async Task TryAsync(string name, Func<Task<bool>> has)
+        {
+            try
+            {
+                if (!await has())
+                    differences.Add(name);
+            }
+            catch (S3Exception error)
+            {
+                losses.Add(ImportResult.Of(item, ImportOutcome.Lost, $"Its setting {name}: {error.Error.Message}"));
+            }
+        }
+
+        async Task<bool> PolicyAsync(string policy)
+        {
+            byte[] text = Encoding.UTF8.GetBytes(policy);
+            update = await BucketPolicies.PutAsync(identities, identities.Store, _rules, bucket, text, locksOutRoot: false, cancel);
+            return bucket.Documents.TryGetValue(BucketRules.PolicyDocument, out ByteString? old) && PolicyTexts.AreSame(text, old.Span);
+        }
+    }
+
+    // The setting carries over all the same: without it, objects would be stored with less protection than their owner chose.
+    private async Task<string?> KeyFaultAsync(string? keyId, CancellationToken cancel)
+    {
+        string name = KeyName.Of(keyId ?? KeyName.Default);
+        if (name == KeyName.Default || name.StartsWith(VaultKeyring.Prefix, StringComparison.Ordinal))
+            return null;
+        var query = new FindIdentities { Names = { new IdentityName { Kind = IdentityType.IdentityEncryptionKey, Id = name } } };
+        IdentityRow key = (await identities.Store.QueryAsync(new Query { FindIdentities = query }, cancel)).Identities[0];
+        (string state, string verb) = key.Id.Length == 0 ? ("missing", "add") : ("disabled", "enable");
+        return key is { Id.Length: > 0, Inactive: false } ? null
+            : $"Its KMS key {name} is {state} here, so uploads fail. "
+                + $"Before you copy, run 's3d admin encryption-key {verb} --name {name}'.";
+    }
+
+    private async Task ExecuteAsync(BucketRow bucket, UpdateBucket update, CancellationToken cancel)
+    {
+        if (bucket.Id == 0)
+        {
+            var create = new Predastore.Actors.Metadata.CreateBucket { Name = bucket.Name, Owner = account, Region = region };
+            CommandResult made = await identities.Store.ExecuteAsync(new Command { CreateBucket = create }, cancel);
+            StoreResults.Require(made.Code, made.Message);
+            update.BucketId = made.Bucket.Id;
+        }
+
+        CommandResult result = await identities.Store.ExecuteAsync(new Command { UpdateBucket = update }, cancel);
+        StoreResults.Require(result.Code, result.Message);
+    }
+}

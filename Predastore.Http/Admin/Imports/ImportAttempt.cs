@@ -1,0 +1,190 @@
+using System.Security.Cryptography;
+using System.Text;
+using Google.Protobuf;
+using Predastore.Actors.Metadata;
+using Predastore.Http.Admin.Users;
+using Predastore.Http.Iam;
+using Predastore.Http.Identity;
+using Predastore.Http.Policies;
+using Predastore.Shards.Crypto;
+
+namespace Predastore.Http.Admin.Imports;
+
+/// <summary>One try to take items over: it compares each with what is there, and writes what is new or to be replaced.</summary>
+internal sealed class ImportAttempt(IamCall call, bool dryRun, bool replace)
+{
+    private readonly Dictionary<(IdentityType Kind, string Folded), IdentityRow> _named = [];
+    private readonly Dictionary<string, IdentityRow> _keys = new(StringComparer.Ordinal);
+
+    public async Task<IReadOnlyList<ImportResult>> RunAsync(IReadOnlyList<ImportedItem> items)
+    {
+        await LoadAsync(IdentityType.IdentityPolicy, items.SelectMany(item => item switch
+        {
+            ImportedPolicy => [item.Name],
+            ImportedGroup group => group.Policies,
+            ImportedUser user => user.Policies,
+            _ => [],
+        }));
+        await LoadAsync(IdentityType.IdentityGroup, items.SelectMany(item => item switch { ImportedGroup => [item.Name], ImportedUser user => user.Groups, _ => [] }));
+        await LoadAsync(IdentityType.IdentityUser, items.Select(item => item switch { ImportedUser => item.Name, ImportedKey key => key.User, _ => null }).OfType<string>());
+        foreach (IdentityRow key in await call.FindAsync(IdentityType.IdentityKey, items.OfType<ImportedKey>().Select(key => key.Name)))
+            _keys[key.Id] = key;
+
+        var results = new List<ImportResult>();
+        foreach (ImportedItem item in items)
+        {
+            try
+            {
+                results.Add(await TakeAsync(item));
+            }
+            catch (IamError error)
+            {
+                results.Add(ImportResult.Of(item, ImportOutcome.Lost, error.Message));
+            }
+        }
+
+        return results;
+    }
+
+    private async Task LoadAsync(IdentityType kind, IEnumerable<string> names)
+    {
+        foreach (IdentityRow row in await call.PeekAsync(kind, names))
+            _named[(kind, row.Folded)] = row;
+    }
+
+    private Task<ImportResult> TakeAsync(ImportedItem item) => item switch
+    {
+        ImportedPolicy policy => Task.FromResult(Take(policy)),
+        ImportedGroup group => TakeAsync(group, IdentityType.IdentityGroup, "AGPA", group.Policies, []),
+        ImportedUser user => TakeAsync(user, IdentityType.IdentityUser, "AIDA", user.Policies, user.Groups),
+        ImportedKey key => Task.FromResult(Take(key)),
+        _ => throw IamError.Invalid($"{item.Name} is no identity."),
+    };
+
+    private ImportResult Take(ImportedPolicy item)
+    {
+        ByteString text = PolicyActions.Checked(item.Text, PolicyKind.Identity);
+        IdentityRow? old = Find(IdentityType.IdentityPolicy, item.Name);
+        string? difference = old is null || PolicyTexts.AreSame(PolicyTexts.Default(old).Text.Span, text.Span) ? null
+            : "Its text is another one here.";
+        return Settle(item, old, difference, () =>
+        {
+            IdentityRow row = old?.Clone() ?? New(IdentityType.IdentityPolicy, "ANPA", item.Name);
+            PolicyActions.Renew(row, text, call.NowMs);
+            return row;
+        });
+    }
+
+    private async Task<ImportResult> TakeAsync(ImportedItem item, IdentityType kind, string prefix, IReadOnlyList<string> policies, IReadOnlyList<string> groups)
+    {
+        string[] policyIds = Ids(IdentityType.IdentityPolicy, policies), groupIds = Ids(IdentityType.IdentityGroup, groups);
+        if (policyIds.Length > Attachments.AttachedMax)
+            throw IamError.Limit($"It has {policyIds.Length} policies, and {Attachments.AttachedMax} are allowed. Put some of them into one.");
+        if (groupIds.Length > GroupActions.GroupsMax)
+            throw IamError.Limit($"He is in {groupIds.Length} groups, and {GroupActions.GroupsMax} are allowed. Put some of them into one.");
+        IdentityRow? old = Find(kind, item.Name);
+        string? difference = null;
+        if (old is not null && !old.Policies.ToHashSet().SetEquals(policyIds))
+            difference = await TellAsync(IdentityType.IdentityPolicy, "policies", old.Policies, policies);
+        if (old is not null && !old.Groups.ToHashSet().SetEquals(groupIds))
+            difference = $"{difference} {await TellAsync(IdentityType.IdentityGroup, "groups", old.Groups, groups)}".TrimStart();
+        return Settle(item, old, difference, () =>
+        {
+            IdentityRow row = old?.Clone() ?? New(kind, prefix, item.Name);
+            row.Policies.Clear();
+            row.Policies.AddRange(policyIds);
+            row.Groups.Clear();
+            row.Groups.AddRange(groupIds);
+            return row;
+        });
+    }
+
+    private ImportResult Take(ImportedKey item)
+    {
+        KeyActions.CheckImported(call, item.Name, item.Secret);
+        ByteString policy = item.Policy is null ? ByteString.Empty : PolicyActions.Checked(item.Policy, PolicyKind.Identity);
+        IdentityRow? old = _keys.GetValueOrDefault(item.Name);
+        if (old is not null && old.Account != call.Account)
+            throw IamError.Exists($"The access key {item.Name} of account {old.Account}");
+        string owner = item.User is null ? call.Account : Ids(IdentityType.IdentityUser, [item.User])[0];
+        long expires = item.Expires?.ToUnixTimeMilliseconds() ?? 0;
+        string[] differences = old is null ? [] :
+        [
+            .. Differs(old.Owner != owner, "user"), .. Differs(!HasSecret(old, item.Secret), "secret"), .. Differs(old.Inactive != item.Inactive, "status"),
+            .. Differs(old.ExpiresMs != expires, "end"), .. Differs(!PolicyTexts.AreSame(old.Document.Span, policy.Span), "policy"),
+        ];
+        return Settle(item, old, differences.Length == 0 ? null : $"It has another {string.Join(", ", differences)} here.", () =>
+        {
+            (IdentityRow row, _) = KeyActions.New(call, new IdentityRow { Id = owner }, item.Name, item.Secret);
+            (row.Inactive, row.ExpiresMs, row.Document, row.Description) = (item.Inactive, expires, policy, item.Description);
+            row.CreatedMs = old?.CreatedMs ?? row.CreatedMs;
+
+            // A key that works again must not bring back the sessions from before it was disabled.
+            row.SessionsFromMs = old?.SessionsFromMs ?? 0;
+            if (old is not null && row.Inactive && call.Identities.Store.FeatureLevel >= Feature.SessionFacts)
+                SessionGrounds.End(row, call.NowMs);
+            return row;
+        });
+
+        static string[] Differs(bool differs, string what) => differs ? [what] : [];
+    }
+
+    private ImportResult Settle(ImportedItem item, IdentityRow? old, string? difference, Func<IdentityRow> write)
+    {
+        if (old is not null && difference is null)
+            return ImportResult.Of(item, ImportOutcome.Same);
+        if (old is not null && !replace)
+            return ImportResult.Of(item, ImportOutcome.Differs, difference);
+        IdentityRow row = write();
+        if (!dryRun)
+            call.Put(row);
+
+        // What follows may refer to it, or have the same name.
+        if (row.Kind == IdentityType.IdentityKey)
+            _keys[row.Id] = row;
+        else
+            _named[(row.Kind, Arns.Fold(row.Name))] = row;
+        return ImportResult.Of(item, old is null ? ImportOutcome.Made : ImportOutcome.Replaced, difference);
+    }
+
+    private IdentityRow New(IdentityType kind, string prefix, string name)
+    {
+        int max = kind == IdentityType.IdentityUser ? 64 : 128;
+        if (!IamCall.IsName(name, max))
+            throw IamError.Invalid($"A name here has 1 to {max} letters, digits or characters of _+=,.@-");
+        IdentityRow row = call.New(kind, prefix, name);
+        row.Path = "/";
+        return row;
+    }
+
+    private IdentityRow? Find(IdentityType kind, string name) => _named.GetValueOrDefault((kind, Arns.Fold(name)));
+
+    // A dry run has not made what an item refers to. A real one must not leave out a policy that may deny something.
+    private string[] Ids(IdentityType kind, IEnumerable<string> names)
+        => [.. names.Select(name => Find(kind, name)?.Id ?? (dryRun ? $"new {name}" : throw IamError.NoSuchEntity($"The {Arns.NameOf(kind)} {name}"))).Distinct()];
+
+    private async Task<string> TellAsync(IdentityType kind, string what, IEnumerable<string> ids, IReadOnlyList<string> names)
+    {
+        IEnumerable<string> here = (await call.FindAsync(kind, ids)).Select(row => row.Name).Concat(ids.Select(BuiltInPolicies.Find).OfType<BuiltInPolicy>().Select(policy => policy.Name));
+        return $"Its {what} are {List(here)} here, and {List(names)} in the archive.";
+
+        static string List(IEnumerable<string> names) => string.Join(", ", names.Order(StringComparer.OrdinalIgnoreCase)) is { Length: > 0 } list ? list : "none";
+    }
+
+    private bool HasSecret(IdentityRow key, string secret)
+    {
+        byte[] old;
+        try
+        {
+            old = call.Identities.Masters.UnwrapSecret(key.Secret.Span);
+        }
+        catch (KeyUnwrapException)
+        {
+            return false;
+        }
+
+        bool same = CryptographicOperations.FixedTimeEquals(old, Encoding.UTF8.GetBytes(secret));
+        CryptographicOperations.ZeroMemory(old);
+        return same;
+    }
+}

@@ -1,0 +1,225 @@
+using Predastore.Actors.Metadata;
+using Predastore.Http.Auth;
+using Predastore.Http.Iam;
+using Predastore.Http.Identity;
+using Predastore.Http.Policies;
+using Predastore.Http.Protocol;
+using Predastore.Http.Requests.Rights;
+using Predastore.Http.Settings;
+
+namespace Predastore.Http.Admin.Users;
+
+/// <summary>
+/// Tells an administrator whether a caller may do an action, and which statements decide that. It reads the rows that a request
+/// would read, and asks the same function.
+/// </summary>
+internal sealed class AccessExplainer(Identities identities, string firstAccount, string region)
+{
+    // The session that these give has no more rights than its caller.
+    private static readonly HashSet<string> NeedNoRight =
+        new(["sts:GetCallerIdentity", "sts:GetSessionToken", "sts:AssumeRole"], StringComparer.OrdinalIgnoreCase);
+
+    private readonly RuleCache _rules = new(identities);
+
+    public Task<AccessAnswer> ExplainAsync(AccessQuestion asked, CancellationToken cancel) => IdentityAdmin.GuardAsync(async () =>
+    {
+        if (asked.Action.IndexOf(':', StringComparison.Ordinal) <= 0)
+            throw new AdminException(AdminFault.Invalid, $"\"{asked.Action}\" is not an action; write one such as s3:GetObject.");
+        AccessKey? key = await KeyAsync(asked, cancel);
+        PolicyPrincipal caller = key?.Principal ?? await CallerAsync(asked, cancel);
+        var given = new GivenKeys(asked.Keys, identities.Time, region);
+        AccessAnswer answer = asked.Resource.StartsWith(S3Arn.Prefix, StringComparison.Ordinal)
+            ? await OfBucketAsync(caller, asked, given, cancel)
+            : await OfIdentityAsync(caller, asked, given, cancel);
+        if (answer.Allowed && FindBar(key, asked) is { } bar)
+            answer = answer with { Allowed = false, Reason = bar };
+
+        // Whoever may put a policy writes parts of these sentences, and programs print them.
+        return new AccessAnswer(answer.Allowed, SafeText.Line(answer.Reason), [.. answer.Statements.Select(SafeText.Line)])
+        {
+            Warnings = [.. answer.Warnings.Concat(FindSlips(asked, given)).Select(SafeText.Line)],
+        };
+    });
+
+    private static string? FindBar(AccessKey? key, AccessQuestion asked)
+    {
+        if (key is null || !asked.Action.Equals("iam:CreateAccessKey", StringComparison.OrdinalIgnoreCase))
+            return null;
+        bool isOwn = asked.Resource is "" or "*" || asked.Resource.Equals(key.Principal.Arn, StringComparison.OrdinalIgnoreCase);
+        return KeyActions.FindBar(key, isForOwner: key.Session is null && isOwn);
+    }
+
+    // A slip in the question gives a true answer to a question that nobody meant.
+    private static IEnumerable<string> FindSlips(AccessQuestion asked, GivenKeys given)
+    {
+        if (asked.Anonymous && (asked.User ?? asked.Key) is { } who)
+            yield return $"This answer is for a request without a signature, not for {who}.";
+        else if (asked is { Key: { } id, User: { } user })
+            yield return $"This answer is for the key {id}, not for the user {user}.";
+        if (asked.Action.StartsWith("s3:", StringComparison.OrdinalIgnoreCase) && S3Actions.Find(asked.Action) is null)
+            yield return $"{asked.Action} is no action of this store. Check its spelling.";
+        if (asked.Resource is not ("" or "*") && !asked.Resource.StartsWith("arn:", StringComparison.Ordinal))
+            yield return $"{asked.Resource} is no ARN. For a bucket or object, write {S3Arn.Prefix}{asked.Resource}.";
+        foreach (string name in asked.Keys.Keys.Where(given.IsUnread))
+            yield return $"No statement read the value that you gave for {name}, so it changed nothing.";
+    }
+
+    private async Task<AccessAnswer> OfBucketAsync(
+        PolicyPrincipal caller, AccessQuestion asked, GivenKeys given, CancellationToken cancel)
+    {
+        // Lists and ownership compare the name of an action with its case.
+        string action = S3Actions.Find(asked.Action)?.Name ?? asked.Action;
+        Subject on = await SubjectAsync(caller, action, asked.Resource, given.VersionId, cancel);
+        BucketRules rules = _rules.Of(on.Bucket);
+        var facts = new Facts(on, action, given);
+        Decision decision = BucketDecision.Decide(caller, on, rules, action, facts, out AccessRequest request);
+        return Answer(request, decision, rules.Policy, given);
+    }
+
+    private static AccessAnswer Answer(AccessRequest request, Decision decision, Policy? policy, GivenKeys given)
+    {
+        string[] statements = [.. PolicyEngine.Trace(request, new AccessTarget { Owner = "", Policy = policy }).Select(Tell)];
+        IEnumerable<string> missing = given.Missing.Select(key
+            => $"A statement asks for {key}, and this answer is for a request without it. Give its value with --with {key}=VALUE.");
+        return new AccessAnswer(decision.IsAllowed, decision.Explain(request), statements)
+        {
+            Warnings = [.. PolicyEngine.PoliciesOf(request.Principal, policy).SelectMany(one => one.Warnings), .. missing],
+        };
+    }
+
+    private static string Tell(StatementFinding finding)
+    {
+        string what = finding.Outcome switch
+        {
+            StatementOutcome.Applies => finding.Statement.Effect == PolicyEffect.Allow ? "allows it" : "denies it",
+            StatementOutcome.OtherAction => "is about other actions",
+            StatementOutcome.OtherResource => "is about other resources",
+            StatementOutcome.OtherPrincipal => "is about other callers",
+            _ => $"does not apply, because its condition {finding.Condition} does not hold",
+        };
+        return $"{finding.Statement} of {finding.Policy.Name} {what}.";
+    }
+
+    private async Task<AccessAnswer> OfIdentityAsync(
+        PolicyPrincipal caller, AccessQuestion asked, GivenKeys given, CancellationToken cancel)
+    {
+        var request = new AccessRequest(caller, asked.Action, asked.Resource.Length > 0 ? asked.Resource : "*", given);
+        var target = new AccessTarget { Owner = caller.Account };
+        bool isOfRole = Arns.TryParse(asked.Resource, out IdentityType kind, out string account, out string name)
+            && kind == IdentityType.IdentityRole;
+        if (isOfRole && asked.Action.StartsWith("sts:", StringComparison.OrdinalIgnoreCase))
+            target = PolicyPrincipals.TargetOf((await FindAsync(kind, account, name, cancel)).Identities[0]);
+        Decision decision = PolicyEngine.Decide(request, target);
+        AccessAnswer answer = Answer(request, decision, target.Policy, given);
+        bool needsNoRight = !isOfRole && caller.Account.Length > 0 && NeedNoRight.Contains(asked.Action);
+        string reason = $"{caller.Arn} may do {asked.Action}: it needs no right, and no statement denies it.";
+        return needsNoRight && decision.Reason == DecisionReason.NotAllowed
+            ? answer with { Allowed = true, Reason = reason }
+            : answer;
+    }
+
+    private async Task<Subject> SubjectAsync(
+        PolicyPrincipal caller, string action, string resource, string versionId, CancellationToken cancel)
+    {
+        string[] names = resource == S3Arn.Everything ? [""] : resource[S3Arn.Prefix.Length..].Split('/', 2);
+        (string bucket, string key) = (names[0], names.ElementAtOrDefault(1) ?? "");
+
+        // Whoever makes a bucket does so in his own account, whether the name is taken or not.
+        if (bucket.Length == 0 || action == "s3:CreateBucket")
+            return new Subject(new BucketRow { Name = bucket, Owner = caller.Account }, key);
+        QueryResult found = await identities.Store.QueryAsync(key.Length == 0
+            ? new Query { GetBucket = new GetBucket { Name = bucket } }
+            : new Query { GetVersion = new GetVersion { Bucket = bucket, Key = key, VersionId = versionId } }, cancel);
+        if (found.Bucket is null)
+            throw new AdminException(AdminFault.NotFound, $"There is no bucket {bucket}.");
+
+        // The account of the bucket may have blocked public access since this node last heard of it.
+        await identities.HeedAsync(null, found.IdentityIndex, cancel);
+        return new Subject(found.Bucket, key, found.Code == ResultCode.ResultOk ? found.Version : null, versionId);
+    }
+
+    private async Task<AccessKey?> KeyAsync(AccessQuestion asked, CancellationToken cancel)
+    {
+        if (asked is not { Anonymous: false, Key: { } id })
+            return null;
+        AccessKey? known = await identities.FindCallerAsync(id, asked.SessionToken, cancel);
+        AccessKey? key = known is not null ? await identities.ReadAgainAsync(known, cancel)
+            : asked.SessionToken is null ? identities.File.FindKey(id)
+            : null;
+        return key ?? throw new AdminException(AdminFault.NotFound, asked.SessionToken is null
+            ? $"There is no active access key {id}. It may be disabled. The key of a session also needs --session-token."
+            : $"The session of the key {id} has ended, or the token is that of another key.");
+    }
+
+    private async Task<PolicyPrincipal> CallerAsync(AccessQuestion asked, CancellationToken cancel)
+    {
+        if (asked.Anonymous)
+            return PolicyPrincipal.Anonymous;
+        if (asked.SessionToken is not null)
+            throw new AdminException(AdminFault.Invalid, "A session token needs the id of its access key. Add --key.");
+        string account = asked.Account ?? firstAccount;
+        PolicyPrincipal caller = PolicyPrincipal.Root(account);
+        if (asked.User is { } user)
+        {
+            QueryResult found = await FindAsync(IdentityType.IdentityUser, account, user, cancel);
+            caller = new PrincipalBuilder(found.Identities).User(found.Identities[0]);
+        }
+
+        return caller with { CanonicalId = identities.FindAccount(account)?.CanonicalId };
+    }
+
+    private async Task<QueryResult> FindAsync(IdentityType kind, string account, string name, CancellationToken cancel)
+    {
+        var query = new FindIdentities
+        {
+            WithReferences = true, Names = { new IdentityName { Kind = kind, Account = account, Folded = Arns.Fold(name) } },
+        };
+        QueryResult found = await identities.Store.QueryAsync(new Query { FindIdentities = query }, cancel);
+        return found.Identities[0].Id.Length > 0
+            ? found
+            : throw new AdminException(AdminFault.NotFound, $"There is no {Arns.NameOf(kind)} {name} in account {account}.");
+    }
+
+    // What the administrator says of the request. It notes what a statement asked for in vain.
+    private sealed class GivenKeys : IRequestKeys
+    {
+        private readonly RequestKeys _keys = new();
+        private readonly HashSet<ConditionKey> _read = [];
+        private readonly TimeProvider _time;
+        private readonly string _region;
+
+        public GivenKeys(IReadOnlyDictionary<string, string> keys, TimeProvider time, string region)
+        {
+            (_time, _region) = (time, region);
+            foreach ((string name, string value) in keys)
+                _keys.Set(name, IsSet(name) ? value.Split(',', StringSplitOptions.RemoveEmptyEntries) : [value]);
+        }
+
+        public SortedSet<string> Missing { get; } = new(StringComparer.Ordinal);
+
+        public string VersionId => Read(ConditionKey.Parse("s3:VersionId")).Single ?? "";
+
+        public bool IsUnread(string name) => !_read.Contains(ConditionKey.Parse(name));
+
+        public KeyValues Find(ConditionKey key)
+        {
+            KeyValues values = Read(key) is { Count: > 0 } given ? given : GeneralFacts.OfCluster(key, _time, _region);
+            if (values.Count == 0)
+                Missing.Add(key.ToString());
+            return values;
+        }
+
+        private static bool IsSet(string name) => name.EndsWith("TagKeys", StringComparison.OrdinalIgnoreCase);
+
+        private KeyValues Read(ConditionKey key)
+        {
+            _read.Add(key);
+            return _keys.Find(key);
+        }
+    }
+
+    private sealed class Facts(Subject on, string action, GivenKeys given) : S3Facts(on, action)
+    {
+        protected override KeyValues OfRequest(ConditionKey key) => given.Find(key);
+    }
+}

@@ -1,0 +1,148 @@
+using System.Text;
+using System.Text.Json.Nodes;
+using System.Xml.Linq;
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Metadata.Queries;
+using Predastore.Http.Admin.Imports;
+using Predastore.Http.Iam;
+using Predastore.Http.Identity;
+using Predastore.Http.Policies;
+using Predastore.Http.Protocol;
+using Predastore.Http.Requests.Rights;
+
+namespace Predastore.Http.Admin.Users;
+
+/// <summary>What administrators of the cluster can ask about identities and rights, in any account.</summary>
+/// <param name="identities">Who may use the store.</param>
+/// <param name="firstAccount">The account that is meant if a request names none.</param>
+/// <param name="region">The cluster's region, for new buckets.</param>
+public sealed class IdentityAdmin(Identities identities, string firstAccount, string region)
+{
+    private readonly IamApi _api = new(identities);
+    private readonly RuleCache _rules = new(identities);
+
+    /// <summary>The actions of the areas <c>identity</c>, <c>access</c> and <c>bucket</c>.</summary>
+    public IEnumerable<AdminAction> Actions()
+    {
+        IdentityAdminJson json = IdentityAdminJson.Default;
+        yield return AdminAction.Create("identity/read", changes: false, json.IdentityCall, json.IdentityAnswer, (call, caller, cancel)
+            => IsReading(call.Action) ? CallAsync(call, caller, cancel) : throw new AdminException(AdminFault.Invalid, $"{call.Action} may change something: use identity/change."));
+        yield return AdminAction.Create("identity/change", changes: true, json.IdentityCall, json.IdentityAnswer, CallAsync);
+        yield return AdminAction.Create("identity/import", changes: true, json.ImportRequest, json.ImportAnswer, ImportAsync);
+        yield return AdminAction.Create("identity/audit", changes: false, json.AuditQuestion, json.AuditAnswer, AuditAsync);
+        yield return AdminAction.Create("access/explain", changes: false, json.AccessQuestion, json.AccessAnswer,
+            new AccessExplainer(identities, firstAccount, region).ExplainAsync);
+        yield return AdminAction.Create("bucket/policy", changes: true, json.BucketPolicyChange, json.BucketPolicyChange, PolicyAsync);
+    }
+
+    private static bool IsReading(string action)
+        => action.StartsWith("Get", StringComparison.Ordinal) || action.StartsWith("List", StringComparison.Ordinal) || action.StartsWith("Find", StringComparison.Ordinal);
+
+    private async Task<IdentityAnswer> CallAsync(IdentityCall asked, AdminCaller admin, CancellationToken cancel)
+    {
+        string account = asked.Account ?? firstAccount;
+        bool isOfAccounts = asked.Action is "CreateAccount" or "ListAccounts" or "DeleteAccount" or "SetPublicAccess"
+            || EncryptionKeyActions.All.ContainsKey(asked.Action) || LimitActions.OfCluster.ContainsKey(asked.Action);
+        IamCaller caller = CallerOf(admin, account) with { Account = isOfAccounts ? "" : account };
+
+        // What a removed account has left must be removable.
+        if (!isOfAccounts && asked.Action is not ("RemoveKey" or "RemoveUser"))
+            await RequireAccountAsync(account, cancel);
+        object?[] content = await GuardAsync(() => AccountActions.All.TryGetValue(asked.Action, out IamAction? own) || ShortActions.All.TryGetValue(asked.Action, out own)
+                || EncryptionKeyActions.All.TryGetValue(asked.Action, out own)
+                || LimitActions.OfCluster.TryGetValue(asked.Action, out own) || LimitActions.OfUsers.TryGetValue(asked.Action, out own)
+            ? _api.RunAsync(caller, asked.Action, asked.Parameters, own, cancel)
+            : _api.RunAsync(caller, asked.Action, asked.Parameters, cancel));
+        return new IdentityAnswer(IamXml.ToJson(new XElement("Result", content)) as JsonObject ?? []);
+    }
+
+    private async Task<ImportAnswer> ImportAsync(ImportRequest asked, AdminCaller admin, CancellationToken cancel)
+    {
+        string account = asked.Account ?? firstAccount;
+        await RequireAccountAsync(account, cancel);
+        var import = new IdentityImport(_api, CallerOf(admin, account), asked.DryRun, asked.Replace);
+        var buckets = new BucketImport(identities, region, account, asked.DryRun, asked.Replace);
+        return await GuardAsync(async () =>
+        {
+            await _api.RequireLevelAsync(cancel);
+            List<ImportResult> results = [.. await import.RunAsync([.. asked.Items.Where(item => item is not ImportedBucket)], cancel)];
+            foreach (ImportedBucket bucket in asked.Items.OfType<ImportedBucket>())
+                results.AddRange(await buckets.RunAsync(bucket, cancel));
+            return new ImportAnswer(results);
+        });
+    }
+
+    private static IamCaller CallerOf(AdminCaller admin, string account)
+        => new(PolicyPrincipal.Root(account), account, AuditRow.Administrator(admin.KeyId), admin.From, admin.RequestId,
+            new RequestKeys());
+
+    private async Task<AuditAnswer> AuditAsync(AuditQuestion asked, CancellationToken cancel)
+    {
+        var query = new ListAudit { Before = asked.Before, Limit = (uint)Math.Clamp(asked.Limit, 1, MetadataQueries.RowsMax) };
+        QueryResult found = await identities.Store.QueryAsync(new Query { ListAudit = query }, cancel);
+        AuditEntry[] entries = [.. found.Audit.Select(row => new AuditEntry(
+            DateTimeOffset.FromUnixTimeMilliseconds(row.TimeMs), row.Account, row.Who, row.From, row.RequestId, row.Action,
+            row.Target, row.Number))];
+
+        // A replica of version 0.2.0 does not say whether older rows follow.
+        bool hasMore = found.Truncated
+            || (identities.Store.FeatureLevel < Feature.AuditKinds && entries is [.., { Number: > 1 }]);
+        return new AuditAnswer(entries, hasMore && entries.Length == query.Limit ? entries[^1].Number : null);
+    }
+
+    // A policy can shut out everybody who could mend it.
+    private async Task<BucketPolicyChange> PolicyAsync(BucketPolicyChange asked, AdminCaller admin, CancellationToken cancel)
+    {
+        QueryResult found = await identities.Store.QueryAsync(
+            new Query { GetBucket = new GetBucket { Name = asked.Bucket } }, cancel);
+        if (found.Bucket is not { } bucket)
+            throw new AdminException(AdminFault.NotFound, $"There is no bucket {asked.Bucket}.");
+        if (asked.Policy is null)
+        {
+            byte[] text = await BucketPolicies.ShowAsync(identities.Store, bucket, cancel) ?? [];
+            return asked with { Policy = Encoding.UTF8.GetString(text) };
+        }
+
+        UpdateBucket update = await GuardAsync(async () =>
+        {
+            await _api.RequireLevelAsync(cancel);
+            return asked.Policy.Length == 0
+                ? BucketPolicies.Remove(bucket)
+                : await BucketPolicies.PutAsync(identities, identities.Store, _rules, bucket,
+                    Encoding.UTF8.GetBytes(asked.Policy), locksOutRoot: false, cancel);
+        });
+        AuditRow audit = admin.Audit(
+            asked.Policy.Length == 0 ? "DeleteBucketPolicy" : "PutBucketPolicy", $"bucket {bucket.Name}");
+        audit.Account = bucket.Owner;
+        CommandResult result = await identities.Store.ExecuteAsync(new Command { UpdateBucket = update, Audit = audit }, cancel);
+        if (result.Code != ResultCode.ResultOk)
+            throw new AdminException(AdminFault.Refused, $"The bucket did not take the policy: {result.Code} {result.Message}");
+        return asked with { Warnings = [.. _rules.Of(result.Bucket).Policy?.Warnings ?? []] };
+    }
+
+    private async Task RequireAccountAsync(string account, CancellationToken cancel)
+    {
+        if (identities.File.FindAccount(account) is not null)
+            return;
+        var query = new FindIdentities { Names = { new IdentityName { Kind = IdentityType.IdentityAccount, Id = account } } };
+        QueryResult found = await identities.Store.QueryAsync(new Query { FindIdentities = query }, cancel);
+        if (found.Identities.All(row => row.Id.Length == 0))
+            throw new AdminException(AdminFault.NotFound, $"There is no account {account}. 's3d admin account list' shows them.");
+    }
+
+    internal static async Task<T> GuardAsync<T>(Func<Task<T>> run)
+    {
+        try
+        {
+            return await run();
+        }
+        catch (IamError error)
+        {
+            throw new AdminException(error.Status == 404 ? AdminFault.NotFound : error.Status == 400 ? AdminFault.Invalid : AdminFault.Refused, error.Message);
+        }
+        catch (S3Exception error)
+        {
+            throw new AdminException(AdminFault.Refused, error.Error.Message);
+        }
+    }
+}

@@ -1,0 +1,135 @@
+using System.Text.Json.Serialization;
+
+namespace Predastore.Http.Admin.Users;
+
+/// <summary>Something that is taken over from another store. It refers to others by name, so those come before it.</summary>
+[JsonPolymorphic(TypeDiscriminatorPropertyName = "kind")]
+[JsonDerivedType(typeof(ImportedPolicy), "policy")]
+[JsonDerivedType(typeof(ImportedGroup), "group")]
+[JsonDerivedType(typeof(ImportedUser), "user")]
+[JsonDerivedType(typeof(ImportedKey), "key")]
+[JsonDerivedType(typeof(ImportedBucket), "bucket")]
+public abstract record ImportedItem
+{
+    /// <summary>Its name here; of a key the access key id.</summary>
+    public required string Name { get; init; }
+}
+
+/// <summary>A managed policy.</summary>
+public sealed record ImportedPolicy : ImportedItem
+{
+    public required string Text { get; init; }
+}
+
+/// <summary>A group with its policies.</summary>
+public sealed record ImportedGroup : ImportedItem
+{
+    public IReadOnlyList<string> Policies { get; set; } = [];
+}
+
+/// <summary>A user with his policies and groups. His keys follow.</summary>
+public sealed record ImportedUser : ImportedItem
+{
+    public IReadOnlyList<string> Policies { get; set; } = [];
+
+    public IReadOnlyList<string> Groups { get; set; } = [];
+}
+
+/// <summary>An access key.</summary>
+public sealed record ImportedKey : ImportedItem
+{
+    /// <summary>Whose it is; null for the root of the account.</summary>
+    public string? User { get; init; }
+
+    public required string Secret { get; init; }
+
+    public bool Inactive { get; init; }
+
+    public string Description { get; set; } = "";
+
+    public DateTimeOffset? Expires { get; init; }
+
+    /// <summary>The policy that bounds what it may do; null for everything that its user may.</summary>
+    public string? Policy { get; init; }
+
+    /// <summary>Without the secret, for whoever logs it.</summary>
+    public override string ToString() => $"key {Name}";
+}
+
+/// <summary>A bucket with its settings.</summary>
+public sealed record ImportedBucket : ImportedItem
+{
+    /// <summary>Documents of S3 by sub-resource, such as <c>versioning</c>.</summary>
+    public IReadOnlyDictionary<string, string> Settings { get; set; } = new Dictionary<string, string>();
+
+    /// <summary>Its quota; 0 for none.</summary>
+    public long QuotaBytes { get; init; }
+
+    /// <summary>Its policy; null for none.</summary>
+    public string? Policy { get; init; }
+}
+
+/// <summary>Asks to take things over.</summary>
+public sealed record ImportRequest
+{
+    /// <summary>Who gets them; without it the first account of the cluster file.</summary>
+    public string? Account { get; init; }
+
+    /// <summary>True to change nothing and only say what would happen.</summary>
+    public bool DryRun { get; init; }
+
+    /// <summary>True to change what is there already and differs.</summary>
+    public bool Replace { get; init; }
+
+    public IReadOnlyList<ImportedItem> Items { get; set; } = [];
+}
+
+/// <summary>What became of each item. A bucket has a further result for each setting that does not carry over.</summary>
+public sealed record ImportAnswer(IReadOnlyList<ImportResult> Results);
+
+/// <summary>What became of an item.</summary>
+/// <param name="Kind">policy, group, user, key or bucket.</param>
+/// <param name="Name">Its name.</param>
+/// <param name="Outcome">What became of it.</param>
+/// <param name="Reason">What differs or does not carry over, and why.</param>
+public sealed record ImportResult(string Kind, string Name, ImportOutcome Outcome, string? Reason = null)
+{
+    /// <summary>What became of that item.</summary>
+    public static ImportResult Of(ImportedItem item, ImportOutcome outcome, string? reason = null)
+    {
+        string kind = item switch
+        {
+            ImportedPolicy => "policy",
+            ImportedGroup => "group",
+            ImportedUser => "user",
+            ImportedKey => "key",
+            _ => "bucket",
+        };
+        return new ImportResult(kind, item.Name, outcome, reason);
+    }
+}
+
+/// <summary>What became of an item.</summary>
+[JsonConverter(typeof(JsonStringEnumConverter<ImportOutcome>))]
+public enum ImportOutcome
+{
+    /// <summary>It was not there, and is now.</summary>
+    [JsonStringEnumMemberName("made")]
+    Made,
+
+    /// <summary>It was there already, just so.</summary>
+    [JsonStringEnumMemberName("same")]
+    Same,
+
+    /// <summary>It is there, differs, and was left alone.</summary>
+    [JsonStringEnumMemberName("differs")]
+    Differs,
+
+    /// <summary>It was there, differed, and is now as in the archive.</summary>
+    [JsonStringEnumMemberName("replaced")]
+    Replaced,
+
+    /// <summary>It does not carry over, or a part of it does not.</summary>
+    [JsonStringEnumMemberName("lost")]
+    Lost,
+}

@@ -1,0 +1,131 @@
+using System.Security.Cryptography;
+using Predastore.Actors.Metadata;
+using Predastore.Http.Identity;
+using Predastore.Http.Requests;
+
+namespace Predastore.Http.Iam;
+
+/// <summary>Carries out calls of the IAM API for every door to it.</summary>
+internal sealed class IamApi(Identities identities)
+{
+    private const int AttemptsMax = 30;
+    private const int PauseMsMax = 20;
+
+    /// <summary>A change is one entry of the metadata's log, which holds 256 KiB.</summary>
+    private const int ChangeBytesMax = 255 << 10;
+
+    private static readonly TimeSpan TurnMax = TimeSpan.FromSeconds(20);
+
+    public Identities Identities => identities;
+
+    /// <summary>Carries out one call. What it changes is in force on every node when this returns.</summary>
+    /// <returns>Content of the result.</returns>
+    /// <exception cref="IamError">It was refused, and nothing has changed.</exception>
+    public async Task<object?[]> RunAsync(IamCaller caller, string action, IReadOnlyDictionary<string, string> parameters, CancellationToken cancel)
+    {
+        if (!IamActions.All.TryGetValue(action, out IamAction? run))
+            throw new IamError("InvalidAction", 400, $"There is no action {action} here.");
+        return await RunAsync(caller, action, parameters, run, cancel);
+    }
+
+    /// <summary>Carries out an action that may be none of the API's.</summary>
+    public async Task<object?[]> RunAsync(
+        IamCaller caller, string action, IReadOnlyDictionary<string, string> parameters, IamAction run, CancellationToken cancel)
+    {
+        await RequireLevelAsync(cancel);
+        SemaphoreSlim turn = identities.Turns.Of(caller.Account);
+        bool hasTurn = false;
+        try
+        {
+            for (int attempt = 1; attempt <= AttemptsMax; attempt++)
+            {
+                var call = new IamCall(identities, caller, action, parameters, cancel);
+                object?[] content;
+                try
+                {
+                    content = await run(call);
+                }
+                catch (IamError) when (call.IsTorn)
+                {
+                    continue;
+                }
+
+                if (!call.IsDecided)
+                    throw new InvalidOperationException($"{action} asks for no right.");
+                if (!hasTurn && (call.IsTorn || call.Change is not null))
+                {
+                    hasTurn = await turn.WaitAsync(TurnMax, cancel);
+                    if (!hasTurn)
+                        break;
+                }
+
+                if (!call.IsTorn && await TryCommitAsync(call))
+                    return content;
+                await Task.Delay(RandomNumberGenerator.GetInt32(PauseMsMax), cancel);
+            }
+        }
+        finally
+        {
+            if (hasTurn)
+                turn.Release();
+        }
+
+        throw Crowded(caller.Account);
+    }
+
+    /// <summary>
+    /// Makes a change of another account's rows, as a step of a call. It is in force even if the call then fails.
+    /// </summary>
+    /// <exception cref="IamError">It was refused.</exception>
+    public static async Task ChangeAsync(IamCall call, string account, Func<IamCall, Task> change)
+    {
+        // It takes no turn: accounts share turns, and the call may hold that very one.
+        for (int attempt = 1; attempt <= AttemptsMax; attempt++)
+        {
+            IamCall step = call.In(account);
+            await change(step);
+            if (!step.IsTorn && await TryCommitAsync(step))
+                return;
+            await Task.Delay(RandomNumberGenerator.GetInt32(PauseMsMax), call.Cancel);
+        }
+
+        throw Crowded(account);
+    }
+
+    /// <exception cref="IamError">The cluster is being upgraded.</exception>
+    public async Task RequireLevelAsync(CancellationToken cancel)
+    {
+        if (identities.Store.FeatureLevel >= Identities.FromLevel)
+            return;
+        string why = identities.Hindrance is { } ask ? await ask(cancel) : "An administrator finishes the upgrade with 's3d admin upgrade finish'.";
+        throw new IamError("NotImplemented", 501, $"The cluster is being upgraded, and its older nodes know no users. {why}");
+    }
+
+    private static IamError Crowded(string account)
+        => new("ConcurrentModification", 409, $"The account {account} is being changed by many at once. Send the request again.");
+
+    private static async Task<bool> TryCommitAsync(IamCall call)
+    {
+        if (call.Change is not { } change)
+            return true;
+        if (change.CalculateSize() is > ChangeBytesMax and int size)
+        {
+            throw IamError.Limit(
+                $"{call.Action} would write {size} bytes of identities and policies, and {ChangeBytesMax} are allowed. "
+                + "Delete policies or versions first, or change fewer identities at once.");
+        }
+
+        CommandResult result = await call.Identities.Store.ExecuteAsync(new Command { ChangeIdentities = change }, call.Cancel);
+        switch (result.Code)
+        {
+            case ResultCode.ResultOk:
+                return true;
+            case ResultCode.ResultConflict:
+                return false;
+            case ResultCode.ResultTaken:
+                throw IamError.Exists(result.Message);
+            default:
+                throw StoreResults.ErrorOf(result.Code, result.Message);
+        }
+    }
+}

@@ -1,0 +1,148 @@
+using System.Security.Cryptography;
+using System.Text;
+using System.Xml.Linq;
+using Google.Protobuf;
+using Predastore.Actors.Metadata;
+using Predastore.Http.Auth;
+using Predastore.Http.Identity;
+using Predastore.Http.Policies;
+
+namespace Predastore.Http.Iam;
+
+/// <summary>Access keys of users, and of the root of an account.</summary>
+internal static class KeyActions
+{
+    /// <summary>Keys that a user may have. AWS allows two.</summary>
+    public const int KeysMax = 100;
+
+    private const int SecretCharacters = 40;
+    private const string SecretAlphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+
+    public static readonly IReadOnlyDictionary<string, IamAction> All = new Dictionary<string, IamAction>
+    {
+        ["CreateAccessKey"] = CreateAsync,
+        ["ListAccessKeys"] = async call =>
+        {
+            IdentityRow owner = await UserActions.CallerOrNamedAsync(call);
+            return Paging.List(call, "AccessKeyMetadata", await call.KeysOfAsync(owner.Id), key => Content(key, owner));
+        },
+        ["UpdateAccessKey"] = async call =>
+        {
+            (_, IdentityRow key) = await FindAsync(call);
+            SetStatus(call, key);
+            return [];
+        },
+        ["GetAccessKeyLastUsed"] = async call =>
+        {
+            string id = call.Needed("AccessKeyId");
+            IdentityRow? key = (await call.FindAsync(IdentityType.IdentityKey, [id])).Find(row => row.Account == call.Account);
+            IdentityRow? user = key is null
+                ? null
+                : (await call.FindAsync(IdentityType.IdentityUser, [key.Owner])).FirstOrDefault();
+            await call.RequireAsync(
+                user is null ? Arns.Of(IdentityType.IdentityAccount, call.Account, "", call.Account) : Arns.Of(user), user);
+            if (key is null)
+                throw IamError.NoSuchEntity($"The Access Key with id {id}");
+            return
+            [
+                IamXml.Text("UserName", user?.Name),
+                new XElement("AccessKeyLastUsed", key.UsedMs > 0 ? IamXml.Time("LastUsedDate", key.UsedMs) : null,
+                    new XElement("ServiceName", key.UsedMs > 0 ? "s3" : "N/A"), new XElement("Region", "N/A")),
+            ];
+        },
+        ["DeleteAccessKey"] = async call =>
+        {
+            (_, IdentityRow key) = await FindAsync(call);
+            call.Delete(key);
+            return [];
+        },
+    };
+
+    /// <summary>A new key of an owner. Its secret is wrapped in the row, and nobody can read it later.</summary>
+    public static (IdentityRow Key, string Secret) New(IamCall call, IdentityRow owner, string? id = null, string? secret = null)
+    {
+        secret ??= RandomNumberGenerator.GetString(SecretAlphabet, SecretCharacters);
+        id ??= IamCall.NewId("AKIA");
+        byte[] bytes = Encoding.UTF8.GetBytes(secret);
+        var key = new IdentityRow
+        {
+            Kind = IdentityType.IdentityKey, Id = id, Account = call.Account, Name = id, Owner = owner.Id, CreatedMs = call.NowMs,
+            Secret = ByteString.CopyFrom(call.Identities.Masters.WrapSecret(bytes)),
+        };
+        CryptographicOperations.ZeroMemory(bytes);
+        return (key, secret);
+    }
+
+    /// <summary>
+    /// Disables or enables a key, as <c>Status</c> says. The sessions of a disabled key do not come back with it.
+    /// </summary>
+    /// <exception cref="IamError">ValidationError.</exception>
+    public static void SetStatus(IamCall call, IdentityRow key)
+    {
+        key.Inactive = (call.OneOf("Status", "Active", "Inactive") ?? call.Needed("Status")) == "Inactive";
+        if (key.Inactive && call.Identities.Store.FeatureLevel >= Feature.SessionFacts)
+            SessionGrounds.End(key, call.NowMs);
+        call.Put(key);
+    }
+
+    /// <summary>Refuses a key of another store that could not work here.</summary>
+    /// <exception cref="IamError">ValidationError, EntityAlreadyExists.</exception>
+    public static void CheckImported(IamCall call, string id, string secret)
+    {
+        if (id.Length is < 3 or > 128 || id.Any(one => one is <= ' ' or >= (char)127 or '/' or '=' or ','))
+            throw IamError.Invalid("AccessKeyId must have 3 to 128 visible ASCII characters without / = and ,");
+        if (secret.Length is < 8 or > 512)
+            throw IamError.Invalid("SecretAccessKey must have 8 to 512 characters.");
+        if (call.Identities.File.FindKey(id) is not null)
+            throw IamError.Exists($"The access key {id} of the cluster file");
+    }
+
+    /// <summary>Why a key or session may make no key although its policies allow that; null if it may.</summary>
+    /// <param name="maker">The key or session that signs the call.</param>
+    /// <param name="isForOwner">True if the new key is for the owner of that key.</param>
+    public static string? FindBar(AccessKey maker, bool isForOwner) => maker switch
+    {
+        { Session.Kind: not IdentityType.IdentityRole }
+            => "A session of a user or root cannot make a lasting key. Sign with a lasting key.",
+        { Principal.SessionPolicies: not null } when !isForOwner
+            => "The key or session that signed this call has a policy. It cannot make a key for somebody else.",
+        _ => null,
+    };
+
+    private static object?[] Content(IdentityRow key, IdentityRow owner) =>
+    [
+        owner.Kind == IdentityType.IdentityUser ? new XElement("UserName", owner.Name) : null, new XElement("AccessKeyId", key.Id),
+        new XElement("Status", key.Inactive ? "Inactive" : "Active"), IamXml.Time("CreateDate", key.CreatedMs),
+        IamXml.Text("Description", key.Description), key.UsedMs > 0 ? IamXml.Time("LastUsed", key.UsedMs) : null,
+    ];
+
+    private static async Task<object?[]> CreateAsync(IamCall call)
+    {
+        IdentityRow owner = await UserActions.CallerOrNamedAsync(call);
+        List<IdentityRow> keys = await call.KeysOfAsync(owner.Id);
+        (IdentityRow key, string secret) = New(call, owner);
+        if (call.Caller.Key is { } maker)
+            KeepInside(key, maker, keys.Find(own => own.Id == maker.Id));
+        if (keys.Count >= KeysMax)
+            throw IamError.Limit($"Cannot exceed quota for AccessKeysPerUser: {KeysMax}");
+        call.Put(key);
+        return [new XElement("AccessKey", Content(key, owner), new XElement("SecretAccessKey", secret))];
+    }
+
+    // A key passes its policy and its end on to a new key of the same owner. A key of another owner could do more.
+    private static void KeepInside(IdentityRow key, AccessKey maker, IdentityRow? sibling)
+    {
+        if (FindBar(maker, isForOwner: sibling is not null) is { } bar)
+            throw IamError.Denied(bar);
+        if (sibling is not null)
+            (key.Document, key.ExpiresMs) = (sibling.Document, sibling.ExpiresMs);
+    }
+
+    private static async Task<(IdentityRow Owner, IdentityRow Key)> FindAsync(IamCall call)
+    {
+        IdentityRow owner = await UserActions.CallerOrNamedAsync(call);
+        string id = call.Needed("AccessKeyId");
+        return (owner, (await call.FindAsync(IdentityType.IdentityKey, [id])).Find(key => key.Owner == owner.Id)
+            ?? throw IamError.NoSuchEntity($"The Access Key with id {id}"));
+    }
+}

@@ -1,0 +1,79 @@
+using System.Xml.Linq;
+using Predastore.Actors.Metadata;
+using Predastore.Http.Identity;
+using Predastore.Http.Policies;
+
+namespace Predastore.Http.Iam;
+
+/// <summary>What users, groups, roles and policies have in common: names, paths, tags.</summary>
+internal static class Named
+{
+    /// <exception cref="IamError">EntityAlreadyExists.</exception>
+    public static async Task RequireFreeAsync(IamCall call, IdentityType kind, string name)
+    {
+        if (await call.PeekAsync(kind, name) is not null)
+            throw IamError.Exists($"The {Arns.NameOf(kind)} {name}");
+    }
+
+    /// <summary>Refuses to delete what still has policies.</summary>
+    /// <exception cref="IamError">DeleteConflict.</exception>
+    public static void RequireBare(IdentityRow row)
+    {
+        if (row.Policies.Count > 0)
+            throw IamError.DeleteConflict("Cannot delete entity, must detach all policies first.");
+        if (row.Inline.Count > 0)
+            throw IamError.DeleteConflict("Cannot delete entity, must delete policies first.");
+    }
+
+    public static async Task<object?[]> RenameAsync(IamCall call, IdentityType kind, string parameter, string newParameter, int max)
+    {
+        IdentityRow row = await call.FindAsync(kind, call.Needed(parameter));
+        string name = call[newParameter] is null ? row.Name : call.NeededName(newParameter, max);
+        string path = call["NewPath"] is null ? row.Path : call.Path("NewPath");
+        await call.RequireAsync(Arns.Of(kind, call.Account, path, name), row);
+        if (Arns.Fold(name) != row.Folded)
+            await RequireFreeAsync(call, kind, name);
+        (row.Name, row.Path) = (name, path);
+        call.Put(row);
+        return [];
+    }
+
+    /// <summary>Tag, Untag and List..Tags of a kind.</summary>
+    public static IEnumerable<KeyValuePair<string, IamAction>> Tagging(string name, Func<IamCall, Task<IdentityRow>> find)
+    {
+        yield return new("Tag" + name, async call =>
+        {
+            IdentityRow row = await find(call);
+            foreach (Pair tag in call.Tags())
+            {
+                Remove(row, tag.Name);
+                row.Tags.Add(tag);
+            }
+
+            if (row.Tags.Count > IamText.TagsMax)
+                throw IamError.Limit($"Cannot have more than {IamText.TagsMax} tags.");
+            call.Put(row);
+            return [];
+        });
+        yield return new("Untag" + name, async call =>
+        {
+            IdentityRow row = await find(call);
+            foreach (string key in call.Members("TagKeys"))
+                Remove(row, key);
+            call.Put(row);
+            return [];
+        });
+        yield return new($"List{name}Tags", async call =>
+        {
+            IdentityRow row = await find(call);
+            return Paging.List(call, "Tags", [.. row.Tags.OrderBy(tag => tag.Name, StringComparer.OrdinalIgnoreCase)],
+                tag => new object[] { new XElement("Key", tag.Name), new XElement("Value", tag.Value) });
+        });
+    }
+
+    private static void Remove(IdentityRow row, string key)
+    {
+        if (row.Tags.FirstOrDefault(tag => string.Equals(tag.Name, key, StringComparison.OrdinalIgnoreCase)) is { } old)
+            row.Tags.Remove(old);
+    }
+}

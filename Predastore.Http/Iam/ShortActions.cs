@@ -1,0 +1,230 @@
+using System.Text.Json;
+using System.Xml.Linq;
+using Google.Protobuf;
+using Predastore.Actors.Metadata;
+using Predastore.Http.Identity;
+using Predastore.Http.Policies;
+
+namespace Predastore.Http.Iam;
+
+/// <summary>What takes several calls of the IAM API, in one: a user with his rights and key, and his end. Only for administrators.</summary>
+internal static class ShortActions
+{
+    private const string BucketRights = "bucket-rights";
+
+    private static readonly string[] Reading = ["s3:GetObject", "s3:GetObjectVersion", "s3:GetObjectTagging", "s3:GetObjectAttributes", "s3:ListBucket", "s3:ListBucketVersions", "s3:GetBucketLocation"];
+    private static readonly string[] Writing = ["s3:PutObject", "s3:PutObjectTagging", "s3:DeleteObject", "s3:AbortMultipartUpload", "s3:ListMultipartUploadParts", "s3:ListBucketMultipartUploads"];
+
+    public static readonly IReadOnlyDictionary<string, IamAction> All = new Dictionary<string, IamAction>
+    {
+        ["AddUser"] = AddUserAsync,
+        ["RemoveUser"] = RemoveUserAsync,
+        ["AddKey"] = AddKeyAsync,
+        ["RemoveKey"] = async call =>
+        {
+            call.Delete(await KeyAsync(call));
+            return [];
+        },
+        ["SetKeyStatus"] = async call =>
+        {
+            KeyActions.SetStatus(call, await KeyAsync(call));
+            return [];
+        },
+        ["AddGroup"] = async call =>
+        {
+            string name = call.NeededName("GroupName", 128);
+            call.Require(Arns.Of(IdentityType.IdentityGroup, call.Account, "/", name));
+            await Named.RequireFreeAsync(call, IdentityType.IdentityGroup, name);
+            IdentityRow group = call.New(IdentityType.IdentityGroup, "AGPA", name);
+            group.Path = "/";
+            XElement remarks = await GiveRightsAsync(call, group);
+            call.Put(group);
+            return [remarks];
+        },
+        ["RemoveGroup"] = async call =>
+        {
+            IdentityRow group = await call.FindAsync(IdentityType.IdentityGroup, call.Needed("GroupName"));
+            foreach (IdentityRow user in await call.ReferringAsync(IdentityType.IdentityUser, group.Id))
+            {
+                user.Groups.Remove(group.Id);
+                call.Put(user);
+            }
+
+            call.Delete(group);
+            return [];
+        },
+        ["SetPolicy"] = SetPolicyAsync,
+        ["GrantRights"] = async call =>
+        {
+            IdentityRow row = await HolderAsync(call);
+            XElement remarks = await GiveRightsAsync(call, row);
+            call.Put(row);
+            return [remarks];
+        },
+        ["RevokePolicy"] = async call =>
+        {
+            IdentityRow row = await HolderAsync(call);
+            string name = call.Needed("PolicyName");
+            if (row.Inline.FirstOrDefault(inline => inline.Name == name) is { } inline)
+                row.Inline.Remove(inline);
+            else if (!row.Policies.Remove((await PolicyAsync(call, name)).Id))
+                throw IamError.NoSuchEntity($"The policy {name} of {row.Name}");
+            call.Put(row);
+            return [];
+        },
+    };
+
+    private static async Task<object?[]> AddUserAsync(IamCall call)
+    {
+        string name = call.NeededName("UserName");
+        call.Require(Arns.Of(IdentityType.IdentityUser, call.Account, "/", name));
+        await Named.RequireFreeAsync(call, IdentityType.IdentityUser, name);
+        IdentityRow user = call.New(IdentityType.IdentityUser, "AIDA", name);
+        user.Path = "/";
+        foreach (string group in call.Members("Groups"))
+            user.Groups.Add((await call.PeekAsync(IdentityType.IdentityGroup, group) ?? throw IamError.NoSuchEntity($"The group {group}")).Id);
+        XElement remarks = await GiveRightsAsync(call, user);
+        call.Put(user);
+        (IdentityRow key, string secret) = KeyActions.New(call, user);
+        call.Put(key);
+        return [.. Secret(name, key, secret), remarks];
+    }
+
+    private static async Task<object?[]> RemoveUserAsync(IamCall call)
+    {
+        IdentityRow user = await call.FindAsync(IdentityType.IdentityUser, call.Needed("UserName"));
+        foreach (IdentityRow key in await call.KeysOfAsync(user.Id))
+            call.Delete(key);
+        call.Delete(user);
+        return [];
+    }
+
+    private static async Task<object?[]> AddKeyAsync(IamCall call)
+    {
+        IdentityRow owner = call["UserName"] is { } name
+            ? await call.FindAsync(IdentityType.IdentityUser, name)
+            : new IdentityRow { Kind = IdentityType.IdentityAccount, Id = call.Account, Name = "root" };
+        if (owner.Kind == IdentityType.IdentityAccount)
+            call.Require(Arns.Of(owner));
+        if ((await call.KeysOfAsync(owner.Id)).Count >= KeyActions.KeysMax)
+            throw IamError.Limit($"A user can have {KeyActions.KeysMax} access keys. Remove one first.");
+        (string? id, string? given) = call["AccessKeyId"] is null ? default((string?, string?)) : AccountActions.GivenKey(call);
+        if (id is not null && (await call.FindAsync(IdentityType.IdentityKey, [id])).Count > 0)
+            throw IamError.Exists($"The access key {id}");
+        (IdentityRow key, string secret) = KeyActions.New(call, owner, id, given);
+        key.Description = call.Description();
+        if (Buckets(call) is { } policy)
+            key.Document = policy;
+        call.Put(key);
+        return Secret(owner.Name, key, secret);
+    }
+
+    private static object?[] Secret(string user, IdentityRow key, string secret)
+        => [new XElement("UserName", user), new XElement("AccessKeyId", key.Id), new XElement("SecretAccessKey", secret)];
+
+    private static async Task<IdentityRow> KeyAsync(IamCall call)
+    {
+        string id = call.Needed("AccessKeyId");
+        call.RequireNothing($"access key {id}");
+        return (await call.FindAsync(IdentityType.IdentityKey, [id])).Find(key => key.Account == call.Account)
+            ?? throw IamError.NoSuchEntity($"The access key {id} in account {call.Account}");
+    }
+
+    private static Task<IdentityRow> HolderAsync(IamCall call) => call["GroupName"] is { } group
+        ? call.FindAsync(IdentityType.IdentityGroup, group)
+        : call.FindAsync(IdentityType.IdentityUser, call.Needed("UserName"));
+
+    private static async Task<IdentityRow> PolicyAsync(IamCall call, string name)
+    {
+        if (name.StartsWith("arn:", StringComparison.Ordinal))
+            return await Attachments.FindPolicyAsync(call, name);
+        return await call.PeekAsync(IdentityType.IdentityPolicy, name) ?? await Attachments.FindPolicyAsync(call, Arns.BuiltInPolicy + name);
+    }
+
+    // Returns what the policies that it attaches say in vain.
+    private static async Task<XElement> GiveRightsAsync(IamCall call, IdentityRow row)
+    {
+        var policies = new List<IdentityRow>();
+        foreach (string name in call.Members("Policies"))
+            policies.Add(await PolicyAsync(call, name));
+        row.Policies.AddRange([.. policies.Select(policy => policy.Id).Except(row.Policies)]);
+
+        NamedPolicy? old = row.Inline.FirstOrDefault(inline => inline.Name == BucketRights);
+        if (Buckets(call, old) is { } text)
+        {
+            if (old is null)
+                row.Inline.Add(new NamedPolicy { Name = BucketRights, Text = text });
+            else
+                old.Text = text;
+        }
+
+        return Remarks(policies);
+    }
+
+    private static XElement Remarks(params IEnumerable<IdentityRow> policies) => IamXml.List(
+        "Remarks",
+        policies.SelectMany(
+            policy => PolicyRules.FindIdle(PolicyTexts.Read(PolicyTexts.Default(policy).Text.Span, PolicyKind.Identity))
+            .Select(remark => $"{remark.Text} ({policy.Name}, line {remark.Place.Line}, column {remark.Place.Column})")),
+        remark => remark);
+
+    // A policy for the buckets that the call names, and for those of the policy before; null if it names none.
+    private static ByteString? Buckets(IamCall call, NamedPolicy? before = null)
+    {
+        var statements = new List<object>();
+        Add(call.Members("MayRead"), Reading);
+        Add(call.Members("MayWrite"), [.. Reading, .. Writing]);
+        if (statements.Count == 0)
+            return null;
+        if (before is not null)
+        {
+            using JsonDocument old = JsonDocument.Parse(before.Text.Memory);
+            statements.InsertRange(0, old.RootElement.GetProperty("Statement").EnumerateArray().Select(statement => (object)statement.Clone()));
+        }
+
+        return PolicyActions.Checked(JsonSerializer.Serialize(new { Version = "2012-10-17", Statement = statements }), PolicyKind.Identity);
+
+        void Add(IEnumerable<string> places, string[] actions)
+        {
+            foreach (string place in places)
+                statements.AddRange(Place(place, actions));
+        }
+    }
+
+    // A place is a bucket, or BUCKET/PREFIX: then only keys that begin so may be listed and used.
+    private static IEnumerable<object> Place(string place, string[] actions)
+    {
+        string[] names = place.Split('/', 2);
+        if (!Protocol.ResourceName.IsValidBucket(names[0]))
+            throw IamError.Invalid($"{place} is no bucket, and no BUCKET/PREFIX.");
+        string prefix = names.ElementAtOrDefault(1) ?? "";
+        ILookup<bool, string> ofBucket = actions.ToLookup(action => S3Actions.Find(action)!.Resource == S3ResourceType.Bucket);
+        yield return new { Effect = "Allow", Action = ofBucket[false], Resource = S3Arn.Object(names[0], prefix + "*") };
+        if (prefix.Length == 0)
+        {
+            yield return new { Effect = "Allow", Action = ofBucket[true], Resource = S3Arn.Bucket(names[0]) };
+            yield break;
+        }
+
+        var begins = new { StringLike = new Dictionary<string, string> { ["s3:prefix"] = prefix + "*" } };
+        yield return new { Effect = "Allow", Action = ofBucket[true].Where(action => action.StartsWith("s3:List", StringComparison.Ordinal)), Resource = S3Arn.Bucket(names[0]), Condition = begins };
+        yield return new { Effect = "Allow", Action = "s3:GetBucketLocation", Resource = S3Arn.Bucket(names[0]) };
+    }
+
+    private static async Task<object?[]> SetPolicyAsync(IamCall call)
+    {
+        string name = call.NeededName("PolicyName", 128);
+        call.Require(Arns.Of(IdentityType.IdentityPolicy, call.Account, "/", name));
+        IdentityRow? policy = await call.PeekAsync(IdentityType.IdentityPolicy, name);
+        if (policy is null)
+        {
+            policy = call.New(IdentityType.IdentityPolicy, "ANPA", name);
+            policy.Path = "/";
+        }
+
+        ByteString text = PolicyActions.Checked(call.Needed("PolicyDocument"), PolicyKind.Identity);
+        PolicyActions.Renew(policy, text, call.NowMs);
+        call.Put(policy);
+        return [new XElement("Arn", Arns.Of(policy)), Remarks(policy)];
+    }
+}

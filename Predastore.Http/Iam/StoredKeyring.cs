@@ -1,0 +1,97 @@
+using System.Collections.Concurrent;
+using System.Security.Cryptography;
+using Predastore.Actors.Metadata;
+using Predastore.Http.Identity;
+using Predastore.Http.Policies;
+using Predastore.Http.Protocol;
+using Predastore.Http.Settings;
+using Predastore.Shards.Crypto;
+
+namespace Predastore.Http.Iam;
+
+/// <summary>
+/// The keyring of the cluster: rows of the metadata group, wrapped under the master key. So every node has it, and it survives what the metadata
+/// survives. A row is read again after a change of identities, so a disabled key seals nothing from the next request on.
+/// </summary>
+internal sealed class StoredKeyring(Identities identities) : IKeyring
+{
+    private const string Purpose = "predastore/1/kms-key/";
+    private const int KeysMax = 10_000;
+
+    private readonly IamApi _api = new(identities);
+    private readonly ConcurrentDictionary<string, (IdentityRow Row, ulong HeededAt)> _keys = new(StringComparer.Ordinal);
+
+    /// <inheritdoc/>
+    public async Task<byte[]> WrapAsync(string name, InnerKey key, ReadOnlyMemory<byte> context, CancellationToken cancel)
+    {
+        IdentityRow? row = await FindAsync(name, cancel);
+        if (row is null && name == KeyName.Default)
+        {
+            await MakeDefaultAsync(cancel);
+            row = await FindAsync(name, cancel);
+        }
+
+        if (row is null)
+            throw NotFound(name);
+        if (row.Inactive)
+            throw S3Error.KmsDisabled.Because($"The key {name} is disabled.");
+        return Use(row, secret => key.Wrap(secret, PurposeOf(context)));
+    }
+
+    /// <inheritdoc/>
+    public async Task<InnerKey> UnwrapAsync(string name, ReadOnlyMemory<byte> wrapped, ReadOnlyMemory<byte> context, CancellationToken cancel)
+    {
+        IdentityRow row = await FindAsync(name, cancel) ?? throw NotFound(name);
+        return Use(row, secret => InnerKey.TryUnwrap(wrapped.Span, secret, PurposeOf(context)))
+            ?? throw new StoreException(StoreFailure.Damaged, $"An inner key does not open with the key {name} of the keyring.");
+    }
+
+    private static string PurposeOf(ReadOnlyMemory<byte> context) => Purpose + Convert.ToHexStringLower(SHA256.HashData(context.Span));
+
+    private static S3Exception NotFound(string name)
+        => S3Error.KmsNotFound.Because($"Key '{name}' does not exist. An administrator adds it with 's3d admin encryption-key add'.");
+
+    private T Use<T>(IdentityRow row, Func<byte[], T> use)
+    {
+        byte[] secret = identities.Masters.UnwrapSecret(row.Secret.Span);
+        try
+        {
+            return use(secret);
+        }
+        finally
+        {
+            CryptographicOperations.ZeroMemory(secret);
+        }
+    }
+
+    private async Task<IdentityRow?> FindAsync(string name, CancellationToken cancel)
+    {
+        if (!KeyName.IsValid(name))
+            return null;
+        ulong heededAt = identities.HeededAt;
+        if (_keys.TryGetValue(name, out (IdentityRow Row, ulong HeededAt) known) && known.HeededAt == heededAt)
+            return known.Row;
+        var query = new FindIdentities { Names = { new IdentityName { Kind = IdentityType.IdentityEncryptionKey, Id = name } } };
+        QueryResult found = await identities.Store.QueryAsync(new Query { FindIdentities = query }, cancel);
+        if (found.Identities[0] is not { Id.Length: > 0 } row)
+            return null;
+        if (_keys.Count >= KeysMax)
+            _keys.Clear();
+        _keys[name] = (row, heededAt);
+        return row;
+    }
+
+    private async Task MakeDefaultAsync(CancellationToken cancel)
+    {
+        var caller = new IamCaller(PolicyPrincipal.Anonymous, "", "the first upload with the default key", "", "", new RequestKeys());
+        var parameters = new Dictionary<string, string> { [EncryptionKeyActions.Name] = KeyName.Default };
+        try
+        {
+            await _api.RunAsync(caller, EncryptionKeyActions.Create, parameters, EncryptionKeyActions.All[EncryptionKeyActions.Create], cancel);
+        }
+        catch (IamError error) when (error.Code == "EntityAlreadyExists")
+        {
+            // Another request was faster.
+        }
+    }
+}

@@ -1,0 +1,72 @@
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Objects;
+
+namespace Predastore.Http.Identity;
+
+/// <summary>
+/// The store as one request sees it. Before the request is decided on an answer, the caller is what he was when the answer was given: a key that
+/// was revoked before the request began is refused, however long this node has known it.
+/// </summary>
+/// <param name="store">The store.</param>
+/// <param name="heed">Is given every answer: it has the bucket, and says when identities last changed.</param>
+/// <param name="wrote">Is given every version that was written.</param>
+/// <param name="audit">Is given every command before it is proposed.</param>
+internal sealed class HeedfulStore(
+    IObjectStore store, Func<QueryResult, ValueTask> heed, Action<VersionRow> wrote, Action<Command> audit)
+    : IObjectStore
+{
+    /// <inheritdoc/>
+    public uint FeatureLevel => store.FeatureLevel;
+
+    /// <inheritdoc/>
+    public async Task<QueryResult> QueryAsync(Query query, CancellationToken cancel)
+    {
+        QueryResult result = await store.QueryAsync(query, cancel);
+        await heed(result);
+        return result;
+    }
+
+    /// <inheritdoc/>
+    public async Task<IObjectReader> OpenAsync(GetVersion query, CancellationToken cancel)
+    {
+        IObjectReader reader = await store.OpenAsync(query, cancel);
+        try
+        {
+            await heed(reader.Version);
+            return reader;
+        }
+        catch
+        {
+            await reader.DisposeAsync();
+            throw;
+        }
+    }
+
+    /// <inheritdoc/>
+    public async Task<CommandResult> ExecuteAsync(Command command, CancellationToken cancel)
+    {
+        audit(command);
+        return Tell(await store.ExecuteAsync(command, cancel));
+    }
+
+    /// <inheritdoc/>
+    public Task<IStagedObject> StageAsync(BucketRow bucket, Stream body, long sizeHint, CancellationToken cancel)
+        => store.StageAsync(bucket, body, sizeHint, cancel);
+
+    /// <inheritdoc/>
+    public async Task<CommandResult> PutAsync(IStagedObject staged, PutVersion put, CancellationToken cancel) => Tell(await store.PutAsync(staged, put, cancel));
+
+    /// <inheritdoc/>
+    public Task<CommandResult> PutPartAsync(IStagedObject staged, PutPart put, CancellationToken cancel) => store.PutPartAsync(staged, put, cancel);
+
+    /// <inheritdoc/>
+    public async Task<CommandResult> CopyAsync(IObjectReader source, BucketRow target, PutVersion put, CancellationToken cancel)
+        => Tell(await store.CopyAsync(source, target, put, cancel));
+
+    private CommandResult Tell(CommandResult result)
+    {
+        if (result.Version is { } version)
+            wrote(version);
+        return result;
+    }
+}

@@ -1,0 +1,358 @@
+using System.Collections.Concurrent;
+using System.Security.Cryptography;
+using System.Text;
+using Google.Protobuf;
+using Microsoft.AspNetCore.Http;
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Objects;
+using Predastore.Http.Auth;
+using Predastore.Http.Policies;
+using Predastore.Http.Protocol;
+using Predastore.Http.Settings;
+using Predastore.Shards.Crypto;
+
+namespace Predastore.Http.Identity;
+
+/// <summary>
+/// Everybody who may sign requests: the root keys of the cluster file, and users of the metadata group. Keys are kept once they were used.
+/// Every answer of the metadata group says when identities last changed, and <see cref="HeedAsync"/> then reads a key again: a key or right that
+/// was taken away is gone for every request that begins later, on every node.
+/// </summary>
+/// <param name="file">Accounts of the cluster file.</param>
+/// <param name="store">Where the others are.</param>
+/// <param name="masters">They wrap secrets.</param>
+/// <param name="time">For keys that expire.</param>
+public sealed class Identities(FixedAccounts file, IObjectStore store, MasterKeys masters, TimeProvider time) : IAccounts
+{
+    /// <summary>Feature level from which on there are users.</summary>
+    public const uint FromLevel = 2;
+
+    private const int KeysMax = 50_000;
+    private const int WaitingMax = 10_000;
+    private const int AskedMax = 20;
+
+    private readonly ConcurrentDictionary<string, AccessKey> _keys = new(StringComparer.Ordinal);
+    private readonly Lock _lock = new();
+    private Dictionary<string, TaskCompletionSource<AccessKey?>> _waiting = new(StringComparer.Ordinal);
+    private bool _isAsking;
+    private Task _readingAccounts = Task.CompletedTask;
+    private volatile AccountList _accounts = new(0, 0, []);
+
+    /// <summary>Accounts of the cluster file.</summary>
+    public FixedAccounts File => file;
+
+    /// <summary>Where identities are.</summary>
+    public IObjectStore Store => store;
+
+    /// <summary>They wrap secrets.</summary>
+    public MasterKeys Masters => masters;
+
+    /// <summary>Changes whenever this node hears of a change of identities.</summary>
+    public ulong HeededAt => _accounts.ReadAt;
+
+    /// <summary>Says which nodes keep the cluster from having users, while it is upgraded; null if nobody can say.</summary>
+    public Func<CancellationToken, Task<string>>? Hindrance { get; init; }
+
+    /// <summary>The clock.</summary>
+    public TimeProvider Time => time;
+
+    internal AccountTurns Turns { get; } = new();
+
+    /// <inheritdoc/>
+    public AccessKey? FindKey(string accessKeyId) => file.FindKey(accessKeyId);
+
+    /// <inheritdoc/>
+    public Account? FindAccount(string accountId) => file.FindAccount(accountId) ?? _accounts.All.GetValueOrDefault(accountId);
+
+    /// <inheritdoc/>
+    public Account? FindGrantee(string canonicalIdOrEmail) => file.FindGrantee(canonicalIdOrEmail) ?? _accounts.All.Values.FirstOrDefault(account =>
+        account.CanonicalId == canonicalIdOrEmail || string.Equals(account.Email, canonicalIdOrEmail, StringComparison.OrdinalIgnoreCase));
+
+    /// <summary>Which public access an account rules out in all its buckets.</summary>
+    public PublicAccess PublicAccessOf(string accountId) => _accounts.Blocked.GetValueOrDefault(accountId);
+
+    /// <summary>How much all users of an account may use together; null for no limit.</summary>
+    public RequestLimits? LimitsOf(string accountId) => _accounts.Limits is { Count: > 0 } limits ? limits.GetValueOrDefault(accountId) : null;
+
+    /// <summary>The key that a request names, as it was last read; null if there is none, or if it is one of the cluster file.</summary>
+    /// <exception cref="S3Exception">ExpiredToken, InvalidToken.</exception>
+    /// <exception cref="StoreException">The metadata group does not answer.</exception>
+    public ValueTask<AccessKey?> FindCallerAsync(RawTarget target, IHeaderDictionary headers, CancellationToken cancel)
+        => FindCallerAsync(Authenticator.KeyNamed(target, headers), TokenOf(target, headers), cancel);
+
+    /// <summary>The same for a request that names its key otherwise.</summary>
+    /// <param name="id">Id of the key; null for none.</param>
+    /// <param name="token">Token of the key's session; null for none.</param>
+    /// <param name="cancel">Ends the wait.</param>
+    /// <exception cref="S3Exception">ExpiredToken, InvalidToken.</exception>
+    /// <exception cref="StoreException">The metadata group does not answer.</exception>
+    public async ValueTask<AccessKey?> FindCallerAsync(string? id, string? token, CancellationToken cancel)
+    {
+        if (id is null || store.FeatureLevel < FromLevel)
+            return null;
+        if (token is null && file.FindKey(id) is not null)
+            return null;
+        AccessKey? key = _keys.TryGetValue(token ?? id, out AccessKey? known) ? known
+            : token is null ? await ReadAsync(id, cancel)
+            : await ReadSessionAsync(token, id, cancel);
+        if (key is null || !IsOver(key.ExpiresMs))
+            return key;
+        return token is null ? null : throw new S3Exception(S3Error.ExpiredToken);
+    }
+
+    /// <summary>As <see cref="FindCallerAsync"/>, as the key is now.</summary>
+    public async Task<AccessKey?> ReadCallerAsync(RawTarget target, IHeaderDictionary headers, CancellationToken cancel)
+        => await FindCallerAsync(target, headers, cancel) is { } key ? await ReadAgainAsync(key, cancel) : null;
+
+    /// <summary>A key that was read before, as it is now; null if it is gone.</summary>
+    public Task<AccessKey?> ReadAgainAsync(AccessKey key, CancellationToken cancel)
+        => key.Session is { } session ? ReadAsync(session, cancel) : ReadAsync(key.Id, cancel);
+
+    /// <summary>The key as it is now.</summary>
+    /// <exception cref="StoreException">The metadata group does not answer.</exception>
+    public Task<AccessKey?> ReadAsync(string id, CancellationToken cancel)
+    {
+        TaskCompletionSource<AccessKey?>? answer;
+        lock (_lock)
+        {
+            // A query that is under way may be older than the change that the caller has heard of: this one begins later.
+            if (!_waiting.TryGetValue(id, out answer))
+            {
+                if (_waiting.Count >= WaitingMax)
+                    throw S3Error.SlowDown.Because("Too many requests with unknown access keys. Send the request again in a second.");
+                answer = new TaskCompletionSource<AccessKey?>(TaskCreationOptions.RunContinuationsAsynchronously);
+                _waiting.Add(id, answer);
+            }
+
+            if (!_isAsking)
+            {
+                _isAsking = true;
+                _ = Task.Run(AskAsync, CancellationToken.None);
+            }
+        }
+
+        return answer.Task.WaitAsync(cancel);
+    }
+
+    /// <summary>What a caller is after a change of identities that the metadata group has told of.</summary>
+    /// <param name="caller">Who signed; null for nobody.</param>
+    /// <param name="changed">Log index of the newest change.</param>
+    /// <param name="cancel">Ends the wait.</param>
+    /// <exception cref="S3Exception">The key is gone, or has another secret.</exception>
+    public async ValueTask<AccessKey?> HeedAsync(AccessKey? caller, ulong changed, CancellationToken cancel)
+    {
+        if (_accounts.ReadAt < changed)
+            await ReadAccountsAsync(changed, cancel);
+        if (caller is null || caller.ReadAt >= changed)
+            return caller;
+        AccessKey? now = _keys.TryGetValue(caller.Session?.Token ?? caller.Id, out AccessKey? known) && known.ReadAt >= changed ? known : await ReadAgainAsync(caller, cancel);
+        if (now is null)
+            throw S3Error.InvalidAccessKeyId.With("AWSAccessKeyId", caller.Id);
+
+        // The signature was checked with the secret that this node knew.
+        return now.Secret == caller.Secret ? now : throw new S3Exception(S3Error.SignatureDoesNotMatch);
+    }
+
+    // Presigned URLs of version 2 have the name in lower case.
+    private static string? TokenOf(RawTarget target, IHeaderDictionary headers)
+        => headers["x-amz-security-token"].ToString() is { Length: > 0 } token ? token
+            : target["X-Amz-Security-Token"] ?? target["x-amz-security-token"];
+
+    private Task<AccessKey?> ReadSessionAsync(string token, string id, CancellationToken cancel)
+    {
+        Session session = SessionTokens.Open(masters, token) ?? throw new S3Exception(S3Error.InvalidToken);
+        if (session.Id != id)
+            throw new S3Exception(S3Error.InvalidToken);
+        return IsOver(session.ExpiresMs) ? throw new S3Exception(S3Error.ExpiredToken) : ReadAsync(session, cancel);
+    }
+
+    private async Task<AccessKey?> ReadAsync(Session session, CancellationToken cancel)
+    {
+        QueryResult found = await store.QueryAsync(new Query { FindIdentities = SessionGrounds.QueryOf(session) }, cancel);
+        var rows = new PrincipalBuilder(found.Identities);
+        AccessKey? maker = session.Key is { Id: var id } ? file.FindKey(id) ?? Make(id, rows, found.ReadIndex) : null;
+        if (session.Key != (maker is null ? null : SessionGrounds.Of(maker, rows))
+            || AccountOf(session.Account, rows) is not { } account
+            || rows.Session(session, maker?.Principal.SessionPolicies) is not { } principal)
+        {
+            _keys.TryRemove(session.Token, out _);
+            return null;
+        }
+
+        var key = new AccessKey(session.Id, session.Secret, account)
+        {
+            Principal = principal with { CanonicalId = account.CanonicalId }, ReadAt = found.ReadIndex, Session = session,
+            ExpiresMs = maker is { ExpiresMs: > 0 } ? Math.Min(maker.ExpiresMs, session.ExpiresMs) : session.ExpiresMs,
+            Limits = rows.Find(session.Kind, session.Principal) is { } row ? Settings.LimitsOf.Find(row.Documents) : null,
+        };
+        Keep(session.Token, key);
+        return key;
+    }
+
+    private void Keep(string name, AccessKey key)
+    {
+        if (_keys.Count >= KeysMax)
+            _keys.Clear();
+        _keys[name] = key;
+    }
+
+    private async Task AskAsync()
+    {
+        while (true)
+        {
+            Dictionary<string, TaskCompletionSource<AccessKey?>> asked;
+            lock (_lock)
+            {
+                if (_waiting.Count == 0)
+                {
+                    _isAsking = false;
+                    return;
+                }
+
+                asked = _waiting.Take(AskedMax).ToDictionary(StringComparer.Ordinal);
+                _waiting = _waiting.Skip(AskedMax).ToDictionary(StringComparer.Ordinal);
+            }
+
+            try
+            {
+                var query = new FindIdentities { WithReferences = true };
+                query.Names.AddRange(asked.Keys.Select(id => new IdentityName { Kind = IdentityType.IdentityKey, Id = id }));
+                QueryResult found = await FindWithAccountsAsync(query);
+                var rows = new PrincipalBuilder(found.Identities);
+                foreach ((string id, TaskCompletionSource<AccessKey?> answer) in asked)
+                    Answer(id, answer, rows, found.ReadIndex);
+            }
+            catch (Exception error)
+            {
+                foreach (TaskCompletionSource<AccessKey?> answer in asked.Values)
+                    answer.TrySetException(error);
+            }
+        }
+    }
+
+    // The references of a root's key do not lead to its account, because its owner has the same id.
+    private async Task<QueryResult> FindWithAccountsAsync(FindIdentities query)
+    {
+        QueryResult found = await store.QueryAsync(new Query { FindIdentities = query }, CancellationToken.None);
+        string[] missing = [.. found.Identities
+            .Where(row => row.Kind == IdentityType.IdentityKey && file.FindAccount(row.Account) is null)
+            .Select(row => row.Account)
+            .Except(found.Identities.Where(row => row.Kind == IdentityType.IdentityAccount).Select(row => row.Id))];
+        if (missing.Length == 0)
+            return found;
+        var accounts = new FindIdentities
+        {
+            Names = { missing.Select(id => new IdentityName { Kind = IdentityType.IdentityAccount, Id = id }) },
+        };
+        QueryResult all = found.Clone();
+        all.Identities.AddRange(await store.FindIdentitiesAsync(accounts, CancellationToken.None));
+        return all;
+    }
+
+    private void Answer(string id, TaskCompletionSource<AccessKey?> answer, PrincipalBuilder rows, ulong readAt)
+    {
+        try
+        {
+            AccessKey? key = Make(id, rows, readAt);
+            if (key is null)
+                _keys.TryRemove(id, out _);
+            else
+                Keep(id, key);
+
+            answer.SetResult(key);
+        }
+        catch (KeyUnwrapException error)
+        {
+            answer.SetException(error);
+        }
+    }
+
+    private AccessKey? Make(string id, PrincipalBuilder rows, ulong readAt)
+    {
+        if (rows.Find(IdentityType.IdentityKey, id) is not { Inactive: false } key || IsOver(key.ExpiresMs))
+            return null;
+        if (AccountOf(key.Account, rows) is not { } account)
+            return null;
+        PolicyPrincipal principal;
+        if (key.Owner == key.Account)
+            principal = PolicyPrincipal.Root(account.Id);
+        else if (rows.Find(IdentityType.IdentityUser, key.Owner) is { } user)
+            principal = rows.User(user);
+        else
+            return null;
+        byte[] secret = masters.UnwrapSecret(key.Secret.Span);
+        try
+        {
+            return new AccessKey(id, Encoding.UTF8.GetString(secret), account)
+            {
+                Principal = principal with
+                {
+                    CanonicalId = account.CanonicalId,
+                    SessionPolicies = key.Document.IsEmpty ? null : [PrincipalBuilder.Compile(key.Document.Span, $"the policy of access key {id}")],
+                },
+                ReadAt = readAt,
+                ExpiresMs = key.ExpiresMs,
+                Limits = rows.Find(IdentityType.IdentityUser, key.Owner) is { } owner ? Settings.LimitsOf.Find(owner.Documents) : null,
+            };
+        }
+        finally
+        {
+            CryptographicOperations.ZeroMemory(secret);
+        }
+    }
+
+    private bool IsOver(long expiresMs) => expiresMs > 0 && expiresMs <= time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    private Account? AccountOf(string id, PrincipalBuilder rows)
+        => file.FindAccount(id) ?? (rows.Find(IdentityType.IdentityAccount, id) is { } row ? AccountOf(row) : null);
+
+    private static Account AccountOf(IdentityRow row) => new(row.Id, row.Name, row.CanonicalId, row.Email.Length > 0 ? row.Email : null);
+
+    private async Task ReadAccountsAsync(ulong changed, CancellationToken cancel)
+    {
+        while (_accounts.ReadAt < changed)
+        {
+            Task reading;
+            lock (_lock)
+            {
+                if (_readingAccounts.IsCompleted)
+                    _readingAccounts = ReadAccountsAsync();
+                reading = _readingAccounts;
+            }
+
+            await reading.WaitAsync(cancel);
+        }
+    }
+
+    private async Task ReadAccountsAsync()
+    {
+        QueryResult now = await store.QueryAsync(new Query { FindIdentities = new FindIdentities() }, CancellationToken.None);
+        if (now.IdentitiesChanged == _accounts.ChangedAt)
+        {
+            _accounts = _accounts with { ReadAt = now.ReadIndex };
+            return;
+        }
+
+        var all = new Dictionary<string, Account>(StringComparer.Ordinal);
+        await foreach (IdentityRow row in store.ListIdentitiesAsync(new ListIdentities { Kind = IdentityType.IdentityAccount }, CancellationToken.None))
+            all[row.Id] = AccountOf(row);
+        var blocked = new Dictionary<string, PublicAccess>(StringComparer.Ordinal);
+        var limits = new Dictionary<string, RequestLimits>(StringComparer.Ordinal);
+        await foreach (IdentityRow row in store.ListIdentitiesAsync(new ListIdentities { Kind = IdentityType.IdentitySettings }, CancellationToken.None))
+        {
+            if (row.Documents.TryGetValue(BucketRules.PublicAccessDocument, out ByteString? document))
+                blocked[row.Id] = RightsDocuments.ReadPublicAccess(document.ToByteArray());
+            if (Settings.LimitsOf.Find(row.Documents) is { } found)
+                limits[row.Id] = found;
+        }
+
+        _accounts = new AccountList(now.ReadIndex, now.IdentitiesChanged, all) { Blocked = blocked, Limits = limits };
+    }
+
+    private sealed record AccountList(ulong ReadAt, ulong ChangedAt, Dictionary<string, Account> All)
+    {
+        public Dictionary<string, PublicAccess> Blocked { get; init; } = [];
+
+        public Dictionary<string, RequestLimits> Limits { get; init; } = [];
+    }
+}

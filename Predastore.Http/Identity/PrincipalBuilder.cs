@@ -1,0 +1,104 @@
+using System.Text;
+using Predastore.Actors.Metadata;
+using Predastore.Http.Auth;
+using Predastore.Http.Policies;
+
+namespace Predastore.Http.Identity;
+
+/// <summary>Makes principals from the rows of identities.</summary>
+/// <param name="rows">The rows that decide about a principal, as a query with references finds them.</param>
+internal sealed class PrincipalBuilder(IEnumerable<IdentityRow> rows)
+{
+    /// <summary>AWS lets a session of GetSessionToken call IAM only with MFA, and there is none here.</summary>
+    public static readonly Policy IamBar = Compile(
+        """{"Statement": {"Effect": "Deny", "Action": "iam:*", "Resource": "*"}}"""u8,
+        "the rule for sessions of GetSessionToken");
+
+    private readonly Dictionary<(IdentityType, string), IdentityRow> _rows = rows.Where(row => row.Id.Length > 0)
+        .GroupBy(row => (row.Kind, row.Id)).ToDictionary(group => group.Key, group => group.First());
+
+    public IdentityRow? Find(IdentityType kind, string id) => _rows.GetValueOrDefault((kind, id));
+
+    /// <summary>A user, with everything that is attached to him and to his groups.</summary>
+    public PolicyPrincipal User(IdentityRow user) => PolicyPrincipal.User(user.Account, user.Path, user.Name, user.Id) with
+    {
+        Tags = user.Tags.ToDictionary(tag => tag.Name, tag => tag.Value, StringComparer.OrdinalIgnoreCase),
+        Policies = PoliciesOf(user),
+        Boundary = user.Boundary.Length > 0 ? Attached(user.Boundary) : null,
+    };
+
+    /// <summary>Whoever a session is for; null if he is gone, or if the session was ended.</summary>
+    /// <param name="session">The session.</param>
+    /// <param name="keyBound">
+    /// The policy of the key that made it; null for none. It does not bound a role, which has rights of its own.
+    /// </param>
+    public PolicyPrincipal? Session(Session session, IReadOnlyList<Policy>? keyBound)
+    {
+        if (!SessionGrounds.Hold(session, this))
+            return null;
+        PolicyPrincipal principal = Find(session.Kind, session.Principal) switch
+        {
+            { Kind: IdentityType.IdentityUser } user => User(user),
+            { Kind: IdentityType.IdentityRole } role => RoleSession(role, session),
+            _ => PolicyPrincipal.Root(session.Account),
+        };
+        List<IReadOnlyList<Policy>> bounds = [.. session.AllBounds().Select(bound => PoliciesOf(bound, session.Name))];
+        if (keyBound is not null && session.Kind != IdentityType.IdentityRole)
+            bounds.Add(keyBound);
+        return principal with
+        {
+            Policies = session.IsBarredFromIam ? [IamBar, .. principal.Policies] : principal.Policies,
+            SessionPolicies = bounds.FirstOrDefault(),
+            InheritedBounds = [.. bounds.Skip(1)],
+            TokenIssueTime = DateTimeOffset.FromUnixTimeMilliseconds(session.IssuedMs),
+        };
+    }
+
+    /// <summary>Policies of an identity and of its groups. A group that was not found denies everything: it might have a Deny.</summary>
+    public IReadOnlyList<Policy> PoliciesOf(IdentityRow identity)
+        => [.. OwnPolicies(identity), .. identity.Groups.SelectMany(id => Find(IdentityType.IdentityGroup, id) is { } group ? OwnPolicies(group) : [Compile([], id)])];
+
+    /// <summary>A policy by its id or ARN. One that is gone or cannot be read denies everything.</summary>
+    public Policy Attached(string id)
+    {
+        if (BuiltInPolicies.Find(id) is { } builtIn)
+            return builtIn.Policy;
+        return Find(IdentityType.IdentityPolicy, id) is { } row ? Compile(PolicyTexts.Default(row).Text.Span, Arns.Of(row)) : Compile([], id);
+    }
+
+    /// <summary>A policy of an identity that was saved.</summary>
+    public static Policy Compile(ReadOnlySpan<byte> text, string name) => Policy.Compile(PolicyTexts.Read(text, PolicyKind.Identity), name);
+
+    private PolicyPrincipal RoleSession(IdentityRow role, Session session)
+    {
+        var tags = role.Tags.ToDictionary(tag => tag.Name, tag => tag.Value, StringComparer.OrdinalIgnoreCase);
+        foreach (SessionTag tag in session.Tags ?? [])
+            tags[tag.Key] = tag.Value;
+        return PolicyPrincipal.RoleSession(role.Account, role.Path, role.Name, role.Id, session.Name) with
+        {
+            Tags = tags,
+            Policies = PoliciesOf(role),
+            Boundary = role.Boundary.Length > 0 ? Attached(role.Boundary) : null,
+            SourceIdentity = session.SourceIdentity,
+            FederatedProvider = session.Provider,
+            Claims = session.Claims is { } claims ? new KeptClaims(claims) : null,
+        };
+    }
+
+    private Policy[] PoliciesOf(SessionBound bound, string session) =>
+    [
+        .. bound.PolicyIds.Select(Attached),
+        .. bound.Policy is { } text ? [Compile(Encoding.UTF8.GetBytes(text), $"the policy of session {session}")] : (Policy[])[],
+    ];
+
+    private IEnumerable<Policy> OwnPolicies(IdentityRow identity)
+        => identity.Policies.Select(Attached).Concat(identity.Inline.Select(inline => Compile(inline.Text.Span, $"{inline.Name} of {Arns.Of(identity)}")));
+
+    private sealed class KeptClaims(IReadOnlyDictionary<string, string[]> claims) : IRequestKeys
+    {
+        private readonly Dictionary<string, string[]> _values = new(claims, StringComparer.OrdinalIgnoreCase);
+
+        public KeyValues Find(ConditionKey key)
+            => _values.TryGetValue(key.ToString(), out string[]? values) ? new KeyValues(values) : default;
+    }
+}

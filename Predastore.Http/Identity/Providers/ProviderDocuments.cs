@@ -1,0 +1,76 @@
+using System.Net.Security;
+using System.Security.Authentication;
+using System.Security.Cryptography.X509Certificates;
+using System.Text.Json;
+using Microsoft.IdentityModel.Protocols.OpenIdConnect;
+using Microsoft.IdentityModel.Tokens;
+using Predastore.Actors.Metadata;
+using Predastore.Http.Protocol;
+
+namespace Predastore.Http.Identity.Providers;
+
+/// <summary>What a provider publishes.</summary>
+/// <param name="Issuer">What it calls itself; null if it does not say.</param>
+/// <param name="Keys">The keys that sign its tokens.</param>
+internal sealed record PublishedKeys(string? Issuer, IList<SecurityKey> Keys);
+
+/// <summary>Fetches the discovery document of a provider, and the keys that it points to.</summary>
+internal static class ProviderDocuments
+{
+    private const int DocumentBytesMax = 1 << 20;
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
+
+    /// <exception cref="IOException">They cannot be fetched. The message says why, and quotes no answer.</exception>
+    public static async Task<PublishedKeys> FetchAsync(IdentityRow provider)
+    {
+        using var handler = new SocketsHttpHandler { AllowAutoRedirect = false, SslOptions = TlsOf(provider) };
+        using var http = new HttpClient(handler) { Timeout = Timeout, MaxResponseContentBufferSize = DocumentBytesMax };
+        var discovery = new Uri(provider.Url + "/.well-known/openid-configuration");
+        OpenIdConnectConfiguration found = await GetAsync(http, discovery, OpenIdConnectConfiguration.Create);
+        if (!Urls.TryParse(found.JwksUri ?? "", out Uri? address) || !IsPrivate(address, discovery))
+            throw new IOException($"{discovery} has no jwks_uri that begins with https");
+        IList<SecurityKey> keys = await GetAsync(http, address, text => JsonWebKeySet.Create(text).GetSigningKeys());
+        return new PublishedKeys(found.Issuer, keys);
+    }
+
+    private static bool IsPrivate(Uri keys, Uri discovery)
+        => keys.Scheme == Uri.UriSchemeHttps || (keys.Scheme == discovery.Scheme && keys.IsLoopback);
+
+    private static async Task<T> GetAsync<T>(HttpClient http, Uri address, Func<string, T> read)
+    {
+        try
+        {
+            using HttpResponseMessage answer = await http.GetAsync(address);
+            return answer.IsSuccessStatusCode
+                ? read(await answer.Content.ReadAsStringAsync())
+                : throw new IOException($"{address} answers with status {(int)answer.StatusCode}; it must be open to everybody");
+        }
+        catch (HttpRequestException error)
+        {
+            throw new IOException($"{address}: {error.GetBaseException().Message}", error);
+        }
+        catch (TaskCanceledException error)
+        {
+            throw new IOException($"{address} does not answer within {Timeout.TotalSeconds} s", error);
+        }
+        catch (Exception error) when (error is ArgumentException or JsonException or InvalidOperationException or FormatException)
+        {
+            throw new IOException($"{address} is not the JSON document that OpenID Connect describes", error);
+        }
+    }
+
+    private static SslClientAuthenticationOptions TlsOf(IdentityRow provider) => new()
+    {
+        // A resumed session brings no chain to judge.
+        AllowTlsResume = false,
+
+        // Throws in place of answering false: the exception carries the reason.
+        RemoteCertificateValidationCallback = (_, leaf, chain, errors) =>
+        {
+            X509Certificate2Collection sent = chain is null ? [] : [.. chain.ChainElements.Select(link => link.Certificate)];
+            sent.AddRange(chain?.ChainPolicy.ExtraStore ?? []);
+            string? fault = ProviderTrust.FaultOf(provider, leaf as X509Certificate2, sent, errors);
+            return fault is null ? true : throw new AuthenticationException(fault);
+        },
+    };
+}

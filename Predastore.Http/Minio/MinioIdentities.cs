@@ -1,0 +1,160 @@
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using Predastore.Http.Admin.Users;
+
+namespace Predastore.Http.Minio;
+
+/// <summary>Policies, groups, users and service accounts of MinIO.</summary>
+internal sealed class MinioIdentities
+{
+    private const int UserNameMax = 64;
+    private const int NameMax = 128;
+    private const string Disabled = "disabled";
+
+    /// <summary>MinIO calls a user of OpenID Connect by a hash of his issuer and name.</summary>
+    private const int OpenIdNameLength = 43;
+
+    private readonly MinioImport _import;
+    private readonly string? _root;
+    private readonly DateTimeOffset _now;
+    private readonly string _archive;
+    private readonly Dictionary<string, ArchiveFile> _files = [];
+    private readonly Dictionary<string, JsonElement> _policies;
+    private readonly Dictionary<string, MinioGroup> _groups;
+    private readonly Dictionary<string, MinioUser> _users;
+    private readonly ILookup<string, string> _groupsOf;
+    private readonly MinioNames _policyNames, _groupNames, _userNames;
+
+    public MinioIdentities(MinioImport import, string archive, string? root, DateTimeOffset now)
+    {
+        (_import, _archive, _root, _now) = (import, archive, root, now);
+        foreach (ArchiveFile file in MinioArchive.Read(archive, ArchiveKind.Iam))
+        {
+            if (!_files.TryAdd(file.Name, file))
+                throw new MinioArchiveException($"{archive}: it has two files {file.Name}, {_files[file.Name].Path} and {file.Path}. Pack one export alone.");
+        }
+
+        _policies = Read("policies.json", MinioJson.Default.DictionaryStringJsonElement);
+        _groups = Read("groups.json", MinioJson.Default.DictionaryStringMinioGroup);
+        _users = Read("users.json", MinioJson.Default.DictionaryStringMinioUser);
+        _groupsOf = _groups.SelectMany(group => (group.Value.Members ?? []).Distinct(), (group, member) => (member, group.Key)).ToLookup(pair => pair.member, pair => pair.Key);
+        _policyNames = new MinioNames(import, "policy", _policies.Keys, NameMax);
+        _groupNames = new MinioNames(import, "group", _groups.Keys, NameMax);
+        _userNames = new MinioNames(import, "user", _users.Keys, UserNameMax);
+    }
+
+    public void Read()
+    {
+        var made = new HashSet<string>();
+        foreach ((string name, JsonElement policy) in _policies.OrderBy(pair => pair.Key, StringComparer.Ordinal))
+        {
+            if (TextOf("policy", name, policy) is not { } text)
+                continue;
+            _import.Add(new ImportedPolicy { Name = _policyNames[name], Text = text });
+            made.Add(name);
+        }
+
+        Dictionary<string, MinioMapping> ofGroups = Read("group_mappings.json", MinioJson.Default.DictionaryStringMinioMapping);
+        Dictionary<string, MinioMapping> ofUsers = Read("user_mappings.json", MinioJson.Default.DictionaryStringMinioMapping);
+        foreach (string name in _groups.Keys.Order(StringComparer.Ordinal))
+        {
+            if (_groups[name].Status is Disabled)
+                _import.Lose("group", name, "It is disabled, and groups here cannot be. Instead the keys of its members are inactive");
+            _import.Add(new ImportedGroup { Name = _groupNames[name], Policies = PoliciesOf("group", name, ofGroups.GetValueOrDefault(name)?.Policy) });
+        }
+
+        foreach ((string name, MinioUser user) in _users.OrderBy(pair => pair.Key, StringComparer.Ordinal))
+        {
+            string[] policies = PoliciesOf("user", name, $"{ofUsers.GetValueOrDefault(name)?.Policy},{user.Policy}");
+            _import.Add(new ImportedUser { Name = _userNames[name], Policies = policies, Groups = [.. _groupsOf[name].Select(group => _groupNames[group])] });
+            if (user.SecretKey is { } secret)
+                _import.Add(new ImportedKey { Name = name, User = _userNames[name], Secret = secret, Inactive = IsOff(name) });
+            else
+                _import.Lose("key", name, "It has no secret key in the archive");
+        }
+
+        foreach ((string id, MinioServiceAccount account) in Read("svcaccts.json", MinioJson.Default.DictionaryStringMinioServiceAccount).OrderBy(pair => pair.Key, StringComparer.Ordinal))
+            Take(id, account);
+        TellMappings("group", ofGroups.Keys.Except(_groups.Keys));
+        TellMappings("user", ofUsers.Keys.Except(_users.Keys));
+        TellMappings("user", Read("stsuser_mappings.json", MinioJson.Default.DictionaryStringMinioMapping).Keys);
+
+        string[] PoliciesOf(string kind, string name, string? list)
+        {
+            string[] names = [.. (list ?? "").Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries).Distinct()];
+            if (names.Except(made).ToArray() is { Length: > 0 } missing)
+                _import.Lose(kind, name, $"Its policies {string.Join(", ", missing)}: they are not in the archive, or do not carry over");
+            return [.. names.Where(made.Contains).Select(policy => _policyNames[policy])];
+        }
+    }
+
+    private void Take(string id, MinioServiceAccount account)
+    {
+        string parent = account.Parent ?? "";
+        DateTimeOffset? expires = account.Expiration is { } end && end > DateTimeOffset.UnixEpoch ? end : null;
+        bool isOfRoot = parent.Length > 0 && parent == _root;
+        if (!isOfRoot && !_users.ContainsKey(parent))
+            _import.Lose("key", id, $"It belongs to {parent}, {Explain(parent, account)}");
+        else if (expires <= _now)
+            _import.Lose("key", id, $"It ended at {expires:yyyy-MM-dd HH:mm:ss'Z'}");
+        else if (account.SecretKey is not { } secret)
+            _import.Lose("key", id, "It has no secret key in the archive");
+        else if (account.SessionPolicy is null && account.Claims?.GetValueOrDefault("sa-policy") is { ValueKind: JsonValueKind.String } policy && policy.GetString() == "embedded-policy")
+            _import.Lose("key", id, "It may do less than its user, and the archive does not say what");
+        else
+            _import.Add(new ImportedKey
+            {
+                Name = id,
+                User = isOfRoot ? null : _userNames[parent],
+                Secret = secret,
+                Inactive = account.Status == "off" || (!isOfRoot && IsOff(parent)),
+                Description = string.Join(": ", new[] { account.Name, account.Description }.Where(text => !string.IsNullOrWhiteSpace(text))),
+                Expires = expires,
+                Policy = BoundOf(id, account.SessionPolicy),
+            });
+    }
+
+    // An empty policy is none. One that has a version and no statement allows nothing.
+    private string? BoundOf(string id, JsonElement? policy)
+        => policy is not { } bound || (bound.ValueKind == JsonValueKind.Object && bound.EnumerateObject().All(member => member.Value.ToString().Length == 0))
+            ? null
+            : TextOf("key", id, bound) ?? MinioPolicy.Nothing;
+
+    private string? TextOf(string kind, string name, JsonElement policy)
+    {
+        var conversion = new MinioPolicy();
+        string? text = conversion.Convert(policy);
+        foreach (string loss in conversion.Losses)
+            _import.Lose(kind, name, loss);
+        if (text is null && kind == "policy")
+            _import.Lose(kind, name, "No statement is left of it");
+        return text;
+    }
+
+    // MinIO refuses everything that members of a disabled group ask for.
+    private bool IsOff(string user)
+        => _users[user].Status is Disabled or "off" || _groupsOf[user].Any(group => _groups[group].Status is Disabled);
+
+    private static string Explain(string parent, MinioServiceAccount account)
+        => parent.Contains('=', StringComparison.Ordinal) ? "a user of LDAP: this store has no LDAP. Make a user and a new key"
+            : parent.Length == OpenIdNameLength || account.Claims?.ContainsKey("iss") == true ? "a user of OpenID Connect: such users get sessions of roles here. Make a user and a new key"
+            : $"who is not in the archive. If this is the root user of MinIO, add --root-user {parent}, and the key may do everything in the account";
+
+    private void TellMappings(string kind, IEnumerable<string> names)
+    {
+        foreach (string name in names.Order(StringComparer.Ordinal))
+        {
+            _import.Lose(kind, name, name.Contains('=', StringComparison.Ordinal)
+                ? "Policies are mapped to this name of LDAP, and this store has no LDAP"
+                : "Policies are mapped to this name, which is no user or group of the archive. If it comes from OpenID Connect, give a role the policies");
+        }
+    }
+
+    private Dictionary<string, T> Read<T>(string name, JsonTypeInfo<Dictionary<string, T>> form)
+    {
+        if (_files.TryGetValue(name, out ArchiveFile? file))
+            return MinioJson.Read(_archive, file, form).Where(pair => pair.Value is not null).ToDictionary();
+        _import.Lose("file", name, "It is not in the archive, so nothing of it carries over");
+        return [];
+    }
+}

@@ -1,0 +1,36 @@
+using Predastore.Http.Admin.Users;
+
+namespace Predastore.Http.Minio;
+
+/// <summary>What is taken over from MinIO, made from the archives that its client mc writes.</summary>
+public sealed class MinioImport
+{
+    private readonly List<ImportedItem> _items = [];
+    private readonly List<ImportResult> _losses = [];
+
+    /// <summary>Everything that carries over. Whatever an item refers to comes before it.</summary>
+    public IReadOnlyList<ImportedItem> Items => _items;
+
+    /// <summary>What does not carry over, and why.</summary>
+    public IReadOnlyList<ImportResult> Losses => _losses;
+
+    /// <summary>Reads archives.</summary>
+    /// <param name="iam">What <c>mc admin cluster iam export</c> wrote; null for none.</param>
+    /// <param name="buckets">What <c>mc admin cluster bucket export</c> wrote; null for none.</param>
+    /// <param name="root">Name of MinIO's root user, whose service accounts become keys of the account itself; null if they stay behind.</param>
+    /// <param name="now">Keys that ended before stay behind.</param>
+    /// <exception cref="MinioArchiveException">One of them cannot be read, and nothing should be taken over.</exception>
+    public static MinioImport Read(string? iam, string? buckets, string? root, DateTimeOffset now)
+    {
+        var import = new MinioImport();
+        if (iam is not null)
+            new MinioIdentities(import, iam, root, now).Read();
+        if (buckets is not null)
+            MinioBuckets.Read(import, buckets);
+        return import;
+    }
+
+    internal void Add(ImportedItem item) => _items.Add(item);
+
+    internal void Lose(string kind, string name, string reason) => _losses.Add(new ImportResult(kind, name, ImportOutcome.Lost, reason.TrimEnd('.') + "."));
+}

@@ -1,0 +1,195 @@
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Predastore.Http.Policies;
+
+namespace Predastore.Http.Minio;
+
+/// <summary>
+/// Says as this store reads it what a policy meant in MinIO. What cannot be said makes the policy stricter and never wider: an Allow is left
+/// out, and a Deny denies more.
+/// </summary>
+/// <param name="bucket">The bucket of a bucket policy; null for policies of identities.</param>
+internal sealed class MinioPolicy(string? bucket = null)
+{
+    /// <summary>A policy that takes everything away.</summary>
+    public const string Nothing = """{"Version":"2012-10-17","Statement":[{"Sid":"NothingIsAllowed","Effect":"Deny","Action":"*","Resource":"*"}]}""";
+
+    private readonly List<string> _losses = [];
+    private readonly HashSet<string> _sids = new(StringComparer.Ordinal);
+
+    /// <summary>What does not carry over, and why.</summary>
+    public IReadOnlyList<string> Losses => _losses;
+
+    /// <summary>The text here; null if nothing is left of it.</summary>
+    public string? Convert(JsonElement policy)
+    {
+        if (policy.ValueKind != JsonValueKind.Object || JsonObject.Create(policy) is not { } document || document["Statement"] is not (null or JsonArray))
+            return Refuse("It is no policy", denies: true);
+        var statements = new JsonArray();
+        foreach ((int at, JsonNode? statement) in (document["Statement"] as JsonArray ?? []).Index())
+        {
+            int before = _losses.Count;
+            try
+            {
+                foreach (JsonObject converted in Convert(statement as JsonObject ?? throw new FormatException("It is no statement")))
+                    statements.Add(converted);
+            }
+            catch (FormatException error)
+            {
+                if (TextOf((statement as JsonObject)?["Effect"]) != "Allow")
+                    return Refuse($"Statement {at + 1}: {error.Message}", denies: true);
+                _losses.Add($"{error.Message}. It is left out");
+            }
+
+            for (int loss = before; loss < _losses.Count; loss++)
+                _losses[loss] = $"Statement {at + 1}: {_losses[loss]}";
+        }
+
+        if (statements.Count == 0)
+            return null;
+        string text = Document(statements);
+        if (Problem(text) is { } problem)
+            return Refuse(problem, statements.Any(statement => TextOf(statement!["Effect"]) == "Deny"));
+        _losses.AddRange(Parse(text).Statements.SelectMany(IdleConditions.Find).Select(idle => $"No effect here: {idle.Text}"));
+        return text;
+    }
+
+    private static string Document(JsonArray statements) => new JsonObject { ["Version"] = "2012-10-17", ["Statement"] = statements }.ToJsonString();
+
+    // Whoever has the policy must not be able to do more than before.
+    private string? Refuse(string reason, bool denies)
+    {
+        bool deniesAll = denies && bucket is null;
+        _losses.Add($"{reason}. {(deniesAll ? "The policy denies everything until it gets a new text" : "The policy is left out")}");
+        return deniesAll ? Nothing : null;
+    }
+
+    private PolicyDocument Parse(string text)
+        => PolicyDocument.Parse(Encoding.UTF8.GetBytes(text), bucket is null ? PolicyKind.Identity : PolicyKind.Bucket);
+
+    // Why this store does not take a policy; null if it does.
+    private string? Problem(string text)
+    {
+        try
+        {
+            PolicyDocument document = Parse(text);
+            if (bucket is null)
+                PolicyRules.CheckIdentityPolicy(document);
+            else
+                PolicyRules.CheckBucketPolicy(document, bucket);
+            return null;
+        }
+        catch (PolicyException error)
+        {
+            return error.Reason;
+        }
+    }
+
+    private IEnumerable<JsonObject> Convert(JsonObject from)
+    {
+        bool allows = TextOf(from["Effect"]) is "Allow" or "Deny" ? TextOf(from["Effect"]) == "Allow" : throw new FormatException("Its effect is neither Allow nor Deny");
+        if (bucket is not null && !IsForEverybody(from["Principal"]))
+        {
+            _losses.Add("MinIO ignores principals other than \"*\", so it did nothing there. Name users of this store with 's3d admin bucket-policy set'");
+            return [];
+        }
+
+        var named = new MinioRights(
+            allows, from["NotAction"] is not null, from["NotResource"] is not null, TextsOf(from["NotAction"] ?? from["Action"]), TextsOf(from["NotResource"] ?? from["Resource"]));
+        if (named.Foreign is { Count: > 0 } foreign)
+            _losses.Add($"No effect here: {string.Join(", ", foreign)}. Keys of the cluster file manage the cluster");
+        if (named.Unknown is { Count: > 0 } unknown)
+            _losses.Add($"No effect here: {string.Join(", ", unknown)}");
+
+        // S3 refuses such a bucket policy.
+        if (bucket is not null)
+            named = named with { Actions = [.. named.Actions.Except(named.Foreign).Except(named.Unknown)] };
+        if (named.Actions.Count == 0 || ConditionOf(from["Condition"], allows) is not { } condition)
+            return [];
+        if (bucket is not null && !allows)
+        {
+            condition["StringEquals"] ??= new JsonObject();
+            condition["StringEquals"]!["aws:PrincipalType"] = "Anonymous";
+            _losses.Add("In MinIO it denies only unsigned requests, and so it does here. Without its condition aws:PrincipalType it denies all");
+        }
+
+        JsonObject[] statements = [.. (bucket is null ? named.Convert().WithBuckets() : [named.Convert()]).Select(part => new JsonObject
+        {
+            ["Effect"] = allows ? "Allow" : "Deny",
+            [part.HasNotActions ? "NotAction" : "Action"] = ListOf(part.Actions),
+            [part.HasNotResources ? "NotResource" : "Resource"] = ListOf(part.Resources.Select(WithUserName)),
+        })];
+        foreach (JsonObject statement in statements)
+        {
+            if (bucket is not null)
+                statement["Principal"] = "*";
+            if (condition.Count > 0)
+                statement["Condition"] = condition.DeepClone();
+            if (Problem(Document([statement.DeepClone()])) is { } problem)
+                throw new FormatException(problem);
+        }
+
+        string sid = string.Concat((TextOf(from["Sid"]) ?? "").Where(char.IsAsciiLetterOrDigit));
+        if (sid.Length > 0 && _sids.Add(sid))
+            statements[0].Insert(0, "Sid", sid);
+        return statements;
+    }
+
+    // Null if an Allow would be wider without one of its keys.
+    private JsonObject? ConditionOf(JsonNode? condition, bool allows)
+    {
+        const string Malformed = "Its condition is malformed";
+        var converted = new JsonObject();
+        foreach ((string name, JsonNode? keys) in condition is null ? [] : condition as JsonObject ?? throw new FormatException(Malformed))
+        {
+            var kept = new JsonObject();
+            foreach ((string key, JsonNode? values) in keys as JsonObject ?? throw new FormatException(Malformed))
+            {
+                // In MinIO both are the name of the user.
+                string here = key.Equals("aws:userid", StringComparison.OrdinalIgnoreCase) ? "aws:username" : key;
+                if (IsKnown(here))
+                {
+                    if (!kept.TryAdd(here, ListOf(ValuesOf(values).Select(WithUserName))))
+                        throw new FormatException($"It has two conditions on {here}");
+                    continue;
+                }
+
+                _losses.Add($"There is no condition key {key} here. {(allows ? "The statement is left out" : "It denies without this condition, so it denies more")}");
+                if (allows)
+                    return null;
+            }
+
+            if (kept.Count > 0)
+                converted[name] = kept;
+        }
+
+        return converted;
+    }
+
+    // Keys of federated users have no value for others, there as here.
+    private static bool IsKnown(string key)
+        => S3ConditionKeys.GroupOf(ConditionKey.Parse(key)) is not null || key.Split(':')[0] is "jwt" or "ldap" or "sts" or "svc";
+
+    private static bool IsForEverybody(JsonNode? principal) => TextOf(principal) == "*" || (principal is JsonObject named && TextsOf(named["AWS"]).Contains("*"));
+
+    private static string WithUserName(string text) => text.Replace("${aws:userid}", "${aws:username}", StringComparison.OrdinalIgnoreCase);
+
+    private static string? TextOf(JsonNode? node) => node is JsonValue value && value.TryGetValue(out string? text) ? text : null;
+
+    private static List<string> TextsOf(JsonNode? node) => node switch
+    {
+        null => [],
+        JsonArray list => [.. list.Select(item => TextOf(item) ?? throw new FormatException("It has something else where strings belong"))],
+        _ => [TextOf(node) ?? throw new FormatException("It has something else where strings belong")],
+    };
+
+    // MinIO exports the values of Null and of numeric conditions without quotes.
+    private static IEnumerable<string> ValuesOf(JsonNode? node)
+        => (node is JsonArray list ? list.AsEnumerable() : node is null ? [] : [node])
+        .Select(value => value?.GetValueKind() is JsonValueKind.True or JsonValueKind.False or JsonValueKind.Number
+            ? value.ToJsonString()
+            : TextOf(value) ?? throw new FormatException("A value of its condition is no string, number or boolean"));
+
+    private static JsonArray ListOf(IEnumerable<string> texts) => [.. texts.Select(text => JsonValue.Create(text))];
+}

@@ -1,0 +1,58 @@
+using System.Text.Json;
+
+namespace Predastore.Http.Requests;
+
+/// <summary>A call of IAM, STS or <c>s3d admin</c>, as the audit log names it.</summary>
+/// <param name="Action">What was asked.</param>
+/// <param name="Changes">True if the audit log wants it even when it is allowed.</param>
+/// <param name="Target">The parameters that say what it is about.</param>
+internal sealed record AuditedCall(string Action, bool Changes, string? Target)
+{
+    private const int TextMax = 512;
+
+    // Only these are logged, because others may be secrets.
+    private static readonly HashSet<string> Naming = new(StringComparer.OrdinalIgnoreCase)
+    {
+        "action", "account", "node", "ids", "old", "by", "bucket", "name", "UserName", "GroupName", "RoleName", "RoleArn", "PolicyName", "PolicyArn", "AccessKeyId",
+        "RoleSessionName",
+    };
+
+    private static readonly string[] Reading = ["Get", "List", "Simulate"];
+
+    // These are named like reads, and issue a session.
+    private static readonly string[] Issuing = ["GetSessionToken", "GetFederationToken"];
+
+    public static AuditedCall OfIam(string action, IReadOnlyDictionary<string, string> form) => new(
+        Cut(action), Issuing.Contains(action) || !Reading.Any(verb => action.StartsWith(verb, StringComparison.Ordinal)),
+        TargetOf(form.Where(pair => pair.Key != "Action").Select(pair => (pair.Key, pair.Value))));
+
+    public static AuditedCall OfAdmin(string action, bool changes, ReadOnlyMemory<byte> body)
+    {
+        var call = new AuditedCall("admin " + Cut(action), changes, null);
+        if (!changes || body.Length == 0)
+            return call;
+        try
+        {
+            using var document = JsonDocument.Parse(body);
+            return call with { Target = TargetOf(Members(document.RootElement)) };
+        }
+        catch (Exception error) when (error is JsonException or InvalidOperationException)
+        {
+            // The action refuses this body.
+            return call;
+        }
+    }
+
+    private static IEnumerable<(string Name, string Value)> Members(JsonElement element) => element.EnumerateObject().SelectMany(member => member.Value.ValueKind switch
+    {
+        JsonValueKind.Object => Members(member.Value),
+        JsonValueKind.Array => [(member.Name, string.Join(',', member.Value.EnumerateArray().Where(item => item.ValueKind == JsonValueKind.Number)))],
+        _ => [(member.Name, member.Value.ToString())],
+    });
+
+    private static string? TargetOf(IEnumerable<(string Name, string Value)> all)
+        => string.Join(' ', all.Where(one => Naming.Contains(one.Name) && one.Value.Length > 0).Select(one => $"{one.Name}={one.Value}")) is { Length: > 0 } text
+            ? Cut(text) : null;
+
+    private static string Cut(string text) => string.Concat(text.EnumerateRunes().Take(TextMax));
+}

@@ -1,0 +1,106 @@
+using System.Collections.Concurrent;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+using Predastore.Actors.Metadata;
+using Predastore.Http.Identity;
+using Predastore.Http.Protocol;
+using Predastore.Http.Requests.Rights;
+
+namespace Predastore.Http.Requests;
+
+/// <summary>
+/// Lets a DELETE or a small PUT wait for one quorum round instead of two. The gate decides it on the bucket row and the identities of a write just before. The
+/// command names both, and the metadata refuses it if either has changed. After any refusal the request starts again with a fresh row, so no answer
+/// rests on an old one. Thread-safe.
+/// </summary>
+public sealed class QuickWrites(TimeProvider time)
+{
+    // An object that travels inside its log entry, with room for the framing of aws-chunked.
+    private const int BodyBytesMax = (4 << 10) + 512;
+    private const int BucketsMax = 256;
+
+    // Nothing safe rests on this time. It keeps a node without a quorum from proposing writes whose outcome it cannot learn.
+    private static readonly TimeSpan Fresh = TimeSpan.FromSeconds(1);
+
+    private readonly ConcurrentDictionary<string, (QueryResult Answer, long At)> _answers = new(StringComparer.Ordinal);
+
+    /// <summary>Asks for the bucket of a request, and keeps the answer for the next ones.</summary>
+    internal async Task<BucketRow> AskAsync(S3Request request)
+    {
+        QueryResult answer = await request.AskForBucketAsync(request.Bucket);
+        if (!_answers.ContainsKey(answer.Bucket.Name) && _answers.Count >= BucketsMax)
+            _answers.Clear();
+        _answers[answer.Bucket.Name] = (answer, time.GetTimestamp());
+        return answer.Bucket;
+    }
+
+    /// <summary>Deletes and answers. False means that nothing has changed.</summary>
+    internal async Task<bool> TryDeleteAsync(S3Request request, Func<S3Request, BucketRow, DecidedOn, Task> delete)
+    {
+        if (Known(request) is not { } known)
+            return false;
+        try
+        {
+            await delete(request, known.Bucket, await BeginAsync(request, known));
+            return true;
+        }
+        catch (S3Exception)
+        {
+            request.UndoTrial();
+            return false;
+        }
+    }
+
+    /// <summary>Writes the object and answers. False means that nothing has changed, and that the body can be read from its beginning.</summary>
+    internal async Task<bool> TryPutAsync(S3Request request, Func<S3Request, BucketRow, DecidedOn, Func<Task>, Task> write)
+    {
+        if (request.Http.Request.ContentLength is not <= BodyBytesMax || Known(request) is not { } known)
+            return false;
+        byte[]? body = null;
+        bool reading = false;
+        try
+        {
+            DecidedOn basis = await BeginAsync(request, known);
+            Access.Require(request, known.Bucket);
+            await write(request, known.Bucket, basis, KeepBodyAsync);
+            return true;
+        }
+        catch (S3Exception) when (!reading)
+        {
+            request.UndoTrial();
+            if (body is not null)
+                SetBody(request.Http, body);
+            return false;
+        }
+
+        async Task KeepBodyAsync()
+        {
+            (body, reading) = (new byte[request.Http.Request.ContentLength!.Value], true);
+            await request.Http.Request.Body.ReadExactlyAsync(body, request.Cancel);
+            reading = false;
+            SetBody(request.Http, body);
+        }
+    }
+
+    private QueryResult? Known(S3Request request)
+        => CanStartAgain(request) && _answers.TryGetValue(request.Bucket, out (QueryResult Answer, long At) known) && time.GetElapsedTime(known.At) <= Fresh
+            ? known.Answer
+            : null;
+
+    private static async ValueTask<DecidedOn> BeginAsync(S3Request request, QueryResult known)
+    {
+        request.BeginTrial();
+        await request.HeedAsync(known);
+        return new DecidedOn { BucketGeneration = known.Bucket.Generation, IdentityIndex = known.IdentityIndex };
+    }
+
+    // Signatures of chunks can be checked only once, and headers for a browser cannot be taken back.
+    private static bool CanStartAgain(S3Request request) => request.Store.FeatureLevel >= Identities.FromLevel
+        && request.Auth.Chunks is null && request.Headers.Origin.Count == 0;
+
+    private static void SetBody(HttpContext http, byte[] body)
+    {
+        http.Request.Body = new MemoryStream(body, writable: false);
+        http.Features.Set<IRequestBodyPipeFeature>(new RequestBodyPipeFeature(http));
+    }
+}

@@ -1,0 +1,40 @@
+using System.Globalization;
+using System.Net;
+using Microsoft.AspNetCore.Http;
+using Predastore.Http.Policies;
+
+namespace Predastore.Http.Requests.Rights;
+
+/// <summary>The condition keys that requests to every service have.</summary>
+internal static class GeneralFacts
+{
+    public static KeyValues Find(ConditionKey key, HttpContext http, TimeProvider time, string region) => key.Name switch
+    {
+        "aws:sourceip" => AddressOf(http),
+        "aws:securetransport" => http.Request.IsHttps ? "true" : "false",
+        "aws:referer" => Header(http, "Referer"),
+        "aws:useragent" => Header(http, "User-Agent"),
+        _ => OfCluster(key, time, region),
+    };
+
+    /// <summary>The keys that are the same for all requests of one moment.</summary>
+    public static KeyValues OfCluster(ConditionKey key, TimeProvider time, string region) => key.Name switch
+    {
+        "aws:currenttime" => time.GetUtcNow().ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture),
+        "aws:epochtime" => time.GetUtcNow().ToUnixTimeSeconds().ToString(CultureInfo.InvariantCulture),
+        "aws:requestedregion" => region,
+
+        // AWS's own examples deny foreign addresses only where this is false.
+        "aws:viaawsservice" => "false",
+        _ => default(KeyValues),
+    };
+
+    /// <summary>Address of the client; null if it is not known.</summary>
+    public static string? AddressOf(HttpContext http)
+    {
+        IPAddress? address = http.Connection.RemoteIpAddress;
+        return (address is { IsIPv4MappedToIPv6: true } ? address.MapToIPv4() : address)?.ToString();
+    }
+
+    private static string? Header(HttpContext http, string name) => http.Request.Headers[name].ToString() is { Length: > 0 } value ? value : null;
+}

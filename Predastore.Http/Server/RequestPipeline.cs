@@ -1,0 +1,340 @@
+using System.Diagnostics;
+using System.Globalization;
+using System.Security.Cryptography;
+using System.Text.Json;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.Extensions.Logging;
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Tracing;
+using Predastore.Http.Admin;
+using Predastore.Http.Auth;
+using Predastore.Http.Console;
+using Predastore.Http.Iam;
+using Predastore.Http.Identity;
+using Predastore.Http.Operations;
+using Predastore.Http.Protocol;
+using Predastore.Http.Requests;
+using Predastore.Http.Requests.Rights;
+
+namespace Predastore.Http.Server;
+
+/// <summary>
+/// Handles every request in the same way: it gets an id, an identity, a route and an operation. Errors become documents here and nowhere else.
+/// </summary>
+internal sealed class RequestPipeline
+{
+    private const string InternalPrefix = "/_/";
+    private const string IdHeader = "x-amz-request-id";
+    private const int RetryMsMin = 500;
+    private const int RetryMsMax = 1500;
+
+    // Remove the headers of the object from an error, because a client might for example try to unpack the document as gzip.
+    private static readonly string[] ObjectOnly =
+        ["ETag", "Accept-Ranges", "Cache-Control", "Content-Disposition", "Content-Encoding", "Content-Language", "Expires"];
+
+    private readonly S3EndpointOptions _options;
+    private readonly ILogger _log;
+    private readonly Authenticator _authenticator;
+    private readonly Callers _callers;
+    private readonly AdminDoor _admin;
+    private readonly StopCheck _stopCheck;
+    private readonly RuleCache _rules;
+    private readonly DenialLog _denials;
+    private readonly KeyUse? _keys;
+    private readonly IdentityDoor? _identity;
+    private readonly WebsiteDoor _websites;
+    private readonly RequestWatch _watch;
+    private readonly IKeyring? _keyring;
+    private readonly RequestRates _rates;
+    private readonly QuickWrites _quickWrites;
+
+    public RequestPipeline(S3EndpointOptions options, RequestWatch watch, RuleCache rules, IKeyring? keyring, KeyUse? keys)
+    {
+        _options = options;
+        (_watch, _rules, _keyring, _keys) = (watch, rules, keyring, keys);
+        _log = options.Loggers.CreateLogger<RequestPipeline>();
+        _authenticator = new Authenticator(options.Accounts, options.Region, options.Time, options.StrictRegion);
+        _callers = new Callers(options.Accounts, _authenticator);
+        _admin = new AdminDoor(options.Admin, _authenticator);
+        _stopCheck = new StopCheck(options.Health, options.Time);
+        _denials = new DenialLog(_log, options.Time);
+        _rates = new RequestRates(options.Accounts as Identities, () => options.Health.ServingNodes, options.Time);
+        _quickWrites = new QuickWrites(options.Time);
+        _websites = new WebsiteDoor((http, name, instead) => Open(http, RawTarget.Parse("/"), name, AuthResult.Anonymous, instead));
+        if (options.Accounts is Identities identities)
+            _identity = new IdentityDoor(identities, _authenticator, options.Region, options.Loggers.CreateLogger<IdentityDoor>());
+    }
+
+    public async Task HandleAsync(HttpContext http)
+    {
+        string id = Convert.ToHexString(RandomNumberGenerator.GetBytes(8));
+        http.Response.Headers[IdHeader] = id;
+        http.Response.Headers["x-amz-id-2"] = id;
+        http.Response.Headers.Server = "Predastore";
+        string raw = http.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget;
+        using TimedBody? body = TimedBody.Attach(http, _options.Limits.BodyIdle);
+        RequestRecord record = _watch.Begin(http, body);
+        try
+        {
+            HeaderSection.Check(http.Request.Headers, _options.Limits.HeaderBytesMax);
+            RawTarget target = RawTarget.Parse(raw);
+            if (_options.WebsiteDomains.Count > 0 && ResourceName.BucketOfHost(http.Request.Host.Value ?? "", _options.WebsiteDomains) is { } site)
+            {
+                record.Operation = RequestRecord.Website;
+                record.Name = new ResourceName(site, "", VirtualHost: true);
+                await RequireReadyAsync(http.RequestAborted);
+                await _websites.HandleAsync(http, new ResourceName(site, ResourceName.DecodeKey(target.Path.AsSpan(1)), VirtualHost: true));
+                return;
+            }
+
+            ResourceName name = ControlCalls.BucketOf(target, http.Request.Headers)
+                ?? ResourceName.From(target, http.Request.Host.Value ?? "", _options.Domains);
+            record.Name = name;
+
+            // In virtual-host style the whole path is a key.
+            if (raw.StartsWith(InternalPrefix, StringComparison.Ordinal) && !name.VirtualHost)
+                await InternalAsync(http, raw);
+            else if (_identity is not null && IdentityDoor.IsFor(http.Request, target, name))
+            {
+                record.Operation = "Iam";
+                await _identity.HandleAsync(http, target, id);
+            }
+            else
+                await ServeAsync(http, target, name);
+        }
+        catch (Exception error)
+        {
+            await FailAsync(http, raw, id, error);
+        }
+        finally
+        {
+            await _watch.EndAsync(record, id);
+        }
+    }
+
+    private async Task ServeAsync(HttpContext http, RawTarget target, ResourceName name)
+    {
+        try
+        {
+            await RunAsync(http, target, name);
+        }
+        catch (S3Exception) when (CorsHeaders.AreDue(http))
+        {
+            // The request was refused before the row of its bucket was read.
+            if (_options.Health.IsReady)
+                await CorsHeaders.FindAsync(http, _options.Store, name.Bucket, _rules);
+            throw;
+        }
+    }
+
+    private async Task RunAsync(HttpContext http, RawTarget target, ResourceName name)
+    {
+        IHeaderDictionary headers = http.Request.Headers;
+
+        // A client that signed for another region finds the right one here, because an answer to HEAD has no document.
+        if (HttpMethods.IsHead(http.Request.Method) && name.Bucket.Length > 0)
+            http.Response.Headers["x-amz-bucket-region"] = _options.Region;
+
+        // Browsers do not sign a preflight request. If its URL is presigned, the signature is for another method.
+        AuthResult auth = HttpMethods.IsOptions(http.Request.Method)
+            ? AuthResult.Anonymous
+            : await _callers.AuthenticateAsync(http, target, name);
+        RequestRecord? record = RequestRecord.Of(http);
+        record?.Caller = auth.Key;
+        record?.Trace?.Add("authenticate", record.Trace.Begun, Stopwatch.GetTimestamp());
+        if (auth.Key is { } signer)
+            _keys?.Note(signer);
+        PresignedHeaders.Apply(auth, target, headers);
+        S3Request request = Open(http, target, name, auth);
+        record?.Operation = request.Route.Operation.ToString();
+        await RequireReadyAsync(http.RequestAborted);
+        await OperationTable.RunAsync(request);
+    }
+
+    private S3Request Open(HttpContext http, RawTarget target, ResourceName name, AuthResult auth, Func<VersionRow, bool>? instead = null)
+    {
+        S3Request? request = null;
+        request = new S3Request
+        {
+            Http = http,
+            Target = target,
+            Name = name,
+            Route = Routes.Find(http.Request.Method, name, target, http.Request.Headers),
+            Instead = instead,
+            Auth = auth,
+            Store = new HeedfulStore(
+                _options.Store, answer => request!.HeedAsync(answer), version => request!.ObjectSize = version.Size,
+                command => SettingAudit.Attach(request!, command)),
+            Accounts = _options.Accounts,
+            Callers = _callers,
+            Region = _options.Region,
+            Keyring = _keyring,
+            AllowsKeysOverHttp = _options.AllowsKeysOverHttp,
+            Time = _options.Time,
+            RequestId = http.Response.Headers[IdHeader].ToString(),
+            Rules = _rules,
+            Rates = _rates,
+            Denials = _denials,
+            QuickWrites = _quickWrites,
+        };
+
+        // A website may open several, and the first one has what the browser asked for.
+        RequestRecord.Of(http)?.Request ??= request;
+        return request;
+    }
+
+    // Between two leaders a node is not ready for a moment, and after its start for longer: what waits is answered, what is refused has to
+    // come again.
+    private async Task RequireReadyAsync(CancellationToken aborted)
+    {
+        long started = Stopwatch.GetTimestamp();
+        while (!_options.Health.IsReady)
+        {
+            if (Stopwatch.GetElapsedTime(started) >= (_options.Health.IsStarting ? _options.Limits.StartWait : _options.Limits.ReadyWait))
+                throw S3Error.SlowDown.Because("This node is starting, or has no connection to a leader. Send the request again in a second.");
+            using Phase? phase = RequestTrace.Begin("wait ready");
+            await Task.Delay(S3Limits.ReadyInterval, aborted);
+        }
+    }
+
+    private async Task InternalAsync(HttpContext http, string raw)
+    {
+        RequestRecord.Of(http)?.IsInternal = true;
+        string path = raw.Split('?')[0];
+        if (path.StartsWith(AdminDoor.Prefix, StringComparison.Ordinal))
+        {
+            await _admin.HandleAsync(http, raw);
+            return;
+        }
+
+        if (path.StartsWith(ConsoleQuestions.Prefix, StringComparison.Ordinal) && ConsoleDoor.IsFor(http))
+        {
+            await new ConsoleQuestions(_options.Store, _options.Accounts, _authenticator, _rules)
+                .HandleAsync(http, RawTarget.Parse(raw));
+            return;
+        }
+
+        switch (path)
+        {
+            case "/_/health/live":
+                http.Response.StatusCode = StatusCodes.Status200OK;
+                return;
+            case "/_/health/ready":
+                http.Response.StatusCode = _options.Health.TellReady() ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable;
+                return;
+            case "/_/health/stoppable":
+                http.Response.StatusCode = await _stopCheck.IsStoppableAsync() ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable;
+                return;
+            case "/_/status":
+                AuthResult auth = _authenticator.Authenticate(
+                    http.Request.Method, RawTarget.Parse(raw), http.Request.Headers);
+                if (!AdminRights.Allows(auth.Key))
+                    throw new S3Exception(S3Error.AccessDenied);
+                ClusterStatus status = await _options.Health.StatusAsync(http.RequestAborted);
+                http.Response.ContentType = "application/json";
+                await JsonSerializer.SerializeAsync(
+                    http.Response.Body, status, ClusterStatusJson.Default.ClusterStatus, http.RequestAborted);
+                return;
+            default:
+                throw new S3Exception(S3Error.AccessDenied);
+        }
+    }
+
+    private async Task FailAsync(HttpContext http, string raw, string id, Exception error)
+    {
+        RequestRecord? record = RequestRecord.Of(http);
+        if (http.RequestAborted.IsCancellationRequested || error is ConnectionAbortedException or ConnectionResetException)
+        {
+            record?.Status = RequestRecord.ClientGone;
+            Log.Gone(_log, id);
+            http.Abort();
+            return;
+        }
+
+        // The web server reports the broken connection to a write before it cancels the request.
+        if (http.Response.HasStarted && error is OperationCanceledException)
+        {
+            record?.Status = RequestRecord.ClientGone;
+            Log.Ended(_log, id, error.Message);
+            http.Abort();
+            return;
+        }
+
+        S3Exception answer = Translate(id, error);
+        record?.Error = answer.Error;
+        record?.Status = answer.Error.Status;
+        if (LongAnswer.End(http))
+        {
+            await WriteErrorAsync(http, answer, raw, id, begun: true);
+            return;
+        }
+
+        if (http.Response.HasStarted)
+        {
+            // Abort the connection, so that a truncated answer does not look complete.
+            http.Abort();
+            return;
+        }
+
+        http.Response.StatusCode = answer.Error.Status;
+        http.Response.ContentLength = null;
+        foreach (string name in ObjectOnly)
+        {
+            // A condition of a read that did not hold names the version that is there.
+            if (name != "ETag" || answer.Error.Status != StatusCodes.Status412PreconditionFailed)
+                http.Response.Headers.Remove(name);
+        }
+
+        // After a refusal a client that waits for 100-continue may or may not send the body. After contradicting lengths or a broken body, nobody
+        // knows where this request ends. So close the connection, or bytes of this request could be taken for the next one.
+        if ((HttpProtocol.IsHttp11(http.Request.Protocol) && http.Request.Headers.Expect.Count > 0)
+            || HeaderSection.IsAmbiguous(http.Request.Headers) || answer.Error.Code is "RequestTimeout" or "IncompleteBody")
+            http.Response.Headers.Connection = "close";
+        if (answer.Error.Status is StatusCodes.Status500InternalServerError or StatusCodes.Status503ServiceUnavailable)
+            WriteRetryAfter(http.Response.Headers);
+        if (HttpMethods.IsHead(http.Request.Method) || answer.Error.Status == StatusCodes.Status304NotModified)
+            return;
+        http.Response.ContentType = ErrorDocument.ContentType;
+        await WriteErrorAsync(http, answer, raw, id, begun: false);
+    }
+
+    // Browsers and proxies read the one, in seconds; SDKs the other, in milliseconds. Clients that were refused together must not come back together.
+    private static void WriteRetryAfter(IHeaderDictionary headers)
+    {
+        headers.RetryAfter = "1";
+        headers["x-amz-retry-after"] = RandomNumberGenerator.GetInt32(RetryMsMin, RetryMsMax + 1).ToString(CultureInfo.InvariantCulture);
+    }
+
+    private static async Task WriteErrorAsync(HttpContext http, S3Exception answer, string raw, string id, bool begun)
+    {
+        var xml = new S3XmlWriter(http.Response.BodyWriter, begun);
+        if (ControlCalls.IsFor(raw, http.Request.Headers))
+            ErrorDocument.WriteWrapped(xml, answer, id);
+        else
+            ErrorDocument.Write(xml, answer, raw.Split('?')[0], id, id);
+        await http.Response.BodyWriter.FlushAsync();
+    }
+
+    private S3Exception Translate(string id, Exception error)
+    {
+        switch (error)
+        {
+            case S3Exception known:
+                return known;
+            case StoreException store:
+                Log.StoreFailed(_log, id, store.Failure, store.Message);
+                return new S3Exception(StoreResults.ErrorOf(store));
+            case BadHttpRequestException { StatusCode: StatusCodes.Status408RequestTimeout }:
+                return new S3Exception(S3Error.RequestTimeout);
+            case BadHttpRequestException { StatusCode: StatusCodes.Status431RequestHeaderFieldsTooLarge }:
+                return new S3Exception(S3Error.RequestHeaderSectionTooLarge);
+            case BadHttpRequestException:
+                return new S3Exception(S3Error.IncompleteBody);
+            default:
+                Log.Failed(_log, id, error);
+                return new S3Exception(S3Error.InternalError);
+        }
+    }
+}

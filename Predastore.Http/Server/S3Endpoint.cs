@@ -1,0 +1,193 @@
+using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Text;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.AspNetCore.Server.Kestrel.Https;
+using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Predastore.Actors.Hosting;
+using Predastore.Http.Console;
+using Predastore.Http.Iam;
+using Predastore.Http.Identity;
+using Predastore.Http.Identity.Vault;
+using Predastore.Http.Logs;
+using Predastore.Http.Requests;
+
+namespace Predastore.Http.Server;
+
+/// <summary>The S3 door on Kestrel: HTTPS, HTTP/1.1 and HTTP/2. Disposing it lets requests under way end for a while.</summary>
+public sealed class S3Endpoint : IAsyncDisposable
+{
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(15);
+
+    // What is left after CloseAsync has had its time.
+    private static readonly TimeSpan CutTimeout = TimeSpan.FromMilliseconds(100);
+
+    private readonly WebApplication _app;
+    private readonly DoorSockets _sockets;
+    private readonly PoliteClosing _closing;
+    private readonly S3Metrics _metrics;
+    private readonly BucketLogs _logs;
+    private readonly Keyrings? _keyring;
+    private bool _closed;
+
+    private S3Endpoint(WebApplication app, DoorSockets sockets, PoliteClosing closing, S3Metrics metrics, BucketLogs logs, Keyrings? keyring) =>
+        (_app, _sockets, _closing, _metrics, _logs, _keyring) = (app, sockets, closing, metrics, logs, keyring);
+
+    /// <summary>Where it listens, HTTPS first; with the port that was chosen where 0 was asked for.</summary>
+    public IReadOnlyList<Uri> Addresses => [.. _app.Urls.Select(url => new Uri(url))];
+
+    /// <summary>What keeps this node from using its Vault, now or soon; null for nothing.</summary>
+    public string? VaultTrouble => Vault?.Trouble;
+
+    private VaultWatch? Vault { get; init; }
+
+    /// <summary>Opens the door.</summary>
+    /// <exception cref="IOException">A port cannot be bound.</exception>
+    /// <exception cref="NotSupportedException">The runtime's web server has known holes.</exception>
+    public static async Task<S3Endpoint> StartAsync(S3EndpointOptions options, CancellationToken cancel)
+    {
+        RuntimeFloor.Check();
+        WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
+        builder.Services.AddSingleton(options.Loggers);
+        builder.Services.AddSingleton(typeof(ILogger<>), typeof(Logger<>));
+        builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = StopTimeout);
+
+        builder.Services.AddSingleton<IHostLifetime, QuietLifetime>();
+        builder.WebHost.UseKestrelCore().UseKestrelHttpsConfiguration();
+
+        // Kestrel has registered its own pools, and the last ones count.
+        builder.Services.AddSingleton<IMemoryPoolFactory<byte>, BlockPools>();
+        var sockets = new DoorSockets();
+        builder.Services.Configure<SocketTransportOptions>(transport => transport.CreateBoundListenSocket = sockets.Listen);
+        var idle = new IdleConnections(options.Limits.IdleConnectionsMax);
+        var closing = new PoliteClosing(options.Time);
+        builder.WebHost.ConfigureKestrel(kestrel => Configure(kestrel, options, idle, closing));
+        BackgroundJobs jobs = options.Jobs ?? new BackgroundJobs(options.Loggers.CreateLogger<BackgroundJobs>(), options.Time);
+        KeyUse? keys = options.Accounts is Identities identities ? new KeyUse(identities, jobs) : null;
+        if (keys is not null)
+            builder.Services.AddHostedService(_ => keys);
+        VaultClient? vault = options.Vault is { } settings ? new VaultClient(settings) : null;
+        VaultWatch? watch = vault is null ? null : new(vault, options.Time, options.Loggers.CreateLogger<VaultWatch>());
+        if (watch is not null)
+            builder.Services.AddHostedService(_ => watch);
+        WebApplication app = builder.Build();
+        var rules = new RuleCache(options.Accounts as Identities);
+        Keyrings? keyring = options.Accounts is not Identities stored ? null
+            : new Keyrings(new StoredKeyring(stored), vault is null ? null : new VaultKeyring(vault, options.Time));
+        var delivery = new LogDelivery(options.Store, options.Accounts, rules, keyring, options.Region, options.Time);
+        var logs = new BucketLogs(
+            delivery.WriteAsync, options.LogsDeliverAfter, options.Loggers.CreateLogger<BucketLogs>(), jobs);
+        var metrics = new S3Metrics(options.Meters, options.AccessLog, logs);
+        var pipeline = new RequestPipeline(options, new RequestWatch(metrics, options, new ServerLogs(logs, options.Accounts)), rules, keyring, keys);
+        var console = new ConsoleDoor(pipeline.HandleAsync, options.Region, () => new Uri(app.Urls.First()).Port);
+        RequestDelegate serve = new TrustedProxies(options.TrustedProxies)
+            .Before(http => ConsoleDoor.IsFor(http) ? console.HandleAsync(http) : pipeline.HandleAsync(http));
+        app.Run(http => closing.ServeAsync(http, counted => idle.ServeAsync(counted, serve)));
+        await app.StartAsync(cancel);
+        return new S3Endpoint(app, sockets, closing, metrics, logs, keyring) { Vault = watch };
+    }
+
+    /// <summary>
+    /// Closes the door so that clients lose nothing: new connections are refused, requests under way end, and every client is told to go
+    /// elsewhere.
+    /// </summary>
+    /// <param name="limit">Ends the wait for requests that are still under way; disposing cuts them.</param>
+    /// <returns>Connections that are left.</returns>
+    public async Task<int> CloseAsync(CancellationToken limit)
+    {
+        await _sockets.CloseAsync();
+        _closed = true;
+
+        // One slow client can take all the time, so write what is there first.
+        Task writing = _logs.DeliverAllAsync(limit);
+        int left = await _closing.EndAllAsync(limit);
+        await writing;
+        await _logs.DeliverAllAsync(limit);
+        return left;
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask DisposeAsync()
+    {
+        using var limit = new CancellationTokenSource(_closed ? CutTimeout : StopTimeout);
+        await _app.StopAsync(limit.Token);
+        await _app.DisposeAsync();
+        await _logs.DisposeAsync();
+        _keyring?.Dispose();
+        _metrics.Dispose();
+    }
+
+    private static void Configure(KestrelServerOptions kestrel, S3EndpointOptions options, IdleConnections idle, PoliteClosing closing)
+    {
+        kestrel.AddServerHeader = false;
+        kestrel.AllowSynchronousIO = false;
+
+        // Signatures cover the raw bytes of headers, so read each byte as one character.
+        kestrel.RequestHeaderEncodingSelector = _ => Encoding.Latin1;
+        kestrel.ResponseHeaderEncodingSelector = _ => Encoding.Latin1;
+        SetLimits(kestrel.Limits, options.Limits);
+        kestrel.ConfigureEndpointDefaults(listen => listen
+            .Use(next => connection => closing.HoldAsync(connection, next))
+            .Use(next => connection => idle.HoldAsync(connection, next)));
+        kestrel.Listen(options.Endpoint, listen =>
+        {
+            listen.Protocols = HttpProtocols.Http1AndHttp2;
+            UseHttps(listen, options);
+        });
+        if (options.Console is { } console)
+        {
+            kestrel.Listen(console, listen =>
+            {
+                listen.Protocols = HttpProtocols.Http1AndHttp2;
+                UseHttps(listen, options);
+                listen.Use(ConsoleDoor.Mark);
+            });
+        }
+
+        if (options.Plain is { } plain)
+            kestrel.Listen(plain, listen => listen.Protocols = HttpProtocols.Http1);
+    }
+
+    private static void UseHttps(ListenOptions listen, S3EndpointOptions options)
+    {
+        SslStreamCertificateContext first = SslStreamCertificateContext.Create(options.Certificate, additionalCertificates: null, offline: true);
+        listen.UseHttps(new TlsHandshakeCallbackOptions
+        {
+            HandshakeTimeout = options.Limits.Handshake,
+            OnConnection = _ => ValueTask.FromResult(new SslServerAuthenticationOptions { ServerCertificateContext = options.CurrentCertificate?.Invoke() ?? first }),
+        });
+    }
+
+    private static void SetLimits(KestrelServerLimits kestrel, S3Limits limits)
+    {
+        kestrel.MaxConcurrentConnections = limits.ConnectionsMax;
+        kestrel.MaxConcurrentUpgradedConnections = 0;
+        kestrel.RequestHeadersTimeout = limits.Headers;
+        kestrel.KeepAliveTimeout = limits.Idle;
+        kestrel.MinRequestBodyDataRate = new MinDataRate(limits.BodyBytesPerSecondMin, limits.RateGrace);
+        kestrel.MinResponseDataRate = new MinDataRate(limits.AnswerBytesPerSecondMin, limits.RateGrace);
+        kestrel.MaxRequestLineSize = S3Limits.RequestLineBytesMax;
+        kestrel.MaxRequestHeadersTotalSize = S3Limits.HeaderBytesReadMax;
+        kestrel.MaxRequestHeaderCount = S3Limits.HeadersReadMax;
+        kestrel.MaxRequestBufferSize = S3Limits.BodyBufferBytes;
+        kestrel.MaxResponseBufferSize = S3Limits.AnswerBufferBytes;
+
+        // An upload may have 5 GiB, so each operation limits its own body.
+        kestrel.MaxRequestBodySize = null;
+        kestrel.Http2.MaxStreamsPerConnection = limits.StreamsPerConnectionMax;
+        kestrel.Http2.MaxRequestHeaderFieldSize = S3Limits.RequestLineBytesMax;
+        kestrel.Http2.MaxFrameSize = S3Limits.FrameBytesMax;
+        kestrel.Http2.InitialConnectionWindowSize = S3Limits.ConnectionWindowBytes;
+        kestrel.Http2.InitialStreamWindowSize = S3Limits.StreamWindowBytes;
+        kestrel.Http2.KeepAlivePingDelay = limits.Idle;
+        kestrel.Http2.KeepAlivePingTimeout = limits.Headers;
+    }
+}

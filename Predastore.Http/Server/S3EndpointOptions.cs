@@ -1,0 +1,92 @@
+using System.Net;
+using System.Net.Security;
+using System.Security.Cryptography.X509Certificates;
+using Microsoft.Extensions.Logging;
+using Predastore.Actors.Hosting;
+using Predastore.Actors.Objects;
+using Predastore.Actors.Tracing;
+using Predastore.Http.Admin;
+using Predastore.Http.Auth;
+using Predastore.Http.Console;
+using Predastore.Http.Identity.Vault;
+using Predastore.Http.Logs;
+using Predastore.Http.Requests;
+using Predastore.Shards.Metrics;
+
+namespace Predastore.Http.Server;
+
+/// <summary>What an S3 door is made from.</summary>
+public sealed record S3EndpointOptions
+{
+    /// <summary>Where HTTPS listens.</summary>
+    public required IPEndPoint Endpoint { get; init; }
+
+    /// <summary>Where plain HTTP listens; null for nowhere.</summary>
+    public IPEndPoint? Plain { get; init; }
+
+    /// <summary>Certificate of HTTPS, with its key.</summary>
+    public required X509Certificate2 Certificate { get; init; }
+
+    /// <summary>The cluster's region.</summary>
+    public required string Region { get; init; }
+
+    /// <summary>True to refuse requests that are signed for another region.</summary>
+    public bool StrictRegion { get; init; }
+
+    /// <summary>True to accept encryption keys of clients also over plain HTTP.</summary>
+    public bool AllowsKeysOverHttp { get; init; }
+
+    /// <summary>The proxies whose <c>X-Forwarded-For</c> and <c>X-Forwarded-Proto</c> count.</summary>
+    public IReadOnlyList<IPNetwork> TrustedProxies { get; init; } = [];
+
+    /// <summary>The certificate for a handshake that begins now, where it may change; <see cref="Certificate"/> is used without it.</summary>
+    public Func<SslStreamCertificateContext>? CurrentCertificate { get; init; }
+
+    /// <summary>Where the web console listens; null for none.</summary>
+    public IPEndPoint? Console { get; init; }
+
+    /// <summary>Keeps the last requests for the web console.</summary>
+    public LiveTraffic Traffic { get; init; } = new(TimeProvider.System);
+
+    /// <summary>Domains under which <c>bucket.domain</c> names a bucket, longest first.</summary>
+    public IReadOnlyList<string> Domains { get; init; } = [];
+
+    /// <summary>Domains under which <c>bucket.domain</c> is the website of a bucket, longest first.</summary>
+    public IReadOnlyList<string> WebsiteDomains { get; init; } = [];
+
+    public required IAccounts Accounts { get; init; }
+
+    public required IObjectStore Store { get; init; }
+
+    public required INodeHealth Health { get; init; }
+
+    /// <summary>What <c>/_/admin/</c> serves.</summary>
+    public AdminActions Admin { get; init; } = AdminActions.None;
+
+    public required ILoggerFactory Loggers { get; init; }
+
+    public S3Limits Limits { get; init; } = new();
+
+    public TimeProvider Time { get; init; } = TimeProvider.System;
+
+    /// <summary>Gets a line for each request; null for none. Stays the caller's.</summary>
+    public AccessLog? AccessLog { get; init; }
+
+    /// <summary>Gets changes, deletions and denials; null for no audit log.</summary>
+    public AuditLog? AuditLog { get; init; }
+
+    /// <summary>Traces requests while somebody wants that; null for never.</summary>
+    public Tracer? Tracer { get; init; }
+
+    /// <summary>Has keys for SSE-KMS besides the cluster's own; null for none.</summary>
+    public VaultSettings? Vault { get; init; }
+
+    /// <summary>Age at which lines of access logs of buckets are written to their target buckets.</summary>
+    public TimeSpan LogsDeliverAfter { get; init; } = TimeSpan.FromMinutes(5);
+
+    /// <summary>Runs the background work; null where no node shows its faults.</summary>
+    public BackgroundJobs? Jobs { get; init; }
+
+    /// <summary>Makes the door's meter.</summary>
+    public NodeMeters Meters { get; init; } = new();
+}

@@ -1,0 +1,116 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Net;
+using System.Net.Sockets;
+using System.Security.Authentication;
+using Microsoft.AspNetCore.Connections.Features;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Primitives;
+using Predastore.Http.Protocol;
+
+namespace Predastore.Http.Server;
+
+/// <summary>
+/// Gives a request of a trusted proxy the address and scheme of its client, before anything reads them. The web server
+/// sets both anew for each request of a connection.
+/// </summary>
+/// <remarks>
+/// ASP.NET's own middleware keeps the proxy's address when a header is garbled, and it changes headers that may be signed.
+/// </remarks>
+public sealed class TrustedProxies(IReadOnlyList<IPNetwork> ranges)
+{
+    private const string For = "X-Forwarded-For";
+    private const string Proto = "X-Forwarded-Proto";
+
+    /// <summary>Reads an address in its usual form only: the system also takes "10" and "010.1" for IPv4 addresses.</summary>
+    public static bool TryParseAddress(string text, [NotNullWhen(true)] out IPAddress? address)
+        => IPAddress.TryParse(text, out address)
+            && (address.AddressFamily == AddressFamily.InterNetwork
+                ? address.ToString() == text
+                : !text.AsSpan().ContainsAny('[', '%'));
+
+    /// <summary>Serves requests as those of their clients.</summary>
+    public RequestDelegate Before(RequestDelegate serve)
+        => ranges.Count == 0 ? serve : http => Apply(http) is { } garbled ? RefuseAsync(http, garbled) : serve(http);
+
+    /// <returns>The name of a header that cannot be read; null if all is well.</returns>
+    private string? Apply(HttpContext http)
+    {
+        if (http.Connection.RemoteIpAddress is not { } client || !IsTrusted(client))
+            return null;
+
+        // Each proxy appends its peer. What stands left of the first address that is not trusted may be made up.
+        string[] hops = ValuesOf(http.Request.Headers[For]), schemes = ValuesOf(http.Request.Headers[Proto]);
+        int proxies = 0;
+        while (proxies < hops.Length && IsTrusted(client))
+        {
+            if (!TryParseHop(hops[^++proxies], out IPAddress? hop))
+                return For;
+            client = hop;
+        }
+
+        // Proxies set this header or append to it. So any of the last values may be that of the client's connection.
+        schemes = [.. schemes.TakeLast(Math.Max(1, proxies)).Select(scheme => scheme.ToLowerInvariant())];
+        if (!schemes.All(scheme => scheme is "http" or "https"))
+            return Proto;
+        if (schemes.Length > 0)
+            http.Request.Scheme = schemes.Contains("http") ? "http" : "https";
+        if (hops.Length + schemes.Length > 0)
+            http.Features.Set<ITlsHandshakeFeature>(UnknownTls.Instance);
+        http.Connection.RemoteIpAddress = client;
+        return null;
+    }
+
+    private bool IsTrusted(IPAddress address)
+    {
+        IPAddress plain = address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address;
+        return ranges.Any(range => range.Contains(plain));
+    }
+
+    private static string[] ValuesOf(StringValues lines)
+        => lines.Count == 0 ? [] : string.Join<string?>(',', lines).Split(',', StringSplitOptions.TrimEntries);
+
+    // Some proxies add the client's port: 192.0.2.1:4711, [2001:db8::1]:4711.
+    private static bool TryParseHop(string text, [NotNullWhen(true)] out IPAddress? address)
+    {
+        if (TryParseAddress(text, out address))
+            return true;
+        return IPEndPoint.TryParse(text, out _) && text.Split(text.StartsWith('[') ? ']' : ':') is [string host, _]
+            && TryParseAddress(host.TrimStart('['), out address);
+    }
+
+    // Served as the proxy's own, the request would pass every policy that trusts the proxy's network.
+    private static async Task RefuseAsync(HttpContext http, string header)
+    {
+        S3Exception refusal = S3Error.InvalidRequest.Because(
+            $"The header {header} of a trusted proxy cannot be read. The proxy must send the IP address of its client in {For}, "
+            + $"and http or https in {Proto}.");
+        http.Response.StatusCode = refusal.Error.Status;
+        if (HttpMethods.IsHead(http.Request.Method))
+            return;
+        http.Response.ContentType = ErrorDocument.ContentType;
+        ErrorDocument.Write(new S3XmlWriter(http.Response.BodyWriter), refusal, http.Request.Path.ToUriComponent(), "", "");
+        await http.Response.BodyWriter.FlushAsync(http.RequestAborted);
+    }
+
+    /// <summary>The version and cipher of the proxy's connection say nothing of the client's.</summary>
+    private sealed class UnknownTls : ITlsHandshakeFeature
+    {
+        public static readonly UnknownTls Instance = new();
+
+        public SslProtocols Protocol => SslProtocols.None;
+
+#pragma warning disable SYSLIB0058 // The interface still demands these members.
+        public CipherAlgorithmType CipherAlgorithm => default;
+
+        public HashAlgorithmType HashAlgorithm => default;
+
+        public ExchangeAlgorithmType KeyExchangeAlgorithm => default;
+#pragma warning restore SYSLIB0058
+
+        public int CipherStrength => 0;
+
+        public int HashStrength => 0;
+
+        public int KeyExchangeStrength => 0;
+    }
+}

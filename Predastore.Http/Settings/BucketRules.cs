@@ -1,0 +1,156 @@
+using Google.Protobuf;
+using Predastore.Actors.Lifecycle;
+using Predastore.Actors.Metadata;
+using Predastore.Http.Policies;
+using Predastore.Http.Protocol;
+
+namespace Predastore.Http.Settings;
+
+/// <summary>Whose the objects of a bucket are.</summary>
+public enum ObjectOwnership
+{
+    /// <summary>Nobody has said: objects are their writer's, and the bucket's owner has every right on them as well.</summary>
+    None,
+
+    /// <summary>Everything is the bucket owner's, and access control lists count for nothing.</summary>
+    BucketOwnerEnforced,
+
+    /// <summary>Objects are their writer's, except those that he gives to the bucket's owner.</summary>
+    BucketOwnerPreferred,
+
+    /// <summary>Objects are their writer's.</summary>
+    ObjectWriter,
+}
+
+/// <summary>Which public access a bucket's owner rules out.</summary>
+public readonly record struct PublicAccess(bool BlocksAcls, bool IgnoresAcls, bool BlocksPolicy, bool RestrictsBuckets)
+{
+    /// <summary>All of it.</summary>
+    public static readonly PublicAccess Blocked = new(true, true, true, true);
+
+    /// <summary>What either of both rules out.</summary>
+    public PublicAccess Or(PublicAccess other) => new(
+        BlocksAcls || other.BlocksAcls, IgnoresAcls || other.IgnoresAcls, BlocksPolicy || other.BlocksPolicy, RestrictsBuckets || other.RestrictsBuckets);
+}
+
+/// <summary>Everything that a bucket's documents say about access, ready to decide.</summary>
+public sealed class BucketRules
+{
+    /// <summary>Name of the document that holds the bucket's policy.</summary>
+    public const string PolicyDocument = "policy";
+
+    /// <summary>Name of the document that is there if the policy may lock out the owner himself. Its content says nothing.</summary>
+    public const string LockOutDocument = "policyLocksOutRoot";
+
+    /// <summary>Name of the document that holds the ids of users and roles in the policy.</summary>
+    public const string PrincipalsDocument = "policyPrincipals";
+
+    /// <summary>Name of the document that holds the public access block.</summary>
+    public const string PublicAccessDocument = "publicAccessBlock";
+
+    /// <summary>Name of the document that holds the ownership controls.</summary>
+    public const string OwnershipDocument = "ownershipControls";
+
+    /// <summary>Name of the document that holds the CORS settings.</summary>
+    public const string CorsSettings = "cors";
+
+    /// <summary>Name of the document that holds the settings of the website.</summary>
+    public const string WebsiteSettings = "website";
+
+    /// <summary>Name of the document that says where the access log goes.</summary>
+    public const string LoggingSettings = "logging";
+
+    /// <summary>Name of the document that holds the encryption settings.</summary>
+    public const string EncryptionSettings = "encryption";
+
+    /// <summary>Of a bucket without documents.</summary>
+    public static readonly BucketRules None = new();
+
+    private PublicAccess _publicAccess;
+
+    private BucketRules()
+    {
+    }
+
+    /// <summary>The bucket's policy; null for none.</summary>
+    public Policy? Policy { get; private init; }
+
+    /// <summary>See <see cref="AccessTarget.LocksOutRoot"/>.</summary>
+    public bool LocksOutRoot { get; private init; }
+
+    /// <summary>Which public access the bucket or its account rules out.</summary>
+    public PublicAccess PublicAccess
+    {
+        get => _publicAccess;
+        private init => _publicAccess = value;
+    }
+
+    public ObjectOwnership Ownership { get; private init; }
+
+    /// <summary>When objects expire; null if they never do.</summary>
+    public LifecycleRules? Lifecycle { get; private init; }
+
+    /// <summary>How new objects are encrypted; null if the bucket has no such settings.</summary>
+    public DefaultEncryption? Encryption { get; private init; }
+
+    /// <summary>Which pages of other origins may read answers; none if the bucket has no CORS settings.</summary>
+    public IReadOnlyList<CorsRule> Cors { get; private init; } = [];
+
+    /// <summary>How the bucket is served as a website; null if it is none.</summary>
+    internal Website? Website { get; private init; }
+
+    /// <summary>How much all requests to the bucket may use together; null for no limit.</summary>
+    public RequestLimits? Limits { get; private init; }
+
+    /// <summary>Where the access log of the bucket goes; null if it has none.</summary>
+    internal LogTarget? Logging { get; private init; }
+
+    /// <summary>True if access control lists count for nothing.</summary>
+    public bool HasNoLists => Ownership == ObjectOwnership.BucketOwnerEnforced;
+
+    /// <summary>Reads the documents of a bucket. One that this program cannot read shuts out everybody, except that the owner can mend it.</summary>
+    public static BucketRules Read(BucketRow bucket)
+    {
+        PolicyDocument? policy = bucket.Documents.TryGetValue(PolicyDocument, out ByteString? text) ? PolicyTexts.Read(text.Span, PolicyKind.Bucket) : null;
+        return new BucketRules
+        {
+            Policy = policy is null ? null : Policy.Compile(policy, $"the policy of {bucket.Name}", bucket.Owner, PolicyPrincipals.ToMap(
+                bucket.Documents.TryGetValue(PrincipalsDocument, out ByteString? ids) ? PrincipalIds.Parser.ParseFrom(ids) : null)),
+            Lifecycle = LifecycleOf.Rules(bucket),
+            Encryption = Read(bucket, EncryptionSettings, DefaultEncryption.Read, new DefaultEncryption(null, false, BlocksCustomerKeys: true)),
+            LocksOutRoot = bucket.Documents.ContainsKey(LockOutDocument),
+            PublicAccess = Read(bucket, PublicAccessDocument, RightsDocuments.ReadPublicAccess, PublicAccess.Blocked),
+            Ownership = Read(bucket, OwnershipDocument, RightsDocuments.ReadOwnership, ObjectOwnership.BucketOwnerEnforced),
+            Limits = LimitsOf.Find(bucket.Documents),
+            Logging = Read<LogTarget?>(bucket, LoggingSettings, LogTarget.Read, null),
+            Website = Read<Website?>(bucket, WebsiteSettings, WebsiteDocument.Read, null),
+            Cors = Read<IReadOnlyList<CorsRule>>(bucket, CorsSettings, CorsDocument.Read, []) ?? [],
+        };
+    }
+
+    /// <summary>These rules where more public access is ruled out.</summary>
+    public BucketRules With(PublicAccess blocked)
+    {
+        var rules = (BucketRules)MemberwiseClone();
+        rules._publicAccess = PublicAccess.Or(blocked);
+        return rules;
+    }
+
+    /// <summary>Account that owns an object of the bucket. What nobody uploaded is the bucket owner's.</summary>
+    public string OwnerOf(BucketRow bucket, VersionRow version)
+        => HasNoLists || version.Owner.Length == 0 ? bucket.Owner : version.Owner;
+
+    private static T? Read<T>(BucketRow bucket, string name, Func<byte[], T> read, T strictest)
+    {
+        if (!bucket.Documents.TryGetValue(name, out ByteString? document))
+            return default;
+        try
+        {
+            return read(document.ToByteArray());
+        }
+        catch (S3Exception)
+        {
+            return strictest;
+        }
+    }
+}
