@@ -17,7 +17,7 @@ internal sealed class RestoredDisk : IDisposable
     public RestoredDisk(IDisk disk, IOrderedKvFactory databases, string folder, ClusterRow cluster, StorageRow storage)
     {
         // At feature level 1 the restored rows still name the lost disk; see ReplicaSeed.
-        Guid uuid = cluster.FeatureLevel >= 2 ? Guid.NewGuid() : new Guid(storage.DiskUuid.Span, bigEndian: true);
+        Guid uuid = cluster.FeatureLevel >= Feature.RestoredDisks ? Guid.NewGuid() : new Guid(storage.DiskUuid.Span, bigEndian: true);
         (_disk, _folder) = (disk, folder);
         _identity = new DiskIdentity(new Guid(cluster.ClusterId.Span, bigEndian: true), IdentityKind.Storage, storage.Id, uuid, Incarnation: 0, Boots: 1);
         disk.CreateDurableDirectory(folder);

@@ -27,7 +27,7 @@ public sealed class Proposer(IMetadata metadata, SessionHolder sessions, TimePro
         // A command without a level throws here, before it takes a write id that nobody would decide.
         command.FeatureLevel = CommandLevel.Of(command);
         WriteSession session = sessions.Require();
-        return RunAsync(command, session, session.Allocate(), cancel);
+        return AwaitOutcomeAsync(command, session, session.Allocate(), cancel);
     }
 
     /// <summary>
@@ -36,10 +36,22 @@ public sealed class Proposer(IMetadata metadata, SessionHolder sessions, TimePro
     /// <exception cref="StoreException">
     /// <see cref="StoreFailure.Unknown"/>: no definite answer in time. The caller must not undo what the command names.
     /// </exception>
-    public async Task<CommandResult> RunAsync(Command command, WriteSession session, ulong writeId, CancellationToken cancel)
+    public Task<CommandResult> RunAsync(Command command, WriteSession session, ulong writeId, CancellationToken cancel)
+    {
+        command.FeatureLevel = CommandLevel.Of(command);
+        return AwaitOutcomeAsync(command, session, writeId, cancel);
+    }
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        _stopping.Cancel();
+        _stopping.Dispose();
+    }
+
+    private async Task<CommandResult> AwaitOutcomeAsync(Command command, WriteSession session, ulong writeId, CancellationToken cancel)
     {
         command.WriteId = writeId;
-        command.FeatureLevel = CommandLevel.Of(command);
         command.TimeMs = time.GetUtcNow().ToUnixTimeMilliseconds();
         using Phase? phase = RequestTrace.Begin("commit");
         Task<CommandResult> outcome = PursueAsync(command, session);
@@ -52,13 +64,6 @@ public sealed class Proposer(IMetadata metadata, SessionHolder sessions, TimePro
             _ = outcome.ContinueWith(static task => _ = task.Exception, TaskScheduler.Default);
             throw new StoreException(StoreFailure.Unknown, "The metadata group did not confirm the write in time. It may still take effect.", error);
         }
-    }
-
-    /// <inheritdoc/>
-    public void Dispose()
-    {
-        _stopping.Cancel();
-        _stopping.Dispose();
     }
 
     private async Task<CommandResult> PursueAsync(Command command, WriteSession session)

@@ -47,7 +47,7 @@ internal sealed class SilentSessions(
         CommandResult result = await metadata.ProposeAsync(
             new Command
             {
-                FeatureLevel = 1,
+                FeatureLevel = FeatureLevels.Min,
                 CloseSession = new CloseSession { Session = session.Id, ExpectedRenewals = session.Renewals },
             },
             RequestTimeout,

@@ -16,37 +16,52 @@ public static class CommandLevel
         Op.InitCluster or Op.SetRing or Op.RegisterStorage or Op.RegisterReplica or Op.RemoveStorage => 1,
         Op.OpenSession or Op.ReportSession or Op.CloseSession or Op.DeleteBucket or Op.AbortUpload => 1,
         Op.PlaceShards or Op.ReplaceData or Op.QueueHeal or Op.CollectGarbage or Op.ExpandGarbage or Op.HealedPartition => 1,
-        Op.UseMasterKey or Op.WrapAnew or Op.RetireMasterKeys or Op.CountUsage or Op.SetAccountQuota => 2,
-        Op.PutTarget or Op.RemoveTarget or Op.SettleEvents or Op.MoveOutbox => 2,
+        Op.UseMasterKey or Op.WrapAnew or Op.RetireMasterKeys => Feature.MasterKeys,
+        Op.CountUsage or Op.SetAccountQuota => Feature.Quotas,
+        Op.PutTarget or Op.RemoveTarget or Op.SettleEvents or Op.MoveOutbox => Feature.Events,
         Op.RaiseLevel => command.RaiseLevel.Level,
         Op.CreateBucket => Of(command.CreateBucket),
         Op.UpdateBucket => Of(command.UpdateBucket),
         Op.PutVersion => Of(command.PutVersion),
-        Op.DeleteVersions => From(2, command.DeleteVersions is not { Origin: null, DecidedOn: null }),
-        Op.UpdateVersion => From(2, command.UpdateVersion is not { Origin: null, HasStorageClass: false }),
+        Op.DeleteVersions => Of(command.DeleteVersions),
+        Op.UpdateVersion => Of(command.UpdateVersion),
         Op.CreateUpload => Of(command.CreateUpload.Upload),
-        Op.PutPart => Highest(From(2, command.PutPart.Part is { InnerSalt.IsEmpty: false }), Of(command.PutPart.Part?.Checksum)),
+        Op.PutPart => Of(command.PutPart.Part),
         Op.CompleteUpload => Of(command.CompleteUpload),
-        Op.ChangeIdentities => Highest([2, .. command.ChangeIdentities.Puts.Select(Of)]),
+        Op.ChangeIdentities => Highest([Feature.Identities, .. command.ChangeIdentities.Puts.Select(Of)]),
         _ => throw new ArgumentException($"The command {command.OpCase} has no feature level: add it to {nameof(CommandLevel)}."),
     });
 
-    private static uint Of(CreateBucket create)
-        => Highest([From(2, create.Tags.Count > 0), .. create.Documents.Keys.Select(DocumentLevels.OfBucket)]);
+    private static uint Of(CreateBucket create) => Highest(
+    [
+        From(Feature.CreateWithSettings, create.Tags.Count > 0),
+        .. create.Documents.Keys.Select(DocumentLevels.OfBucket),
+    ]);
 
     private static uint Of(UpdateBucket update) => Highest(
     [
-        From(2, update is not { Quota: null, Notifications: null, TestOrigin: null }),
+        From(Feature.Quotas, update.Quota is not null),
+        From(Feature.Events, update is not { Notifications: null, TestOrigin: null }),
         From(Feature.BucketGeneration, update.HasIfGeneration),
         From(Feature.MinioEvents, update.Notifications?.Rules.Any(rule => rule.MinioForm) == true),
         .. update.PutDocuments.Keys.Select(DocumentLevels.OfBucket),
     ]);
 
-    private static uint Of(PutVersion put) => Highest(From(2, put is not { Origin: null, DecidedOn: null }), Of(put.Version));
+    private static uint Of(PutVersion put) => Highest(
+        From(Feature.Events, put.Origin is not null), From(Feature.QuickWrites, put.DecidedOn is not null), Of(put.Version));
+
+    private static uint Of(DeleteVersions delete)
+        => Highest(From(Feature.Events, delete.Origin is not null), From(Feature.QuickWrites, delete.DecidedOn is not null));
+
+    private static uint Of(UpdateVersion update)
+        => Highest(From(Feature.Events, update.Origin is not null), From(Feature.Lifecycle, update.HasStorageClass));
+
+    private static uint Of(PartRow? part)
+        => Highest(From(Feature.InnerSeals, part is { InnerSalt.IsEmpty: false }), Of(part?.Checksum));
 
     private static uint Of(CompleteUpload complete) => Highest(
     [
-        From(2, complete.Origin is not null),
+        From(Feature.Events, complete.Origin is not null),
         Of(complete.ExpectedChecksum),
         .. complete.Parts.Select(part => Of(part.Checksum)),
     ]);
@@ -60,16 +75,17 @@ public static class CommandLevel
     ]);
 
     private static uint Of(UploadRow? upload) => upload is null ? 1 : Highest(
-        From(2, upload.InnerSeal is not null),
+        From(Feature.InnerSeals, upload.InnerSeal is not null),
         From(Feature.UploadHeaders, upload.FirstHeaders is not null),
         Of(upload.ChecksumAlgorithm),
         Of(upload.Completed));
 
-    private static uint Of(VersionRow? version) => Highest(From(2, version?.InnerSeal is not null), Of(version?.Checksum));
+    private static uint Of(VersionRow? version)
+        => Highest(From(Feature.InnerSeals, version?.InnerSeal is not null), Of(version?.Checksum));
 
     private static uint Of(Checksum? checksum) => checksum is null ? 1 : Of(checksum.Algorithm);
 
-    private static uint Of(ChecksumAlgorithm algorithm) => From(2, algorithm > ChecksumAlgorithm.ChecksumSha256);
+    private static uint Of(ChecksumAlgorithm algorithm) => From(Feature.AllChecksums, algorithm > ChecksumAlgorithm.ChecksumSha256);
 
     private static uint From(uint level, bool isUsed) => isUsed ? level : 1;
 

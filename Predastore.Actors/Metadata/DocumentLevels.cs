@@ -11,26 +11,26 @@ public static class DocumentLevels
     /// <summary>Documents of buckets, by name.</summary>
     public static FrozenDictionary<string, uint> Buckets { get; } = new Dictionary<string, uint>
     {
-        ["cors"] = 2,
-        ["encryption"] = 2,
-        ["lifecycle"] = 2,
-        ["lifecycleRules"] = 2,
-        ["logging"] = 2,
+        ["cors"] = Feature.BucketSettings,
+        ["encryption"] = Feature.BucketSettings,
+        ["lifecycle"] = Feature.Lifecycle,
+        ["lifecycleRules"] = Feature.Lifecycle,
+        ["logging"] = Feature.BucketSettings,
         ["mfaDeleteOff"] = Feature.MfaDeleteOff,
-        ["ownershipControls"] = 2,
-        ["policy"] = 2,
-        ["policyLocksOutRoot"] = 2,
-        ["policyPrincipals"] = 2,
-        ["publicAccessBlock"] = 2,
-        ["requestLimits"] = 2,
-        ["website"] = 2,
+        ["ownershipControls"] = Feature.BucketSettings,
+        ["policy"] = Feature.BucketSettings,
+        ["policyLocksOutRoot"] = Feature.BucketSettings,
+        ["policyPrincipals"] = Feature.BucketSettings,
+        ["publicAccessBlock"] = Feature.BucketSettings,
+        ["requestLimits"] = Feature.BucketSettings,
+        ["website"] = Feature.BucketSettings,
     }.ToFrozenDictionary();
 
     /// <summary>Documents of users and of the settings of accounts, by name.</summary>
     public static FrozenDictionary<string, uint> Identities { get; } = new Dictionary<string, uint>
     {
-        ["publicAccessBlock"] = 2,
-        ["requestLimits"] = 2,
+        ["publicAccessBlock"] = Feature.Identities,
+        ["requestLimits"] = Feature.Identities,
     }.ToFrozenDictionary();
 
     /// <exception cref="ArgumentException">The name has no level yet.</exception>

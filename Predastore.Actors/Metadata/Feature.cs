@@ -5,11 +5,64 @@ namespace Predastore.Actors.Metadata;
 /// </summary>
 public static class Feature
 {
-    /// <summary>A disk that was replaced is taken back when it returns to its node.</summary>
-    public const uint DiskReturns = 3;
+    /// <summary>Users, groups, roles, their keys and their policies.</summary>
+    public const uint Identities = 2;
 
     /// <summary>A row of the audit in any command.</summary>
     public const uint Audit = 2;
+
+    /// <summary>
+    /// The documents of a bucket: policy, CORS, website, logging, encryption, limits and public access.
+    /// </summary>
+    public const uint BucketSettings = 2;
+
+    /// <summary>Tags and documents in the command that makes a bucket.</summary>
+    public const uint CreateWithSettings = 2;
+
+    /// <summary>Lifecycle rules of buckets, and the change of a storage class that they make.</summary>
+    public const uint Lifecycle = 2;
+
+    /// <summary>Quotas, and the count of what buckets and accounts use.</summary>
+    public const uint Quotas = 2;
+
+    /// <summary>Notifications, their targets and their outboxes.</summary>
+    public const uint Events = 2;
+
+    /// <summary>More than one master key.</summary>
+    public const uint MasterKeys = 2;
+
+    /// <summary>Objects that are sealed with a client's key or a named key.</summary>
+    public const uint InnerSeals = 2;
+
+    /// <summary>Checksums beyond CRC32, CRC32C, CRC64NVME, SHA-1 and SHA-256.</summary>
+    public const uint AllChecksums = 2;
+
+    /// <summary>Any CRC on the parts of an upload that names no algorithm.</summary>
+    public const uint AnyPartCrc = 2;
+
+    /// <summary>Ids of uploads that sort by the time at which the uploads began.</summary>
+    public const uint OrderedUploads = 2;
+
+    /// <summary>A write that is decided on a cached row of its bucket, and holds only if that row is still current.</summary>
+    public const uint QuickWrites = 2;
+
+    /// <summary>Background jobs that run on the leader of the metadata group.</summary>
+    public const uint LeaderJobs = 2;
+
+    /// <summary>The replicas refuse a node whose program cannot serve the level in force.</summary>
+    public const uint ProgramChecks = 2;
+
+    /// <summary>Restored metadata that notes the restore and accepts new disks.</summary>
+    public const uint RestoredDisks = 2;
+
+    /// <summary>Questions to other nodes about traces.</summary>
+    public const uint Traces = 2;
+
+    /// <summary>Questions to other nodes about what their gates serve.</summary>
+    public const uint Traffic = 2;
+
+    /// <summary>A disk that was replaced is taken back when it returns to its node.</summary>
+    public const uint DiskReturns = 3;
 
     /// <summary>Rows of the audit that are kept apart by their <see cref="AuditKind"/>.</summary>
     public const uint AuditKinds = 3;

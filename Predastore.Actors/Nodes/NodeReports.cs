@@ -8,8 +8,6 @@ namespace Predastore.Actors.Nodes;
 /// <summary>How the cluster looks from here: what its rows and its nodes say. Thread-safe.</summary>
 public sealed class NodeReports
 {
-    private const uint TrafficFromLevel = 2;
-
     private readonly NodePeers _peers;
     private readonly ObjectLayer _objects;
     private readonly NodeAddresses _addresses;
@@ -59,7 +57,7 @@ public sealed class NodeReports
     public void ServeTraffic(Func<TrafficReport> report) => _peers.Serve(QuestionKinds.Traffic, () => report().ToByteArray());
 
     /// <summary>What another node's gate serves; null if it does not answer within two seconds, or may be too old for the question.</summary>
-    public Task<TrafficReport?> TrafficOfAsync(uint node, CancellationToken cancel) => _objects.Store.FeatureLevel >= TrafficFromLevel
+    public Task<TrafficReport?> TrafficOfAsync(uint node, CancellationToken cancel) => _objects.Store.FeatureLevel >= Feature.Traffic
         ? _peers.AskAsync(node, QuestionKinds.Traffic, [], TrafficReport.Parser, cancel)
         : Task.FromResult<TrafficReport?>(null);
 }

@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using Predastore.Actors.Metadata;
 using Predastore.Actors.Tracing;
 
 namespace Predastore.Actors.Nodes;
@@ -6,7 +7,6 @@ namespace Predastore.Actors.Nodes;
 /// <summary>Traces of requests, across nodes. Thread-safe.</summary>
 public sealed class NodeTraces
 {
-    private const uint TracesLevel = 2;
     private const int QuestionBytesMax = 16 << 10;
 
     private readonly NodePeers _peers;
@@ -29,7 +29,7 @@ public sealed class NodeTraces
     {
         uint[] nodes = [.. _peers.All.Order()];
         WatchAnswer?[] answers = await Task.WhenAll(nodes.Select(async node => node == _peers.Self ? Watch(question)
-            : _level() < TracesLevel ? null
+            : _level() < Feature.Traces ? null
             : await _peers.AskAsync(node, QuestionKinds.Watch, question.ToByteArray(), WatchAnswer.Parser, cancel).ConfigureAwait(false))).ConfigureAwait(false);
         var all = new WatchAnswer();
         foreach (WatchAnswer answer in answers.OfType<WatchAnswer>())
@@ -54,7 +54,7 @@ public sealed class NodeTraces
     {
         if (_isLocal(storageId))
             return Tracer.Disks.Answer(_peers.Self, question);
-        return _level() >= TracesLevel && _peers.Topology.TryNodeOf(storageId, out uint node)
+        return _level() >= Feature.Traces && _peers.Topology.TryNodeOf(storageId, out uint node)
             ? await _peers.AskAsync(node, QuestionKinds.DiskTrace, question.ToByteArray(), DiskAnswer.Parser, CancellationToken.None).ConfigureAwait(false)
             : null;
     }

@@ -22,7 +22,7 @@ internal sealed class ReplicaRows(IRaftGroup group, MetadataMachine machine, IMe
     {
         try
         {
-            return group.Status is { Role: RaftRole.Leader, Readable: true } && machine.ClusterFeatureLevel >= 2 ? machine.Answer(query) : null;
+            return group.Status is { Role: RaftRole.Leader, Readable: true } && machine.ClusterFeatureLevel >= Feature.LeaderJobs ? machine.Answer(query) : null;
         }
         catch (Exception error) when (error is KvException or InvalidOperationException)
         {

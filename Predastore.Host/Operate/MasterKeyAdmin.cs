@@ -24,7 +24,7 @@ internal sealed class MasterKeyAdmin(ClusterNode node) : IMasterKeyAdmin
         if (!ulong.TryParse(key, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out ulong id) || key.Length != 16)
             throw new AdminException(AdminFault.Invalid, $"'{key}' is no id of a master key: it has 16 hex digits, and 's3d admin master-key list' shows it.");
         UpgradeCheck cluster = await node.Levels.CheckUpgradeAsync(cancel);
-        if (cluster.Level < Identities.FromLevel)
+        if (cluster.Level < Feature.MasterKeys)
             throw new AdminException(AdminFault.Refused, $"Older nodes know only one master key. {UpgradeAdmin.Show(cluster).Message}");
         (MasterKeyList keys, HashSet<uint> answering) = await ReadAsync(cancel);
         MasterKeyStatus next = keys.Keys.FirstOrDefault(known => known.Id == MasterKey.NameOf(id))

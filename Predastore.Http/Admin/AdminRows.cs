@@ -4,11 +4,12 @@ using Predastore.Http.Identity;
 namespace Predastore.Http.Admin;
 
 /// <summary>
-/// The metadata, for actions that need feature level 2. Below it every member throws <see cref="AdminException"/>.
+/// The metadata, for actions that need a feature level. Below it every member throws <see cref="AdminException"/>.
 /// </summary>
 /// <param name="identities">Accounts, and the store.</param>
+/// <param name="level">The <see cref="Feature"/> that the actions need.</param>
 /// <param name="feature">What older nodes do not know, in the plural.</param>
-internal sealed class AdminRows(Identities identities, string feature)
+internal sealed class AdminRows(Identities identities, uint level, string feature)
 {
     public Task<QueryResult> QueryAsync(Query query, CancellationToken cancel) => GuardAsync(() => identities.Store.QueryAsync(query, cancel), cancel);
 
@@ -32,7 +33,7 @@ internal sealed class AdminRows(Identities identities, string feature)
 
     private async Task<T> GuardAsync<T>(Func<Task<T>> run, CancellationToken cancel)
     {
-        if (identities.Store.FeatureLevel >= Identities.FromLevel)
+        if (identities.Store.FeatureLevel >= level)
             return await run();
         string advice = identities.Hindrance is { } ask
             ? await ask(cancel)

@@ -95,7 +95,7 @@ internal sealed class IamApi(Identities identities)
     /// <exception cref="IamError">The cluster is being upgraded.</exception>
     public async Task RequireLevelAsync(CancellationToken cancel)
     {
-        if (identities.Store.FeatureLevel >= Identities.FromLevel)
+        if (identities.Store.FeatureLevel >= Feature.Identities)
             return;
         string why = identities.Hindrance is { } ask ? await ask(cancel) : "An administrator finishes the upgrade with 's3d admin upgrade finish'.";
         throw new IamError("NotImplemented", 501, $"The cluster is being upgraded, and its older nodes know no users. {why}");

@@ -24,9 +24,6 @@ namespace Predastore.Http.Identity;
 /// <param name="time">For keys that expire.</param>
 public sealed class Identities(FixedAccounts file, IObjectStore store, MasterKeys masters, TimeProvider time) : IAccounts
 {
-    /// <summary>Feature level from which on there are users.</summary>
-    public const uint FromLevel = 2;
-
     private const int KeysMax = 50_000;
     private const int WaitingMax = 10_000;
     private const int AskedMax = 20;
@@ -88,7 +85,7 @@ public sealed class Identities(FixedAccounts file, IObjectStore store, MasterKey
     /// <exception cref="StoreException">The metadata group does not answer.</exception>
     public async ValueTask<AccessKey?> FindCallerAsync(string? id, string? token, CancellationToken cancel)
     {
-        if (id is null || store.FeatureLevel < FromLevel)
+        if (id is null || store.FeatureLevel < Feature.Identities)
             return null;
         if (token is null && file.FindKey(id) is not null)
             return null;

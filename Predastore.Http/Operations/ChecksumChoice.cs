@@ -7,9 +7,6 @@ namespace Predastore.Http.Operations;
 /// <summary>Which checksum algorithms may be stored, and how those of parts become one of the object.</summary>
 internal static class ChecksumChoice
 {
-    /// <summary>Feature level from which on rows may hold every algorithm; before, older nodes read them too.</summary>
-    private const uint AllFromLevel = 2;
-
     private const ChecksumAlgorithm LastOfLevel1 = ChecksumAlgorithm.ChecksumSha256;
 
     /// <summary>The algorithm of a name in a header.</summary>
@@ -67,5 +64,5 @@ internal static class ChecksumChoice
     };
 
     private static bool IsAllowed(S3Request request, ChecksumAlgorithm algorithm)
-        => algorithm <= LastOfLevel1 || request.Store.FeatureLevel >= AllFromLevel;
+        => algorithm <= LastOfLevel1 || request.Store.FeatureLevel >= Feature.AllChecksums;
 }

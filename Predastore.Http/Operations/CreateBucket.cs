@@ -17,9 +17,6 @@ internal static class CreateBucket
     /// <summary>Where making one's own bucket again is no error, as in AWS.</summary>
     private const string ForgivingRegion = "us-east-1";
 
-    /// <summary>Feature level from which on the command that makes a bucket may hold its tags and documents.</summary>
-    private const uint TagsFromLevel = 2;
-
     public static async Task RunAsync(S3Request request)
     {
         var planned = new BucketRow { Name = request.Bucket, Owner = (await Access.CallerAsync(request)).Id };
@@ -33,7 +30,7 @@ internal static class CreateBucket
             throw new S3Exception(S3Error.InvalidBucketAclWithObjectOwnership);
         (List<Pair> tags, string? location) = Read(request, await request.ReadDocumentAsync(DocumentBytesMax));
         Access.Require(request, planned, written: new Written { BucketTags = tags, Location = location });
-        bool atOnce = request.Store.FeatureLevel >= TagsFromLevel;
+        bool atOnce = request.Store.FeatureLevel >= Feature.CreateWithSettings;
         var create = new Predastore.Actors.Metadata.CreateBucket
         {
             Name = request.Bucket,

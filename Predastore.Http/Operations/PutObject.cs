@@ -38,7 +38,7 @@ internal static class PutObject
         BodyExpectations expected = Expect(request, BytesMax);
         PutVersion put = await PrepareAsync(request, bucket, expected);
         put.DecidedOn = basis;
-        if (expected.Length >= EarlyQuotaBytesMin && request.Store.FeatureLevel >= Identities.FromLevel)
+        if (expected.Length >= EarlyQuotaBytesMin && request.Store.FeatureLevel >= Feature.Quotas)
             await RequireRoomAsync(request, bucket, expected.Length);
         using OpenSeal? seal = await Seals.NewAsync(request, bucket);
         if (beforeBody is not null)

@@ -7,9 +7,6 @@ namespace Predastore.Http.Requests;
 /// <summary>Changes of the documents of a bucket that say who may do what.</summary>
 internal static class BucketRights
 {
-    /// <summary>Lowest feature level at which every node heeds these documents.</summary>
-    private const uint FromLevel = 2;
-
     /// <summary>Throws while a node may be in the cluster that would ignore the document.</summary>
     /// <exception cref="S3Exception">NotImplemented.</exception>
     public static void RequireLevel(S3Request request) => RequireLevel(request, $"would ignore ?{request.Route.Subresource}");
@@ -20,7 +17,7 @@ internal static class BucketRights
     /// <exception cref="S3Exception">NotImplemented.</exception>
     public static void RequireLevel(S3Request request, string fault)
     {
-        if (request.Store.FeatureLevel < FromLevel)
+        if (request.Store.FeatureLevel < Feature.BucketSettings)
         {
             throw S3Error.NotImplemented.Because(
                 $"The cluster is being upgraded, and its older nodes {fault}. Nothing was changed. "

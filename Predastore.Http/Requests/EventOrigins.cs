@@ -13,7 +13,7 @@ internal static class EventOrigins
     /// write is applied, and the event needs its right name.
     /// </summary>
     public static EventOrigin? IfWanted(S3Request request)
-        => request.Row?.Notifications is not null || (CauseOf(request) != EventCause.Plain && request.Store.FeatureLevel >= Identities.FromLevel) ? Of(request) : null;
+        => request.Row?.Notifications is not null || (CauseOf(request) != EventCause.Plain && request.Store.FeatureLevel >= Feature.Events) ? Of(request) : null;
 
     public static EventOrigin Of(S3Request request) => new()
     {

@@ -95,7 +95,7 @@ public sealed class QuickWrites(TimeProvider time)
     }
 
     // Signatures of chunks can be checked only once, and headers for a browser cannot be taken back.
-    private static bool CanStartAgain(S3Request request) => request.Store.FeatureLevel >= Identities.FromLevel
+    private static bool CanStartAgain(S3Request request) => request.Store.FeatureLevel >= Feature.QuickWrites
         && request.Auth.Chunks is null && request.Headers.Origin.Count == 0;
 
     private static void SetBody(HttpContext http, byte[] body)

@@ -29,7 +29,7 @@ internal sealed partial class CommandApplier
         }
 
         // Replicas that know only level 1 do not look at who asks: up to that level all must answer alike.
-        if (cluster.FeatureLevel < 2) return null;
+        if (cluster.FeatureLevel < Feature.ProgramChecks) return null;
         (string Version, uint Min, uint Max)? program = _command.OpCase switch
         {
             Command.OpOneofCase.InitCluster => (_command.InitCluster.Version, _command.InitCluster.LevelMin, _command.InitCluster.LevelMax),

@@ -10,7 +10,6 @@ namespace Predastore.Actors.Metadata.Apply;
 internal sealed partial class CommandApplier
 {
     private const uint PartNumberMax = 10_000;
-    private const uint OrderedUploadsLevel = 2;
 
     private CommandResult Create(CreateUpload create)
     {
@@ -43,7 +42,7 @@ internal sealed partial class CommandApplier
         byte[] input = [.. cluster.ClusterId.Span, .. "upload"u8, .. new byte[KeySchema.PositionBytes]];
         KeySchema.WritePosition(input.AsSpan(input.Length - KeySchema.PositionBytes), position);
         byte[] hash = SHA256.HashData(input);
-        if (cluster.FeatureLevel < OrderedUploadsLevel) return ByteString.CopyFrom(hash, 0, KeySchema.UploadIdBytes);
+        if (cluster.FeatureLevel < Feature.OrderedUploads) return ByteString.CopyFrom(hash, 0, KeySchema.UploadIdBytes);
         byte[] id = new byte[KeySchema.UploadIdBytes];
         BinaryPrimitives.WriteUInt64BigEndian(id, position.Index);
         id[0] = SHA256.HashData(KeySchema.OpenUpload(upload.BucketId, upload.Key, []))[0];

@@ -10,8 +10,6 @@ namespace Predastore.Actors.Metadata.Apply;
 /// </summary>
 internal static class MultipartChecksum
 {
-    private const uint AnyCrcLevel = 2;
-
     /// <summary>The object's checksum, or null if a part has none of that algorithm.</summary>
     /// <param name="upload">Names the algorithm, or none.</param>
     /// <param name="parts">All parts of the object, in order.</param>
@@ -23,7 +21,7 @@ internal static class MultipartChecksum
         if (algorithm == ChecksumAlgorithm.ChecksumNone)
         {
             // The gate computes CRC64NVME for parts where the client asked for nothing; many SDKs send CRC32 unasked.
-            algorithm = level >= AnyCrcLevel && parts[0].Checksum is { } first ? first.Algorithm : ChecksumAlgorithm.ChecksumCrc64Nvme;
+            algorithm = level >= Feature.AnyPartCrc && parts[0].Checksum is { } first ? first.Algorithm : ChecksumAlgorithm.ChecksumCrc64Nvme;
             type = ChecksumType.ChecksumFullObject;
         }
 

@@ -104,12 +104,12 @@ public static class ReplicaSeed
                 (storage.Boots, storage.Nonce) = (0, ByteString.Empty);
 
                 // The disk may have been replaced since, and the shards with it: the one that comes with this id is it.
-                if (cluster.FeatureLevel >= 2 && storage.State != StorageState.StorageRemoved)
+                if (cluster.FeatureLevel >= Feature.RestoredDisks && storage.State != StorageState.StorageRemoved)
                     storage.DiskUuid = ByteString.Empty;
                 rows.PutStorage(storage);
             }
 
-            if (cluster.FeatureLevel >= 2)
+            if (cluster.FeatureLevel >= Feature.RestoredDisks)
             {
                 (cluster.RestoredMs, cluster.RestoredUntilMs) = (nowMs, untilMs);
                 rows.PutCluster(cluster);

@@ -9,7 +9,7 @@ namespace Predastore.Http.Admin.Events;
 /// <summary>The actions of the area <c>events</c>. Only administrators of the cluster say which addresses the nodes connect to.</summary>
 public sealed class EventAdmin(Identities identities, SinkOpener open, TimeProvider time)
 {
-    private readonly AdminRows _rows = new(identities, "events");
+    private readonly AdminRows _rows = new(identities, Feature.Events, "events");
 
     public IEnumerable<AdminAction> Actions()
     {

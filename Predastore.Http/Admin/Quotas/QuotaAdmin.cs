@@ -6,7 +6,7 @@ namespace Predastore.Http.Admin.Quotas;
 /// <summary>The actions of the areas <c>usage</c> and <c>quota</c>.</summary>
 public sealed class QuotaAdmin(Identities identities)
 {
-    private readonly AdminRows _rows = new(identities, "usage and no quotas");
+    private readonly AdminRows _rows = new(identities, Feature.Quotas, "usage and no quotas");
 
     public IEnumerable<AdminAction> Actions() =>
     [
