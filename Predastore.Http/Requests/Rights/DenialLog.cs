@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 namespace Predastore.Http.Requests.Rights;
 
 /// <summary>
-/// Says why requests were denied. Anybody can send requests that are, as many as he likes: the first of each minute are logged as information,
+/// Says why requests were denied. Anybody can cause denials, so only the first of each minute are logged as information,
 /// all others for debugging only.
 /// </summary>
 public sealed partial class DenialLog(ILogger log, TimeProvider time)
