@@ -22,7 +22,7 @@ using Predastore.Shards.Transport;
 namespace Predastore.Host.Nodes;
 
 /// <summary>
-/// A node with its S3 door. A stop loses no request: load balancers and the other nodes are told first and have time to go elsewhere, requests
+/// A node with its gate. A stop loses no request: load balancers and the other nodes are told first and have time to go elsewhere, requests
 /// under way end, and only then the node leaves.
 /// </summary>
 internal sealed partial class RunningNode : IRunningNode, INodeHealth
@@ -96,10 +96,6 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
         var running = new RunningNode(options, node, trust, loggers);
         var traffic = new LiveTraffic(TimeProvider.System);
         node.Reports.ServeTraffic(traffic.Report);
-        var identities = new Identities(AccountsOf(options.Cluster), node.Store, node.Masters.Keys, TimeProvider.System)
-        {
-            Hindrance = async cancel => (await new UpgradeAdmin(node).StatusAsync(cancel)).Message,
-        };
         try
         {
             running.OpenLogs();
@@ -117,10 +113,12 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
                     TrustedProxies = options.Cluster.S3.TrustedProxies,
                     Domains = [.. options.Cluster.S3.Domains.OrderByDescending(domain => domain.Length)],
                     WebsiteDomains = [.. options.Cluster.S3.WebsiteDomains.OrderByDescending(domain => domain.Length)],
-                    Accounts = identities,
+                    Identities = new Identities(AccountsOf(options.Cluster), node.Store, node.Masters.Keys, TimeProvider.System),
+                    Masters = node.Masters.Keys,
+                    Hindrance = async cancel => (await new UpgradeAdmin(node).StatusAsync(cancel)).Message,
                     Store = node.Store,
                     Health = running,
-                    Admin = NodeAdmin.Of(running._file, node, identities, traffic),
+                    Admin = gate => NodeAdmin.Of(running._file, node, gate, traffic),
                     Traffic = traffic,
                     Loggers = loggers,
                     Meters = meters,

@@ -14,18 +14,18 @@ using Predastore.Http.Admin.Traces;
 using Predastore.Http.Admin.Upgrades;
 using Predastore.Http.Admin.Users;
 using Predastore.Http.Console;
-using Predastore.Http.Identity;
+using Predastore.Http.Requests;
 
 namespace Predastore.Host.Operate;
 
 /// <summary>Every action that a node serves to its operator: one line for each area.</summary>
 internal static class NodeAdmin
 {
-    public static AdminActions Of(CurrentFile current, ClusterNode node, Identities identities, LiveTraffic traffic) => new(
+    public static AdminActions Of(CurrentFile current, ClusterNode node, Gate gate, LiveTraffic traffic) => new(
     [
-        .. new IdentityAdmin(identities, current.Now.Auths[0].AccountId, current.Now.Region).Actions(),
-        .. new QuotaAdmin(identities).Actions(),
-        .. new EventAdmin(identities, TargetAccess.Opener(node.Masters.Keys), TimeProvider.System).Actions(),
+        .. new IdentityAdmin(gate, current.Now.Auths[0].AccountId).Actions(),
+        .. new QuotaAdmin(gate).Actions(),
+        .. new EventAdmin(gate, TargetAccess.Opener(node.Masters.Keys)).Actions(),
         .. TrafficActions.Of(() => current.Now.Nodes, async (number, cancel) => number == node.Node ? traffic.Report() : await node.Reports.TrafficOfAsync(number, cancel)),
         .. NodeActions.Of(new MemberAdmin(current, node)),
         .. ReplicaActions.Of(new ReplicaAdmin(current, node)),

@@ -1,23 +1,24 @@
 using Predastore.Actors.Metadata;
 using Predastore.Http.Identity;
+using Predastore.Http.Requests;
 
 namespace Predastore.Http.Admin;
 
 /// <summary>
 /// The metadata, for actions that need a feature level. Below it every member throws <see cref="AdminException"/>.
 /// </summary>
-/// <param name="identities">Accounts, and the store.</param>
+/// <param name="gate">The services of the node.</param>
 /// <param name="level">The <see cref="Feature"/> that the actions need.</param>
 /// <param name="feature">What older nodes do not know, in the plural.</param>
-internal sealed class AdminRows(Identities identities, uint level, string feature)
+internal sealed class AdminRows(Gate gate, uint level, string feature)
 {
-    public Task<QueryResult> QueryAsync(Query query, CancellationToken cancel) => GuardAsync(() => identities.Store.QueryAsync(query, cancel), cancel);
+    public Task<QueryResult> QueryAsync(Query query, CancellationToken cancel) => GuardAsync(() => gate.Store.QueryAsync(query, cancel), cancel);
 
     /// <summary>Carries a command out, and writes into the audit who asked for it.</summary>
     public async Task ChangeAsync(Command command, AdminCaller caller, string action, string target, CancellationToken cancel)
     {
         command.Audit = caller.Audit(action, target);
-        CommandResult result = await GuardAsync(() => identities.Store.ExecuteAsync(command, cancel), cancel);
+        CommandResult result = await GuardAsync(() => gate.Store.ExecuteAsync(command, cancel), cancel);
         if (result.Code is ResultCode.ResultNotFound or ResultCode.ResultNoSuchBucket)
             throw new AdminException(AdminFault.NotFound, $"There is no {target}.");
         if (result.Code != ResultCode.ResultOk)
@@ -27,15 +28,15 @@ internal sealed class AdminRows(Identities identities, uint level, string featur
     public async Task RequireAccountAsync(string account, CancellationToken cancel)
     {
         var query = new Query { FindIdentities = new FindIdentities { Names = { new IdentityName { Kind = IdentityType.IdentityAccount, Id = account } } } };
-        if (identities.File.FindAccount(account) is null && (await QueryAsync(query, cancel)).Identities.All(row => row.Id.Length == 0))
+        if (gate.Identities.File.FindAccount(account) is null && (await QueryAsync(query, cancel)).Identities.All(row => row.Id.Length == 0))
             throw new AdminException(AdminFault.NotFound, $"There is no account {account}. 's3d admin account list' shows them.");
     }
 
     private async Task<T> GuardAsync<T>(Func<Task<T>> run, CancellationToken cancel)
     {
-        if (identities.Store.FeatureLevel >= level)
+        if (gate.Store.FeatureLevel >= level)
             return await run();
-        string advice = identities.Hindrance is { } ask
+        string advice = gate.Hindrance is { } ask
             ? await ask(cancel)
             : "Finish the upgrade with 's3d admin upgrade finish'.";
         throw new AdminException(

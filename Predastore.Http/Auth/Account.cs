@@ -33,21 +33,8 @@ public sealed record AccessKey(string Id, string Secret, Account Account)
     public override string ToString() => $"AccessKey {{ {Id}, account {Account.Id} }}";
 }
 
-/// <summary>Who exists, as far as it is known without asking the cluster. Thread-safe.</summary>
-public interface IAccounts
-{
-    /// <summary>The key of that id; null if there is none.</summary>
-    AccessKey? FindKey(string accessKeyId);
-
-    /// <summary>The account of that id; null if there is none (any more).</summary>
-    Account? FindAccount(string accountId);
-
-    /// <summary>The account of that canonical id or, for grants by e-mail, of that address; null if there is none.</summary>
-    Account? FindGrantee(string canonicalIdOrEmail);
-}
-
 /// <summary>Accounts that were given at start.</summary>
-public sealed class FixedAccounts : IAccounts
+public sealed class FixedAccounts
 {
     private readonly Dictionary<string, AccessKey> _keys;
     private readonly Dictionary<string, Account> _accounts = [];
@@ -62,13 +49,13 @@ public sealed class FixedAccounts : IAccounts
     /// <summary>All of them, by id.</summary>
     public IEnumerable<Account> Accounts => _accounts.Values.OrderBy(account => account.Id, StringComparer.Ordinal);
 
-    /// <inheritdoc/>
+    /// <summary>The key of that id; null if there is none.</summary>
     public AccessKey? FindKey(string accessKeyId) => _keys.GetValueOrDefault(accessKeyId);
 
-    /// <inheritdoc/>
+    /// <summary>The account of that id; null if there is none.</summary>
     public Account? FindAccount(string accountId) => _accounts.GetValueOrDefault(accountId);
 
-    /// <inheritdoc/>
+    /// <summary>The account of that canonical id or e-mail address; null if there is none.</summary>
     public Account? FindGrantee(string canonicalIdOrEmail) => _accounts.Values.FirstOrDefault(account =>
         account.CanonicalId == canonicalIdOrEmail || string.Equals(account.Email, canonicalIdOrEmail, StringComparison.OrdinalIgnoreCase));
 }

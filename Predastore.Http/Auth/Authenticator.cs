@@ -13,7 +13,7 @@ namespace Predastore.Http.Auth;
 /// <param name="strictRegion">
 /// True to refuse signatures for another region. They prove the key all the same, and a presigned URL cannot be signed again.
 /// </param>
-public sealed partial class Authenticator(IAccounts accounts, string region, TimeProvider clock, bool strictRegion = false)
+public sealed partial class Authenticator(FixedAccounts accounts, string region, TimeProvider clock, bool strictRegion = false)
 {
     /// <summary>Largest difference between the clocks of client and server.</summary>
     public static readonly TimeSpan SkewMax = TimeSpan.FromMinutes(15);

@@ -8,12 +8,13 @@ using Predastore.Http.Auth;
 using Predastore.Http.Identity;
 using Predastore.Http.Policies;
 using Predastore.Http.Protocol;
+using Predastore.Http.Requests;
 using Predastore.Http.Requests.Rights;
 
 namespace Predastore.Http.Console;
 
 /// <summary>What the page asks besides S3 and IAM: <c>POST /_/console/ask/NAME</c>, signed by any key. No question changes anything.</summary>
-internal sealed class ConsoleQuestions(IObjectStore store, IAccounts accounts, Authenticator authenticator, RuleCache rules)
+internal sealed class ConsoleQuestions(Gate gate)
 {
     /// <summary>Everything below it is a question.</summary>
     public const string Prefix = "/_/console/ask/";
@@ -31,8 +32,8 @@ internal sealed class ConsoleQuestions(IObjectStore store, IAccounts accounts, A
             throw S3Error.InvalidRequest.Because($"A question is a POST with 1 to {BodyBytesMax} bytes of JSON.");
         byte[] body = new byte[length];
         await http.Request.Body.ReadExactlyAsync(body, cancel);
-        AccessKey? stored = accounts is Identities identities ? await identities.ReadCallerAsync(target, http.Request.Headers, cancel) : null;
-        AccessKey key = authenticator.AuthenticateApi("s3", http.Request.Method, target, http.Request.Headers, body, stored);
+        AccessKey? stored = await gate.Identities.ReadCallerAsync(target, http.Request.Headers, cancel);
+        AccessKey key = gate.Authenticator.AuthenticateApi("s3", http.Request.Method, target, http.Request.Headers, body, stored);
         PolicyPrincipal caller = key.Principal;
         ConsoleJson json = ConsoleJson.Default;
         await (target.Path[Prefix.Length..] switch
@@ -63,9 +64,9 @@ internal sealed class ConsoleQuestions(IObjectStore store, IAccounts accounts, A
     private async Task<OwnRights> RightsAsync(PolicyPrincipal caller, string bucket, CancellationToken cancel)
     {
         BucketRow? row = ResourceName.IsValidBucket(bucket)
-            ? (await store.QueryAsync(new Query { GetBucket = new GetBucket { Name = bucket } }, cancel)).Bucket
+            ? (await gate.Store.QueryAsync(new Query { GetBucket = new GetBucket { Name = bucket } }, cancel)).Bucket
             : null;
-        return new OwnRights(caller, row is null ? null : (row, rules.Of(row)));
+        return new OwnRights(caller, row is null ? null : (row, gate.Rules.Of(row)));
     }
 
     private static PolicyProblem[] Check(PolicyQuestion asked)

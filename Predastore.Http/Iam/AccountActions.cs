@@ -35,7 +35,7 @@ internal static class AccountActions
         IdentityRow account = call.New(IdentityType.IdentityAccount, "", name);
         account.Id = RandomNumberGenerator.GetString("0123456789", IdDigits);
         (account.CanonicalId, account.Email) = (CanonicalIds.Of(account.Id), call["Email"] ?? "");
-        if (call.Identities.FindAccount(account.Id) is not null || (account.Email.Length > 0 && call.Identities.FindGrantee(account.Email) is not null))
+        if (call.Gate.Identities.FindAccount(account.Id) is not null || (account.Email.Length > 0 && call.Gate.Identities.FindGrantee(account.Email) is not null))
             throw IamError.Exists($"An account with the address {account.Email}");
         call.Put(account);
         return [new XElement("Account", Content(account))];
@@ -44,7 +44,7 @@ internal static class AccountActions
     private static async Task<object?[]> ListAsync(IamCall call)
     {
         call.RequireNothing();
-        IEnumerable<object?[]> ofFile = call.Identities.File.Accounts.Select(account => new object?[]
+        IEnumerable<object?[]> ofFile = call.Gate.Identities.File.Accounts.Select(account => new object?[]
         {
             new XElement("AccountId", account.Id), new XElement("AccountName", account.DisplayName), IamXml.Text("Email", account.Email),
             new XElement("CanonicalId", account.CanonicalId), new XElement("Source", "cluster file"),
@@ -60,12 +60,12 @@ internal static class AccountActions
         foreach (IdentityType kind in (IdentityType[])[IdentityType.IdentityUser, IdentityType.IdentityRole, IdentityType.IdentityGroup, IdentityType.IdentityPolicy])
         {
             var query = new Query { ListIdentities = new ListIdentities { Account = id, Kind = kind, Limit = 1 } };
-            if ((await call.Identities.Store.QueryAsync(query, call.Cancel)).Identities.Count > 0)
+            if ((await call.Gate.Store.QueryAsync(query, call.Cancel)).Identities.Count > 0)
                 throw IamError.DeleteConflict($"The account {id} still has a {Arns.NameOf(kind)}. Delete users, roles, groups and policies first.");
         }
 
         var buckets = new Query { ListBuckets = new ListBuckets { Owner = id, Limit = 1 } };
-        if ((await call.Identities.Store.QueryAsync(buckets, call.Cancel)).Buckets.Count > 0)
+        if ((await call.Gate.Store.QueryAsync(buckets, call.Cancel)).Buckets.Count > 0)
             throw IamError.DeleteConflict($"The account {id} still has buckets. Delete them first.");
         await IamApi.ChangeAsync(call, id, async inside =>
         {
@@ -98,7 +98,7 @@ internal static class AccountActions
     /// <exception cref="IamError">NoSuchEntity.</exception>
     public static async Task<IdentityRow> SettingsAsync(IamCall call, string id)
     {
-        if (call.Identities.File.FindAccount(id) is null && (await call.FindAsync(IdentityType.IdentityAccount, [id])).Count == 0)
+        if (call.Gate.Identities.File.FindAccount(id) is null && (await call.FindAsync(IdentityType.IdentityAccount, [id])).Count == 0)
             throw IamError.NoSuchEntity($"The account {id}");
         return (await call.FindAsync(IdentityType.IdentitySettings, [id])).FirstOrDefault()
             ?? new IdentityRow { Kind = IdentityType.IdentitySettings, Id = id, Name = id, CreatedMs = call.NowMs };

@@ -5,8 +5,8 @@ using Predastore.Http.Requests;
 
 namespace Predastore.Http.Iam;
 
-/// <summary>Carries out calls of the IAM API for every door to it.</summary>
-internal sealed class IamApi(Identities identities)
+/// <summary>Carries out calls of the IAM API for the gate and for administrators.</summary>
+internal sealed class IamApi(Gate gate)
 {
     private const int AttemptsMax = 30;
     private const int PauseMsMax = 20;
@@ -16,7 +16,7 @@ internal sealed class IamApi(Identities identities)
 
     private static readonly TimeSpan TurnMax = TimeSpan.FromSeconds(20);
 
-    public Identities Identities => identities;
+    public Gate Gate => gate;
 
     /// <summary>Carries out one call. What it changes is in force on every node when this returns.</summary>
     /// <returns>Content of the result.</returns>
@@ -33,13 +33,13 @@ internal sealed class IamApi(Identities identities)
         IamCaller caller, string action, IReadOnlyDictionary<string, string> parameters, IamAction run, CancellationToken cancel)
     {
         await RequireLevelAsync(cancel);
-        SemaphoreSlim turn = identities.Turns.Of(caller.Account);
+        SemaphoreSlim turn = gate.Turns.Of(caller.Account);
         bool hasTurn = false;
         try
         {
             for (int attempt = 1; attempt <= AttemptsMax; attempt++)
             {
-                var call = new IamCall(identities, caller, action, parameters, cancel);
+                var call = new IamCall(gate, caller, action, parameters, cancel);
                 object?[] content;
                 try
                 {
@@ -95,9 +95,9 @@ internal sealed class IamApi(Identities identities)
     /// <exception cref="IamError">The cluster is being upgraded.</exception>
     public async Task RequireLevelAsync(CancellationToken cancel)
     {
-        if (identities.Store.FeatureLevel >= Feature.Identities)
+        if (gate.Store.FeatureLevel >= Feature.Identities)
             return;
-        string why = identities.Hindrance is { } ask ? await ask(cancel) : "An administrator finishes the upgrade with 's3d admin upgrade finish'.";
+        string why = gate.Hindrance is { } ask ? await ask(cancel) : "An administrator finishes the upgrade with 's3d admin upgrade finish'.";
         throw new IamError("NotImplemented", 501, $"The cluster is being upgraded, and its older nodes know no users. {why}");
     }
 
@@ -115,7 +115,7 @@ internal sealed class IamApi(Identities identities)
                 + "Delete policies or versions first, or change fewer identities at once.");
         }
 
-        CommandResult result = await call.Identities.Store.ExecuteAsync(new Command { ChangeIdentities = change }, call.Cancel);
+        CommandResult result = await call.Gate.Store.ExecuteAsync(new Command { ChangeIdentities = change }, call.Cancel);
         switch (result.Code)
         {
             case ResultCode.ResultOk:

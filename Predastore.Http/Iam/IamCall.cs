@@ -6,6 +6,7 @@ using Predastore.Actors.Metadata;
 using Predastore.Http.Auth;
 using Predastore.Http.Identity;
 using Predastore.Http.Policies;
+using Predastore.Http.Requests;
 
 namespace Predastore.Http.Iam;
 
@@ -27,7 +28,7 @@ internal sealed record IamCaller(
 /// One try of one call: it reads rows of one account, says what is to change, and is tried again if the account has changed meanwhile. An action
 /// must ask <see cref="Require(string)"/> before it answers.
 /// </summary>
-internal sealed class IamCall(Identities identities, IamCaller caller, string action, IReadOnlyDictionary<string, string> parameters, CancellationToken cancel)
+internal sealed class IamCall(Gate gate, IamCaller caller, string action, IReadOnlyDictionary<string, string> parameters, CancellationToken cancel)
 {
     private const int PathMax = 512;
 
@@ -40,7 +41,7 @@ internal sealed class IamCall(Identities identities, IamCaller caller, string ac
     private ulong? _readAt;
     private string _target = "";
 
-    public Identities Identities => identities;
+    public Gate Gate => gate;
 
     public IamCaller Caller => caller;
 
@@ -50,7 +51,7 @@ internal sealed class IamCall(Identities identities, IamCaller caller, string ac
 
     public CancellationToken Cancel => cancel;
 
-    public long NowMs => identities.Time.GetUtcNow().ToUnixTimeMilliseconds();
+    public long NowMs => gate.Time.GetUtcNow().ToUnixTimeMilliseconds();
 
     /// <summary>True once the caller's rights were asked for.</summary>
     public bool IsDecided { get; private set; }
@@ -185,7 +186,7 @@ internal sealed class IamCall(Identities identities, IamCaller caller, string ac
     /// <exception cref="IamError">NotImplemented.</exception>
     public void RequireLevel(uint level, string what)
     {
-        if (identities.Store.FeatureLevel < level)
+        if (gate.Store.FeatureLevel < level)
         {
             throw new IamError(
                 "NotImplemented", 501,
@@ -194,7 +195,7 @@ internal sealed class IamCall(Identities identities, IamCaller caller, string ac
     }
 
     /// <summary>The same call about the rows of another account, with a change of its own. "" is the list of accounts.</summary>
-    public IamCall In(string account) => new(identities, caller with { Account = account }, action, parameters, cancel);
+    public IamCall In(string account) => new(gate, caller with { Account = account }, action, parameters, cancel);
 
     /// <summary>The action needs no right, because only administrators of the cluster or the store itself can call it.</summary>
     /// <param name="target">What the audit calls the thing that is changed.</param>
@@ -235,7 +236,7 @@ internal sealed class IamCall(Identities identities, IamCaller caller, string ac
     public async Task<QueryResult> ListAsync(ListIdentities query)
     {
         query.Account = Account;
-        return Heed(await identities.Store.QueryAsync(new Query { ListIdentities = query }, cancel));
+        return Heed(await gate.Store.QueryAsync(new Query { ListIdentities = query }, cancel));
     }
 
     /// <summary>All identities of a kind that refer to one.</summary>
@@ -292,7 +293,7 @@ internal sealed class IamCall(Identities identities, IamCaller caller, string ac
         if (names.Length == 0)
             return [];
         var query = new FindIdentities { Account = Account, Names = { names } };
-        QueryResult found = Heed(await identities.Store.QueryAsync(new Query { FindIdentities = query }, cancel));
+        QueryResult found = Heed(await gate.Store.QueryAsync(new Query { FindIdentities = query }, cancel));
         return [.. found.Identities.Where(row => row.Id.Length > 0)];
     }
 

@@ -16,7 +16,7 @@ using Predastore.Http.Requests.Rights;
 namespace Predastore.Http.Iam;
 
 /// <summary>The query APIs of IAM and STS, on the port of S3: <c>POST /</c> with a form that names an action.</summary>
-internal sealed partial class IdentityDoor(Identities identities, Authenticator authenticator, string region, ILogger log)
+internal sealed partial class IdentityDoor(Gate gate, ILogger log)
 {
     /// <summary>Largest form, in bytes.</summary>
     private const int BodyBytesMax = 256 << 10;
@@ -25,8 +25,8 @@ internal sealed partial class IdentityDoor(Identities identities, Authenticator 
     private static readonly XNamespace Iam = "https://iam.amazonaws.com/doc/2010-05-08/";
     private static readonly XNamespace Sts = "https://sts.amazonaws.com/doc/2011-06-15/";
 
-    private readonly IamApi _api = new(identities);
-    private readonly StsActions _sts = new(new WebIdentities(identities.Store, identities.Time, log));
+    private readonly IamApi _api = new(gate);
+    private readonly StsActions _sts = new(new WebIdentities(gate.Store, gate.Time, log));
 
     /// <summary>True for a request that is for this door and no operation of S3.</summary>
     public static bool IsFor(HttpRequest request, RawTarget target, ResourceName name)
@@ -146,15 +146,15 @@ internal sealed partial class IdentityDoor(Identities identities, Authenticator 
     private async Task<AccessKey> AuthenticateAsync(HttpContext http, RawTarget target, byte[] body, string service)
     {
         // Nothing else would tell that the key was revoked.
-        AccessKey? known = await identities.ReadCallerAsync(target, http.Request.Headers, http.RequestAborted);
-        return authenticator.AuthenticateApi(service, http.Request.Method, target, http.Request.Headers, body, known);
+        AccessKey? known = await gate.Identities.ReadCallerAsync(target, http.Request.Headers, http.RequestAborted);
+        return gate.Authenticator.AuthenticateApi(service, http.Request.Method, target, http.Request.Headers, body, known);
     }
 
     private IamCaller CallerOf(HttpContext http, AccessKey? key, string id)
     {
         PolicyPrincipal principal = key?.Principal ?? PolicyPrincipal.Anonymous;
         return new IamCaller(principal, principal.Account, principal.Arn, GeneralFacts.AddressOf(http) ?? "", id,
-            new Facts(http, identities.Time, region))
+            new Facts(http, gate.Time, gate.Region))
         {
             Key = key,
         };

@@ -67,7 +67,7 @@ internal static class KeyActions
         var key = new IdentityRow
         {
             Kind = IdentityType.IdentityKey, Id = id, Account = call.Account, Name = id, Owner = owner.Id, CreatedMs = call.NowMs,
-            Secret = ByteString.CopyFrom(call.Identities.Masters.WrapSecret(bytes)),
+            Secret = ByteString.CopyFrom(call.Gate.Masters.WrapSecret(bytes)),
         };
         CryptographicOperations.ZeroMemory(bytes);
         return (key, secret);
@@ -80,7 +80,7 @@ internal static class KeyActions
     public static void SetStatus(IamCall call, IdentityRow key)
     {
         key.Inactive = (call.OneOf("Status", "Active", "Inactive") ?? call.Needed("Status")) == "Inactive";
-        if (key.Inactive && call.Identities.Store.FeatureLevel >= Feature.SessionFacts)
+        if (key.Inactive && call.Gate.Store.FeatureLevel >= Feature.SessionFacts)
             SessionGrounds.End(key, call.NowMs);
         call.Put(key);
     }
@@ -93,7 +93,7 @@ internal static class KeyActions
             throw IamError.Invalid("AccessKeyId must have 3 to 128 visible ASCII characters without / = and ,");
         if (secret.Length is < 8 or > 512)
             throw IamError.Invalid("SecretAccessKey must have 8 to 512 characters.");
-        if (call.Identities.File.FindKey(id) is not null)
+        if (call.Gate.Identities.File.FindKey(id) is not null)
             throw IamError.Exists($"The access key {id} of the cluster file");
     }
 

@@ -19,12 +19,12 @@ internal static class KeyReview
     public static async Task<object?[]> ListAsync(IamCall call)
     {
         call.RequireNothing();
-        HashSet<string> accounts = [.. call.Identities.File.Accounts.Select(account => account.Id)];
+        HashSet<string> accounts = [.. call.Gate.Identities.File.Accounts.Select(account => account.Id)];
         await foreach (IdentityRow account in List(new ListIdentities { Kind = IdentityType.IdentityAccount }))
             accounts.Add(account.Id);
 
         // Older replicas would take the listing of all accounts for a listing of none.
-        bool seesAll = call.Identities.Store.FeatureLevel >= Feature.SessionFacts;
+        bool seesAll = call.Gate.Store.FeatureLevel >= Feature.SessionFacts;
         IEnumerable<ListIdentities> queries = seesAll
             ? [new ListIdentities { Kind = IdentityType.IdentityKey, AllAccounts = true }]
             : accounts.Select(id => new ListIdentities { Kind = IdentityType.IdentityKey, Account = id });
@@ -43,13 +43,13 @@ internal static class KeyReview
             : ["The keys of removed accounts are missing. Run this again after 's3d admin upgrade finish'."];
         return [IamXml.List("Keys", found, finding => finding), IamXml.List("Remarks", remarks, remark => remark)];
 
-        IAsyncEnumerable<IdentityRow> List(ListIdentities query) => call.Identities.Store.ListIdentitiesAsync(query, call.Cancel);
+        IAsyncEnumerable<IdentityRow> List(ListIdentities query) => call.Gate.Store.ListIdentitiesAsync(query, call.Cancel);
     }
 
     private static async Task<object?[]?> ReviewAsync(IamCall call, IdentityRow key, bool hasAccount)
     {
         var query = new FindIdentities { WithReferences = true, Names = { new IdentityName { Kind = key.Kind, Id = key.Id } } };
-        IList<IdentityRow> rows = await call.Identities.Store.FindIdentitiesAsync(query, call.Cancel);
+        IList<IdentityRow> rows = await call.Gate.Store.FindIdentitiesAsync(query, call.Cancel);
         string remove = $"s3d admin key remove --account {key.Account} --id {key.Id}";
         (string? why, string advice) = (hasAccount, key.Owner == key.Account && !key.Document.IsEmpty) switch
         {

@@ -5,6 +5,7 @@ using Predastore.Actors.Metadata;
 using Predastore.Http.Auth;
 using Predastore.Http.Identity;
 using Predastore.Http.Policies;
+using Predastore.Http.Requests;
 
 namespace Predastore.Http.Iam;
 
@@ -12,7 +13,7 @@ namespace Predastore.Http.Iam;
 /// Remembers which access keys sign requests, so that people find those that nobody uses. Written once an hour: a row for each request would cost
 /// more than the request.
 /// </summary>
-internal sealed class KeyUse(Identities identities, BackgroundJobs jobs) : BackgroundService
+internal sealed class KeyUse(Gate gate, BackgroundJobs jobs) : BackgroundService
 {
     private const int KeysMax = 100_000;
 
@@ -27,7 +28,7 @@ internal sealed class KeyUse(Identities identities, BackgroundJobs jobs) : Backg
     public void Note(AccessKey key)
     {
         if (key.Session is null && key.ReadAt < ulong.MaxValue && !_used.ContainsKey(key.Id) && _used.Count < KeysMax)
-            _used[key.Id] = (key.Account.Id, identities.Time.GetUtcNow().ToUnixTimeMilliseconds());
+            _used[key.Id] = (key.Account.Id, gate.Time.GetUtcNow().ToUnixTimeMilliseconds());
     }
 
     /// <summary>Writes what was noted since the last time.</summary>
@@ -37,7 +38,7 @@ internal sealed class KeyUse(Identities identities, BackgroundJobs jobs) : Backg
         foreach (IGrouping<string, KeyValuePair<string, (string Account, long UsedMs)>> account in used.GroupBy(key => key.Value.Account))
         {
             var caller = new IamCaller(PolicyPrincipal.Root(account.Key), account.Key, "", "", "", new RequestKeys());
-            var api = new IamApi(identities);
+            var api = new IamApi(gate);
             foreach (KeyValuePair<string, (string Account, long UsedMs)>[] some in account.Chunk(KeysAtOnce))
                 await api.RunAsync(caller, "NoteUse", new Dictionary<string, string>(), call => NoteAsync(call, some), cancel);
             foreach ((string id, _) in account)

@@ -8,7 +8,7 @@ namespace Predastore.Http.Iam;
 /// <summary>The keyring of the cluster, and Vault for keys whose names begin with <see cref="VaultKeyring.Prefix"/>.</summary>
 /// <param name="stored">The keyring of the cluster.</param>
 /// <param name="vault">Null if the cluster file names no Vault.</param>
-internal sealed class Keyrings(IKeyring stored, VaultKeyring? vault) : IKeyring, IDisposable
+internal sealed class Keyrings(IKeyring stored, VaultKeyring? vault) : IKeyring
 {
     /// <inheritdoc/>
     public Task<byte[]> WrapAsync(string name, InnerKey key, ReadOnlyMemory<byte> context, CancellationToken cancel)
@@ -23,7 +23,4 @@ internal sealed class Keyrings(IKeyring stored, VaultKeyring? vault) : IKeyring,
         return vault?.UnwrapAsync(name, wrapped, context, cancel)
             ?? throw S3Error.KmsNotFound.Because($"The key '{name}' is in Vault, and the cluster file of this node has no [vault].");
     }
-
-    /// <inheritdoc/>
-    public void Dispose() => vault?.Dispose();
 }

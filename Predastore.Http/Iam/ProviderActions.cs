@@ -99,7 +99,7 @@ internal static class ProviderActions
         call.Require(Arns.Of(IdentityType.IdentityProvider, call.Account, "", name));
 
         // Nodes fetch the provider's keys: whoever names an address makes them connect to it.
-        if (call.Identities.File.FindAccount(call.Account) is not { IsAdmin: true })
+        if (call.Gate.Identities.File.FindAccount(call.Account) is not { IsAdmin: true })
             throw IamError.Denied("Only an account of the cluster file that manages the cluster may add providers, because nodes connect to them.");
         await Named.RequireFreeAsync(call, IdentityType.IdentityProvider, name);
         if ((await call.ReferringAsync(IdentityType.IdentityProvider, "")).Count >= ProvidersMax)
@@ -132,7 +132,7 @@ internal static class ProviderActions
     {
         if (call["Ca"] is not { } text)
             return ByteString.Empty;
-        if (call.Identities.Store.FeatureLevel < Feature.ProviderCa)
+        if (call.Gate.Store.FeatureLevel < Feature.ProviderCa)
         {
             throw new IamError("NotImplemented", 501,
                 "The older nodes of this cluster know no CA of a provider. Run 's3d admin upgrade finish' first.");

@@ -56,7 +56,7 @@ internal static class RoleActions
     {
         role.Document = PolicyActions.Checked(text, PolicyKind.Trust);
         (role.Principals, string? missing) = await PolicyPrincipals.FindAsync(
-            call.Identities.Store, PolicyDocument.Parse(role.Document.Span, PolicyKind.Trust), call.Account, call.Cancel);
+            call.Gate.Store, PolicyDocument.Parse(role.Document.Span, PolicyKind.Trust), call.Account, call.Cancel);
         if (missing is not null)
             throw new IamError("MalformedPolicyDocument", 400, $"Invalid principal in policy: \"AWS\":\"{missing}\"");
     }
@@ -70,7 +70,7 @@ internal static class RoleActions
     {
         Boundaries boundaries = await Boundaries.FindAsync(call, roles);
         Dictionary<string, string> arns = await PolicyPrincipals.ArnsAsync(
-            call.Identities.Store, roles.Select(role => role.Principals), call.Cancel);
+            call.Gate.Store, roles.Select(role => role.Principals), call.Cancel);
         return roles.ConvertAll(role => new object?[]
         {
             new XElement("Path", role.Path), new XElement("RoleName", role.Name), new XElement("RoleId", role.Id),

@@ -53,10 +53,10 @@ internal static class SessionMaker
     public static async Task<Session> SealAsync(IamCall call, Session session)
     {
         // Older nodes would pass over what they do not know. Callers have refused what cannot be left out.
-        session = call.Identities.Store.FeatureLevel >= Feature.SessionFacts
+        session = call.Gate.Store.FeatureLevel >= Feature.SessionFacts
             ? await GroundAsync(call, session)
             : session with { IsBarredFromIam = false, Provider = null, Claims = null };
-        session = SessionTokens.Seal(call.Identities.Masters, session);
+        session = SessionTokens.Seal(call.Gate.Masters, session);
         return session.Token.Length <= TokenCharactersMax ? session : throw new IamError(
             "PackedPolicyTooLarge", 400,
             $"The token would have {session.Token.Length} characters, and {TokenCharactersMax} are allowed. "
@@ -75,7 +75,7 @@ internal static class SessionMaker
         var query = new FindIdentities { Names = { added.Select(one => SessionGrounds.RowOf(one.Kind, one.Id)) } };
         if (maker is { Session: null })
             query.Names.Add(new IdentityName { Kind = IdentityType.IdentityKey, Id = maker.Id });
-        var rows = new PrincipalBuilder(await call.Identities.Store.FindIdentitiesAsync(query, call.Cancel));
+        var rows = new PrincipalBuilder(await call.Gate.Store.FindIdentitiesAsync(query, call.Cancel));
         return session with
         {
             Grounds = [.. inherited,

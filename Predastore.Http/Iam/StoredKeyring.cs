@@ -4,6 +4,7 @@ using Predastore.Actors.Metadata;
 using Predastore.Http.Identity;
 using Predastore.Http.Policies;
 using Predastore.Http.Protocol;
+using Predastore.Http.Requests;
 using Predastore.Http.Settings;
 using Predastore.Shards.Crypto;
 
@@ -13,12 +14,12 @@ namespace Predastore.Http.Iam;
 /// The keyring of the cluster: rows of the metadata group, wrapped under the master key. So every node has it, and it survives what the metadata
 /// survives. A row is read again after a change of identities, so a disabled key seals nothing from the next request on.
 /// </summary>
-internal sealed class StoredKeyring(Identities identities) : IKeyring
+internal sealed class StoredKeyring(Gate gate) : IKeyring
 {
     private const string Purpose = "predastore/1/kms-key/";
     private const int KeysMax = 10_000;
 
-    private readonly IamApi _api = new(identities);
+    private readonly IamApi _api = new(gate);
     private readonly ConcurrentDictionary<string, (IdentityRow Row, ulong HeededAt)> _keys = new(StringComparer.Ordinal);
 
     /// <inheritdoc/>
@@ -53,7 +54,7 @@ internal sealed class StoredKeyring(Identities identities) : IKeyring
 
     private T Use<T>(IdentityRow row, Func<byte[], T> use)
     {
-        byte[] secret = identities.Masters.UnwrapSecret(row.Secret.Span);
+        byte[] secret = gate.Masters.UnwrapSecret(row.Secret.Span);
         try
         {
             return use(secret);
@@ -68,11 +69,11 @@ internal sealed class StoredKeyring(Identities identities) : IKeyring
     {
         if (!KeyName.IsValid(name))
             return null;
-        ulong heededAt = identities.HeededAt;
+        ulong heededAt = gate.Identities.HeededAt;
         if (_keys.TryGetValue(name, out (IdentityRow Row, ulong HeededAt) known) && known.HeededAt == heededAt)
             return known.Row;
         var query = new FindIdentities { Names = { new IdentityName { Kind = IdentityType.IdentityEncryptionKey, Id = name } } };
-        QueryResult found = await identities.Store.QueryAsync(new Query { FindIdentities = query }, cancel);
+        QueryResult found = await gate.Store.QueryAsync(new Query { FindIdentities = query }, cancel);
         if (found.Identities[0] is not { Id.Length: > 0 } row)
             return null;
         if (_keys.Count >= KeysMax)

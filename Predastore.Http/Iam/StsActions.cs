@@ -142,7 +142,7 @@ internal sealed class StsActions(WebIdentities providers)
         {
             Names = { new IdentityName { Kind = kind, Account = account, Folded = Arns.Fold(name) } },
         };
-        IdentityRow role = (await call.Identities.Store.FindIdentitiesAsync(query, call.Cancel))[0];
+        IdentityRow role = (await call.Gate.Store.FindIdentitiesAsync(query, call.Cancel))[0];
         if (role.Id.Length == 0 || Arns.Of(role) != arn)
             throw IamError.NotAuthorized(caller, "sts:" + call.Action, arn);
         AccessTarget target = PolicyPrincipals.TargetOf(role);

@@ -5,7 +5,7 @@ using Predastore.Http.Protocol;
 namespace Predastore.Http.Identity;
 
 /// <summary>Finds out who sends a request: the keys of the cluster file are at hand, all others are asked for.</summary>
-public sealed class Callers(IAccounts accounts, Authenticator authenticator)
+public sealed class Callers(Identities identities, Authenticator authenticator)
 {
     /// <summary>Authenticates a request by its headers or its query.</summary>
     /// <exception cref="S3Exception">The request is refused.</exception>
@@ -13,7 +13,7 @@ public sealed class Callers(IAccounts accounts, Authenticator authenticator)
     {
         IHeaderDictionary headers = http.Request.Headers;
         return AuthenticateAsync(
-            identities => identities.FindCallerAsync(target, headers, http.RequestAborted),
+            identities.FindCallerAsync(target, headers, http.RequestAborted),
             caller => authenticator.AuthenticateS3(
                 http.Request.Method, target, headers, anyRegion: name.Bucket.Length == 0, hostBucket: name.VirtualHost ? name.Bucket : "", caller),
             http.RequestAborted);
@@ -22,14 +22,12 @@ public sealed class Callers(IAccounts accounts, Authenticator authenticator)
     /// <summary>Authenticates a form.</summary>
     /// <exception cref="S3Exception">The form is refused.</exception>
     internal Task<AuthResult> AuthenticateAsync(FormSignature form, CancellationToken cancel) => AuthenticateAsync(
-        identities => identities.FindCallerAsync(form.KeyId, form.Token, cancel), caller => authenticator.AuthenticateForm(form, caller), cancel);
+        identities.FindCallerAsync(form.KeyId, form.Token, cancel), caller => authenticator.AuthenticateForm(form, caller), cancel);
 
     private async Task<AuthResult> AuthenticateAsync(
-        Func<Identities, ValueTask<AccessKey?>> find, Func<AccessKey?, AuthResult> authenticate, CancellationToken cancel)
+        ValueTask<AccessKey?> finding, Func<AccessKey?, AuthResult> authenticate, CancellationToken cancel)
     {
-        if (accounts is not Identities identities)
-            return authenticate(null);
-        AccessKey? known = await find(identities);
+        AccessKey? known = await finding;
         try
         {
             return authenticate(known);

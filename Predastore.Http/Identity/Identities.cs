@@ -22,7 +22,7 @@ namespace Predastore.Http.Identity;
 /// <param name="store">Where the others are.</param>
 /// <param name="masters">They wrap secrets.</param>
 /// <param name="time">For keys that expire.</param>
-public sealed class Identities(FixedAccounts file, IObjectStore store, MasterKeys masters, TimeProvider time) : IAccounts
+public sealed class Identities(FixedAccounts file, IObjectStore store, MasterKeys masters, TimeProvider time)
 {
     private const int KeysMax = 50_000;
     private const int WaitingMax = 10_000;
@@ -38,30 +38,13 @@ public sealed class Identities(FixedAccounts file, IObjectStore store, MasterKey
     /// <summary>Accounts of the cluster file.</summary>
     public FixedAccounts File => file;
 
-    /// <summary>Where identities are.</summary>
-    public IObjectStore Store => store;
-
-    /// <summary>They wrap secrets.</summary>
-    public MasterKeys Masters => masters;
-
     /// <summary>Changes whenever this node hears of a change of identities.</summary>
     public ulong HeededAt => _accounts.ReadAt;
 
-    /// <summary>Says which nodes keep the cluster from having users, while it is upgraded; null if nobody can say.</summary>
-    public Func<CancellationToken, Task<string>>? Hindrance { get; init; }
-
-    /// <summary>The clock.</summary>
-    public TimeProvider Time => time;
-
-    internal AccountTurns Turns { get; } = new();
-
-    /// <inheritdoc/>
-    public AccessKey? FindKey(string accessKeyId) => file.FindKey(accessKeyId);
-
-    /// <inheritdoc/>
+    /// <summary>The account of that id; null if there is none (any more).</summary>
     public Account? FindAccount(string accountId) => file.FindAccount(accountId) ?? _accounts.All.GetValueOrDefault(accountId);
 
-    /// <inheritdoc/>
+    /// <summary>The account of that canonical id or e-mail address; null if there is none.</summary>
     public Account? FindGrantee(string canonicalIdOrEmail) => file.FindGrantee(canonicalIdOrEmail) ?? _accounts.All.Values.FirstOrDefault(account =>
         account.CanonicalId == canonicalIdOrEmail || string.Equals(account.Email, canonicalIdOrEmail, StringComparison.OrdinalIgnoreCase));
 

@@ -8,8 +8,8 @@ namespace Predastore.Http.Identity;
 /// Rules of buckets, read once for each generation of their rows. A request brings the row that it has just read, so a change holds for every
 /// request that begins after it: nothing here can be too old.
 /// </summary>
-/// <param name="identities">Accounts, whose own settings count as well; null for none.</param>
-public sealed class RuleCache(Identities? identities = null)
+/// <param name="identities">Accounts, whose own settings count as well.</param>
+public sealed class RuleCache(Identities identities)
 {
     /// <summary>Buckets that are kept. Their policies have up to 64 KiB each.</summary>
     private const int BucketsMax = 4096;
@@ -18,7 +18,7 @@ public sealed class RuleCache(Identities? identities = null)
 
     /// <summary>The rules of a bucket as its row has them.</summary>
     public BucketRules Of(BucketRow bucket)
-        => identities?.PublicAccessOf(bucket.Owner) is { } blocked && blocked != default ? OfBucket(bucket).With(blocked) : OfBucket(bucket);
+        => identities.PublicAccessOf(bucket.Owner) is var blocked && blocked != default ? OfBucket(bucket).With(blocked) : OfBucket(bucket);
 
     private BucketRules OfBucket(BucketRow bucket)
     {

@@ -16,7 +16,7 @@ namespace Predastore.Http.Logs;
 /// <summary>
 /// Writes log objects. It is no request of a client, so it is in no access log: a bucket that gets its own log does not grow by itself.
 /// </summary>
-internal sealed class LogDelivery(IObjectStore store, IAccounts accounts, RuleCache rules, IKeyring? keyring, string region, TimeProvider time)
+internal sealed class LogDelivery(Gate gate)
 {
     /// <summary>Writes a batch as one object of the target bucket's owner.</summary>
     /// <exception cref="S3Exception">There is no such bucket any more, or it does not take the log.</exception>
@@ -24,15 +24,15 @@ internal sealed class LogDelivery(IObjectStore store, IAccounts accounts, RuleCa
     {
         (BucketRow source, LogTarget settings) = batch.Source;
         BucketRow target = await FindAsync(source, settings, cancel);
-        BucketRules targetRules = rules.Of(target);
+        BucketRules targetRules = gate.Rules.Of(target);
         string key = KeyOf(batch);
-        if (LogRights.Hindrance(source, Owners.Of(accounts, source.Owner), target, targetRules, settings.Prefix, key) is { } hindrance)
+        if (LogRights.Hindrance(source, Owners.Of(gate.Identities, source.Owner), target, targetRules, settings.Prefix, key) is { } hindrance)
             throw S3Error.AccessDenied.Because(hindrance);
-        using OpenSeal? seal = await Seals.ByDefaultAsync(keyring, targetRules.Encryption, cancel);
+        using OpenSeal? seal = await Seals.ByDefaultAsync(gate.Keyring, targetRules.Encryption, cancel);
         byte[] text = Encoding.Latin1.GetBytes(batch.Lines.ToString());
         var expected = new BodyExpectations(text.Length, null, null, ChecksumAlgorithm.ChecksumCrc64Nvme, null, null);
         await using var body = new VerifiedBody(new MemoryStream(text, writable: false), expected, null);
-        await using IStagedObject staged = await OpenSeal.StageAsync(store, target, body, text.Length, seal, cancel);
+        await using IStagedObject staged = await OpenSeal.StageAsync(gate.Store, target, body, text.Length, seal, cancel);
         var put = new PutVersion
         {
             Bucket = target.Name,
@@ -47,20 +47,20 @@ internal sealed class LogDelivery(IObjectStore store, IAccounts accounts, RuleCa
                 InnerSeal = seal?.OfVersion(),
             },
         };
-        CommandResult result = await store.PutAsync(staged, put, cancel);
+        CommandResult result = await gate.Store.PutAsync(staged, put, cancel);
         StoreResults.Require(result.Code, result.Message);
     }
 
     private async Task<BucketRow> FindAsync(BucketRow source, LogTarget settings, CancellationToken cancel)
         => LogRights.Require(
-            await store.QueryAsync(new Query { GetBucket = new GetBucket { Name = settings.Bucket } }, cancel), source, settings);
+            await gate.Store.QueryAsync(new Query { GetBucket = new GetBucket { Name = settings.Bucket } }, cancel), source, settings);
 
     // An account that is gone since must not cost the log.
     private GrantList? ReadersOf(LogTarget settings, string owner)
     {
         try
         {
-            return LogRights.GrantsOf(accounts, settings, owner);
+            return LogRights.GrantsOf(gate.Identities, settings, owner);
         }
         catch (S3Exception)
         {
@@ -71,10 +71,10 @@ internal sealed class LogDelivery(IObjectStore store, IAccounts accounts, RuleCa
     private string KeyOf(LogBatch batch)
     {
         (BucketRow source, LogTarget settings) = batch.Source;
-        DateTime now = time.GetUtcNow().UtcDateTime;
+        DateTime now = gate.Time.GetUtcNow().UtcDateTime;
         if (settings.Keys == LogKeys.ByEventTime)
             now = batch.Day.ToDateTime(TimeOnly.MinValue);
-        string days = settings.Keys == LogKeys.Simple ? "" : $"{source.Owner}/{region}/{source.Name}/{Text(now, "yyyy'/'MM'/'dd")}/";
+        string days = settings.Keys == LogKeys.Simple ? "" : $"{source.Owner}/{gate.Region}/{source.Name}/{Text(now, "yyyy'/'MM'/'dd")}/";
         return $"{settings.Prefix}{days}{Text(now, "yyyy-MM-dd-HH-mm-ss")}-{RandomNumberGenerator.GetHexString(16)}";
     }
 

@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Predastore.Http.Auth;
+using Predastore.Http.Identity;
 using Predastore.Http.Policies;
 using Predastore.Http.Protocol;
 using Predastore.Http.Requests;
@@ -14,7 +15,7 @@ namespace Predastore.Http.Logs;
 /// <summary>Finds out whether the bucket of a request has an access log, and says what it writes of the request. Thread-safe.</summary>
 /// <param name="logs">Gets the lines.</param>
 /// <param name="accounts">Owners of buckets.</param>
-internal sealed class ServerLogs(BucketLogs logs, IAccounts accounts)
+internal sealed class ServerLogs(BucketLogs logs, Identities accounts)
 {
     private const int SourcesMax = 1024;
 
@@ -28,7 +29,7 @@ internal sealed class ServerLogs(BucketLogs logs, IAccounts accounts)
             return null;
         if (request.Request is not { Row: { } row } known)
             return request.Error != S3Error.NoSuchBucket ? _sources.GetValueOrDefault(name) : null;
-        if (known.Rules.Of(row).Logging is { } target)
+        if (known.Gate.Rules.Of(row).Logging is { } target)
             return new LogSource(row, target);
         if (_sources.ContainsKey(name))
             _sources.TryRemove(name, out _);

@@ -12,7 +12,7 @@ internal static class BucketAcl
     public static async Task GetAsync(S3Request request)
     {
         BucketRow bucket = await request.BucketAsync();
-        await AccessDocuments.WriteAsync(request, bucket.Owner, request.Rules.Of(bucket).HasNoLists ? AccessLists.Private(bucket.Owner) : AccessLists.Of(bucket));
+        await AccessDocuments.WriteAsync(request, bucket.Owner, request.Gate.Rules.Of(bucket).HasNoLists ? AccessLists.Private(bucket.Owner) : AccessLists.Of(bucket));
     }
 
     public static async Task PutAsync(S3Request request)
@@ -38,7 +38,7 @@ internal static class ObjectAcl
     {
         QueryResult found = await NamedVersion.FindAsync(request);
         ObjectHeaders.WriteVersionId(request, found.Bucket, found.Version);
-        if (request.Rules.Of(found.Bucket).HasNoLists)
+        if (request.Gate.Rules.Of(found.Bucket).HasNoLists)
             await AccessDocuments.WriteAsync(request, found.Bucket.Owner, AccessLists.Private(found.Bucket.Owner));
         else
             await AccessDocuments.WriteAsync(request, found.Version.Owner, AccessLists.Of(found.Bucket, found.Version));

@@ -12,7 +12,7 @@ internal static class BucketCors
     public static async Task GetAsync(S3Request request)
     {
         BucketRow bucket = await request.BucketAsync();
-        IReadOnlyList<CorsRule> rules = request.Rules.Of(bucket).Cors;
+        IReadOnlyList<CorsRule> rules = request.Gate.Rules.Of(bucket).Cors;
         if (rules.Count == 0)
             throw S3Error.NoSuchCorsConfiguration.With("BucketName", bucket.Name);
         await request.WriteAsync(xml => CorsDocument.Write(xml, rules));

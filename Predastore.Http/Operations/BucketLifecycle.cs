@@ -23,7 +23,7 @@ internal static class BucketLifecycle
     public static async Task GetAsync(S3Request request)
     {
         BucketRow bucket = await request.BucketAsync();
-        ShowMinimum(request, request.Rules.Of(bucket).Lifecycle);
+        ShowMinimum(request, request.Gate.Rules.Of(bucket).Lifecycle);
         await BucketRights.WriteAsync(request, bucket, Document, "application/xml", S3Error.NoSuchLifecycleConfiguration);
     }
 
@@ -82,7 +82,7 @@ internal static class BucketLifecycle
     /// <summary>Says when an upload will be aborted.</summary>
     public static void WriteAbort(S3Request request, BucketRow bucket, UploadRow upload)
     {
-        if (request.Rules.Of(bucket).Lifecycle is not { } rules || LifecycleOf.AbortOf(rules, upload) is not { } abort)
+        if (request.Gate.Rules.Of(bucket).Lifecycle is not { } rules || LifecycleOf.AbortOf(rules, upload) is not { } abort)
             return;
         request.Response.Headers["x-amz-abort-date"] = HttpDate.Format(abort.AtMs);
         request.Response.Headers["x-amz-abort-rule-id"] = Uri.EscapeDataString(abort.Rule);
@@ -94,7 +94,7 @@ internal static class BucketLifecycle
         // Expiration is only for the current version. AWS says nothing of it where a request names a version.
         if (request.Target.Has("versionId"))
             return;
-        if (request.Rules.Of(bucket).Lifecycle is { } rules && LifecycleOf.ExpiryOf(rules, version) is { } expiry)
+        if (request.Gate.Rules.Of(bucket).Lifecycle is { } rules && LifecycleOf.ExpiryOf(rules, version) is { } expiry)
             request.Response.Headers["x-amz-expiration"] = $"expiry-date=\"{HttpDate.Format(expiry.AtMs)}\", rule-id=\"{Uri.EscapeDataString(expiry.Rule)}\"";
     }
 }

@@ -52,8 +52,8 @@ internal static class BucketLogging
     {
         QueryResult found = await request.Store.QueryAsync(new Query { GetBucket = new GetBucket { Name = settings.Bucket } }, request.Cancel);
         BucketRow target = LogRights.Require(found, bucket, settings);
-        BucketRules rules = request.Rules.Of(target);
-        if (LogRights.GrantsOf(request.Accounts, settings, target.Owner) is not null && rules.HasNoLists)
+        BucketRules rules = request.Gate.Rules.Of(target);
+        if (LogRights.GrantsOf(request.Gate.Identities, settings, target.Owner) is not null && rules.HasNoLists)
             throw S3Error.AccessControlListNotSupported.Because($"TargetGrants are access control lists, and {target.Name} does not allow them.");
         if (LogRights.Hindrance(bucket, Owners.Of(request, bucket.Owner), target, rules, settings.Prefix) is { } hindrance)
             throw S3Error.AccessDenied.Because($"{target.Name} does not take the log: {hindrance}.");

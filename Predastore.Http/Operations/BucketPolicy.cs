@@ -27,7 +27,7 @@ internal static class BucketPolicy
         BucketRights.RequireLevel(request);
         byte[] document = await request.ReadDocumentAsync(S3Request.DocumentBytesMax);
         bool locksOutRoot = string.Equals(request.Header("x-amz-confirm-remove-self-bucket-access"), "true", StringComparison.OrdinalIgnoreCase);
-        UpdateBucket update = await BucketPolicies.PutAsync(request.Accounts, request.Store, request.Rules, bucket, document, locksOutRoot, request.Cancel);
+        UpdateBucket update = await BucketPolicies.PutAsync(request.Gate.Identities, request.Store, request.Gate.Rules, bucket, document, locksOutRoot, request.Cancel);
         await BucketRights.ExecuteAsync(request, update);
         await request.Empty(StatusCodes.Status204NoContent);
     }
@@ -43,7 +43,7 @@ internal static class BucketPolicy
     public static async Task GetStatusAsync(S3Request request)
     {
         BucketRow bucket = await request.BucketAsync();
-        Policy policy = request.Rules.Of(bucket).Policy ?? throw S3Error.NoSuchBucketPolicy.With("BucketName", bucket.Name);
+        Policy policy = request.Gate.Rules.Of(bucket).Policy ?? throw S3Error.NoSuchBucketPolicy.With("BucketName", bucket.Name);
         await request.WriteAsync(xml => xml.Declaration().Root("PolicyStatus").Element("IsPublic", policy.IsPublic).Close());
     }
 

@@ -35,7 +35,7 @@ internal static class CreateBucket
         {
             Name = request.Bucket,
             Owner = request.CallerId,
-            Region = request.Region,
+            Region = request.Gate.Region,
             Acl = access.Canned,
             Grants = access.Grants,
             ObjectLock = Access.AsksForLock(request),
@@ -45,7 +45,7 @@ internal static class CreateBucket
         if (atOnce && ownership != ObjectOwnership.None)
             create.Documents.Add(BucketRules.OwnershipDocument, ByteString.CopyFrom(RightsDocuments.BytesOf(ownership)));
         CommandResult result = await request.Store.ExecuteAsync(new Command { CreateBucket = create }, request.Cancel);
-        if (result.Code != ResultCode.ResultBucketOwnedByYou || request.Region != ForgivingRegion)
+        if (result.Code != ResultCode.ResultBucketOwnedByYou || request.Gate.Region != ForgivingRegion)
             StoreResults.Require(result.Code);
         else
             RequireSame(request, result.Bucket, access, tags, atOnce ? ownership : ObjectOwnership.None);
@@ -73,14 +73,14 @@ internal static class CreateBucket
         if (root["Location"] is { Children.Count: > 0 } || root["Bucket"] is { Children.Count: > 0 })
             throw S3Error.NotImplemented.Because("Directory buckets are not implemented.");
         string? location = root.TextOf("LocationConstraint") is { Length: > 0 } named ? named : null;
-        if (location is not null && location != request.Region && (location, request.Region) != ("EU", "eu-west-1"))
+        if (location is not null && location != request.Gate.Region && (location, request.Gate.Region) != ("EU", "eu-west-1"))
             throw S3Error.IllegalLocationConstraint.Because($"The {location} location constraint is incompatible for the region specific endpoint this request was sent to.");
         return (root["Tags"] is { } tags ? Tagging.Read(tags, Tagging.BucketTagsMax) : [], location);
     }
 
     private static void RequireSame(S3Request request, BucketRow bucket, WantedAccess access, List<Pair> tags, ObjectOwnership ownership)
     {
-        if (ownership != ObjectOwnership.None && request.Rules.Of(bucket).Ownership != ownership)
+        if (ownership != ObjectOwnership.None && request.Gate.Rules.Of(bucket).Ownership != ownership)
             throw S3Error.BucketAlreadyExists.Because("You own the bucket, and it has another object ownership.");
         if (bucket.Acl != access.Canned || !Equals(bucket.Grants, access.Grants))
             throw S3Error.BucketAlreadyExists.Because("You own the bucket, and it has another access control list.");

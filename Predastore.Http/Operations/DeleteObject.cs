@@ -17,8 +17,8 @@ internal static class DeleteObject
     {
         // A malformed version id is refused before a missing bucket.
         _ = request.VersionId;
-        if (!await request.QuickWrites.TryDeleteAsync(request, DeleteAsync))
-            await DeleteAsync(request, await request.QuickWrites.AskAsync(request));
+        if (!await request.Gate.QuickWrites.TryDeleteAsync(request, DeleteAsync))
+            await DeleteAsync(request, await request.Gate.QuickWrites.AskAsync(request));
     }
 
     /// <summary>Checks the right, deletes and answers. <paramref name="basis"/> must still hold at the commit.</summary>

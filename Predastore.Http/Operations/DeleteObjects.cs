@@ -36,7 +36,7 @@ internal static class DeleteObjects
             judged.Add(await JudgeAsync(request, bucket, item));
 
         // In a bucket without a policy, a caller who may delete none of the keys gets one refusal for the whole batch.
-        if (request.Rules.Of(bucket).Policy is null && judged.TrueForAll(one => one.Refusal == S3Error.AccessDenied))
+        if (request.Gate.Rules.Of(bucket).Policy is null && judged.TrueForAll(one => one.Refusal == S3Error.AccessDenied))
             throw new S3Exception(S3Error.AccessDenied);
         var outcomes = new List<(DeleteItem Item, DeleteResult Result)>(items.Count);
         foreach ((bool bypass, List<DeleteItem> batch) in judged.Where(one => one.Refusal is null).GroupBy(one => one.Bypass, one => one.Item)

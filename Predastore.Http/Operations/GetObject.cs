@@ -110,7 +110,7 @@ internal static class GetObject
         var conditions = new ReadConditions(
             request.Header("If-Match"), request.Header("If-None-Match"),
             request.Header("If-Modified-Since"), request.Header("If-Unmodified-Since"));
-        return conditions.Evaluate(version.Etag, version.ModifiedMs, request.Time.GetUtcNow().ToUnixTimeMilliseconds()) switch
+        return conditions.Evaluate(version.Etag, version.ModifiedMs, request.Gate.Time.GetUtcNow().ToUnixTimeMilliseconds()) switch
         {
             ConditionOutcome.Failed => throw Failed(request, version, conditions.IfMatch is not null ? "If-Match" : "If-Unmodified-Since"),
             ConditionOutcome.NotModified => true,

@@ -15,7 +15,7 @@ internal static class OwnershipControls
         BucketRow bucket = await request.BucketAsync();
         if (!bucket.Documents.ContainsKey(BucketRules.OwnershipDocument))
             throw S3Error.NoSuchOwnershipControls.With("BucketName", bucket.Name);
-        await request.WriteAsync(xml => RightsDocuments.Write(xml, request.Rules.Of(bucket).Ownership));
+        await request.WriteAsync(xml => RightsDocuments.Write(xml, request.Gate.Rules.Of(bucket).Ownership));
     }
 
     public static async Task PutAsync(S3Request request)

@@ -43,12 +43,12 @@ internal static class PostObject
     {
         if (FormSignature.Read(fields) is not { } signature)
             return null;
-        request.Auth = await request.Callers.AuthenticateAsync(signature, request.Cancel);
+        request.Auth = await request.Gate.Callers.AuthenticateAsync(signature, request.Cancel);
         var policy = FormPolicy.Parse(signature.Policy);
 
         // Ignore the bucket that the form names, because the file goes to the bucket of the URL.
         fields.Set(FormFields.Bucket, request.Bucket);
-        policy.Require(fields, request.Time.GetUtcNow().ToUnixTimeMilliseconds());
+        policy.Require(fields, request.Gate.Time.GetUtcNow().ToUnixTimeMilliseconds());
         return policy;
     }
 

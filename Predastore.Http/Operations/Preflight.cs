@@ -42,7 +42,7 @@ internal static class Preflight
             throw Refusal(request, method, "Bucket not found");
         }
 
-        IReadOnlyList<CorsRule> rules = request.Rules.Of(bucket).Cors;
+        IReadOnlyList<CorsRule> rules = request.Gate.Rules.Of(bucket).Cors;
         return rules.Count > 0 ? rules : throw Refusal(request, method, "CORS is not enabled for this bucket.");
     }
 

@@ -14,7 +14,7 @@ internal static class PublicAccessBlock
         BucketRow bucket = await request.BucketAsync();
         if (!bucket.Documents.ContainsKey(BucketRules.PublicAccessDocument))
             throw S3Error.NoSuchPublicAccessBlock.With("BucketName", bucket.Name);
-        await request.WriteAsync(xml => RightsDocuments.Write(xml, request.Rules.Of(bucket).PublicAccess));
+        await request.WriteAsync(xml => RightsDocuments.Write(xml, request.Gate.Rules.Of(bucket).PublicAccess));
     }
 
     public static async Task PutAsync(S3Request request)

@@ -21,9 +21,9 @@ internal static class PutObject
 
     public static async Task RunAsync(S3Request request)
     {
-        if (await request.QuickWrites.TryPutAsync(request, WriteAsync))
+        if (await request.Gate.QuickWrites.TryPutAsync(request, WriteAsync))
             return;
-        BucketRow bucket = await request.QuickWrites.AskAsync(request);
+        BucketRow bucket = await request.Gate.QuickWrites.AskAsync(request);
         Access.Require(request, bucket);
         await WriteAsync(request, bucket);
     }

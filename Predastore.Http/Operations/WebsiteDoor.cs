@@ -29,7 +29,7 @@ internal sealed class WebsiteDoor(Func<HttpContext, ResourceName, Func<VersionRo
                 throw new S3Exception(S3Error.MethodNotAllowed);
             S3Request request = open(http, name, null);
             BucketRow bucket = await request.FindBucketAsync(name.Bucket);
-            site = request.Rules.Of(bucket).Website ?? throw S3Error.NoSuchWebsiteConfiguration.With("BucketName", name.Bucket);
+            site = request.Gate.Rules.Of(bucket).Website ?? throw S3Error.NoSuchWebsiteConfiguration.With("BucketName", name.Bucket);
             if (site.All is { } all)
                 Send(http, all, name.Key, "");
             else if (site.RuleFor(name.Key, 0) is { } rule)

@@ -86,7 +86,7 @@ internal static class CopySources
         var conditions = new ReadConditions(
             request.Header("x-amz-copy-source-if-match"), request.Header("x-amz-copy-source-if-none-match"),
             request.Header("x-amz-copy-source-if-modified-since"), request.Header("x-amz-copy-source-if-unmodified-since"));
-        long now = request.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        long now = request.Gate.Time.GetUtcNow().ToUnixTimeMilliseconds();
         if (conditions.Evaluate(found.Version.Etag, found.Version.ModifiedMs, now) != ConditionOutcome.Proceed)
             throw new S3Exception(S3Error.PreconditionFailed);
     }

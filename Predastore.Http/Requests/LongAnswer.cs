@@ -17,7 +17,7 @@ internal static class LongAnswer
     /// <summary>Waits for the work, even if the connection breaks, because the work uses resources of the caller.</summary>
     public static async Task<T> WaitAsync<T>(S3Request request, Task<T> work)
     {
-        using var silence = new PeriodicTimer(Silence, request.Time);
+        using var silence = new PeriodicTimer(Silence, request.Gate.Time);
         try
         {
             while (await Task.WhenAny(work, silence.WaitForNextTickAsync().AsTask()) != work)

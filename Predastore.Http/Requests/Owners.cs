@@ -1,4 +1,5 @@
 using Predastore.Http.Auth;
+using Predastore.Http.Identity;
 using Predastore.Http.Protocol;
 
 namespace Predastore.Http.Requests;
@@ -16,10 +17,10 @@ internal static class Owners
         => Write(xml, element, Of(request, accountId));
 
     /// <summary>The account of an id as rows have it; one that is gone is shown by that id.</summary>
-    public static Account Of(S3Request request, string accountId) => Of(request.Accounts, accountId);
+    public static Account Of(S3Request request, string accountId) => Of(request.Gate.Identities, accountId);
 
     /// <summary>The same outside a request.</summary>
-    public static Account Of(IAccounts accounts, string accountId) => accountId.Length == 0
+    public static Account Of(Identities accounts, string accountId) => accountId.Length == 0
         ? Anonymous
         : accounts.FindAccount(accountId) ?? new Account(accountId, accountId, accountId);
 }

@@ -11,10 +11,10 @@ namespace Predastore.Http.Requests;
 /// Holds requests to the limits of their user, account and bucket. A limit is one of the cluster: each node that serves has an equal share.
 /// Thread-safe.
 /// </summary>
-/// <param name="identities">Accounts and their limits; null if there can be none.</param>
+/// <param name="identities">Accounts and their limits.</param>
 /// <param name="nodes">Number of nodes that serve.</param>
 /// <param name="time">The clock.</param>
-public sealed class RequestRates(Identities? identities, Func<int> nodes, TimeProvider time)
+public sealed class RequestRates(Identities identities, Func<int> nodes, TimeProvider time)
 {
     private enum RateOf
     {
@@ -35,7 +35,7 @@ public sealed class RequestRates(Identities? identities, Func<int> nodes, TimePr
             return;
         if (caller.Limits is { } ofUser)
             Require(http, RateOf.User, caller.Principal.UniqueId ?? caller.Id, caller.Principal.UserName ?? caller.Id, ofUser);
-        if (identities?.LimitsOf(caller.Account.Id) is { } ofAccount)
+        if (identities.LimitsOf(caller.Account.Id) is { } ofAccount)
             Require(http, RateOf.Account, caller.Account.Id, caller.Account.Id, ofAccount);
     }
 

@@ -20,6 +20,9 @@ public sealed class S3Request
     private bool _isCounted;
     private bool _isTrial;
 
+    /// <summary>The services of the node.</summary>
+    public required Gate Gate { get; init; }
+
     public required HttpContext Http { get; init; }
 
     public required RawTarget Target { get; init; }
@@ -31,36 +34,13 @@ public sealed class S3Request
 
     public required AuthResult Auth { get; set; }
 
-    public required IObjectStore Store { get; init; }
-
-    public required IAccounts Accounts { get; init; }
-
-    /// <summary>Finds out who signed a form.</summary>
-    public required Callers Callers { get; init; }
-
-    /// <summary>The cluster's region.</summary>
-    public required string Region { get; init; }
-
-    /// <summary>True if clients may send keys of their own over a connection that is not encrypted.</summary>
-    public required bool AllowsKeysOverHttp { get; init; }
-
-    /// <summary>Keys for SSE-KMS; null if there are none.</summary>
-    public required IKeyring? Keyring { get; init; }
-
-    public required TimeProvider Time { get; init; }
+    /// <summary>The store as this request sees it: every answer passes <see cref="HeedAsync"/>.</summary>
+    public IObjectStore Store => field ??= new HeedfulStore(Gate.Store, this);
 
     public required string RequestId { get; init; }
 
-    /// <summary>What buckets' policies and other rules say.</summary>
-    public required RuleCache Rules { get; init; }
-
-    /// <summary>Limits of users, accounts and buckets.</summary>
-    public required RequestRates Rates { get; init; }
-
     /// <summary>Where the reason of a denial goes: clients are not told.</summary>
-    public required DenialLog Denials { get => _isTrial ? NoLog : field; init; }
-
-    public required QuickWrites QuickWrites { get; init; }
+    public DenialLog Denials => _isTrial ? NoLog : Gate.Denials;
 
     /// <summary>Answers in place of the object that was found, and says whether it did.</summary>
     public Func<VersionRow, bool>? Instead { get; init; }
@@ -155,17 +135,17 @@ public sealed class S3Request
     {
         BucketRow? bucket = answer.Bucket?.Name == Bucket ? answer.Bucket : null;
         if (bucket is not null && Route.Operation != S3Operation.Preflight)
-            CorsHeaders.Write(Http, Rules.Of(bucket).Cors);
-        if (answer.IdentityIndex > 0 && Accounts is Identities identities)
+            CorsHeaders.Write(Http, Gate.Rules.Of(bucket).Cors);
+        if (answer.IdentityIndex > 0)
         {
-            AccessKey? caller = await identities.HeedAsync(Auth.Key, answer.IdentityIndex, Cancel);
+            AccessKey? caller = await Gate.Identities.HeedAsync(Auth.Key, answer.IdentityIndex, Cancel);
             if (!ReferenceEquals(caller, Auth.Key))
                 Auth = Auth with { Key = caller };
         }
 
         // Limits as they are now: whoever is refused by an old one would never hear of a new one.
         if (!_isCounted)
-            Rates.Require(Http, Auth.Key);
+            Gate.Rates.Require(Http, Auth.Key);
 
         // A form tells who signed it only later.
         _isCounted = Auth.Key is not null;
@@ -182,7 +162,7 @@ public sealed class S3Request
     internal void CountFor(BucketRow bucket)
     {
         if (bucket.Name == Bucket)
-            Rates.Require(Http, bucket, Rules.Of(bucket).Limits);
+            Gate.Rates.Require(Http, bucket, Gate.Rules.Of(bucket).Limits);
     }
 
     /// <summary>Reads a document with this root.</summary>

@@ -21,7 +21,8 @@ using Predastore.Http.Requests.Rights;
 namespace Predastore.Http.Server;
 
 /// <summary>
-/// Handles every request in the same way: it gets an id, an identity, a route and an operation. Errors become documents here and nowhere else.
+/// Gives every request an id and passes it on. An S3 request gets a caller, a route and an operation, and its errors become
+/// documents here. IAM, admin actions, the console and websites write their own errors.
 /// </summary>
 internal sealed class RequestPipeline
 {
@@ -34,37 +35,24 @@ internal sealed class RequestPipeline
     private static readonly string[] ObjectOnly =
         ["ETag", "Accept-Ranges", "Cache-Control", "Content-Disposition", "Content-Encoding", "Content-Language", "Expires"];
 
+    private readonly Gate _gate;
     private readonly S3EndpointOptions _options;
+    private readonly RequestWatch _watch;
+    private readonly KeyUse _keys;
     private readonly ILogger _log;
-    private readonly Authenticator _authenticator;
-    private readonly Callers _callers;
     private readonly AdminDoor _admin;
     private readonly StopCheck _stopCheck;
-    private readonly RuleCache _rules;
-    private readonly DenialLog _denials;
-    private readonly KeyUse? _keys;
-    private readonly IdentityDoor? _identity;
+    private readonly IdentityDoor _identity;
     private readonly WebsiteDoor _websites;
-    private readonly RequestWatch _watch;
-    private readonly IKeyring? _keyring;
-    private readonly RequestRates _rates;
-    private readonly QuickWrites _quickWrites;
 
-    public RequestPipeline(S3EndpointOptions options, RequestWatch watch, RuleCache rules, IKeyring? keyring, KeyUse? keys)
+    public RequestPipeline(Gate gate, S3EndpointOptions options, RequestWatch watch, KeyUse keys)
     {
-        _options = options;
-        (_watch, _rules, _keyring, _keys) = (watch, rules, keyring, keys);
+        (_gate, _options, _watch, _keys) = (gate, options, watch, keys);
         _log = options.Loggers.CreateLogger<RequestPipeline>();
-        _authenticator = new Authenticator(options.Accounts, options.Region, options.Time, options.StrictRegion);
-        _callers = new Callers(options.Accounts, _authenticator);
-        _admin = new AdminDoor(options.Admin, _authenticator);
-        _stopCheck = new StopCheck(options.Health, options.Time);
-        _denials = new DenialLog(_log, options.Time);
-        _rates = new RequestRates(options.Accounts as Identities, () => options.Health.ServingNodes, options.Time);
-        _quickWrites = new QuickWrites(options.Time);
+        _admin = new AdminDoor(options.Admin(gate), gate.Authenticator);
+        _stopCheck = new StopCheck(options.Health, gate.Time);
+        _identity = new IdentityDoor(gate, options.Loggers.CreateLogger<IdentityDoor>());
         _websites = new WebsiteDoor((http, name, instead) => Open(http, RawTarget.Parse("/"), name, AuthResult.Anonymous, instead));
-        if (options.Accounts is Identities identities)
-            _identity = new IdentityDoor(identities, _authenticator, options.Region, options.Loggers.CreateLogger<IdentityDoor>());
     }
 
     public async Task HandleAsync(HttpContext http)
@@ -96,7 +84,7 @@ internal sealed class RequestPipeline
             // In virtual-host style the whole path is a key.
             if (raw.StartsWith(InternalPrefix, StringComparison.Ordinal) && !name.VirtualHost)
                 await InternalAsync(http, raw);
-            else if (_identity is not null && IdentityDoor.IsFor(http.Request, target, name))
+            else if (IdentityDoor.IsFor(http.Request, target, name))
             {
                 record.Operation = "Iam";
                 await _identity.HandleAsync(http, target, id);
@@ -124,7 +112,7 @@ internal sealed class RequestPipeline
         {
             // The request was refused before the row of its bucket was read.
             if (_options.Health.IsReady)
-                await CorsHeaders.FindAsync(http, _options.Store, name.Bucket, _rules);
+                await CorsHeaders.FindAsync(http, _gate.Store, name.Bucket, _gate.Rules);
             throw;
         }
     }
@@ -135,17 +123,17 @@ internal sealed class RequestPipeline
 
         // A client that signed for another region finds the right one here, because an answer to HEAD has no document.
         if (HttpMethods.IsHead(http.Request.Method) && name.Bucket.Length > 0)
-            http.Response.Headers["x-amz-bucket-region"] = _options.Region;
+            http.Response.Headers["x-amz-bucket-region"] = _gate.Region;
 
         // Browsers do not sign a preflight request. If its URL is presigned, the signature is for another method.
         AuthResult auth = HttpMethods.IsOptions(http.Request.Method)
             ? AuthResult.Anonymous
-            : await _callers.AuthenticateAsync(http, target, name);
+            : await _gate.Callers.AuthenticateAsync(http, target, name);
         RequestRecord? record = RequestRecord.Of(http);
         record?.Caller = auth.Key;
         record?.Trace?.Add("authenticate", record.Trace.Begun, Stopwatch.GetTimestamp());
         if (auth.Key is { } signer)
-            _keys?.Note(signer);
+            _keys.Note(signer);
         PresignedHeaders.Apply(auth, target, headers);
         S3Request request = Open(http, target, name, auth);
         record?.Operation = request.Route.Operation.ToString();
@@ -155,29 +143,16 @@ internal sealed class RequestPipeline
 
     private S3Request Open(HttpContext http, RawTarget target, ResourceName name, AuthResult auth, Func<VersionRow, bool>? instead = null)
     {
-        S3Request? request = null;
-        request = new S3Request
+        var request = new S3Request
         {
+            Gate = _gate,
             Http = http,
             Target = target,
             Name = name,
             Route = Routes.Find(http.Request.Method, name, target, http.Request.Headers),
             Instead = instead,
             Auth = auth,
-            Store = new HeedfulStore(
-                _options.Store, answer => request!.HeedAsync(answer), version => request!.ObjectSize = version.Size,
-                command => SettingAudit.Attach(request!, command)),
-            Accounts = _options.Accounts,
-            Callers = _callers,
-            Region = _options.Region,
-            Keyring = _keyring,
-            AllowsKeysOverHttp = _options.AllowsKeysOverHttp,
-            Time = _options.Time,
             RequestId = http.Response.Headers[IdHeader].ToString(),
-            Rules = _rules,
-            Rates = _rates,
-            Denials = _denials,
-            QuickWrites = _quickWrites,
         };
 
         // A website may open several, and the first one has what the browser asked for.
@@ -185,8 +160,7 @@ internal sealed class RequestPipeline
         return request;
     }
 
-    // Between two leaders a node is not ready for a moment, and after its start for longer: what waits is answered, what is refused has to
-    // come again.
+    // A node is not ready between two leaders, or just after its start. Wait briefly, so that clients need not retry.
     private async Task RequireReadyAsync(CancellationToken aborted)
     {
         long started = Stopwatch.GetTimestamp();
@@ -211,8 +185,7 @@ internal sealed class RequestPipeline
 
         if (path.StartsWith(ConsoleQuestions.Prefix, StringComparison.Ordinal) && ConsoleDoor.IsFor(http))
         {
-            await new ConsoleQuestions(_options.Store, _options.Accounts, _authenticator, _rules)
-                .HandleAsync(http, RawTarget.Parse(raw));
+            await new ConsoleQuestions(_gate).HandleAsync(http, RawTarget.Parse(raw));
             return;
         }
 
@@ -228,7 +201,7 @@ internal sealed class RequestPipeline
                 http.Response.StatusCode = await _stopCheck.IsStoppableAsync() ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable;
                 return;
             case "/_/status":
-                AuthResult auth = _authenticator.Authenticate(
+                AuthResult auth = _gate.Authenticator.Authenticate(
                     http.Request.Method, RawTarget.Parse(raw), http.Request.Headers);
                 if (!AdminRights.Allows(auth.Key))
                     throw new S3Exception(S3Error.AccessDenied);

@@ -15,14 +15,13 @@ using Microsoft.Extensions.Logging;
 using Predastore.Actors.Hosting;
 using Predastore.Http.Console;
 using Predastore.Http.Iam;
-using Predastore.Http.Identity;
 using Predastore.Http.Identity.Vault;
 using Predastore.Http.Logs;
 using Predastore.Http.Requests;
 
 namespace Predastore.Http.Server;
 
-/// <summary>The S3 door on Kestrel: HTTPS, HTTP/1.1 and HTTP/2. Disposing it lets requests under way end for a while.</summary>
+/// <summary>The gate on Kestrel: HTTPS, HTTP/1.1 and HTTP/2. Disposing it lets requests under way end for a while.</summary>
 public sealed class S3Endpoint : IAsyncDisposable
 {
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(15);
@@ -35,11 +34,15 @@ public sealed class S3Endpoint : IAsyncDisposable
     private readonly PoliteClosing _closing;
     private readonly S3Metrics _metrics;
     private readonly BucketLogs _logs;
-    private readonly Keyrings? _keyring;
+    private readonly VaultKeyring? _vaultKeys;
     private bool _closed;
 
-    private S3Endpoint(WebApplication app, DoorSockets sockets, PoliteClosing closing, S3Metrics metrics, BucketLogs logs, Keyrings? keyring) =>
-        (_app, _sockets, _closing, _metrics, _logs, _keyring) = (app, sockets, closing, metrics, logs, keyring);
+    private S3Endpoint(
+        WebApplication app, DoorSockets sockets, PoliteClosing closing, S3Metrics metrics, BucketLogs logs, VaultKeyring? vaultKeys) =>
+        (_app, _sockets, _closing, _metrics, _logs, _vaultKeys) = (app, sockets, closing, metrics, logs, vaultKeys);
+
+    /// <summary>The services that its requests share.</summary>
+    public required Gate Gate { get; init; }
 
     /// <summary>Where it listens, HTTPS first; with the port that was chosen where 0 was asked for.</summary>
     public IReadOnlyList<Uri> Addresses => [.. _app.Urls.Select(url => new Uri(url))];
@@ -49,7 +52,7 @@ public sealed class S3Endpoint : IAsyncDisposable
 
     private VaultWatch? Vault { get; init; }
 
-    /// <summary>Opens the door.</summary>
+    /// <summary>Builds the gate and opens it.</summary>
     /// <exception cref="IOException">A port cannot be bound.</exception>
     /// <exception cref="NotSupportedException">The runtime's web server has known holes.</exception>
     public static async Task<S3Endpoint> StartAsync(S3EndpointOptions options, CancellationToken cancel)
@@ -71,32 +74,31 @@ public sealed class S3Endpoint : IAsyncDisposable
         var closing = new PoliteClosing(options.Time);
         builder.WebHost.ConfigureKestrel(kestrel => Configure(kestrel, options, idle, closing));
         BackgroundJobs jobs = options.Jobs ?? new BackgroundJobs(options.Loggers.CreateLogger<BackgroundJobs>(), options.Time);
-        KeyUse? keys = options.Accounts is Identities identities ? new KeyUse(identities, jobs) : null;
-        if (keys is not null)
-            builder.Services.AddHostedService(_ => keys);
         VaultClient? vault = options.Vault is { } settings ? new VaultClient(settings) : null;
         VaultWatch? watch = vault is null ? null : new(vault, options.Time, options.Loggers.CreateLogger<VaultWatch>());
         if (watch is not null)
             builder.Services.AddHostedService(_ => watch);
+        VaultKeyring? vaultKeys = vault is null ? null : new VaultKeyring(vault, options.Time);
+        var gate = new Gate(options, () => options.Health.ServingNodes, options.Loggers.CreateLogger<RequestPipeline>(),
+            self => new Keyrings(new StoredKeyring(self), vaultKeys));
+        var keys = new KeyUse(gate, jobs);
+        builder.Services.AddHostedService(_ => keys);
         WebApplication app = builder.Build();
-        var rules = new RuleCache(options.Accounts as Identities);
-        Keyrings? keyring = options.Accounts is not Identities stored ? null
-            : new Keyrings(new StoredKeyring(stored), vault is null ? null : new VaultKeyring(vault, options.Time));
-        var delivery = new LogDelivery(options.Store, options.Accounts, rules, keyring, options.Region, options.Time);
         var logs = new BucketLogs(
-            delivery.WriteAsync, options.LogsDeliverAfter, options.Loggers.CreateLogger<BucketLogs>(), jobs);
+            new LogDelivery(gate).WriteAsync, options.LogsDeliverAfter, options.Loggers.CreateLogger<BucketLogs>(), jobs);
         var metrics = new S3Metrics(options.Meters, options.AccessLog, logs);
-        var pipeline = new RequestPipeline(options, new RequestWatch(metrics, options, new ServerLogs(logs, options.Accounts)), rules, keyring, keys);
+        var pipeline = new RequestPipeline(
+            gate, options, new RequestWatch(metrics, options, new ServerLogs(logs, gate.Identities)), keys);
         var console = new ConsoleDoor(pipeline.HandleAsync, options.Region, () => new Uri(app.Urls.First()).Port);
         RequestDelegate serve = new TrustedProxies(options.TrustedProxies)
             .Before(http => ConsoleDoor.IsFor(http) ? console.HandleAsync(http) : pipeline.HandleAsync(http));
         app.Run(http => closing.ServeAsync(http, counted => idle.ServeAsync(counted, serve)));
         await app.StartAsync(cancel);
-        return new S3Endpoint(app, sockets, closing, metrics, logs, keyring) { Vault = watch };
+        return new S3Endpoint(app, sockets, closing, metrics, logs, vaultKeys) { Gate = gate, Vault = watch };
     }
 
     /// <summary>
-    /// Closes the door so that clients lose nothing: new connections are refused, requests under way end, and every client is told to go
+    /// Closes the gate so that clients lose nothing: new connections are refused, requests under way end, and every client is told to go
     /// elsewhere.
     /// </summary>
     /// <param name="limit">Ends the wait for requests that are still under way; disposing cuts them.</param>
@@ -121,7 +123,7 @@ public sealed class S3Endpoint : IAsyncDisposable
         await _app.StopAsync(limit.Token);
         await _app.DisposeAsync();
         await _logs.DisposeAsync();
-        _keyring?.Dispose();
+        _vaultKeys?.Dispose();
         _metrics.Dispose();
     }
 

@@ -3,10 +3,8 @@ using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.Logging;
 using Predastore.Actors.Hosting;
-using Predastore.Actors.Objects;
 using Predastore.Actors.Tracing;
 using Predastore.Http.Admin;
-using Predastore.Http.Auth;
 using Predastore.Http.Console;
 using Predastore.Http.Identity.Vault;
 using Predastore.Http.Logs;
@@ -15,8 +13,8 @@ using Predastore.Shards.Metrics;
 
 namespace Predastore.Http.Server;
 
-/// <summary>What an S3 door is made from.</summary>
-public sealed record S3EndpointOptions
+/// <summary>What the server of a gate is made from.</summary>
+public sealed record S3EndpointOptions : GateOptions
 {
     /// <summary>Where HTTPS listens.</summary>
     public required IPEndPoint Endpoint { get; init; }
@@ -26,15 +24,6 @@ public sealed record S3EndpointOptions
 
     /// <summary>Certificate of HTTPS, with its key.</summary>
     public required X509Certificate2 Certificate { get; init; }
-
-    /// <summary>The cluster's region.</summary>
-    public required string Region { get; init; }
-
-    /// <summary>True to refuse requests that are signed for another region.</summary>
-    public bool StrictRegion { get; init; }
-
-    /// <summary>True to accept encryption keys of clients also over plain HTTP.</summary>
-    public bool AllowsKeysOverHttp { get; init; }
 
     /// <summary>The proxies whose <c>X-Forwarded-For</c> and <c>X-Forwarded-Proto</c> count.</summary>
     public IReadOnlyList<IPNetwork> TrustedProxies { get; init; } = [];
@@ -54,20 +43,14 @@ public sealed record S3EndpointOptions
     /// <summary>Domains under which <c>bucket.domain</c> is the website of a bucket, longest first.</summary>
     public IReadOnlyList<string> WebsiteDomains { get; init; } = [];
 
-    public required IAccounts Accounts { get; init; }
-
-    public required IObjectStore Store { get; init; }
-
     public required INodeHealth Health { get; init; }
 
-    /// <summary>What <c>/_/admin/</c> serves.</summary>
-    public AdminActions Admin { get; init; } = AdminActions.None;
+    /// <summary>Makes what <c>/_/admin/</c> serves.</summary>
+    public Func<Gate, AdminActions> Admin { get; init; } = _ => AdminActions.None;
 
     public required ILoggerFactory Loggers { get; init; }
 
     public S3Limits Limits { get; init; } = new();
-
-    public TimeProvider Time { get; init; } = TimeProvider.System;
 
     /// <summary>Gets a line for each request; null for none. Stays the caller's.</summary>
     public AccessLog? AccessLog { get; init; }
@@ -87,6 +70,6 @@ public sealed record S3EndpointOptions
     /// <summary>Runs the background work; null where no node shows its faults.</summary>
     public BackgroundJobs? Jobs { get; init; }
 
-    /// <summary>Makes the door's meter.</summary>
+    /// <summary>Makes the gate's meter.</summary>
     public NodeMeters Meters { get; init; } = new();
 }

@@ -2,14 +2,15 @@ using Predastore.Actors.Events;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Metadata.Queries;
 using Predastore.Http.Identity;
+using Predastore.Http.Requests;
 using Predastore.Http.Settings;
 
 namespace Predastore.Http.Admin.Events;
 
 /// <summary>The actions of the area <c>events</c>. Only administrators of the cluster say which addresses the nodes connect to.</summary>
-public sealed class EventAdmin(Identities identities, SinkOpener open, TimeProvider time)
+public sealed class EventAdmin(Gate gate, SinkOpener open)
 {
-    private readonly AdminRows _rows = new(identities, Feature.Events, "events");
+    private readonly AdminRows _rows = new(gate, Feature.Events, "events");
 
     public IEnumerable<AdminAction> Actions()
     {
@@ -42,7 +43,7 @@ public sealed class EventAdmin(Identities identities, SinkOpener open, TimeProvi
 
     internal async Task<EventAnswer> SetAsync(TargetChange asked, AdminCaller caller, CancellationToken cancel)
     {
-        TargetRow target = TargetRows.Read(asked.Target ?? new EventTarget(), identities.Masters);
+        TargetRow target = TargetRows.Read(asked.Target ?? new EventTarget(), gate.Masters);
         ClusterRow cluster = (await _rows.QueryAsync(new Query { GetCluster = new GetCluster() }, cancel)).Cluster;
         foreach (string account in target.Accounts)
             await _rows.RequireAccountAsync(account, cancel);
@@ -123,9 +124,9 @@ public sealed class EventAdmin(Identities identities, SinkOpener open, TimeProvi
     {
         var test = new EventRow
         {
-            Name = EventNames.Test, TimeMs = time.GetUtcNow().ToUnixTimeMilliseconds(), Sequencer = Guid.NewGuid().ToString("N"), Origin = new EventOrigin { RequestId = caller.RequestId },
+            Name = EventNames.Test, TimeMs = gate.Time.GetUtcNow().ToUnixTimeMilliseconds(), Sequencer = Guid.NewGuid().ToString("N"), Origin = new EventOrigin { RequestId = caller.RequestId },
         };
-        await using var link = new TargetLink(open, time);
+        await using var link = new TargetLink(open, gate.Time);
         return (await link.SendAsync(target, [EventMessage.Of(cluster, target.Name, [test])], cancel))[0];
     }
 }

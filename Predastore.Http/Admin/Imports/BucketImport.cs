@@ -13,15 +13,13 @@ using Predastore.Http.Settings;
 namespace Predastore.Http.Admin.Imports;
 
 /// <summary>Takes over a bucket with its settings. Its objects are copied by other programs.</summary>
-internal sealed class BucketImport(Identities identities, string region, string account, bool dryRun, bool replace)
+internal sealed class BucketImport(Gate gate, string account, bool dryRun, bool replace)
 {
-    private readonly RuleCache _rules = new(identities);
-
     /// <summary>Takes it over. A setting that cannot be had stays behind alone.</summary>
     /// <returns>What became of the bucket, and which settings do not carry over.</returns>
     public async Task<IReadOnlyList<ImportResult>> RunAsync(ImportedBucket item, CancellationToken cancel)
     {
-        QueryResult found = await identities.Store.QueryAsync(new Query { GetBucket = new GetBucket { Name = item.Name } }, cancel);
+        QueryResult found = await gate.Store.QueryAsync(new Query { GetBucket = new GetBucket { Name = item.Name } }, cancel);
         if (found.Bucket is null && (!ResourceName.IsValidBucket(item.Name) || ReservedBuckets.Has(item.Name)))
             return [ImportResult.Of(item, ImportOutcome.Lost, "No bucket here can have this name.")];
         if (found.Bucket is { } other && other.Owner != account)
@@ -92,7 +90,7 @@ internal sealed class BucketImport(Identities identities, string region, string 
         async Task<bool> PolicyAsync(string policy)
         {
             byte[] text = Encoding.UTF8.GetBytes(policy);
-            update = await BucketPolicies.PutAsync(identities, identities.Store, _rules, bucket, text, locksOutRoot: false, cancel);
+            update = await BucketPolicies.PutAsync(gate.Identities, gate.Store, gate.Rules, bucket, text, locksOutRoot: false, cancel);
             return bucket.Documents.TryGetValue(BucketRules.PolicyDocument, out ByteString? old) && PolicyTexts.AreSame(text, old.Span);
         }
     }
@@ -104,7 +102,7 @@ internal sealed class BucketImport(Identities identities, string region, string 
         if (name == KeyName.Default || name.StartsWith(VaultKeyring.Prefix, StringComparison.Ordinal))
             return null;
         var query = new FindIdentities { Names = { new IdentityName { Kind = IdentityType.IdentityEncryptionKey, Id = name } } };
-        IdentityRow key = (await identities.Store.QueryAsync(new Query { FindIdentities = query }, cancel)).Identities[0];
+        IdentityRow key = (await gate.Store.QueryAsync(new Query { FindIdentities = query }, cancel)).Identities[0];
         (string state, string verb) = key.Id.Length == 0 ? ("missing", "add") : ("disabled", "enable");
         return key is { Id.Length: > 0, Inactive: false } ? null
             : $"Its KMS key {name} is {state} here, so uploads fail. "
@@ -115,13 +113,13 @@ internal sealed class BucketImport(Identities identities, string region, string 
     {
         if (bucket.Id == 0)
         {
-            var create = new Predastore.Actors.Metadata.CreateBucket { Name = bucket.Name, Owner = account, Region = region };
-            CommandResult made = await identities.Store.ExecuteAsync(new Command { CreateBucket = create }, cancel);
+            var create = new Predastore.Actors.Metadata.CreateBucket { Name = bucket.Name, Owner = account, Region = gate.Region };
+            CommandResult made = await gate.Store.ExecuteAsync(new Command { CreateBucket = create }, cancel);
             StoreResults.Require(made.Code, made.Message);
             update.BucketId = made.Bucket.Id;
         }
 
-        CommandResult result = await identities.Store.ExecuteAsync(new Command { UpdateBucket = update }, cancel);
+        CommandResult result = await gate.Store.ExecuteAsync(new Command { UpdateBucket = update }, cancel);
         StoreResults.Require(result.Code, result.Message);
     }
 }

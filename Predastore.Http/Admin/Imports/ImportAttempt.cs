@@ -121,7 +121,7 @@ internal sealed class ImportAttempt(IamCall call, bool dryRun, bool replace)
 
             // A key that works again must not bring back the sessions from before it was disabled.
             row.SessionsFromMs = old?.SessionsFromMs ?? 0;
-            if (old is not null && row.Inactive && call.Identities.Store.FeatureLevel >= Feature.SessionFacts)
+            if (old is not null && row.Inactive && call.Gate.Store.FeatureLevel >= Feature.SessionFacts)
                 SessionGrounds.End(row, call.NowMs);
             return row;
         });
@@ -176,7 +176,7 @@ internal sealed class ImportAttempt(IamCall call, bool dryRun, bool replace)
         byte[] old;
         try
         {
-            old = call.Identities.Masters.UnwrapSecret(key.Secret.Span);
+            old = call.Gate.Masters.UnwrapSecret(key.Secret.Span);
         }
         catch (KeyUnwrapException)
         {

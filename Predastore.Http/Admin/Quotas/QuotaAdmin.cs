@@ -1,12 +1,13 @@
 using Predastore.Actors.Metadata;
 using Predastore.Http.Identity;
+using Predastore.Http.Requests;
 
 namespace Predastore.Http.Admin.Quotas;
 
 /// <summary>The actions of the areas <c>usage</c> and <c>quota</c>.</summary>
-public sealed class QuotaAdmin(Identities identities)
+public sealed class QuotaAdmin(Gate gate)
 {
-    private readonly AdminRows _rows = new(identities, Feature.Quotas, "usage and no quotas");
+    private readonly AdminRows _rows = new(gate, Feature.Quotas, "usage and no quotas");
 
     public IEnumerable<AdminAction> Actions() =>
     [

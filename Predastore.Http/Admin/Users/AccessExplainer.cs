@@ -4,6 +4,7 @@ using Predastore.Http.Iam;
 using Predastore.Http.Identity;
 using Predastore.Http.Policies;
 using Predastore.Http.Protocol;
+using Predastore.Http.Requests;
 using Predastore.Http.Requests.Rights;
 using Predastore.Http.Settings;
 
@@ -13,13 +14,11 @@ namespace Predastore.Http.Admin.Users;
 /// Tells an administrator whether a caller may do an action, and which statements decide that. It reads the rows that a request
 /// would read, and asks the same function.
 /// </summary>
-internal sealed class AccessExplainer(Identities identities, string firstAccount, string region)
+internal sealed class AccessExplainer(Gate gate, string firstAccount)
 {
     // The session that these give has no more rights than its caller.
     private static readonly HashSet<string> NeedNoRight =
         new(["sts:GetCallerIdentity", "sts:GetSessionToken", "sts:AssumeRole"], StringComparer.OrdinalIgnoreCase);
-
-    private readonly RuleCache _rules = new(identities);
 
     public Task<AccessAnswer> ExplainAsync(AccessQuestion asked, CancellationToken cancel) => IdentityAdmin.GuardAsync(async () =>
     {
@@ -27,7 +26,7 @@ internal sealed class AccessExplainer(Identities identities, string firstAccount
             throw new AdminException(AdminFault.Invalid, $"\"{asked.Action}\" is not an action; write one such as s3:GetObject.");
         AccessKey? key = await KeyAsync(asked, cancel);
         PolicyPrincipal caller = key?.Principal ?? await CallerAsync(asked, cancel);
-        var given = new GivenKeys(asked.Keys, identities.Time, region);
+        var given = new GivenKeys(asked.Keys, gate.Time, gate.Region);
         AccessAnswer answer = asked.Resource.StartsWith(S3Arn.Prefix, StringComparison.Ordinal)
             ? await OfBucketAsync(caller, asked, given, cancel)
             : await OfIdentityAsync(caller, asked, given, cancel);
@@ -70,7 +69,7 @@ internal sealed class AccessExplainer(Identities identities, string firstAccount
         // Lists and ownership compare the name of an action with its case.
         string action = S3Actions.Find(asked.Action)?.Name ?? asked.Action;
         Subject on = await SubjectAsync(caller, action, asked.Resource, given.VersionId, cancel);
-        BucketRules rules = _rules.Of(on.Bucket);
+        BucketRules rules = gate.Rules.Of(on.Bucket);
         var facts = new Facts(on, action, given);
         Decision decision = BucketDecision.Decide(caller, on, rules, action, facts, out AccessRequest request);
         return Answer(request, decision, rules.Policy, given);
@@ -127,14 +126,14 @@ internal sealed class AccessExplainer(Identities identities, string firstAccount
         // Whoever makes a bucket does so in his own account, whether the name is taken or not.
         if (bucket.Length == 0 || action == "s3:CreateBucket")
             return new Subject(new BucketRow { Name = bucket, Owner = caller.Account }, key);
-        QueryResult found = await identities.Store.QueryAsync(key.Length == 0
+        QueryResult found = await gate.Store.QueryAsync(key.Length == 0
             ? new Query { GetBucket = new GetBucket { Name = bucket } }
             : new Query { GetVersion = new GetVersion { Bucket = bucket, Key = key, VersionId = versionId } }, cancel);
         if (found.Bucket is null)
             throw new AdminException(AdminFault.NotFound, $"There is no bucket {bucket}.");
 
         // The account of the bucket may have blocked public access since this node last heard of it.
-        await identities.HeedAsync(null, found.IdentityIndex, cancel);
+        await gate.Identities.HeedAsync(null, found.IdentityIndex, cancel);
         return new Subject(found.Bucket, key, found.Code == ResultCode.ResultOk ? found.Version : null, versionId);
     }
 
@@ -142,9 +141,9 @@ internal sealed class AccessExplainer(Identities identities, string firstAccount
     {
         if (asked is not { Anonymous: false, Key: { } id })
             return null;
-        AccessKey? known = await identities.FindCallerAsync(id, asked.SessionToken, cancel);
-        AccessKey? key = known is not null ? await identities.ReadAgainAsync(known, cancel)
-            : asked.SessionToken is null ? identities.File.FindKey(id)
+        AccessKey? known = await gate.Identities.FindCallerAsync(id, asked.SessionToken, cancel);
+        AccessKey? key = known is not null ? await gate.Identities.ReadAgainAsync(known, cancel)
+            : asked.SessionToken is null ? gate.Identities.File.FindKey(id)
             : null;
         return key ?? throw new AdminException(AdminFault.NotFound, asked.SessionToken is null
             ? $"There is no active access key {id}. It may be disabled. The key of a session also needs --session-token."
@@ -165,7 +164,7 @@ internal sealed class AccessExplainer(Identities identities, string firstAccount
             caller = new PrincipalBuilder(found.Identities).User(found.Identities[0]);
         }
 
-        return caller with { CanonicalId = identities.FindAccount(account)?.CanonicalId };
+        return caller with { CanonicalId = gate.Identities.FindAccount(account)?.CanonicalId };
     }
 
     private async Task<QueryResult> FindAsync(IdentityType kind, string account, string name, CancellationToken cancel)
@@ -174,7 +173,7 @@ internal sealed class AccessExplainer(Identities identities, string firstAccount
         {
             WithReferences = true, Names = { new IdentityName { Kind = kind, Account = account, Folded = Arns.Fold(name) } },
         };
-        QueryResult found = await identities.Store.QueryAsync(new Query { FindIdentities = query }, cancel);
+        QueryResult found = await gate.Store.QueryAsync(new Query { FindIdentities = query }, cancel);
         return found.Identities[0].Id.Length > 0
             ? found
             : throw new AdminException(AdminFault.NotFound, $"There is no {Arns.NameOf(kind)} {name} in account {account}.");

@@ -8,18 +8,17 @@ using Predastore.Http.Iam;
 using Predastore.Http.Identity;
 using Predastore.Http.Policies;
 using Predastore.Http.Protocol;
+using Predastore.Http.Requests;
 using Predastore.Http.Requests.Rights;
 
 namespace Predastore.Http.Admin.Users;
 
 /// <summary>What administrators of the cluster can ask about identities and rights, in any account.</summary>
-/// <param name="identities">Who may use the store.</param>
+/// <param name="gate">The services of the node.</param>
 /// <param name="firstAccount">The account that is meant if a request names none.</param>
-/// <param name="region">The cluster's region, for new buckets.</param>
-public sealed class IdentityAdmin(Identities identities, string firstAccount, string region)
+public sealed class IdentityAdmin(Gate gate, string firstAccount)
 {
-    private readonly IamApi _api = new(identities);
-    private readonly RuleCache _rules = new(identities);
+    private readonly IamApi _api = new(gate);
 
     /// <summary>The actions of the areas <c>identity</c>, <c>access</c> and <c>bucket</c>.</summary>
     public IEnumerable<AdminAction> Actions()
@@ -31,7 +30,7 @@ public sealed class IdentityAdmin(Identities identities, string firstAccount, st
         yield return AdminAction.Create("identity/import", changes: true, json.ImportRequest, json.ImportAnswer, ImportAsync);
         yield return AdminAction.Create("identity/audit", changes: false, json.AuditQuestion, json.AuditAnswer, AuditAsync);
         yield return AdminAction.Create("access/explain", changes: false, json.AccessQuestion, json.AccessAnswer,
-            new AccessExplainer(identities, firstAccount, region).ExplainAsync);
+            new AccessExplainer(gate, firstAccount).ExplainAsync);
         yield return AdminAction.Create("bucket/policy", changes: true, json.BucketPolicyChange, json.BucketPolicyChange, PolicyAsync);
     }
 
@@ -61,7 +60,7 @@ public sealed class IdentityAdmin(Identities identities, string firstAccount, st
         string account = asked.Account ?? firstAccount;
         await RequireAccountAsync(account, cancel);
         var import = new IdentityImport(_api, CallerOf(admin, account), asked.DryRun, asked.Replace);
-        var buckets = new BucketImport(identities, region, account, asked.DryRun, asked.Replace);
+        var buckets = new BucketImport(gate, account, asked.DryRun, asked.Replace);
         return await GuardAsync(async () =>
         {
             await _api.RequireLevelAsync(cancel);
@@ -79,27 +78,27 @@ public sealed class IdentityAdmin(Identities identities, string firstAccount, st
     private async Task<AuditAnswer> AuditAsync(AuditQuestion asked, CancellationToken cancel)
     {
         var query = new ListAudit { Before = asked.Before, Limit = (uint)Math.Clamp(asked.Limit, 1, MetadataQueries.RowsMax) };
-        QueryResult found = await identities.Store.QueryAsync(new Query { ListAudit = query }, cancel);
+        QueryResult found = await gate.Store.QueryAsync(new Query { ListAudit = query }, cancel);
         AuditEntry[] entries = [.. found.Audit.Select(row => new AuditEntry(
             DateTimeOffset.FromUnixTimeMilliseconds(row.TimeMs), row.Account, row.Who, row.From, row.RequestId, row.Action,
             row.Target, row.Number))];
 
         // A replica of version 0.2.0 does not say whether older rows follow.
         bool hasMore = found.Truncated
-            || (identities.Store.FeatureLevel < Feature.AuditKinds && entries is [.., { Number: > 1 }]);
+            || (gate.Store.FeatureLevel < Feature.AuditKinds && entries is [.., { Number: > 1 }]);
         return new AuditAnswer(entries, hasMore && entries.Length == query.Limit ? entries[^1].Number : null);
     }
 
     // A policy can shut out everybody who could mend it.
     private async Task<BucketPolicyChange> PolicyAsync(BucketPolicyChange asked, AdminCaller admin, CancellationToken cancel)
     {
-        QueryResult found = await identities.Store.QueryAsync(
+        QueryResult found = await gate.Store.QueryAsync(
             new Query { GetBucket = new GetBucket { Name = asked.Bucket } }, cancel);
         if (found.Bucket is not { } bucket)
             throw new AdminException(AdminFault.NotFound, $"There is no bucket {asked.Bucket}.");
         if (asked.Policy is null)
         {
-            byte[] text = await BucketPolicies.ShowAsync(identities.Store, bucket, cancel) ?? [];
+            byte[] text = await BucketPolicies.ShowAsync(gate.Store, bucket, cancel) ?? [];
             return asked with { Policy = Encoding.UTF8.GetString(text) };
         }
 
@@ -108,24 +107,24 @@ public sealed class IdentityAdmin(Identities identities, string firstAccount, st
             await _api.RequireLevelAsync(cancel);
             return asked.Policy.Length == 0
                 ? BucketPolicies.Remove(bucket)
-                : await BucketPolicies.PutAsync(identities, identities.Store, _rules, bucket,
+                : await BucketPolicies.PutAsync(gate.Identities, gate.Store, gate.Rules, bucket,
                     Encoding.UTF8.GetBytes(asked.Policy), locksOutRoot: false, cancel);
         });
         AuditRow audit = admin.Audit(
             asked.Policy.Length == 0 ? "DeleteBucketPolicy" : "PutBucketPolicy", $"bucket {bucket.Name}");
         audit.Account = bucket.Owner;
-        CommandResult result = await identities.Store.ExecuteAsync(new Command { UpdateBucket = update, Audit = audit }, cancel);
+        CommandResult result = await gate.Store.ExecuteAsync(new Command { UpdateBucket = update, Audit = audit }, cancel);
         if (result.Code != ResultCode.ResultOk)
             throw new AdminException(AdminFault.Refused, $"The bucket did not take the policy: {result.Code} {result.Message}");
-        return asked with { Warnings = [.. _rules.Of(result.Bucket).Policy?.Warnings ?? []] };
+        return asked with { Warnings = [.. gate.Rules.Of(result.Bucket).Policy?.Warnings ?? []] };
     }
 
     private async Task RequireAccountAsync(string account, CancellationToken cancel)
     {
-        if (identities.File.FindAccount(account) is not null)
+        if (gate.Identities.File.FindAccount(account) is not null)
             return;
         var query = new FindIdentities { Names = { new IdentityName { Kind = IdentityType.IdentityAccount, Id = account } } };
-        QueryResult found = await identities.Store.QueryAsync(new Query { FindIdentities = query }, cancel);
+        QueryResult found = await gate.Store.QueryAsync(new Query { FindIdentities = query }, cancel);
         if (found.Identities.All(row => row.Id.Length == 0))
             throw new AdminException(AdminFault.NotFound, $"There is no account {account}. 's3d admin account list' shows them.");
     }

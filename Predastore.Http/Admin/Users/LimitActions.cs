@@ -51,7 +51,7 @@ internal static class LimitActions
         string name = call.Needed("BucketName");
         call.RequireNothing($"bucket {name}");
         RequestLimits limits = Read(call);
-        QueryResult found = await call.Identities.Store.QueryAsync(new Query { GetBucket = new GetBucket { Name = name } }, call.Cancel);
+        QueryResult found = await call.Gate.Store.QueryAsync(new Query { GetBucket = new GetBucket { Name = name } }, call.Cancel);
         if (found.Bucket is not { } bucket)
             throw IamError.NoSuchEntity($"The bucket {name}");
         var update = new UpdateBucket { Name = name, BucketId = bucket.Id };
@@ -59,7 +59,7 @@ internal static class LimitActions
             update.DeleteDocuments.Add(LimitsOf.Document);
         else
             update.PutDocuments.Add(LimitsOf.Document, limits.ToByteString());
-        CommandResult result = await call.Identities.Store.ExecuteAsync(new Command { UpdateBucket = update }, call.Cancel);
+        CommandResult result = await call.Gate.Store.ExecuteAsync(new Command { UpdateBucket = update }, call.Cancel);
         StoreResults.Require(result.Code, result.Message);
         return [];
     }
@@ -68,7 +68,7 @@ internal static class LimitActions
     {
         call.RequireNothing();
         var found = new List<object?[]>();
-        HashSet<string> accounts = [.. call.Identities.File.Accounts.Select(account => account.Id)];
+        HashSet<string> accounts = [.. call.Gate.Identities.File.Accounts.Select(account => account.Id)];
         await foreach (IdentityRow account in List("", IdentityType.IdentityAccount))
             accounts.Add(account.Id);
         await foreach (IdentityRow settings in List("", IdentityType.IdentitySettings))
@@ -83,7 +83,7 @@ internal static class LimitActions
         QueryResult page;
         do
         {
-            page = await call.Identities.Store.QueryAsync(new Query { ListBuckets = query }, call.Cancel);
+            page = await call.Gate.Store.QueryAsync(new Query { ListBuckets = query }, call.Cancel);
             foreach (BucketRow bucket in page.Buckets)
                 Add("bucket", bucket.Name, bucket.Documents);
             query.After = page.Buckets.LastOrDefault()?.Name ?? "";
@@ -92,7 +92,7 @@ internal static class LimitActions
         return [IamXml.List("Limits", found, limit => limit)];
 
         IAsyncEnumerable<IdentityRow> List(string account, IdentityType kind)
-            => call.Identities.Store.ListIdentitiesAsync(new ListIdentities { Account = account, Kind = kind }, call.Cancel);
+            => call.Gate.Store.ListIdentitiesAsync(new ListIdentities { Account = account, Kind = kind }, call.Cancel);
 
         void Add(string kind, string name, MapField<string, ByteString> documents)
         {

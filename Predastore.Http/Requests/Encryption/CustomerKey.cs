@@ -43,7 +43,7 @@ internal sealed class CustomerKey : IDisposable
     {
         if (!IsGiven(request, headers))
             return null;
-        if (!request.Http.Request.IsHttps && !request.AllowsKeysOverHttp)
+        if (!request.Http.Request.IsHttps && !request.Gate.AllowsKeysOverHttp)
             throw S3Error.InvalidRequest.Because("Requests specifying Server Side Encryption with Customer provided keys must be made over a secure connection.");
         string algorithm = request.Header(headers.Algorithm) ?? throw Wrong(headers.Algorithm, "must provide a valid encryption algorithm.");
         string text = request.Header(headers.Key) ?? throw Wrong(headers.Key, "must provide an appropriate secret key.");

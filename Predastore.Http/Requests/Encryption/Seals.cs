@@ -19,7 +19,7 @@ internal static class Seals
     /// </exception>
     public static async ValueTask<OpenSeal?> NewAsync(S3Request request, BucketRow bucket, OpenSeal? source = null)
     {
-        DefaultEncryption? settings = request.Rules.Of(bucket).Encryption;
+        DefaultEncryption? settings = request.Gate.Rules.Of(bucket).Encryption;
         using CustomerKey? customer = CustomerKey.Read(request, CustomerKey.Own);
         KmsHeaders? kms = customer is null ? KmsHeaders.Read(request, settings) : null;
         if (customer is null && kms is null)
@@ -36,7 +36,7 @@ internal static class Seals
         InnerKey key = keeps ? source!.Key.Copy() : InnerKey.Generate();
         try
         {
-            InnerSeal row = customer is null ? await WrapAsync(request.Keyring, key, kms!, request.Cancel) : Wrap(key, customer);
+            InnerSeal row = customer is null ? await WrapAsync(request.Gate.Keyring, key, kms!, request.Cancel) : Wrap(key, customer);
             return new OpenSeal(row, key) { KeepsBytes = keeps, Salt = keeps ? source!.Row.Salt : OpenSeal.NewSalt() };
         }
         catch
@@ -48,7 +48,7 @@ internal static class Seals
 
     /// <summary>The seal of a new object that no client sends, as the settings of its bucket want it; null if only the cluster's keys seal it.</summary>
     /// <exception cref="S3Exception">There is no such key in the keyring.</exception>
-    public static async ValueTask<OpenSeal?> ByDefaultAsync(IKeyring? keyring, DefaultEncryption? settings, CancellationToken cancel)
+    public static async ValueTask<OpenSeal?> ByDefaultAsync(IKeyring keyring, DefaultEncryption? settings, CancellationToken cancel)
     {
         if (settings?.KeyId is not { } keyId)
             return null;
@@ -125,10 +125,10 @@ internal static class Seals
         };
     }
 
-    private static async Task<InnerSeal> WrapAsync(IKeyring? keyring, InnerKey key, KmsHeaders kms, CancellationToken cancel) => new()
+    private static async Task<InnerSeal> WrapAsync(IKeyring keyring, InnerKey key, KmsHeaders kms, CancellationToken cancel) => new()
     {
         Kind = InnerSealKind.InnerSealKms,
-        Key = ByteString.CopyFrom(await Required(keyring).WrapAsync(KeyName.Of(kms.KeyId), key, kms.Context, cancel)),
+        Key = ByteString.CopyFrom(await keyring.WrapAsync(KeyName.Of(kms.KeyId), key, kms.Context, cancel)),
         KeyId = kms.KeyId,
         Context = ByteString.CopyFrom(kms.Context),
         BucketKey = kms.HasBucketKey,
@@ -138,8 +138,5 @@ internal static class Seals
         => InnerKey.TryUnwrap(seal.Key.Span, customer.Bytes, CustomerKey.PurposeOf(seal.KeySalt.Span)) is { } key ? new OpenSeal(seal, key) : null;
 
     private static async Task<OpenSeal> UnwrapAsync(S3Request request, InnerSeal seal)
-        => new(seal, await Required(request.Keyring).UnwrapAsync(KeyName.Of(seal.KeyId), seal.Key.Memory, seal.Context.Memory, request.Cancel));
-
-    private static IKeyring Required(IKeyring? keyring)
-        => keyring ?? throw S3Error.NotImplemented.Because("This server has no keyring, so it has no keys for aws:kms.");
+        => new(seal, await request.Gate.Keyring.UnwrapAsync(KeyName.Of(seal.KeyId), seal.Key.Memory, seal.Context.Memory, request.Cancel));
 }

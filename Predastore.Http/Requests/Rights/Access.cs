@@ -50,7 +50,7 @@ internal static class Access
 
     /// <summary>The policies of the bucket and of the caller.</summary>
     public static IEnumerable<Policy> PoliciesOf(S3Request request, BucketRow bucket)
-        => PolicyEngine.PoliciesOf(request.Auth.Principal, request.Rules.Of(bucket).Policy);
+        => PolicyEngine.PoliciesOf(request.Auth.Principal, request.Gate.Rules.Of(bucket).Policy);
 
     /// <summary>Denies unless the caller may do one action more than the operation's own.</summary>
     public static void Require(S3Request request, Subject on, string action)
@@ -159,7 +159,7 @@ internal static class Access
         => string.Equals(request.Header("x-amz-bucket-object-lock-enabled"), "true", StringComparison.OrdinalIgnoreCase);
 
     private static Decision Decide(S3Request request, Subject on, string action, out AccessRequest asked)
-        => BucketDecision.Decide(request.Auth.Principal, on, request.Rules.Of(on.Bucket), action, new RequestFacts(request, on, action), out asked);
+        => BucketDecision.Decide(request.Auth.Principal, on, request.Gate.Rules.Of(on.Bucket), action, new RequestFacts(request, on, action), out asked);
 
     private static bool Occurs(S3Request request, RightWhen when, Written? written) => when switch
     {

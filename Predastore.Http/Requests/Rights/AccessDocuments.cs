@@ -1,5 +1,6 @@
 using Predastore.Actors.Metadata;
 using Predastore.Http.Auth;
+using Predastore.Http.Identity;
 using Predastore.Http.Protocol;
 
 namespace Predastore.Http.Requests.Rights;
@@ -24,7 +25,7 @@ internal static class AccessDocuments
     public static GrantList Read(S3Request request, XmlNode root, string owner)
     {
         string ownerId = root["Owner"]?.TextOf("ID") ?? throw new S3Exception(S3Error.MalformedAcl);
-        if (request.Accounts.FindGrantee(ownerId)?.Id != owner && ownerId != Owners.Of(request, owner).CanonicalId)
+        if (request.Gate.Identities.FindGrantee(ownerId)?.Id != owner && ownerId != Owners.Of(request, owner).CanonicalId)
             throw new S3Exception(S3Error.AccessDenied);
         var grants = new GrantList();
         XmlNode list = root["AccessControlList"] ?? throw new S3Exception(S3Error.MalformedAcl);
@@ -33,7 +34,7 @@ internal static class AccessDocuments
             string permission = node.TextOf("Permission") ?? "";
             if (node["Grantee"] is not { } grantee || !AccessLists.Permissions.Contains(permission) || grants.Items.Count == GrantsMax)
                 throw new S3Exception(S3Error.MalformedAcl);
-            grants.Items.Add(ReadGrantee(request.Accounts, grantee, permission));
+            grants.Items.Add(ReadGrantee(request.Gate.Identities, grantee, permission));
         }
 
         return grants;
@@ -65,13 +66,13 @@ internal static class AccessDocuments
     });
 
     /// <summary>A grant to the account of a canonical id, or of an account id: people mix them up, and they cannot be confused.</summary>
-    public static Grant ById(IAccounts accounts, string id, string permission)
+    public static Grant ById(Identities accounts, string id, string permission)
         => (accounts.FindGrantee(id) ?? accounts.FindAccount(id)) is { } account && (account.CanonicalId == id || account.Id == id)
             ? new Grant { Account = account.Id, Permission = permission }
             : throw S3Error.InvalidArgument.With("ArgumentName", "CanonicalUser/ID", "Invalid id");
 
     /// <summary>A grant to the account of an address.</summary>
-    public static Grant ByEmail(IAccounts accounts, string email, string permission)
+    public static Grant ByEmail(Identities accounts, string email, string permission)
         => email.Contains('@') && accounts.FindGrantee(email) is { } account
             ? new Grant { Account = account.Id, Permission = permission }
             : throw new S3Exception(S3Error.UnresolvableGrantByEmail);
@@ -84,7 +85,7 @@ internal static class AccessDocuments
 
     /// <summary>A grant to whom the element names.</summary>
     /// <exception cref="S3Exception">MalformedACLError, InvalidArgument, UnresolvableGrantByEmailAddress.</exception>
-    public static Grant ReadGrantee(IAccounts accounts, XmlNode grantee, string permission)
+    public static Grant ReadGrantee(Identities accounts, XmlNode grantee, string permission)
     {
         string? id = grantee.TextOf("ID"), uri = grantee.TextOf("URI"), email = grantee.TextOf("EmailAddress");
         string? type = grantee.Type ?? grantee.TextOf("Type") ?? grantee.TextOf("type");

@@ -1,5 +1,6 @@
 using Predastore.Actors.Metadata;
 using Predastore.Http.Auth;
+using Predastore.Http.Identity;
 using Predastore.Http.Protocol;
 
 namespace Predastore.Http.Requests.Rights;
@@ -42,7 +43,7 @@ internal static class AccessHeaders
                 continue;
             grants ??= new GrantList();
             foreach (string grantee in text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries))
-                grants.Items.Add(Grantee(request.Accounts, grantee, permission));
+                grants.Items.Add(Grantee(request.Gate.Identities, grantee, permission));
         }
 
         if (grants?.Items.Count > AccessDocuments.GrantsMax)
@@ -60,7 +61,7 @@ internal static class AccessHeaders
         => Array.Exists(GrantHeaders, grant => request.Header(grant.Header) is not null);
 
     // id="...", uri="..." or emailAddress="..."; the quotes may be missing.
-    private static Grant Grantee(IAccounts accounts, string text, string permission)
+    private static Grant Grantee(Identities accounts, string text, string permission)
     {
         int at = text.IndexOf('=');
         string kind = at < 0 ? "" : text[..at].Trim();

@@ -22,7 +22,7 @@ internal static class BucketPolicies
     /// <param name="cancel">Ends the wait.</param>
     /// <exception cref="S3Exception">MalformedPolicy; AccessDenied if the policy is public and the bucket blocks that.</exception>
     public static async Task<UpdateBucket> PutAsync(
-        IAccounts accounts, IObjectStore store, RuleCache rules, BucketRow bucket, byte[] text, bool locksOutRoot, CancellationToken cancel)
+        Identities accounts, IObjectStore store, RuleCache rules, BucketRow bucket, byte[] text, bool locksOutRoot, CancellationToken cancel)
     {
         PolicyDocument policy = Read(text, bucket.Name);
         if (PublicPolicy.Find(policy) is not null && rules.Of(bucket).PublicAccess.BlocksPolicy)

@@ -1,5 +1,6 @@
 using Predastore.Actors.Metadata;
 using Predastore.Http.Auth;
+using Predastore.Http.Identity;
 using Predastore.Http.Policies;
 using Predastore.Http.Protocol;
 using Predastore.Http.Settings;
@@ -60,7 +61,7 @@ internal static class LogRights
 
     /// <summary>Who may read log objects, as the settings say; null if they name nobody.</summary>
     /// <exception cref="S3Exception">There is no such account or group.</exception>
-    public static GrantList? GrantsOf(IAccounts accounts, LogTarget settings, string owner)
+    public static GrantList? GrantsOf(Identities accounts, LogTarget settings, string owner)
     {
         if (settings.Grants.Count == 0)
             return null;

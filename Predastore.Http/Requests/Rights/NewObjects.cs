@@ -13,7 +13,7 @@ internal static class NewObjects
     /// <exception cref="S3Exception">The bucket does not take the list that the request has: AccessControlListNotSupported, AccessDenied.</exception>
     public static string OwnerOf(S3Request request, BucketRow bucket, Attributes attributes)
     {
-        BucketRules rules = request.Rules.Of(bucket);
+        BucketRules rules = request.Gate.Rules.Of(bucket);
         bool isGiven = attributes.Acl == ToBucketOwner || attributes.Grants is { Items: [{ Permission: AccessLists.FullControl } only] } && only.Account == bucket.Owner;
         if (rules.HasNoLists && !isGiven && (attributes.Acl.Length > 0 || attributes.Grants is not null))
             throw new S3Exception(S3Error.AccessControlListNotSupported);
@@ -22,13 +22,13 @@ internal static class NewObjects
     }
 
     /// <summary>The account that what a request writes belongs to, if the request gives it to nobody else.</summary>
-    public static string WriterOf(S3Request request, BucketRow bucket) => request.Rules.Of(bucket).HasNoLists ? bucket.Owner : request.CallerId;
+    public static string WriterOf(S3Request request, BucketRow bucket) => request.Gate.Rules.Of(bucket).HasNoLists ? bucket.Owner : request.CallerId;
 
     /// <summary>Throws unless the bucket takes this list for itself or an object.</summary>
     /// <exception cref="S3Exception">AccessControlListNotSupported, AccessDenied.</exception>
     public static void RequireLists(S3Request request, BucketRow bucket, WantedAccess wanted)
     {
-        BucketRules rules = request.Rules.Of(bucket);
+        BucketRules rules = request.Gate.Rules.Of(bucket);
         if (rules.HasNoLists)
             throw new S3Exception(S3Error.AccessControlListNotSupported);
         RequirePrivate(request, rules, wanted.Canned, wanted.Grants);

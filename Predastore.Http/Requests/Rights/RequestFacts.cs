@@ -55,7 +55,7 @@ internal sealed class RequestFacts(S3Request request, Subject on, string action)
         "s3:x-amz-metadata-directive" => Operation == S3Operation.CopyObject ? request.Header("x-amz-metadata-directive") : null,
         "s3:x-amz-object-ownership" => request.Header("x-amz-object-ownership"),
         _ when key.Name.StartsWith(Header, StringComparison.Ordinal) => OfHeader(key),
-        _ => GeneralFacts.Find(key, request.Http, request.Time, request.Region),
+        _ => GeneralFacts.Find(key, request.Http, request.Gate.Time, request.Gate.Region),
     };
 
     private bool IsListing => Operation
@@ -103,7 +103,7 @@ internal sealed class RequestFacts(S3Request request, Subject on, string action)
 
     private string Days(long untilMs)
     {
-        long fromMs = On.Written?.AtMs ?? request.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        long fromMs = On.Written?.AtMs ?? request.Gate.Time.GetUtcNow().ToUnixTimeMilliseconds();
         return ((long)Math.Ceiling((untilMs - fromMs) / 86_400_000d)).ToString(CultureInfo.InvariantCulture);
     }
 
@@ -127,7 +127,7 @@ internal sealed class RequestFacts(S3Request request, Subject on, string action)
             signedMs = signed.ToUnixTimeMilliseconds();
         else if (text is null || !HttpDate.TryParse(text, out signedMs))
             return null;
-        return (request.Time.GetUtcNow().ToUnixTimeMilliseconds() - signedMs).ToString(CultureInfo.InvariantCulture);
+        return (request.Gate.Time.GetUtcNow().ToUnixTimeMilliseconds() - signedMs).ToString(CultureInfo.InvariantCulture);
     }
 
     // A trusted proxy may say that its client came without TLS.

@@ -196,7 +196,7 @@ public sealed partial class AdminDoorSpecs
 
     private Task<RealDoor> StartAsync() => RealDoor.StartAsync(Actions());
 
-    private Task<RealDoor> StartAsync(IAccounts accounts) => RealDoor.StartAsync(accounts, Actions());
+    private Task<RealDoor> StartAsync(FixedAccounts accounts) => RealDoor.StartAsync(accounts, Actions());
 
     private AdminAction[] Actions() =>
     [

@@ -6,12 +6,14 @@ using Predastore.Host.Client;
 using Predastore.Host.Config;
 using Predastore.Http.Admin;
 using Predastore.Http.Auth;
+using Predastore.Http.Identity;
 using Predastore.Http.Server;
+using Predastore.Shards.Crypto;
 using Predastore.Shards.Transport;
 
 namespace Predastore.Host.Tests.Client;
 
-/// <summary>The real S3 door with actions of a test behind it, and nothing else of a node.</summary>
+/// <summary>The real gate with actions of a test behind it, and nothing else of a node.</summary>
 internal sealed class RealDoor : IAsyncDisposable
 {
     public const string Region = "eu-west-1";
@@ -33,10 +35,12 @@ internal sealed class RealDoor : IAsyncDisposable
 
     public static Task<RealDoor> StartAsync(params AdminAction[] actions) => StartAsync(new FixedAccounts([Key(Admin), Key(Tenant)]), actions);
 
-    public static async Task<RealDoor> StartAsync(IAccounts accounts, params AdminAction[] actions)
+    public static async Task<RealDoor> StartAsync(FixedAccounts accounts, params AdminAction[] actions)
     {
         using DevelopmentCa ca = DevelopmentCa.Create("test");
         IssuedCertificate issued = ca.IssueNode(1, ["127.0.0.1"]);
+        var store = new NoStore();
+        var masters = new MasterKeys(new MasterKey(new byte[MasterKey.SizeBytes]));
         return new RealDoor(
             await S3Endpoint.StartAsync(
                 new S3EndpointOptions
@@ -44,10 +48,11 @@ internal sealed class RealDoor : IAsyncDisposable
                     Endpoint = new IPEndPoint(IPAddress.Loopback, 0),
                     Certificate = X509Certificate2.CreateFromPem(issued.CertificatePem, issued.KeyPem),
                     Region = Region,
-                    Accounts = accounts,
-                    Store = new NoStore(),
+                    Identities = new Identities(accounts, store, masters, TimeProvider.System),
+                    Masters = masters,
+                    Store = store,
                     Health = new NoHealth(),
-                    Admin = new AdminActions(actions),
+                    Admin = _ => new AdminActions(actions),
                     Loggers = NullLoggerFactory.Instance,
                 },
                 CancellationToken.None),

@@ -4,7 +4,7 @@ using Amazon.S3;
 using Amazon.S3.Model;
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
-using Predastore.Http.Tests.Door;
+using Predastore.Http.Tests.Wire;
 using ChecksumAlgorithm = Amazon.S3.ChecksumAlgorithm;
 
 namespace Predastore.Http.Tests.Encryption;
@@ -19,13 +19,13 @@ public sealed class CustomerKeySpecs : IAsyncLifetime
     private static readonly string OtherKey = Convert.ToBase64String(new byte[32]);
     private static readonly byte[] Body = [.. Enumerable.Range(0, 100_000).Select(i => (byte)(i % 251))];
 
-    private TestDoor _door = null!;
+    private WireDoor _door = null!;
     private AmazonS3Client _s3 = null!;
     private string _bucket = "";
 
     public async Task InitializeAsync()
     {
-        _door = await TestDoor.OpenAsync(keysOverHttp: true);
+        _door = await WireDoor.StartAsync(change: options => options with { AllowsKeysOverHttp = true });
         _s3 = _door.AsMain();
         _bucket = await _door.BucketAsync();
     }
@@ -66,9 +66,9 @@ public sealed class CustomerKeySpecs : IAsyncLifetime
     {
         await PutAsync("k", Key);
         string? sent = key is null ? null : OtherKey;
-        Assert.Equal(status, (await TestDoor.RefusedAsync(() => _s3.GetObjectAsync(Get("k", sent)))).Status);
-        Assert.Equal(status, (await TestDoor.RefusedAsync(() => _s3.GetObjectMetadataAsync(Head("k", sent)))).Status);
-        Assert.Equal(status, (await TestDoor.RefusedAsync(() => _s3.GetObjectAttributesAsync(new GetObjectAttributesRequest
+        Assert.Equal(status, (await WireDoor.RefusedAsync(() => _s3.GetObjectAsync(Get("k", sent)))).Status);
+        Assert.Equal(status, (await WireDoor.RefusedAsync(() => _s3.GetObjectMetadataAsync(Head("k", sent)))).Status);
+        Assert.Equal(status, (await WireDoor.RefusedAsync(() => _s3.GetObjectAttributesAsync(new GetObjectAttributesRequest
         {
             BucketName = _bucket,
             Key = "k",
@@ -83,7 +83,7 @@ public sealed class CustomerKeySpecs : IAsyncLifetime
     public async Task Key_for_an_object_without_one_should_be_refused()
     {
         await PutAsync("k", null);
-        Assert.Equal(("InvalidRequest", HttpStatusCode.BadRequest), await TestDoor.RefusedAsync(() => _s3.GetObjectAsync(Get("k", Key))));
+        Assert.Equal(("InvalidRequest", HttpStatusCode.BadRequest), await WireDoor.RefusedAsync(() => _s3.GetObjectAsync(Get("k", Key))));
     }
 
     [Theory]
@@ -115,16 +115,16 @@ public sealed class CustomerKeySpecs : IAsyncLifetime
     [Fact]
     public async Task Key_should_need_an_encrypted_connection()
     {
-        await using TestDoor door = await TestDoor.OpenAsync();
+        await using WireDoor door = await WireDoor.StartAsync();
         string bucket = await door.BucketAsync();
-        Assert.Equal(("InvalidRequest", HttpStatusCode.BadRequest), await TestDoor.RefusedAsync(() => door.AsMain().PutObjectAsync(Put(bucket, "k", Key))));
+        Assert.Equal(("InvalidRequest", HttpStatusCode.BadRequest), await WireDoor.RefusedAsync(() => door.AsMain().PutObjectAsync(Put(bucket, "k", Key))));
     }
 
     [Fact]
     public async Task Key_should_be_refused_while_older_nodes_could_not_read_the_object()
     {
         _door.Store.FeatureLevel = 1;
-        Assert.Equal(("NotImplemented", HttpStatusCode.NotImplemented), await TestDoor.RefusedAsync(() => PutAsync("k", Key)));
+        Assert.Equal(("NotImplemented", HttpStatusCode.NotImplemented), await WireDoor.RefusedAsync(() => PutAsync("k", Key)));
         _door.Store.FeatureLevel = 2;
         await PutAsync("k", Key);
     }
@@ -144,7 +144,7 @@ public sealed class CustomerKeySpecs : IAsyncLifetime
         if (status == 200)
             await PutAsync("k", Key);
         else
-            Assert.Equal(("AccessDenied", HttpStatusCode.Forbidden), await TestDoor.RefusedAsync(() => PutAsync("k", Key)));
+            Assert.Equal(("AccessDenied", HttpStatusCode.Forbidden), await WireDoor.RefusedAsync(() => PutAsync("k", Key)));
     }
 
     [Theory]
@@ -171,7 +171,7 @@ public sealed class CustomerKeySpecs : IAsyncLifetime
         Assert.Equal(copied.ETag, read.ETag);
         Assert.Equal(to is null, read.ETag == $"\"{Convert.ToHexStringLower(MD5.HashData(Body))}\"");
         if (source is not null)
-            Assert.Equal(HttpStatusCode.BadRequest, (await TestDoor.RefusedAsync(() => _s3.CopyObjectAsync(Copy(null, target)))).Status);
+            Assert.Equal(HttpStatusCode.BadRequest, (await WireDoor.RefusedAsync(() => _s3.CopyObjectAsync(Copy(null, target)))).Status);
     }
 
     [Fact]
@@ -193,8 +193,8 @@ public sealed class CustomerKeySpecs : IAsyncLifetime
             ServerSideEncryptionCustomerMethod = ServerSideEncryptionCustomerMethod.AES256,
             ServerSideEncryptionCustomerProvidedKey = Key,
         })).UploadId;
-        Assert.Equal(HttpStatusCode.BadRequest, (await TestDoor.RefusedAsync(() => PartAsync(upload, 1, null))).Status);
-        Assert.Equal(HttpStatusCode.BadRequest, (await TestDoor.RefusedAsync(() => PartAsync(upload, 1, OtherKey))).Status);
+        Assert.Equal(HttpStatusCode.BadRequest, (await WireDoor.RefusedAsync(() => PartAsync(upload, 1, null))).Status);
+        Assert.Equal(HttpStatusCode.BadRequest, (await WireDoor.RefusedAsync(() => PartAsync(upload, 1, OtherKey))).Status);
         await PutAsync("source", OtherKey);
         CopyPartResponse first = await _s3.CopyPartAsync(new CopyPartRequest
         {
@@ -216,14 +216,14 @@ public sealed class CustomerKeySpecs : IAsyncLifetime
             UploadId = upload,
             PartETags = [new PartETag { PartNumber = 1, ETag = first.ETag, ChecksumCRC32 = first.ChecksumCRC32 }],
         };
-        Assert.Equal(("InvalidRequest", HttpStatusCode.BadRequest), await TestDoor.RefusedAsync(() => _s3.CompleteMultipartUploadAsync(complete)));
+        Assert.Equal(("InvalidRequest", HttpStatusCode.BadRequest), await WireDoor.RefusedAsync(() => _s3.CompleteMultipartUploadAsync(complete)));
         (complete.SSECustomerAlgorithm, complete.SSECustomerKey, complete.SSECustomerKeyMD5) = ("AES256", Key, Md5(Key));
         CompleteMultipartUploadResponse completed = await _s3.CompleteMultipartUploadAsync(complete);
 
         using GetObjectResponse read = await _s3.GetObjectAsync(Get("k", Key));
         Assert.Equal(Body, await BytesAsync(read));
         Assert.Equal(completed.ETag, read.ETag);
-        Assert.Equal(HttpStatusCode.BadRequest, (await TestDoor.RefusedAsync(() => _s3.GetObjectAsync(Get("k", OtherKey)))).Status);
+        Assert.Equal(HttpStatusCode.BadRequest, (await WireDoor.RefusedAsync(() => _s3.GetObjectAsync(Get("k", OtherKey)))).Status);
     }
 
     [Fact]

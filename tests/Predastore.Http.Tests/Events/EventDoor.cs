@@ -20,7 +20,7 @@ public abstract class EventDoor : IAsyncLifetime
 
     protected WireDoor Door { get; private set; } = null!;
 
-    protected EventAdmin Admin => new(Door.Identities, Open, TimeProvider.System);
+    protected EventAdmin Admin => new(Door.Gate, Open);
 
     /// <summary>Runs before a target takes a message. It may throw, or never end.</summary>
     protected Func<TargetRow, EventMessage, Task> Before { get; set; } = (_, _) => Task.CompletedTask;

@@ -28,6 +28,6 @@ public sealed class IamAuditSpecs(IamDoor door) : IClassFixture<IamDoor>
     private async Task<string> LastTargetAsync()
     {
         var query = new Query { ListAudit = new ListAudit { Limit = 1 } };
-        return (await door.Door.Identities.Store.QueryAsync(query, CancellationToken.None)).Audit[0].Target;
+        return (await door.Door.Gate.Store.QueryAsync(query, CancellationToken.None)).Audit[0].Target;
     }
 }

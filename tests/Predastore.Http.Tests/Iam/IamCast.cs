@@ -83,7 +83,7 @@ internal static class IamCast
     /// <summary>What an administrator of the cluster does in any account.</summary>
     public static async Task<JsonObject> AdminInAsync(this IamDoor door, string account, string action, params string[] pairs)
     {
-        var admin = new AdminActions(new IdentityAdmin(door.Door.Identities, MainAccount, WireDoor.Region).Actions());
+        var admin = new AdminActions(new IdentityAdmin(door.Door.Gate, MainAccount).Actions());
         var call = new IdentityCall { Account = account, Action = action, Parameters = Form(pairs).ToDictionary() };
         byte[] question = JsonSerializer.SerializeToUtf8Bytes(call, IdentityAdminJson.Default.IdentityCall);
         byte[] answer = await admin.Find("identity/change")!.RunAsync(

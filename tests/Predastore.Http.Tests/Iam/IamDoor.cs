@@ -66,7 +66,7 @@ public sealed class IamDoor : IAsyncLifetime
     /// <summary>What only an administrator of the cluster may do.</summary>
     public async Task<JsonObject> AdminAsync(string action, params (string Name, string Value)[] parameters)
     {
-        var admin = new AdminActions(new IdentityAdmin(Door.Identities, WireDoor.Main.Account.Id, WireDoor.Region).Actions());
+        var admin = new AdminActions(new IdentityAdmin(Door.Gate, WireDoor.Main.Account.Id).Actions());
         var call = new IdentityCall { Action = action, Parameters = parameters.ToDictionary(pair => pair.Name, pair => pair.Value) };
         byte[] answer = await admin.Find("identity/change")!.RunAsync(
             JsonSerializer.SerializeToUtf8Bytes(call, IdentityAdminJson.Default.IdentityCall), new AdminCaller("test", "", ""), CancellationToken.None);

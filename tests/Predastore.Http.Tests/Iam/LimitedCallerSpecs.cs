@@ -91,7 +91,7 @@ public sealed class LimitedCallerSpecs(IamDoor door) : IClassFixture<IamDoor>
         var made = new AccessKey(reply["AccessKeyId"], reply["SecretAccessKey"], key.Account);
 
         Assert.Equal(["200", Denied], [await door.ListAsync(made), await door.S3Async(made, "PUT", "/" + NewName())]);
-        Assert.Equal(4_102_444_800_000, (await door.Door.Identities.ReadAsync(made.Id, CancellationToken.None))!.ExpiresMs);
+        Assert.Equal(4_102_444_800_000, (await door.Door.Gate.Identities.ReadAsync(made.Id, CancellationToken.None))!.ExpiresMs);
         (string other, _) = await door.UserWithAsync(Statement("Allow", "*"));
         Assert.Equal("AccessDenied", await door.TryAsync(key, "CreateAccessKey", $"UserName={other}"));
     }

@@ -1,6 +1,7 @@
 using Predastore.Http.Admin;
 using Predastore.Http.Auth;
 using Predastore.Http.Identity;
+using Predastore.Http.Requests;
 using Predastore.Http.Tests.Wire;
 using static Predastore.Http.Tests.Iam.IamCast;
 
@@ -74,7 +75,7 @@ public sealed class SessionEndSpecs(IamDoor door) : IClassFixture<IamDoor>
     public async Task Session_should_end_when_the_cluster_file_loses_or_changes_its_key()
     {
         IamReply reply = await door.DoneAsync("GetSessionToken");
-        Identities now = door.Door.Identities;
+        Gate now = door.Door.Gate;
         AccessKey[] files =
         [
             WireDoor.Main, WireDoor.Main with { Secret = "another secret" }, WireDoor.Main with { Id = "AKIANEW" },

@@ -86,7 +86,7 @@ public sealed class SessionFactSpecs(IamDoor door) : IClassFixture<IamDoor>
         (_, string role) = await door.RoleAsync();
         AccessKey limited = await door.KeyAsync($"PolicyDocument={PolicyOf(Statement("Allow", "s3:GetObject"))}");
         IamReply reply = await door.AtLevelTwoAsync(() => door.DoneAsync("GetSessionToken"));
-        Session session = SessionTokens.Open(door.Door.Identities.Masters, reply["SessionToken"])!;
+        Session session = SessionTokens.Open(door.Door.Gate.Masters, reply["SessionToken"])!;
 
         Assert.Equal(1, Convert.FromBase64String(reply["SessionToken"])[0]);
         Assert.Equal(

@@ -17,7 +17,7 @@ public sealed class QuotaSpecs : IAsyncLifetime
 
     private WireDoor _door = null!;
 
-    private QuotaAdmin Admin => new(_door.Identities);
+    private QuotaAdmin Admin => new(_door.Gate);
 
     public async Task InitializeAsync()
     {
@@ -101,7 +101,7 @@ public sealed class QuotaSpecs : IAsyncLifetime
     {
         using var export = new MinioExport();
         var import = MinioImport.Read(export.WriteIam(), export.Write("buckets.zip", ("moved/quota.json", Encoding.UTF8.GetBytes(file))), "minioadmin", DateTimeOffset.UtcNow);
-        await new BucketImport(_door.Identities, WireDoor.Region, WireDoor.Main.Account.Id, dryRun: false, replace: false).RunAsync(import.Items.OfType<ImportedBucket>().Single(), default);
+        await new BucketImport(_door.Gate, WireDoor.Main.Account.Id, dryRun: false, replace: false).RunAsync(import.Items.OfType<ImportedBucket>().Single(), default);
         Assert.Equal((bytes, losses), ((await Admin.ListAsync(new UsageRequest("moved"), default)).Buckets[0].Quota?.Bytes, import.Losses.Count));
     }
 

@@ -4,7 +4,7 @@ using Amazon.S3.Model;
 using Microsoft.Extensions.Logging.Abstractions;
 using Predastore.Http.Logs;
 using Predastore.Http.Requests;
-using Predastore.Http.Tests.Door;
+using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Logs;
 
@@ -25,7 +25,7 @@ public sealed class AccessLogSpecs : IDisposable
     {
         const string Key = "ä \"b\"\n{}\u202E\u009B";
         await using (AccessLog log = AccessLog.Open(LogFile, NullLogger.Instance))
-        await using (TestDoor door = await TestDoor.OpenAsync(accessLog: log))
+        await using (WireDoor door = await WireDoor.StartAsync(change: options => options with { AccessLog = log }))
         {
             await door.AsMain().PutBucketAsync("bucket");
             await door.AsMain().PutObjectAsync(new PutObjectRequest { BucketName = "bucket", Key = Key, ContentBody = "12345", UseChunkEncoding = false });
@@ -38,7 +38,7 @@ public sealed class AccessLogSpecs : IDisposable
         Assert.Contains("""ä \"b\"\n{}\u202E\u009B""", File.ReadAllText(LogFile), StringComparison.Ordinal);
         JsonNode put = lines[1], denied = lines[2];
         Assert.Equal(("bucket", Key, 200, 5), ((string)put["bucket"]!, (string)put["key"]!, (int)put["status"]!, (int)put["received"]!));
-        Assert.Equal(("MAINKEY", "arn:aws:iam::111111111111:root", "127.0.0.1"), ((string)put["accessKey"]!, (string)put["principal"]!, (string)put["address"]!));
+        Assert.Equal(("AKIAMAIN", "arn:aws:iam::111111111111:root", "127.0.0.1"), ((string)put["accessKey"]!, (string)put["principal"]!, (string)put["address"]!));
         Assert.Equal(16, ((string)put["requestId"]!).Length);
         Assert.Equal((403, "AccessDenied"), ((int)denied["status"]!, (string)denied["error"]!));
         Assert.Null(denied["accessKey"]);

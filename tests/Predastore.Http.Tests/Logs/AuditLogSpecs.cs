@@ -4,7 +4,7 @@ using Amazon.S3.Model;
 using Microsoft.Extensions.Logging.Abstractions;
 using Predastore.Http.Logs;
 using Predastore.Http.Requests;
-using Predastore.Http.Tests.Door;
+using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Logs;
 
@@ -18,7 +18,7 @@ public sealed class AuditLogSpecs : IDisposable
     public async Task Changes_deletions_and_denials_should_be_logged_and_reads_should_not()
     {
         await using (AuditLog log = AuditLog.Open(_file, NullLogger.Instance))
-        await using (TestDoor door = await TestDoor.OpenAsync(auditLog: log))
+        await using (WireDoor door = await WireDoor.StartAsync(change: options => options with { AuditLog = log }))
         {
             await door.AsMain().PutBucketAsync("bucket");
             await door.AsMain().PutObjectAsync(new PutObjectRequest { BucketName = "bucket", Key = "a", ContentBody = "1" });
@@ -31,8 +31,8 @@ public sealed class AuditLogSpecs : IDisposable
 
         Assert.Equal(
             [
-                "change,CreateBucket,,MAINKEY", "change,PutObject,a,MAINKEY", "deletion,DeleteObject,a,MAINKEY", "deletion,DeleteObjects,b,MAINKEY",
-                "deletion,DeleteObjects,c,MAINKEY", "denial,GetObject,d,", "denial,admin node/remove,,",
+                "change,CreateBucket,,AKIAMAIN", "change,PutObject,a,AKIAMAIN", "deletion,DeleteObject,a,AKIAMAIN", "deletion,DeleteObjects,b,AKIAMAIN",
+                "deletion,DeleteObjects,c,AKIAMAIN", "denial,GetObject,d,", "denial,admin node/remove,,",
             ],
             File.ReadLines(_file).Select(line => JsonNode.Parse(line)!).Select(line => $"{line["kind"]},{line["operation"]},{line["key"]},{line["accessKey"]}")
                 .Order(StringComparer.Ordinal));

@@ -1,7 +1,7 @@
 using System.Net;
 using Amazon.S3;
 using Amazon.S3.Model;
-using Predastore.Http.Tests.Door;
+using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Operations;
 
@@ -9,14 +9,14 @@ public sealed class AclSpecs : IAsyncLifetime
 {
     private static readonly (string, HttpStatusCode) Denied = ("AccessDenied", HttpStatusCode.Forbidden);
 
-    private TestDoor _door = null!;
+    private WireDoor _door = null!;
     private AmazonS3Client _main = null!;
     private AmazonS3Client _alt = null!;
     private AmazonS3Client _nobody = null!;
 
     public async Task InitializeAsync()
     {
-        _door = await TestDoor.OpenAsync();
+        _door = await WireDoor.StartAsync();
         (_main, _alt, _nobody) = (_door.AsMain(), _door.AsAlt(), _door.AsNobody());
     }
 
@@ -60,10 +60,10 @@ public sealed class AclSpecs : IAsyncLifetime
     public async Task Missing_key_should_be_told_only_to_whom_may_list()
     {
         string bucket = await _door.BucketAsync();
-        Assert.Equal("NoSuchKey", (await TestDoor.RefusedAsync(() => _main.GetObjectAsync(bucket, "none"))).Code);
-        Assert.Equal(Denied, await TestDoor.RefusedAsync(() => _alt.GetObjectAsync(bucket, "none")));
+        Assert.Equal("NoSuchKey", (await WireDoor.RefusedAsync(() => _main.GetObjectAsync(bucket, "none"))).Code);
+        Assert.Equal(Denied, await WireDoor.RefusedAsync(() => _alt.GetObjectAsync(bucket, "none")));
         await _main.PutBucketAclAsync(new PutBucketAclRequest { BucketName = bucket, ACL = S3CannedACL.PublicRead });
-        Assert.Equal("NoSuchKey", (await TestDoor.RefusedAsync(() => _nobody.GetObjectAsync(bucket, "none"))).Code);
+        Assert.Equal("NoSuchKey", (await WireDoor.RefusedAsync(() => _nobody.GetObjectAsync(bucket, "none"))).Code);
     }
 
     [Fact]
@@ -73,16 +73,16 @@ public sealed class AclSpecs : IAsyncLifetime
         await _main.PutObjectAsync(new PutObjectRequest { BucketName = bucket, Key = "k", ContentBody = "x" });
         GetBucketAclResponse read = await _main.GetBucketAclAsync(new GetBucketAclRequest { BucketName = bucket });
         var acl = new S3AccessControlList { Owner = read.Owner, Grants = read.Grants };
-        Assert.Equal(TestDoor.Main.CanonicalId, acl.Owner.Id);
+        Assert.Equal(WireDoor.Main.Account.CanonicalId, acl.Owner.Id);
         Assert.Equal("FULL_CONTROL", Assert.Single(acl.Grants).Permission.Value);
-        acl.AddGrant(new S3Grantee { CanonicalUser = TestDoor.Alt.CanonicalId }, S3Permission.READ);
+        acl.AddGrant(new S3Grantee { CanonicalUser = WireDoor.Other.Account.CanonicalId }, S3Permission.READ);
         await _main.PutBucketAclAsync(new PutBucketAclRequest { BucketName = bucket, AccessControlPolicy = acl });
         await CheckAsync(true, () => _alt.ListObjectsV2Async(new ListObjectsV2Request { BucketName = bucket }));
         await CheckAsync(false, () => _nobody.ListObjectsV2Async(new ListObjectsV2Request { BucketName = bucket }));
         await CheckAsync(false, () => _alt.PutObjectAsync(new PutObjectRequest { BucketName = bucket, Key = "k", ContentBody = "y" }));
         await CheckAsync(false, () => _alt.GetObjectAsync(bucket, "k"));
 
-        acl.Grants = [new S3Grant { Grantee = new S3Grantee { CanonicalUser = TestDoor.Alt.CanonicalId }, Permission = S3Permission.WRITE_ACP }];
+        acl.Grants = [new S3Grant { Grantee = new S3Grantee { CanonicalUser = WireDoor.Other.Account.CanonicalId }, Permission = S3Permission.WRITE_ACP }];
         await _main.PutObjectAclAsync(new PutObjectAclRequest { BucketName = bucket, Key = "k", AccessControlPolicy = acl });
         await CheckAsync(false, () => _alt.GetObjectAsync(bucket, "k"));
         acl.Grants[0].Permission = S3Permission.FULL_CONTROL;
@@ -97,18 +97,18 @@ public sealed class AclSpecs : IAsyncLifetime
     public async Task Document_with_another_owner_or_an_unknown_grantee_should_be_refused()
     {
         string bucket = await _door.BucketAsync();
-        var acl = new S3AccessControlList { Owner = new Owner { Id = TestDoor.Alt.CanonicalId }, Grants = [] };
+        var acl = new S3AccessControlList { Owner = new Owner { Id = WireDoor.Other.Account.CanonicalId }, Grants = [] };
         Assert.Equal(Denied, await PutAsync());
-        acl.Owner.Id = TestDoor.Main.CanonicalId;
+        acl.Owner.Id = WireDoor.Main.Account.CanonicalId;
         acl.AddGrant(new S3Grantee { CanonicalUser = "_foo" }, S3Permission.READ);
         Assert.Equal(("InvalidArgument", HttpStatusCode.BadRequest), await PutAsync());
         acl.Grants = [new S3Grant { Grantee = new S3Grantee { EmailAddress = "none@example.com" }, Permission = S3Permission.READ }];
         Assert.Equal(("UnresolvableGrantByEmailAddress", HttpStatusCode.BadRequest), await PutAsync());
-        acl.Grants = [new S3Grant { Grantee = new S3Grantee { EmailAddress = TestDoor.Alt.Email }, Permission = S3Permission.READ }];
+        acl.Grants = [new S3Grant { Grantee = new S3Grantee { EmailAddress = WireDoor.Other.Account.Email }, Permission = S3Permission.READ }];
         await _main.PutBucketAclAsync(new PutBucketAclRequest { BucketName = bucket, AccessControlPolicy = acl });
         await CheckAsync(true, () => _alt.ListObjectsV2Async(new ListObjectsV2Request { BucketName = bucket }));
 
-        Task<(string, HttpStatusCode)> PutAsync() => TestDoor.RefusedAsync(
+        Task<(string, HttpStatusCode)> PutAsync() => WireDoor.RefusedAsync(
             () => _main.PutBucketAclAsync(new PutBucketAclRequest { BucketName = bucket, AccessControlPolicy = acl }));
     }
 
@@ -117,12 +117,12 @@ public sealed class AclSpecs : IAsyncLifetime
     {
         string bucket = await _door.BucketAsync();
         var put = new PutObjectRequest { BucketName = bucket, Key = "k", ContentBody = "x" };
-        put.Headers["x-amz-grant-read"] = $"id=\"{TestDoor.Alt.CanonicalId}\", emailAddress=\"{TestDoor.Main.Email}\"";
+        put.Headers["x-amz-grant-read"] = $"id=\"{WireDoor.Other.Account.CanonicalId}\", emailAddress=\"{WireDoor.Main.Account.Email}\"";
         await _main.PutObjectAsync(put);
         await CheckAsync(true, () => _alt.GetObjectAsync(bucket, "k"));
         await CheckAsync(false, () => _nobody.GetObjectAsync(bucket, "k"));
         put.CannedACL = S3CannedACL.Private;
-        Assert.Equal("InvalidRequest", (await TestDoor.RefusedAsync(() => _main.PutObjectAsync(put))).Code);
+        Assert.Equal("InvalidRequest", (await WireDoor.RefusedAsync(() => _main.PutObjectAsync(put))).Code);
     }
 
     [Fact]
@@ -130,10 +130,10 @@ public sealed class AclSpecs : IAsyncLifetime
     {
         string bucket = await _door.BucketAsync();
         await _main.PutObjectAsync(new PutObjectRequest { BucketName = bucket, Key = "k", ContentBody = "x" });
-        var get = new GetObjectRequest { BucketName = bucket, Key = "k", ExpectedBucketOwner = TestDoor.Main.Id };
+        var get = new GetObjectRequest { BucketName = bucket, Key = "k", ExpectedBucketOwner = WireDoor.Main.Account.Id };
         await CheckAsync(true, () => _main.GetObjectAsync(get));
-        get.ExpectedBucketOwner = TestDoor.Alt.Id;
-        Assert.Equal(Denied, await TestDoor.RefusedAsync(() => _main.GetObjectAsync(get)));
+        get.ExpectedBucketOwner = WireDoor.Other.Account.Id;
+        Assert.Equal(Denied, await WireDoor.RefusedAsync(() => _main.GetObjectAsync(get)));
     }
 
     private static async Task CheckAsync(bool allowed, Func<Task> call)
@@ -141,6 +141,6 @@ public sealed class AclSpecs : IAsyncLifetime
         if (allowed)
             await call();
         else
-            Assert.Equal(Denied, await TestDoor.RefusedAsync(call));
+            Assert.Equal(Denied, await WireDoor.RefusedAsync(call));
     }
 }

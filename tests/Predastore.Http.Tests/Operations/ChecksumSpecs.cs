@@ -3,7 +3,7 @@ using System.Net.Http.Headers;
 using System.Security.Cryptography;
 using Amazon.S3;
 using Amazon.S3.Model;
-using Predastore.Http.Tests.Door;
+using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Operations;
 
@@ -27,7 +27,7 @@ public sealed class ChecksumSpecs : IAsyncLifetime
         ["xxhash128"] = Convert.ToBase64String(Convert.FromHexString("33119477EDE5DCD5E9716427681D5860")),
     };
 
-    private TestDoor _door = null!;
+    private WireDoor _door = null!;
     private AmazonS3Client _s3 = null!;
     private HttpClient _http = null!;
     private string _bucket = "";
@@ -37,7 +37,7 @@ public sealed class ChecksumSpecs : IAsyncLifetime
     // Requests here are unsigned: what the headers say is not what an SDK would.
     public async Task InitializeAsync()
     {
-        _door = await TestDoor.OpenAsync();
+        _door = await WireDoor.StartAsync();
         (_s3, _http) = (_door.AsMain(), _door.Http());
         _bucket = await _door.BucketAsync();
         await _s3.PutBucketAclAsync(new PutBucketAclRequest { BucketName = _bucket, ACL = S3CannedACL.PublicReadWrite });
@@ -74,7 +74,7 @@ public sealed class ChecksumSpecs : IAsyncLifetime
             Assert.Equal("BadDigest", await CodeAsync(put));
         }
 
-        Assert.Equal(HttpStatusCode.NotFound, (await TestDoor.RefusedAsync(() => _s3.GetObjectMetadataAsync(_bucket, "k"))).Status);
+        Assert.Equal(HttpStatusCode.NotFound, (await WireDoor.RefusedAsync(() => _s3.GetObjectMetadataAsync(_bucket, "k"))).Status);
     }
 
     [Fact]

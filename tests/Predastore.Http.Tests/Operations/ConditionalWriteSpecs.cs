@@ -2,6 +2,7 @@ using System.Net;
 using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Http.Tests.Door;
+using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Operations;
 
@@ -14,16 +15,16 @@ public sealed class ConditionalWriteSpecs : DoorSpecs
     public async Task Put_should_be_decided_by_what_stands_under_the_key()
     {
         string bucket = await _door.BucketAsync();
-        Assert.Equal(Missing, await TestDoor.RefusedAsync(() => PutAsync(bucket, match: "*")));
-        Assert.Equal(Missing, await TestDoor.RefusedAsync(() => PutAsync(bucket, match: "\"bad\"")));
+        Assert.Equal(Missing, await WireDoor.RefusedAsync(() => PutAsync(bucket, match: "*")));
+        Assert.Equal(Missing, await WireDoor.RefusedAsync(() => PutAsync(bucket, match: "\"bad\"")));
         string etag = (await PutAsync(bucket, none: "*")).ETag;
-        Assert.Equal(Failed, await TestDoor.RefusedAsync(() => PutAsync(bucket, none: "*")));
-        Assert.Equal(Failed, await TestDoor.RefusedAsync(() => PutAsync(bucket, none: etag)));
-        Assert.Equal(Failed, await TestDoor.RefusedAsync(() => PutAsync(bucket, match: "\"bad\"")));
+        Assert.Equal(Failed, await WireDoor.RefusedAsync(() => PutAsync(bucket, none: "*")));
+        Assert.Equal(Failed, await WireDoor.RefusedAsync(() => PutAsync(bucket, none: etag)));
+        Assert.Equal(Failed, await WireDoor.RefusedAsync(() => PutAsync(bucket, match: "\"bad\"")));
         await PutAsync(bucket, match: etag);
         await PutAsync(bucket, match: etag.Trim('"'));
         await PutAsync(bucket, none: "\"bad\"");
-        Assert.Equal("NotImplemented", (await TestDoor.RefusedAsync(() => PutAsync(bucket, match: "*", none: "*"))).Code);
+        Assert.Equal("NotImplemented", (await WireDoor.RefusedAsync(() => PutAsync(bucket, match: "*", none: "*"))).Code);
     }
 
     [Fact]
@@ -32,7 +33,7 @@ public sealed class ConditionalWriteSpecs : DoorSpecs
         string bucket = await _door.BucketAsync();
         await PutAsync(bucket, none: "*");
         int staged = _door.Store.Staged;
-        await TestDoor.RefusedAsync(() => PutAsync(bucket, none: "*"));
+        await WireDoor.RefusedAsync(() => PutAsync(bucket, none: "*"));
         Assert.Equal(staged, _door.Store.Staged);
     }
 
@@ -42,7 +43,7 @@ public sealed class ConditionalWriteSpecs : DoorSpecs
         string bucket = await _door.BucketAsync(versioned: true);
         await PutAsync(bucket);
         await _s3.DeleteObjectAsync(bucket, "k");
-        Assert.Equal(Missing, await TestDoor.RefusedAsync(() => PutAsync(bucket, match: "*")));
+        Assert.Equal(Missing, await WireDoor.RefusedAsync(() => PutAsync(bucket, match: "*")));
         await PutAsync(bucket, none: "*");
     }
 
@@ -50,12 +51,12 @@ public sealed class ConditionalWriteSpecs : DoorSpecs
     public async Task Complete_and_copy_should_be_decided_like_a_put()
     {
         string bucket = await _door.BucketAsync();
-        Assert.Equal(Missing, await TestDoor.RefusedAsync(() => CompleteAsync(bucket, match: "*")));
+        Assert.Equal(Missing, await WireDoor.RefusedAsync(() => CompleteAsync(bucket, match: "*")));
         await CompleteAsync(bucket, none: "*");
-        Assert.Equal(Failed, await TestDoor.RefusedAsync(() => CompleteAsync(bucket, none: "*")));
+        Assert.Equal(Failed, await WireDoor.RefusedAsync(() => CompleteAsync(bucket, none: "*")));
         var copy = new CopyObjectRequest { SourceBucket = bucket, SourceKey = "k", DestinationBucket = bucket, DestinationKey = "copy", IfNoneMatch = "*" };
         await _s3.CopyObjectAsync(copy);
-        Assert.Equal(Failed, await TestDoor.RefusedAsync(() => _s3.CopyObjectAsync(copy)));
+        Assert.Equal(Failed, await WireDoor.RefusedAsync(() => _s3.CopyObjectAsync(copy)));
     }
 
     [Fact]
@@ -64,10 +65,10 @@ public sealed class ConditionalWriteSpecs : DoorSpecs
         string bucket = await _door.BucketAsync(versioned: true);
         PutObjectResponse put = await PutAsync(bucket);
         var delete = new DeleteObjectRequest { BucketName = bucket, Key = "k", VersionId = put.VersionId, IfMatch = "\"bad\"" };
-        Assert.Equal(Failed, await TestDoor.RefusedAsync(() => _s3.DeleteObjectAsync(delete)));
+        Assert.Equal(Failed, await WireDoor.RefusedAsync(() => _s3.DeleteObjectAsync(delete)));
         delete.IfMatch = put.ETag;
         await _s3.DeleteObjectAsync(delete);
-        Assert.Equal("NoSuchKey", (await TestDoor.RefusedAsync(() => _s3.GetObjectAsync(bucket, "k"))).Code);
+        Assert.Equal("NoSuchKey", (await WireDoor.RefusedAsync(() => _s3.GetObjectAsync(bucket, "k"))).Code);
         await _s3.DeleteObjectAsync(new DeleteObjectRequest { BucketName = bucket, Key = "k", IfMatch = "\"bad\"" });
     }
 

@@ -2,6 +2,7 @@ using System.Net;
 using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Http.Tests.Door;
+using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Operations;
 
@@ -39,7 +40,7 @@ public sealed class CopyObjectSpecs : DoorSpecs
     {
         string bucket = await _door.BucketAsync();
         await PutAsync(bucket, "k");
-        Assert.Equal("InvalidRequest", (await TestDoor.RefusedAsync(() => _s3.CopyObjectAsync(bucket, "k", bucket, "k"))).Code);
+        Assert.Equal("InvalidRequest", (await WireDoor.RefusedAsync(() => _s3.CopyObjectAsync(bucket, "k", bucket, "k"))).Code);
         await _s3.CopyObjectAsync(new CopyObjectRequest
         {
             SourceBucket = bucket, SourceKey = "k", DestinationBucket = bucket, DestinationKey = "k",
@@ -60,7 +61,7 @@ public sealed class CopyObjectSpecs : DoorSpecs
         string bucket = await _door.BucketAsync();
         await PutAsync(bucket, "k");
         _door.Store.BeforeCommand = () => PutAsync(bucket, "k");
-        Assert.Equal(("SlowDown", HttpStatusCode.ServiceUnavailable), await TestDoor.RefusedAsync(() => _s3.CopyObjectAsync(bucket, "k", bucket, "copy")));
+        Assert.Equal(("SlowDown", HttpStatusCode.ServiceUnavailable), await WireDoor.RefusedAsync(() => _s3.CopyObjectAsync(bucket, "k", bucket, "copy")));
         await _s3.CopyObjectAsync(bucket, "k", bucket, "copy");
     }
 
@@ -86,13 +87,13 @@ public sealed class CopyObjectSpecs : DoorSpecs
         string etag = (await PutAsync(bucket, "k")).ETag;
         AmazonS3Client alt = _door.AsAlt();
         await alt.PutBucketAsync("alts");
-        Assert.Equal(("AccessDenied", HttpStatusCode.Forbidden), await TestDoor.RefusedAsync(() => alt.CopyObjectAsync(bucket, "k", "alts", "k")));
+        Assert.Equal(("AccessDenied", HttpStatusCode.Forbidden), await WireDoor.RefusedAsync(() => alt.CopyObjectAsync(bucket, "k", "alts", "k")));
         var copy = new CopyObjectRequest { SourceBucket = bucket, SourceKey = "k", DestinationBucket = bucket, DestinationKey = "copy", ETagToNotMatch = etag };
-        Assert.Equal("PreconditionFailed", (await TestDoor.RefusedAsync(() => _s3.CopyObjectAsync(copy))).Code);
+        Assert.Equal("PreconditionFailed", (await WireDoor.RefusedAsync(() => _s3.CopyObjectAsync(copy))).Code);
         (copy.ETagToNotMatch, copy.ETagToMatch) = (null, etag);
         await _s3.CopyObjectAsync(copy);
         copy.SourceKey = "none";
-        Assert.Equal("NoSuchKey", (await TestDoor.RefusedAsync(() => _s3.CopyObjectAsync(copy))).Code);
+        Assert.Equal("NoSuchKey", (await WireDoor.RefusedAsync(() => _s3.CopyObjectAsync(copy))).Code);
     }
 
     private Task<PutObjectResponse> PutAsync(string bucket, string key)

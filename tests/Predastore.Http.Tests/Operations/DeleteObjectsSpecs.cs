@@ -2,7 +2,6 @@ using System.Security.Cryptography;
 using System.Text;
 using Amazon.S3;
 using Amazon.S3.Model;
-using Predastore.Http.Tests.Door;
 using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Operations;
@@ -55,7 +54,7 @@ public sealed class DeleteObjectsSpecs : IAsyncLifetime
     [Fact]
     public async Task Version_should_be_deleted_by_the_owner_of_the_bucket_alone()
     {
-        await using TestDoor door = await TestDoor.OpenAsync();
+        await using WireDoor door = await WireDoor.StartAsync();
         AmazonS3Client main = door.AsMain(), alt = door.AsAlt();
         string bucket = await door.BucketAsync(versioned: true);
         await main.PutBucketAclAsync(new PutBucketAclRequest { BucketName = bucket, ACL = S3CannedACL.PublicReadWrite });
@@ -63,7 +62,7 @@ public sealed class DeleteObjectsSpecs : IAsyncLifetime
         {
             string version = (await writer.PutObjectAsync(new PutObjectRequest { BucketName = bucket, Key = "k", ContentBody = "x" })).VersionId;
             foreach (AmazonS3Client guest in new[] { alt, door.AsNobody() })
-                Assert.Equal("AccessDenied", (await TestDoor.RefusedAsync(() => guest.DeleteObjectAsync(bucket, "k", version))).Code);
+                Assert.Equal("AccessDenied", (await WireDoor.RefusedAsync(() => guest.DeleteObjectAsync(bucket, "k", version))).Code);
             DeleteObjectsResponse outcome = (await Assert.ThrowsAsync<DeleteObjectsException>(() => alt.DeleteObjectsAsync(new DeleteObjectsRequest
             {
                 BucketName = bucket, Objects = [new KeyVersion { Key = "k", VersionId = version }, new KeyVersion { Key = "other" }],

@@ -2,7 +2,7 @@ using System.Net.Sockets;
 using System.Text;
 using Amazon.S3;
 using Amazon.S3.Model;
-using Predastore.Http.Tests.Door;
+using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Operations;
 
@@ -11,9 +11,9 @@ public sealed class ExpectContinueSpecs : IAsyncLifetime
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
 
-    private TestDoor _door = null!;
+    private WireDoor _door = null!;
 
-    public async Task InitializeAsync() => _door = await TestDoor.OpenAsync();
+    public async Task InitializeAsync() => _door = await WireDoor.StartAsync();
 
     public async Task DisposeAsync() => await _door.DisposeAsync();
 

@@ -1,6 +1,7 @@
 using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Http.Tests.Door;
+using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Operations;
 
@@ -58,7 +59,7 @@ public sealed class GetObjectAttributesSpecs : DoorSpecs
         GetObjectMetadataResponse one = await _s3.GetObjectMetadataAsync(new GetObjectMetadataRequest { BucketName = bucket, Key = "k", PartNumber = 7 });
         Assert.Equal(10, one.ContentLength);
         Assert.Equal(3, one.PartsCount);
-        Assert.Equal("InvalidPart", (await TestDoor.RefusedAsync(
+        Assert.Equal("InvalidPart", (await WireDoor.RefusedAsync(
             () => _s3.GetObjectAsync(new GetObjectRequest { BucketName = bucket, Key = "k", PartNumber = 4 }))).Code);
     }
 
@@ -67,7 +68,7 @@ public sealed class GetObjectAttributesSpecs : DoorSpecs
     {
         string bucket = await _door.BucketAsync();
         await _s3.PutObjectAsync(new PutObjectRequest { BucketName = bucket, Key = "k", ContentBody = "foo" });
-        Assert.Equal("AccessDenied", (await TestDoor.RefusedAsync(() => _door.AsAlt().GetObjectAttributesAsync(Request(bucket)))).Code);
+        Assert.Equal("AccessDenied", (await WireDoor.RefusedAsync(() => _door.AsAlt().GetObjectAttributesAsync(Request(bucket)))).Code);
     }
 
     private Task<GetObjectAttributesResponse> ReadAsync(string bucket, int? max = null, int? marker = null)

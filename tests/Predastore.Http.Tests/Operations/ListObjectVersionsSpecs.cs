@@ -2,6 +2,7 @@ using System.Net;
 using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Http.Tests.Door;
+using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Operations;
 
@@ -45,7 +46,7 @@ public sealed class ListObjectVersionsSpecs : DoorSpecs
     public async Task Marker_of_a_version_should_need_the_marker_of_its_key()
     {
         string bucket = await _door.BucketAsync(versioned: true);
-        Assert.Equal("InvalidArgument", (await TestDoor.RefusedAsync(
+        Assert.Equal("InvalidArgument", (await WireDoor.RefusedAsync(
             () => _s3.ListVersionsAsync(new ListVersionsRequest { BucketName = bucket, VersionIdMarker = new string('0', 24) }))).Code);
     }
 
@@ -56,8 +57,8 @@ public sealed class ListObjectVersionsSpecs : DoorSpecs
         string first = (await _s3.PutObjectAsync(new PutObjectRequest { BucketName = bucket, Key = "k", ContentBody = "x" })).VersionId;
         DeleteObjectResponse deleted = await _s3.DeleteObjectAsync(bucket, "k");
         Assert.Equal("true", deleted.DeleteMarker);
-        Assert.Equal(HttpStatusCode.NotFound, (await TestDoor.RefusedAsync(() => _s3.GetObjectMetadataAsync(bucket, "k"))).Status);
-        Assert.Equal(("MethodNotAllowed", HttpStatusCode.MethodNotAllowed), await TestDoor.RefusedAsync(() => _s3.GetObjectAsync(bucket, "k", deleted.VersionId)));
+        Assert.Equal(HttpStatusCode.NotFound, (await WireDoor.RefusedAsync(() => _s3.GetObjectMetadataAsync(bucket, "k"))).Status);
+        Assert.Equal(("MethodNotAllowed", HttpStatusCode.MethodNotAllowed), await WireDoor.RefusedAsync(() => _s3.GetObjectAsync(bucket, "k", deleted.VersionId)));
         using GetObjectResponse old = await _s3.GetObjectAsync(bucket, "k", first);
         Assert.Equal(first, old.VersionId);
         Assert.Empty((await _s3.ListObjectsV2Async(new ListObjectsV2Request { BucketName = bucket })).S3Objects ?? []);
@@ -80,7 +81,7 @@ public sealed class ListObjectVersionsSpecs : DoorSpecs
         Assert.Equal(["null", kept], (await _s3.ListVersionsAsync(bucket)).Versions.Select(one => one.VersionId));
         Assert.Equal("null", (await _s3.DeleteObjectAsync(bucket, "k")).VersionId);
         Assert.Equal(["null", kept], (await _s3.ListVersionsAsync(bucket)).Versions.Select(one => one.VersionId));
-        Assert.Equal("InvalidArgument", (await TestDoor.RefusedAsync(() => _s3.GetObjectAsync(bucket, "k", "no version"))).Code);
+        Assert.Equal("InvalidArgument", (await WireDoor.RefusedAsync(() => _s3.GetObjectAsync(bucket, "k", "no version"))).Code);
 
         Task<PutObjectResponse> PutAsync() => _s3.PutObjectAsync(new PutObjectRequest { BucketName = bucket, Key = "k", ContentBody = "x" });
     }

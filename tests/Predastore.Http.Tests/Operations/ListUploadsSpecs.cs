@@ -1,6 +1,7 @@
 using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Http.Tests.Door;
+using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Operations;
 
@@ -39,7 +40,7 @@ public sealed class ListUploadsSpecs : DoorSpecs
         Assert.Equal((false, "b", b), (all.IsTruncated, all.NextKeyMarker, all.NextUploadIdMarker));
         ListMultipartUploadsResponse alone = await _s3.ListMultipartUploadsAsync(new ListMultipartUploadsRequest { BucketName = bucket, UploadIdMarker = a });
         Assert.Equal(2, alone.MultipartUploads.Count);
-        Assert.Equal("InvalidArgument", (await TestDoor.RefusedAsync(() => _s3.ListMultipartUploadsAsync(
+        Assert.Equal("InvalidArgument", (await WireDoor.RefusedAsync(() => _s3.ListMultipartUploadsAsync(
             new ListMultipartUploadsRequest { BucketName = bucket, KeyMarker = "a", UploadIdMarker = "nonsense" }))).Code);
     }
 

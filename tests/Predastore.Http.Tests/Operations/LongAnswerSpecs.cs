@@ -5,7 +5,6 @@ using Amazon.S3.Model;
 using Microsoft.Extensions.Time.Testing;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Requests;
-using Predastore.Http.Tests.Door;
 using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Operations;
@@ -16,12 +15,12 @@ public sealed class LongAnswerSpecs : IAsyncLifetime
     private readonly FakeTimeProvider _time = new(DateTimeOffset.UtcNow);
     private readonly TaskCompletionSource _reached = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _moved = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private TestDoor _door = null!;
+    private WireDoor _door = null!;
     private AmazonS3Client _s3 = null!;
 
     public async Task InitializeAsync()
     {
-        _door = await TestDoor.OpenAsync(time: _time);
+        _door = await WireDoor.StartAsync(time: _time);
         _s3 = _door.AsMain();
     }
 
@@ -76,7 +75,7 @@ public sealed class LongAnswerSpecs : IAsyncLifetime
         _door.Store.BeforeCommand = () => throw new StoreException(StoreFailure.Unavailable, "no leader");
         Assert.Equal(
             ("SlowDown", HttpStatusCode.ServiceUnavailable),
-            await TestDoor.RefusedAsync(() => _s3.CopyObjectAsync(bucket, "from", bucket, "to")));
+            await WireDoor.RefusedAsync(() => _s3.CopyObjectAsync(bucket, "from", bucket, "to")));
     }
 
     /// <summary>The head of the answer to a copy that is held up.</summary>

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Http.Tests.Door;
+using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Operations;
 
@@ -22,7 +23,7 @@ public sealed class MultipartUploadSpecs : DoorSpecs
         Assert.Single((await _s3.ListVersionsAsync(bucket)).Versions);
         byte[] digests = [.. parts.SelectMany(part => Convert.FromHexString(part.ETag.Trim('"')))];
         Assert.Equal($"\"{Convert.ToHexStringLower(MD5.HashData(digests))}-2\"", first.ETag);
-        Assert.Equal("NoSuchUpload", (await TestDoor.RefusedAsync(() => _s3.ListPartsAsync(bucket, "k", upload))).Code);
+        Assert.Equal("NoSuchUpload", (await WireDoor.RefusedAsync(() => _s3.ListPartsAsync(bucket, "k", upload))).Code);
     }
 
     [Fact]
@@ -38,7 +39,7 @@ public sealed class MultipartUploadSpecs : DoorSpecs
         Assert.Equal(10, (await _s3.GetObjectMetadataAsync(bucket, "k")).ContentLength);
 
         async Task<string> RefusedAsync(params PartETag[] parts)
-            => (await TestDoor.RefusedAsync(() => CompleteAsync(bucket, upload, [.. parts]))).Code;
+            => (await WireDoor.RefusedAsync(() => CompleteAsync(bucket, upload, [.. parts]))).Code;
     }
 
     [Fact]
@@ -61,8 +62,8 @@ public sealed class MultipartUploadSpecs : DoorSpecs
         Assert.Single((await _s3.ListMultipartUploadsAsync(bucket)).MultipartUploads);
         await _s3.AbortMultipartUploadAsync(bucket, "k", upload);
         Assert.Empty((await _s3.ListMultipartUploadsAsync(bucket)).MultipartUploads ?? []);
-        Assert.Equal(("NoSuchUpload", HttpStatusCode.NotFound), await TestDoor.RefusedAsync(() => _s3.AbortMultipartUploadAsync(bucket, "k", upload)));
-        Assert.Equal("NoSuchUpload", (await TestDoor.RefusedAsync(() => PartAsync(bucket, upload, 2, 10))).Code);
+        Assert.Equal(("NoSuchUpload", HttpStatusCode.NotFound), await WireDoor.RefusedAsync(() => _s3.AbortMultipartUploadAsync(bucket, "k", upload)));
+        Assert.Equal("NoSuchUpload", (await WireDoor.RefusedAsync(() => PartAsync(bucket, upload, 2, 10))).Code);
     }
 
     [Fact]

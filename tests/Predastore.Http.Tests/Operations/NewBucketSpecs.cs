@@ -2,11 +2,15 @@ using System.Net;
 using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Http.Tests.Door;
+using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Operations;
 
 public sealed class NewBucketSpecs : DoorSpecs
 {
+    // Only in this region may an owner make his bucket again.
+    protected override string Region => "us-east-1";
+
     [Theory]
     [InlineData(1u, 2)]
     [InlineData(2u, 1)]
@@ -22,8 +26,8 @@ public sealed class NewBucketSpecs : DoorSpecs
     [Fact]
     public async Task Bucket_with_tags_that_are_not_allowed_should_not_be_made()
     {
-        Assert.Equal("InvalidTag", (await TestDoor.RefusedAsync(() => CreateAsync("refused", new Tag { Key = "aws:x", Value = "1" }))).Code);
-        Assert.Equal(HttpStatusCode.NotFound, (await TestDoor.RefusedAsync(() => _s3.GetBucketLocationAsync("refused"))).Status);
+        Assert.Equal("InvalidTag", (await WireDoor.RefusedAsync(() => CreateAsync("refused", new Tag { Key = "aws:x", Value = "1" }))).Code);
+        Assert.Equal(HttpStatusCode.NotFound, (await WireDoor.RefusedAsync(() => _s3.GetBucketLocationAsync("refused"))).Status);
     }
 
     [Fact]
@@ -31,7 +35,7 @@ public sealed class NewBucketSpecs : DoorSpecs
     {
         await CreateAsync("again", new Tag { Key = "team", Value = "a" });
         await CreateAsync("again", new Tag { Key = "team", Value = "a" });
-        Assert.Equal("BucketAlreadyExists", (await TestDoor.RefusedAsync(() => CreateAsync("again", new Tag { Key = "team", Value = "b" }))).Code);
+        Assert.Equal("BucketAlreadyExists", (await WireDoor.RefusedAsync(() => CreateAsync("again", new Tag { Key = "team", Value = "b" }))).Code);
         Assert.Equal("a", Assert.Single(await TagsAsync("again")).Value);
     }
 

@@ -2,6 +2,7 @@ using System.Net;
 using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Http.Tests.Door;
+using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Operations;
 
@@ -19,7 +20,7 @@ public sealed class ObjectLockSpecs : DoorSpecs
         GetObjectLockConfigurationResponse read = await _s3.GetObjectLockConfigurationAsync(new GetObjectLockConfigurationRequest { BucketName = bucket });
         Assert.Equal(2, read.ObjectLockConfiguration.Rule.DefaultRetention.Days);
         string version = await PutAsync(bucket);
-        Assert.Equal(Denied, await TestDoor.RefusedAsync(() => _s3.DeleteObjectAsync(bucket, "k", version)));
+        Assert.Equal(Denied, await WireDoor.RefusedAsync(() => _s3.DeleteObjectAsync(bucket, "k", version)));
         await _s3.DeleteObjectAsync(new DeleteObjectRequest { BucketName = bucket, Key = "k", VersionId = version, BypassGovernanceRetention = true });
     }
 
@@ -32,7 +33,7 @@ public sealed class ObjectLockSpecs : DoorSpecs
     {
         string bucket = await _door.BucketAsync(objectLock: true);
         var retention = new DefaultRetention { Mode = new ObjectLockRetentionMode(mode), Days = days, Years = years };
-        Assert.Equal((code, HttpStatusCode.BadRequest), await TestDoor.RefusedAsync(() => ConfigureAsync(bucket, retention)));
+        Assert.Equal((code, HttpStatusCode.BadRequest), await WireDoor.RefusedAsync(() => ConfigureAsync(bucket, retention)));
     }
 
     [Fact]
@@ -40,12 +41,12 @@ public sealed class ObjectLockSpecs : DoorSpecs
     {
         string bucket = await _door.BucketAsync();
         var rule = new DefaultRetention { Mode = ObjectLockRetentionMode.Governance, Days = 1 };
-        Assert.Equal("ObjectLockConfigurationNotFoundError", (await TestDoor.RefusedAsync(
+        Assert.Equal("ObjectLockConfigurationNotFoundError", (await WireDoor.RefusedAsync(
             () => _s3.GetObjectLockConfigurationAsync(new GetObjectLockConfigurationRequest { BucketName = bucket }))).Code);
-        Assert.Equal(("InvalidBucketState", HttpStatusCode.Conflict), await TestDoor.RefusedAsync(() => ConfigureAsync(bucket, rule)));
+        Assert.Equal(("InvalidBucketState", HttpStatusCode.Conflict), await WireDoor.RefusedAsync(() => ConfigureAsync(bucket, rule)));
         await VersioningAsync(bucket, VersionStatus.Enabled);
         await ConfigureAsync(bucket, rule);
-        Assert.Equal(("InvalidBucketState", HttpStatusCode.Conflict), await TestDoor.RefusedAsync(() => VersioningAsync(bucket, VersionStatus.Suspended)));
+        Assert.Equal(("InvalidBucketState", HttpStatusCode.Conflict), await WireDoor.RefusedAsync(() => VersioningAsync(bucket, VersionStatus.Suspended)));
     }
 
     [Fact]
@@ -53,15 +54,15 @@ public sealed class ObjectLockSpecs : DoorSpecs
     {
         string bucket = await _door.BucketAsync(objectLock: true);
         string version = await PutAsync(bucket);
-        Assert.Equal("NoSuchObjectLockConfiguration", (await TestDoor.RefusedAsync(() => RetentionAsync(bucket))).Code);
+        Assert.Equal("NoSuchObjectLockConfiguration", (await WireDoor.RefusedAsync(() => RetentionAsync(bucket))).Code);
         await RetainAsync(bucket, Soon.AddDays(2));
         Assert.Equal(Soon.AddDays(2), (await RetentionAsync(bucket)).Retention.RetainUntilDate!.Value.ToUniversalTime());
-        Assert.Equal(Denied, await TestDoor.RefusedAsync(() => RetainAsync(bucket, Soon)));
+        Assert.Equal(Denied, await WireDoor.RefusedAsync(() => RetainAsync(bucket, Soon)));
         await RetainAsync(bucket, Soon, bypass: true);
         GetObjectMetadataResponse head = await _s3.GetObjectMetadataAsync(bucket, "k");
         Assert.Equal("GOVERNANCE", head.ObjectLockMode.Value);
-        Assert.Equal("InvalidArgument", (await TestDoor.RefusedAsync(() => RetainAsync(bucket, DateTime.UtcNow.AddDays(-1), bypass: true))).Code);
-        Assert.Equal(Denied, await TestDoor.RefusedAsync(() => _s3.DeleteObjectAsync(bucket, "k", version)));
+        Assert.Equal("InvalidArgument", (await WireDoor.RefusedAsync(() => RetainAsync(bucket, DateTime.UtcNow.AddDays(-1), bypass: true))).Code);
+        Assert.Equal(Denied, await WireDoor.RefusedAsync(() => _s3.DeleteObjectAsync(bucket, "k", version)));
     }
 
     [Fact]
@@ -72,7 +73,7 @@ public sealed class ObjectLockSpecs : DoorSpecs
         string version = await PutAsync(bucket);
         await RetainAsync(bucket, Soon);
         var delete = new DeleteObjectRequest { BucketName = bucket, Key = "k", VersionId = version, BypassGovernanceRetention = true };
-        Assert.Equal(Denied, await TestDoor.RefusedAsync(() => _door.AsAlt().DeleteObjectAsync(delete)));
+        Assert.Equal(Denied, await WireDoor.RefusedAsync(() => _door.AsAlt().DeleteObjectAsync(delete)));
         await _s3.DeleteObjectAsync(delete);
     }
 
@@ -82,16 +83,16 @@ public sealed class ObjectLockSpecs : DoorSpecs
         string bucket = await _door.BucketAsync(objectLock: true);
         await _s3.PutBucketAclAsync(new PutBucketAclRequest { BucketName = bucket, ACL = S3CannedACL.PublicReadWrite });
         AmazonS3Client guest = _door.AsAlt();
-        Assert.Equal(Denied, await TestDoor.RefusedAsync(() => guest.PutObjectAsync(new PutObjectRequest
+        Assert.Equal(Denied, await WireDoor.RefusedAsync(() => guest.PutObjectAsync(new PutObjectRequest
         {
             BucketName = bucket, Key = "k", ContentBody = "x", ObjectLockLegalHoldStatus = ObjectLockLegalHoldStatus.On,
         })));
-        Assert.Equal(Denied, await TestDoor.RefusedAsync(() => guest.InitiateMultipartUploadAsync(new InitiateMultipartUploadRequest
+        Assert.Equal(Denied, await WireDoor.RefusedAsync(() => guest.InitiateMultipartUploadAsync(new InitiateMultipartUploadRequest
         {
             BucketName = bucket, Key = "k", ObjectLockMode = ObjectLockMode.Compliance, ObjectLockRetainUntilDate = Soon,
         })));
         string version = (await guest.PutObjectAsync(new PutObjectRequest { BucketName = bucket, Key = "k", ContentBody = "x" })).VersionId;
-        Assert.Equal(Denied, await TestDoor.RefusedAsync(() => guest.PutObjectLegalHoldAsync(new PutObjectLegalHoldRequest
+        Assert.Equal(Denied, await WireDoor.RefusedAsync(() => guest.PutObjectLegalHoldAsync(new PutObjectLegalHoldRequest
         {
             BucketName = bucket, Key = "k", VersionId = version, LegalHold = new ObjectLockLegalHold { Status = ObjectLockLegalHoldStatus.On },
         })));
@@ -102,10 +103,10 @@ public sealed class ObjectLockSpecs : DoorSpecs
     {
         string bucket = await _door.BucketAsync(objectLock: true);
         string version = await PutAsync(bucket);
-        Assert.Equal("NoSuchObjectLockConfiguration", (await TestDoor.RefusedAsync(StatusAsync)).Code);
+        Assert.Equal("NoSuchObjectLockConfiguration", (await WireDoor.RefusedAsync(StatusAsync)).Code);
         await HoldAsync(ObjectLockLegalHoldStatus.On);
         Assert.Equal("ON", (await StatusAsync()).LegalHold.Status.Value);
-        Assert.Equal(Denied, await TestDoor.RefusedAsync(() => _s3.DeleteObjectAsync(bucket, "k", version)));
+        Assert.Equal(Denied, await WireDoor.RefusedAsync(() => _s3.DeleteObjectAsync(bucket, "k", version)));
         await HoldAsync(ObjectLockLegalHoldStatus.Off);
         Assert.Equal("OFF", (await StatusAsync()).LegalHold.Status.Value);
         await _s3.DeleteObjectAsync(bucket, "k", version);
@@ -124,9 +125,9 @@ public sealed class ObjectLockSpecs : DoorSpecs
     {
         string bucket = await _door.BucketAsync();
         await PutAsync(bucket);
-        Assert.Equal(("InvalidRequest", HttpStatusCode.BadRequest), await TestDoor.RefusedAsync(() => RetainAsync(bucket, Soon)));
-        Assert.Equal(("InvalidRequest", HttpStatusCode.BadRequest), await TestDoor.RefusedAsync(() => RetentionAsync(bucket)));
-        Assert.Equal("InvalidRequest", (await TestDoor.RefusedAsync(() => _s3.PutObjectAsync(new PutObjectRequest
+        Assert.Equal(("InvalidRequest", HttpStatusCode.BadRequest), await WireDoor.RefusedAsync(() => RetainAsync(bucket, Soon)));
+        Assert.Equal(("InvalidRequest", HttpStatusCode.BadRequest), await WireDoor.RefusedAsync(() => RetentionAsync(bucket)));
+        Assert.Equal("InvalidRequest", (await WireDoor.RefusedAsync(() => _s3.PutObjectAsync(new PutObjectRequest
         {
             BucketName = bucket, Key = "k", ContentBody = "x", ObjectLockLegalHoldStatus = ObjectLockLegalHoldStatus.On,
         }))).Code);

@@ -1,7 +1,7 @@
 using System.Net;
 using Amazon.S3;
 using Predastore.Http.Requests;
-using Predastore.Http.Tests.Door;
+using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Operations;
 
@@ -11,7 +11,7 @@ public sealed class ReadinessSpecs
     [Fact]
     public async Task Request_should_wait_while_a_leader_is_elected()
     {
-        await using TestDoor door = await TestDoor.OpenAsync();
+        await using WireDoor door = await WireDoor.StartAsync();
         door.NotReady = 5;
         await door.BucketAsync();
     }
@@ -19,16 +19,16 @@ public sealed class ReadinessSpecs
     [Fact]
     public async Task Request_should_be_refused_when_the_node_does_not_become_ready()
     {
-        await using TestDoor door = await TestDoor.OpenAsync(new S3Limits { ReadyWait = TimeSpan.FromMilliseconds(200) });
+        await using WireDoor door = await WireDoor.StartAsync(new S3Limits { ReadyWait = TimeSpan.FromMilliseconds(200) });
         AmazonS3Client s3 = door.AsMain();
         door.NotReady = int.MaxValue;
-        Assert.Equal(("SlowDown", HttpStatusCode.ServiceUnavailable), await TestDoor.RefusedAsync(() => s3.ListBucketsAsync()));
+        Assert.Equal(("SlowDown", HttpStatusCode.ServiceUnavailable), await WireDoor.RefusedAsync(() => s3.ListBucketsAsync()));
     }
 
     [Fact]
     public async Task Readiness_should_be_told_at_once()
     {
-        await using TestDoor door = await TestDoor.OpenAsync();
+        await using WireDoor door = await WireDoor.StartAsync();
         door.NotReady = 1;
         using HttpResponseMessage first = await door.Http().GetAsync(new Uri("/_/health/ready", UriKind.Relative));
         Assert.Equal(HttpStatusCode.ServiceUnavailable, first.StatusCode);

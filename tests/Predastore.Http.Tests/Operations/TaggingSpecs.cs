@@ -2,6 +2,7 @@ using System.Net;
 using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Http.Tests.Door;
+using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Operations;
 
@@ -45,7 +46,7 @@ public sealed class TaggingSpecs : DoorSpecs
         string bucket = await _door.BucketAsync();
         await _s3.PutObjectAsync(new PutObjectRequest { BucketName = bucket, Key = "k", ContentBody = "1" });
         Tag[] tags = [.. Enumerable.Range(0, count).Select(i => Tag($"{i:d2}".PadRight(key, 'k'), new string('v', value)))];
-        Assert.Equal((code, HttpStatusCode.BadRequest), await TestDoor.RefusedAsync(() => _s3.PutObjectTaggingAsync(Put(bucket, tags))));
+        Assert.Equal((code, HttpStatusCode.BadRequest), await WireDoor.RefusedAsync(() => _s3.PutObjectTaggingAsync(Put(bucket, tags))));
         Assert.Empty((await ReadAsync(bucket)).Tagging ?? []);
     }
 
@@ -53,11 +54,11 @@ public sealed class TaggingSpecs : DoorSpecs
     public async Task Bucket_tags_should_be_missing_until_they_are_set()
     {
         string bucket = await _door.BucketAsync();
-        Assert.Equal(("NoSuchTagSet", HttpStatusCode.NotFound), await TestDoor.RefusedAsync(GetAsync));
+        Assert.Equal(("NoSuchTagSet", HttpStatusCode.NotFound), await WireDoor.RefusedAsync(GetAsync));
         await _s3.PutBucketTaggingAsync(new PutBucketTaggingRequest { BucketName = bucket, TagSet = [Tag("a", "1")] });
         Assert.Equal("1", Assert.Single((await GetAsync()).TagSet).Value);
         await _s3.DeleteBucketTaggingAsync(bucket);
-        Assert.Equal("NoSuchTagSet", (await TestDoor.RefusedAsync(GetAsync)).Code);
+        Assert.Equal("NoSuchTagSet", (await WireDoor.RefusedAsync(GetAsync)).Code);
         Assert.Contains((await _s3.ListBucketsAsync()).Buckets, one => one.BucketName == bucket);
 
         Task<GetBucketTaggingResponse> GetAsync() => _s3.GetBucketTaggingAsync(new GetBucketTaggingRequest { BucketName = bucket });

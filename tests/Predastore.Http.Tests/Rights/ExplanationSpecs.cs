@@ -43,7 +43,7 @@ public sealed class ExplanationSpecs(IamDoor door) : IClassFixture<IamDoor>
              "Condition": {"StringNotEquals": {"aws:PrincipalOrgID": "o-1"}}}}
             """);
         var admin = new AdminActions(
-            new IdentityAdmin(door.Door.Identities, WireDoor.Main.Account.Id, WireDoor.Region).Actions());
+            new IdentityAdmin(door.Door.Gate, WireDoor.Main.Account.Id).Actions());
         JsonTypeInfo<BucketPolicyChange> form = IdentityAdminJson.Default.BucketPolicyChange;
         byte[] answer = await admin.Find("bucket/policy")!.RunAsync(
             JsonSerializer.SerializeToUtf8Bytes(change, form), new AdminCaller("test", "", ""), CancellationToken.None);
@@ -154,6 +154,6 @@ public sealed class ExplanationSpecs(IamDoor door) : IClassFixture<IamDoor>
     }
 
     private Task<AccessAnswer> ExplainAsync(AccessQuestion question)
-        => new AccessExplainer(door.Door.Identities, WireDoor.Main.Account.Id, WireDoor.Region)
+        => new AccessExplainer(door.Door.Gate, WireDoor.Main.Account.Id)
             .ExplainAsync(question, CancellationToken.None);
 }

@@ -3,7 +3,7 @@ using System.Numerics;
 using Amazon.S3;
 using Amazon.S3.Model;
 using Microsoft.Extensions.Diagnostics.Metrics.Testing;
-using Predastore.Http.Tests.Door;
+using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Server;
 
@@ -12,14 +12,14 @@ public sealed class S3MetricsSpecs : IAsyncLifetime
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(20);
 
-    private TestDoor _door = null!;
+    private WireDoor _door = null!;
 
     // The door measures nothing while nobody listens to this one.
     private MetricCollector<long> _requests = null!;
 
     public async Task InitializeAsync()
     {
-        _door = await TestDoor.OpenAsync();
+        _door = await WireDoor.StartAsync();
         _requests = Collect<long>("requests");
     }
 
@@ -71,10 +71,10 @@ public sealed class S3MetricsSpecs : IAsyncLifetime
     public async Task Refusals_should_be_counted_with_error_and_reason()
     {
         using MetricCollector<long> errors = Collect<long>("errors"), rejected = Collect<long>("rejected");
-        using var wrong = new AmazonS3Client("MAINKEY", "another secret", new AmazonS3Config
+        using var wrong = new AmazonS3Client("AKIAMAIN", "another secret", new AmazonS3Config
         {
             ServiceURL = _door.Url.ToString(),
-            AuthenticationRegion = TestDoor.Region,
+            AuthenticationRegion = WireDoor.Region,
             ForcePathStyle = true,
             UseHttp = true,
             MaxErrorRetry = 0,

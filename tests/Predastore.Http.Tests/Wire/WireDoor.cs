@@ -10,22 +10,26 @@ using Predastore.Http.Requests;
 using Predastore.Http.Server;
 using Predastore.Http.Tests.Door;
 using Predastore.Shards.Crypto;
+using Predastore.Shards.Metrics;
 using Predastore.Shards.Transport;
 
 namespace Predastore.Http.Tests.Wire;
 
-/// <summary>The real door on free ports of loopback, HTTPS and plain, with a <see cref="ModelStore"/> behind it.</summary>
-public sealed class WireDoor : IAsyncDisposable
+/// <summary>The gate of a node on free ports of loopback, HTTPS and plain, with a <see cref="ModelStore"/> behind it.</summary>
+public sealed partial class WireDoor : IAsyncDisposable
 {
     public const string Region = "eu-test-1";
     public const string Domain = "s3.test";
-    public static readonly AccessKey Main = new("AKIAMAIN", "the secret of main", new Account("111111111111", "main", new string('1', 64), IsAdmin: true));
-    public static readonly AccessKey Other = new("AKIAOTHER", "the secret of other", new Account("222222222222", "other", new string('2', 64)));
+    public static readonly AccessKey Main = new(
+        "AKIAMAIN", "the secret of main", new Account("111111111111", "main", new string('1', 64), "main@example.com", IsAdmin: true));
+    public static readonly AccessKey Other = new(
+        "AKIAOTHER", "the secret of other", new Account("222222222222", "other", new string('2', 64), "other@example.com"));
 
     private readonly S3Endpoint _endpoint;
     private readonly ILoggerFactory _loggers;
     private readonly FakeLoggerProvider _log;
     private readonly X509Certificate2 _ca;
+    private S3EndpointOptions _options = null!;
     private bool _ownsStore;
 
     private WireDoor(S3Endpoint endpoint, ILoggerFactory loggers, FakeLoggerProvider log, ModelStore store, X509Certificate2 ca)
@@ -39,8 +43,16 @@ public sealed class WireDoor : IAsyncDisposable
 
     public ModelStore Store { get; }
 
-    /// <summary>Who may sign.</summary>
-    public required Identities Identities { get; init; }
+    public Gate Gate => _endpoint.Gate;
+
+    /// <summary>Where the gate's meter is made.</summary>
+    public NodeMeters Meters => _options.Meters;
+
+    /// <summary>How often the gate is told from now on that its node is not ready, before it is again.</summary>
+    public int NotReady
+    {
+        set => ((Health)_options.Health).NotReady = value;
+    }
 
     /// <summary>What was logged as a warning or worse.</summary>
     public IEnumerable<string> Complaints => Records(level => level >= LogLevel.Warning);
@@ -49,7 +61,7 @@ public sealed class WireDoor : IAsyncDisposable
     public IEnumerable<string> News => Records(level => level == LogLevel.Information);
 
     /// <summary>Where plain HTTP listens.</summary>
-    public IPEndPoint Plain => new(IPAddress.Loopback, _endpoint.Addresses.Single(url => url.Scheme == "http").Port);
+    public IPEndPoint Plain => new(IPAddress.Loopback, Url.Port);
 
     /// <summary>Where HTTPS listens.</summary>
     public Uri Https => _endpoint.Addresses.First(url => url.Scheme == "https");
@@ -70,8 +82,9 @@ public sealed class WireDoor : IAsyncDisposable
         ModelStore store = beside?.Store ?? new ModelStore();
         var log = new FakeLoggerProvider();
         ILoggerFactory loggers = LoggerFactory.Create(logging => logging.SetMinimumLevel(LogLevel.Information).AddProvider(log));
-        var identities = new Identities(new FixedAccounts([Main, Other]), store, new MasterKeys(new MasterKey(new byte[MasterKey.SizeBytes])), TimeProvider.System);
-        S3Endpoint endpoint = await S3Endpoint.StartAsync(
+        var masters = new MasterKeys(new MasterKey(new byte[MasterKey.SizeBytes]));
+        time ??= TimeProvider.System;
+        S3EndpointOptions made =
             (change ?? (options => options))(new S3EndpointOptions
             {
                 Endpoint = new IPEndPoint(IPAddress.Loopback, 0),
@@ -82,19 +95,20 @@ public sealed class WireDoor : IAsyncDisposable
                 StrictRegion = strictRegion,
                 Domains = [Domain],
                 WebsiteDomains = ["web.test"],
-                Accounts = identities,
+                Identities = new Identities(new FixedAccounts([Main, Other]), store, masters, time),
+                Masters = masters,
                 Store = store,
-                Health = new Healthy(),
+                Health = new Health(),
                 Loggers = loggers,
                 Limits = limits ?? new S3Limits(),
-                Time = time ?? TimeProvider.System,
+                Time = time,
                 Vault = vault,
-            }),
-            CancellationToken.None);
-        return new WireDoor(endpoint, loggers, log, store, X509Certificate2.CreateFromPem(ca.CertificatePem)) { _ownsStore = beside is null, Identities = identities };
+            });
+        S3Endpoint endpoint = await S3Endpoint.StartAsync(made, CancellationToken.None);
+        return new WireDoor(endpoint, loggers, log, store, X509Certificate2.CreateFromPem(ca.CertificatePem)) { _ownsStore = beside is null, _options = made };
     }
 
-    /// <summary>Trust in the door's CA and nothing else.</summary>
+    /// <summary>Trust in the gate's CA and nothing else.</summary>
     public X509ChainPolicy Trust
     {
         get
@@ -113,11 +127,13 @@ public sealed class WireDoor : IAsyncDisposable
             Timeout = TimeSpan.FromSeconds(20),
         };
 
-    /// <summary>Closes the door as a node does that stops in order.</summary>
+    /// <summary>Closes the gate as a node does that stops in order.</summary>
     public Task<int> CloseAsync(CancellationToken limit) => _endpoint.CloseAsync(limit);
 
     public async ValueTask DisposeAsync()
     {
+        foreach (IDisposable client in _clients)
+            client.Dispose();
         await _endpoint.DisposeAsync();
         _loggers.Dispose();
         if (_ownsStore)
@@ -128,9 +144,16 @@ public sealed class WireDoor : IAsyncDisposable
     private IEnumerable<string> Records(Func<LogLevel, bool> which)
         => _log.Collector.GetSnapshot().Where(record => which(record.Level)).Select(record => $"{record.Category}: {record.Message}");
 
-    private sealed class Healthy : INodeHealth
+    private sealed class Health : INodeHealth
     {
-        public bool IsReady => true;
+        private int _notReady;
+
+        public int NotReady
+        {
+            set => Volatile.Write(ref _notReady, value);
+        }
+
+        public bool IsReady => Interlocked.Decrement(ref _notReady) < 0;
 
         public Task<ClusterStatus> StatusAsync(CancellationToken cancel) => throw new NotSupportedException();
     }

@@ -180,8 +180,7 @@ public sealed class ImportSpecs(IamDoor door) : IClassFixture<IamDoor>, IDisposa
 
     private async Task<IReadOnlyList<ImportResult>> ImportAsync(ImportRequest request)
     {
-        var identities = new Identities(new FixedAccounts([WireDoor.Main, WireDoor.Other]), door.Door.Store, new MasterKeys(new MasterKey(new byte[MasterKey.SizeBytes])), TimeProvider.System);
-        AdminAction action = new IdentityAdmin(identities, WireDoor.Main.Account.Id, WireDoor.Region).Actions().Single(action => action.Name == "identity/import");
+        AdminAction action = new IdentityAdmin(door.Door.Gate, WireDoor.Main.Account.Id).Actions().Single(action => action.Name == "identity/import");
         byte[] answer = await action.RunAsync(
             JsonSerializer.SerializeToUtf8Bytes(request, IdentityAdminJson.Default.ImportRequest), new AdminCaller("AKIAADMIN", "", ""), CancellationToken.None);
         return JsonSerializer.Deserialize(answer, IdentityAdminJson.Default.ImportAnswer)!.Results;

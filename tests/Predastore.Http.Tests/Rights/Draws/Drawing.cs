@@ -42,7 +42,7 @@ internal sealed class Drawing
         _draw = new DrawnPolicies(new Random(seed));
         _scene = new Scene(door.Door, _draw);
         _identities = new IdentityAttempts(door, _draw);
-        var admin = new IdentityAdmin(door.Door.Identities, WireDoor.Main.Account.Id, WireDoor.Region);
+        var admin = new IdentityAdmin(door.Door.Gate, WireDoor.Main.Account.Id);
         _explain = new AdminActions(admin.Actions()).Find("access/explain")!;
         _nextRoute = (seed & 0xffff) * (Draws / 4);
     }

@@ -1,19 +1,13 @@
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
 
-namespace Predastore.Http.Identity;
+namespace Predastore.Http.Requests;
 
 /// <summary>
 /// The store as one request sees it. Before the request is decided on an answer, the caller is what he was when the answer was given: a key that
 /// was revoked before the request began is refused, however long this node has known it.
 /// </summary>
-/// <param name="store">The store.</param>
-/// <param name="heed">Is given every answer: it has the bucket, and says when identities last changed.</param>
-/// <param name="wrote">Is given every version that was written.</param>
-/// <param name="audit">Is given every command before it is proposed.</param>
-internal sealed class HeedfulStore(
-    IObjectStore store, Func<QueryResult, ValueTask> heed, Action<VersionRow> wrote, Action<Command> audit)
-    : IObjectStore
+internal sealed class HeedfulStore(IObjectStore store, S3Request request) : IObjectStore
 {
     /// <inheritdoc/>
     public uint FeatureLevel => store.FeatureLevel;
@@ -22,7 +16,7 @@ internal sealed class HeedfulStore(
     public async Task<QueryResult> QueryAsync(Query query, CancellationToken cancel)
     {
         QueryResult result = await store.QueryAsync(query, cancel);
-        await heed(result);
+        await request.HeedAsync(result);
         return result;
     }
 
@@ -32,7 +26,7 @@ internal sealed class HeedfulStore(
         IObjectReader reader = await store.OpenAsync(query, cancel);
         try
         {
-            await heed(reader.Version);
+            await request.HeedAsync(reader.Version);
             return reader;
         }
         catch
@@ -45,7 +39,7 @@ internal sealed class HeedfulStore(
     /// <inheritdoc/>
     public async Task<CommandResult> ExecuteAsync(Command command, CancellationToken cancel)
     {
-        audit(command);
+        SettingAudit.Attach(request, command);
         return Tell(await store.ExecuteAsync(command, cancel));
     }
 
@@ -66,7 +60,7 @@ internal sealed class HeedfulStore(
     private CommandResult Tell(CommandResult result)
     {
         if (result.Version is { } version)
-            wrote(version);
+            request.ObjectSize = version.Size;
         return result;
     }
 }

@@ -1,8 +1,7 @@
 using Predastore.Actors.Metadata;
-using Predastore.Http.Requests;
 using Predastore.Http.Requests.Rights;
 
-namespace Predastore.Http.Operations;
+namespace Predastore.Http.Requests;
 
 /// <summary>
 /// Gives every command of an S3 request that changes a bucket or an access control list its row in the audit. It goes by the

@@ -1,0 +1,72 @@
+using Microsoft.Extensions.Logging;
+using Predastore.Actors.Objects;
+using Predastore.Http.Auth;
+using Predastore.Http.Identity;
+using Predastore.Http.Requests.Rights;
+using Predastore.Shards.Crypto;
+
+namespace Predastore.Http.Requests;
+
+/// <summary>The services that all requests to a node share. The server builds it once. Thread-safe.</summary>
+public sealed class Gate
+{
+    private readonly GateOptions _options;
+
+    /// <param name="options">What the node gives.</param>
+    /// <param name="servingNodes">Counts the nodes that share the limits of users and buckets.</param>
+    /// <param name="denials">Gets the reasons of denials.</param>
+    /// <param name="keyring">Makes the keyring, which stores its keys through this gate.</param>
+    internal Gate(GateOptions options, Func<int> servingNodes, ILogger denials, Func<Gate, IKeyring> keyring)
+    {
+        _options = options;
+        Authenticator = new Authenticator(Identities.File, Region, Time, options.StrictRegion);
+        Callers = new Callers(Identities, Authenticator);
+        Rules = new RuleCache(Identities);
+        Rates = new RequestRates(Identities, servingNodes, Time);
+        Denials = new DenialLog(denials, Time);
+        QuickWrites = new QuickWrites(Time);
+        Keyring = keyring(this);
+    }
+
+    /// <inheritdoc cref="GateOptions.Identities"/>
+    public Identities Identities => _options.Identities;
+
+    /// <summary>The cluster. An operation uses <see cref="S3Request.Store"/> instead, which also notices revoked keys.</summary>
+    public IObjectStore Store => _options.Store;
+
+    /// <inheritdoc cref="GateOptions.Masters"/>
+    public MasterKeys Masters => _options.Masters;
+
+    /// <inheritdoc cref="GateOptions.Region"/>
+    public string Region => _options.Region;
+
+    /// <inheritdoc cref="GateOptions.AllowsKeysOverHttp"/>
+    public bool AllowsKeysOverHttp => _options.AllowsKeysOverHttp;
+
+    /// <inheritdoc cref="GateOptions.Hindrance"/>
+    public Func<CancellationToken, Task<string>>? Hindrance => _options.Hindrance;
+
+    public TimeProvider Time => _options.Time;
+
+    /// <summary>Checks signatures.</summary>
+    internal Authenticator Authenticator { get; }
+
+    /// <summary>Finds out who sends a request.</summary>
+    internal Callers Callers { get; }
+
+    /// <summary>What the settings of buckets say.</summary>
+    internal RuleCache Rules { get; }
+
+    /// <summary>Limits of users, accounts and buckets.</summary>
+    internal RequestRates Rates { get; }
+
+    /// <summary>Gets the reason of a denial, which clients are not told.</summary>
+    internal DenialLog Denials { get; }
+
+    internal QuickWrites QuickWrites { get; }
+
+    /// <summary>Keys for SSE-KMS.</summary>
+    internal IKeyring Keyring { get; }
+
+    internal AccountTurns Turns { get; } = new();
+}

@@ -1,0 +1,31 @@
+using Predastore.Actors.Objects;
+using Predastore.Http.Identity;
+using Predastore.Shards.Crypto;
+
+namespace Predastore.Http.Requests;
+
+/// <summary>What a node gives to its <see cref="Gate"/>.</summary>
+public record GateOptions
+{
+    /// <summary>Everybody who may sign requests.</summary>
+    public required Identities Identities { get; init; }
+
+    public required IObjectStore Store { get; init; }
+
+    /// <summary>They wrap secrets.</summary>
+    public required MasterKeys Masters { get; init; }
+
+    /// <summary>The cluster's region.</summary>
+    public required string Region { get; init; }
+
+    /// <summary>True to refuse requests that are signed for another region.</summary>
+    public bool StrictRegion { get; init; }
+
+    /// <summary>True to accept encryption keys of clients also over plain HTTP.</summary>
+    public bool AllowsKeysOverHttp { get; init; }
+
+    /// <summary>Says which nodes hold an upgrade back; null if nobody can say.</summary>
+    public Func<CancellationToken, Task<string>>? Hindrance { get; init; }
+
+    public TimeProvider Time { get; init; } = TimeProvider.System;
+}
