@@ -1,5 +1,6 @@
 using System.Xml.Linq;
 using Predastore.Actors.Metadata;
+using Predastore.Http.Auth;
 using Predastore.Http.Identity;
 using Predastore.Http.Policies;
 

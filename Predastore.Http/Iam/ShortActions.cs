@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Xml.Linq;
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
+using Predastore.Http.Auth;
 using Predastore.Http.Identity;
 using Predastore.Http.Policies;
 

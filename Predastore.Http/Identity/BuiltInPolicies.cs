@@ -1,5 +1,6 @@
 using System.Collections.Frozen;
 using System.Text;
+using Predastore.Http.Auth;
 using Predastore.Http.Policies;
 
 namespace Predastore.Http.Identity;

@@ -5,6 +5,7 @@ using Microsoft.IdentityModel.JsonWebTokens;
 using Microsoft.IdentityModel.Tokens;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
+using Predastore.Http.Auth;
 using Predastore.Http.Identity.Providers;
 using Predastore.Http.Policies;
 using Predastore.Http.Protocol;

@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Predastore.Actors.Lifecycle;
 using Predastore.Actors.Metadata;
+using Predastore.Http.Auth;
 using Predastore.Http.Policies;
 using Predastore.Http.Protocol;
 

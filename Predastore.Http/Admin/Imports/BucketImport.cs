@@ -2,6 +2,7 @@ using System.Text;
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Admin.Users;
+using Predastore.Http.Auth;
 using Predastore.Http.Identity;
 using Predastore.Http.Identity.Vault;
 using Predastore.Http.Policies;

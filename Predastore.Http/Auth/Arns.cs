@@ -1,6 +1,6 @@
 using Predastore.Actors.Metadata;
 
-namespace Predastore.Http.Policies;
+namespace Predastore.Http.Auth;
 
 /// <summary>ARNs of identities. They are made from rows when somebody asks, and stored nowhere but in the text of policies.</summary>
 internal static class Arns

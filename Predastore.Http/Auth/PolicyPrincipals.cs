@@ -3,8 +3,9 @@ using System.Text;
 using System.Text.Json;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
+using Predastore.Http.Policies;
 
-namespace Predastore.Http.Policies;
+namespace Predastore.Http.Auth;
 
 /// <summary>Users and roles that a policy names.</summary>
 internal static class PolicyPrincipals

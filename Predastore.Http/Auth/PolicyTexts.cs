@@ -1,8 +1,9 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Predastore.Actors.Metadata;
+using Predastore.Http.Policies;
 
-namespace Predastore.Http.Policies;
+namespace Predastore.Http.Auth;
 
 /// <summary>Reads policies that were saved.</summary>
 internal static class PolicyTexts
