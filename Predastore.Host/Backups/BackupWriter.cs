@@ -126,7 +126,7 @@ internal sealed class BackupWriter(StatusTarget cluster, IBackupPlace place, Com
         {
             try
             {
-                byte[] bytes = await _session.AskAsync(BackupActions.Data, request, BackupActionJson.Default.BackupPiece, cancel);
+                byte[] bytes = await _session.AskAsync(BackupActions.Data, request, cancel);
                 return bytes.Length == item.BytesOf(piece) ? new Piece(item, bytes, null)
                     : throw new StartupException($"a node sent {bytes.Length} bytes of {item}, not {item.BytesOf(piece)}", ExitCode.Unreachable);
             }
@@ -146,8 +146,7 @@ internal sealed class BackupWriter(StatusTarget cluster, IBackupPlace place, Com
     {
         try
         {
-            return await _session.TellAllAsync(
-                BackupActions.Hold, new BackupHold(_id, release), BackupActionJson.Default.BackupHold, cancel);
+            return await _session.TellAllAsync(BackupActions.Hold, new BackupHold(_id, release), cancel);
         }
         catch (StartupException refused) when (_isHeld)
         {

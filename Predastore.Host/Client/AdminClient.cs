@@ -1,6 +1,5 @@
 using System.Net;
 using System.Text.Json;
-using System.Text.Json.Serialization.Metadata;
 using Predastore.Host.Config;
 using Predastore.Http.Admin;
 
@@ -17,17 +16,14 @@ internal sealed class AdminClient(TimeProvider time)
     public static readonly TimeSpan ActionTimeout = TimeSpan.FromSeconds(60);
 
     /// <param name="target">Whom to ask, whom to trust and how to sign.</param>
-    /// <param name="action">Area and verb.</param>
-    /// <param name="changes">
-    /// True if it may change something: then only a node that certainly did nothing is followed by the next.
-    /// </param>
+    /// <param name="action">If it changes something, only a node that certainly did nothing is followed by the next.</param>
     /// <param name="timeout">For the answer of one node; one that cannot be connected to within 15 seconds is passed over.</param>
     /// <exception cref="StartupException">It was refused, or nobody answered; one line.</exception>
     public async Task<TAnswer> RunAsync<TRequest, TAnswer>(
-        StatusTarget target, string action, bool changes, TRequest request, JsonTypeInfo<TRequest> requestForm,
-        JsonTypeInfo<TAnswer> answerForm, TimeSpan timeout, CancellationToken cancel)
+        StatusTarget target, AdminContract<TRequest, TAnswer> action, TRequest request, TimeSpan timeout, CancellationToken cancel)
     {
-        byte[] body = JsonSerializer.SerializeToUtf8Bytes(request, requestForm);
+        bool changes = action.Effect == AdminEffect.Changes;
+        byte[] body = JsonSerializer.SerializeToUtf8Bytes(request, action.Request);
         using SocketsHttpHandler handler = ClusterHttp.CreateHandler(target.CaFile, ConnectTimeout);
         using var http = new HttpClient(handler) { Timeout = timeout, MaxResponseContentBufferSize = AnswerBytesMax };
         var reasons = new List<string>();
@@ -36,11 +32,11 @@ internal sealed class AdminClient(TimeProvider time)
             long began = time.GetTimestamp();
             try
             {
-                using HttpRequestMessage message = Sign(target, new Uri(endpoint, "/_/admin/" + action), body);
+                using HttpRequestMessage message = Sign(target, endpoint, action, body);
                 using HttpResponseMessage response = await http.SendAsync(message, cancel);
                 byte[] answer = await response.Content.ReadAsByteArrayAsync(cancel);
                 if (response.IsSuccessStatusCode)
-                    return JsonSerializer.Deserialize(answer, answerForm) ?? throw new JsonException("an empty answer");
+                    return JsonSerializer.Deserialize(answer, action.Answer) ?? throw new JsonException("an empty answer");
                 string why = MessageOf(answer) ?? $"{(int)response.StatusCode} {response.ReasonPhrase}";
                 // While the cluster is upgraded, another node may run a version that has the action.
                 bool isOlder = response.StatusCode == HttpStatusCode.NotFound && why.StartsWith("There is no such action", StringComparison.Ordinal);
@@ -77,12 +73,13 @@ internal sealed class AdminClient(TimeProvider time)
 
     /// <summary>Writes what an action answers with to a file that can be written anew, from the first node that gives all of it.</summary>
     /// <param name="target">Whom to ask, whom to trust and how to sign.</param>
-    /// <param name="action">Area and verb; it changes nothing.</param>
+    /// <param name="action">It changes nothing.</param>
     /// <param name="file">Gets the bytes; each try begins at its start.</param>
     /// <param name="check">Throws <see cref="InvalidDataException"/> if the file is not whole.</param>
     /// <param name="cancel">Ends it.</param>
     /// <exception cref="StartupException">No node gave it; one line.</exception>
-    public async Task DownloadAsync(StatusTarget target, string action, FileStream file, Action<FileStream> check, CancellationToken cancel)
+    public async Task DownloadAsync(
+        StatusTarget target, AdminContract<NoArguments> action, FileStream file, Action<FileStream> check, CancellationToken cancel)
     {
         using SocketsHttpHandler handler = ClusterHttp.CreateHandler(target.CaFile, ConnectTimeout);
         using var http = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan };
@@ -94,7 +91,7 @@ internal sealed class AdminClient(TimeProvider time)
             try
             {
                 file.SetLength(0);
-                using HttpRequestMessage message = Sign(target, new Uri(endpoint, "/_/admin/" + action), []);
+                using HttpRequestMessage message = Sign(target, endpoint, action, []);
                 using HttpResponseMessage response = await http.SendAsync(message, HttpCompletionOption.ResponseHeadersRead, silence.Token);
                 await using Stream body = await response.Content.ReadAsStreamAsync(silence.Token);
                 byte[] buffer = new byte[BufferBytes];
@@ -126,8 +123,9 @@ internal sealed class AdminClient(TimeProvider time)
         throw new StartupException($"no node answered ({string.Join("; ", reasons)})", ExitCode.Unreachable);
     }
 
-    public HttpRequestMessage Sign(StatusTarget target, Uri uri, byte[] body)
+    public HttpRequestMessage Sign(StatusTarget target, Uri endpoint, AdminContract action, byte[] body)
     {
+        var uri = new Uri(endpoint, "/_/admin/" + action.Name);
         var message = new HttpRequestMessage(HttpMethod.Post, uri) { Content = new ByteArrayContent(body) };
         message.Content.Headers.ContentType = new("application/json");
         RequestSigner.Sign(

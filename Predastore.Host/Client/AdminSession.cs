@@ -1,7 +1,7 @@
 using System.Net;
 using System.Text.Json;
-using System.Text.Json.Serialization.Metadata;
 using Predastore.Host.Config;
+using Predastore.Http.Admin;
 
 namespace Predastore.Host.Client;
 
@@ -15,9 +15,9 @@ internal sealed class AdminSession(StatusTarget target, TimeProvider time, TimeS
     private volatile int _preferred;
 
     /// <exception cref="StartupException">With <see cref="ExitCode.Refused"/> if a node refused, else nobody answered.</exception>
-    public async Task<byte[]> AskAsync<T>(string action, T request, JsonTypeInfo<T> form, CancellationToken cancel)
+    public async Task<byte[]> AskAsync<T>(AdminContract<T> action, T request, CancellationToken cancel)
     {
-        byte[] body = JsonSerializer.SerializeToUtf8Bytes(request, form);
+        byte[] body = JsonSerializer.SerializeToUtf8Bytes(request, action.Request);
         List<string> reasons = [];
         foreach (int at in Enumerable.Range(_preferred, target.Endpoints.Count).Select(at => at % target.Endpoints.Count))
         {
@@ -36,20 +36,20 @@ internal sealed class AdminSession(StatusTarget target, TimeProvider time, TimeS
 
     /// <summary>Asks all nodes at once.</summary>
     /// <returns>Null if one or more have answered, else why they have not.</returns>
-    public async Task<string?> TellAllAsync<T>(string action, T request, JsonTypeInfo<T> form, CancellationToken cancel)
+    public async Task<string?> TellAllAsync<T>(AdminContract<T> action, T request, CancellationToken cancel)
     {
-        byte[] body = JsonSerializer.SerializeToUtf8Bytes(request, form);
+        byte[] body = JsonSerializer.SerializeToUtf8Bytes(request, action.Request);
         (byte[]? Answer, string Why)[] all = await Task.WhenAll(target.Endpoints.Select(endpoint => TryAsync(endpoint, action, body, cancel)));
         return all.Any(one => one.Answer is not null) ? null : string.Join("; ", all.Select(one => one.Why).Distinct());
     }
 
     public void Dispose() => _http.Dispose();
 
-    private async Task<(byte[]? Answer, string Why)> TryAsync(Uri endpoint, string action, byte[] body, CancellationToken cancel)
+    private async Task<(byte[]? Answer, string Why)> TryAsync(Uri endpoint, AdminContract action, byte[] body, CancellationToken cancel)
     {
         try
         {
-            using HttpRequestMessage message = _signer.Sign(target, new Uri(endpoint, "/_/admin/" + action), body);
+            using HttpRequestMessage message = _signer.Sign(target, endpoint, action, body);
             using HttpResponseMessage response = await _http.SendAsync(message, cancel);
             byte[] answer = await response.Content.ReadAsByteArrayAsync(cancel);
             if (response.IsSuccessStatusCode)

@@ -11,15 +11,21 @@ using Predastore.Shards.Crypto;
 namespace Predastore.Host.Operate;
 
 /// <summary>Master keys for the operator, who says when a new one is used.</summary>
-internal sealed class MasterKeyAdmin(ClusterNode node) : IMasterKeyAdmin
+internal sealed class MasterKeyAdmin(ClusterNode node)
 {
-    public async Task<MasterKeyList> ListAsync(CancellationToken cancel)
+    public IEnumerable<AdminAction> Actions() =>
+    [
+        MasterKeyActions.List.By(ListAsync),
+        MasterKeyActions.Use.By((asked, cancel) => UseAsync(asked.Key ?? "", cancel)),
+    ];
+
+    private async Task<MasterKeyList> ListAsync(CancellationToken cancel)
     {
         (MasterKeyList keys, _) = await ReadAsync(cancel);
         return keys with { Message = keys.Message.Length > 0 ? keys.Message : "All nodes that answer have the one master key of the cluster: there is nothing to do." };
     }
 
-    public async Task<MasterKeyList> UseAsync(string key, CancellationToken cancel)
+    private async Task<MasterKeyList> UseAsync(string key, CancellationToken cancel)
     {
         if (!ulong.TryParse(key, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out ulong id) || key.Length != 16)
             throw new AdminException(AdminFault.Invalid, $"'{key}' is no id of a master key: it has 16 hex digits, and 's3d admin master-key list' shows it.");

@@ -1,4 +1,5 @@
 using Predastore.Actors.Client;
+using Predastore.Actors.Maintenance;
 using Predastore.Actors.Nodes;
 using Predastore.Host.Config;
 using Predastore.Host.Files;
@@ -11,7 +12,7 @@ using StorageEntry = Predastore.Http.Admin.Storages.StorageEntry;
 namespace Predastore.Host.Operate;
 
 /// <summary>Whole nodes for the operator: their metadata replica and their disks in one go, one step at a time.</summary>
-internal sealed class MemberAdmin(CurrentFile current, ClusterNode node) : INodeAdmin
+internal sealed class MemberAdmin(CurrentFile current, ClusterNode node)
 {
     // A node that has just started may miss a question, and the others need this long to read their cluster file.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
@@ -20,7 +21,13 @@ internal sealed class MemberAdmin(CurrentFile current, ClusterNode node) : INode
     private readonly ReplicaAdmin _replicas = new(current, node);
     private readonly RingAdmin _ring = new(current, node);
 
-    public async Task<NodeChange> AddAsync(NodeTarget target, CancellationToken cancel)
+    public IEnumerable<AdminAction> Actions() =>
+    [
+        NodeActions.Add.By(AddAsync),
+        NodeActions.Remove.By(RemoveAsync),
+    ];
+
+    private async Task<NodeChange> AddAsync(NodeTarget target, CancellationToken cancel)
     {
         long started = TimeProvider.System.GetTimestamp();
         while (true)
@@ -29,15 +36,16 @@ internal sealed class MemberAdmin(CurrentFile current, ClusterNode node) : INode
             {
                 return await AddOnceAsync(target, cancel);
             }
-            catch (AdminException early) when (early.Fault is AdminFault.Refused or AdminFault.NotFound && current.Now.Nodes.Contains(target.Node)
-                && TimeProvider.System.GetElapsedTime(started) < Patience)
+            catch (Exception early) when (
+                early is StorageChangeException or AdminException { Fault: AdminFault.Refused or AdminFault.NotFound }
+                && current.Now.Nodes.Contains(target.Node) && TimeProvider.System.GetElapsedTime(started) < Patience)
             {
                 await Task.Delay(Pause, cancel);
             }
         }
     }
 
-    public async Task<NodeChange> RemoveAsync(NodeTarget target, CancellationToken cancel)
+    private async Task<NodeChange> RemoveAsync(NodeTarget target, CancellationToken cancel)
     {
         StorageList ring = await _ring.ListAsync(cancel);
         StorageEntry[] disks = [.. ring.Storages.Where(storage => storage.Node == target.Node && storage.State is not ("removed" or "unregistered"))];
@@ -65,7 +73,7 @@ internal sealed class MemberAdmin(CurrentFile current, ClusterNode node) : INode
         {
             await _ring.RemoveAsync(new StorageIds { Ids = [.. disks.Select(disk => disk.Id)] }, cancel);
         }
-        catch (AdminException early) when (early.Fault == AdminFault.Refused)
+        catch (StorageChangeException early) when (early.Refused)
         {
             // Gates need some seconds to learn the new ring, and a disk with few shards is empty sooner.
             return new NodeChange(false, $"Node {target.Node} is still needed: {early.Message.TrimEnd('.')}. Leave it running, and run the same command again to go on.");

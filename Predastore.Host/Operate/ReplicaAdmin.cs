@@ -9,8 +9,17 @@ using Predastore.Http.Admin.Replicas;
 namespace Predastore.Host.Operate;
 
 /// <summary>The metadata group for the operator, from what its nodes say of themselves.</summary>
-internal sealed partial class ReplicaAdmin(CurrentFile current, ClusterNode node) : IReplicaAdmin
+internal sealed partial class ReplicaAdmin(CurrentFile current, ClusterNode node)
 {
+    public IEnumerable<AdminAction> Actions() =>
+    [
+        ReplicaActions.List.By(ListAsync),
+        ReplicaActions.Add.By(AddAsync),
+        ReplicaActions.Promote.By(PromoteAsync),
+        ReplicaActions.Remove.By(RemoveAsync),
+        ReplicaActions.Replace.By(ReplaceAsync),
+    ];
+
     public async Task<ReplicaList> ListAsync(CancellationToken cancel)
     {
         ClusterFile file = current.Now;

@@ -1,5 +1,4 @@
 using Predastore.Actors.Client;
-using Predastore.Actors.Maintenance;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Nodes;
 using Predastore.Host.Config;
@@ -11,37 +10,61 @@ using StorageEntry = Predastore.Http.Admin.Storages.StorageEntry;
 namespace Predastore.Host.Operate;
 
 /// <summary>The storage actions of an operator: host, zone and weight come from the cluster file, everything else from Raft.</summary>
-internal sealed class RingAdmin(CurrentFile current, ClusterNode node) : IStorageAdmin
+internal sealed class RingAdmin(CurrentFile current, ClusterNode node)
 {
     private ClusterFile File => current.Now;
 
-    public Task<StorageList> ListAsync(CancellationToken cancel) => GuardAsync(() => Task.CompletedTask, cancel);
+    public IEnumerable<AdminAction> Actions() =>
+    [
+        StorageActions.List.By(ListAsync),
+        WithIds(StorageActions.Add, AddAsync),
+        WithIds(StorageActions.Drain, DrainAsync),
+        WithIds(StorageActions.Remove, RemoveAsync),
+        StorageActions.Replace.By(ReplaceAsync),
+        StorageActions.Scrub.By(ScrubAsync),
+    ];
 
-    public Task<StorageList> AddAsync(StorageIds ids, CancellationToken cancel)
+    public async Task<StorageList> ListAsync(CancellationToken cancel)
     {
-        RingMember[] members = [.. ids.Ids.Select(Member)];
-        return GuardAsync(() => node.Maintenance.Storages.AddAsync(members, cancel), cancel);
+        QueryResult rows = await node.Maintenance.Storages.RowsAsync(cancel);
+        uint[] nodes = [.. rows.Storages.Select(storage => storage.Node).Concat(File.Storages.Select(storage => storage.Node)).Distinct()];
+        NodeReport?[] reports = await Task.WhenAll(nodes.Select(number => node.Reports.OfAsync(number, cancel)));
+        return Show(rows, [.. reports.OfType<NodeReport>().SelectMany(report => report.Storages).Select(storage => storage.Id)]);
     }
 
-    public Task<StorageList> DrainAsync(StorageIds ids, CancellationToken cancel) => GuardAsync(async () =>
+    public async Task<StorageList> AddAsync(StorageIds ids, CancellationToken cancel)
+    {
+        await node.Maintenance.Storages.AddAsync([.. ids.Ids.Select(Member)], cancel);
+        return await ListAsync(cancel);
+    }
+
+    public async Task<StorageList> DrainAsync(StorageIds ids, CancellationToken cancel)
     {
         foreach (uint id in ids.Ids)
             await node.Maintenance.Storages.DrainAsync(id, cancel);
-    }, cancel);
+        return await ListAsync(cancel);
+    }
 
-    public Task<StorageList> RemoveAsync(StorageIds ids, CancellationToken cancel) => GuardAsync(async () =>
+    public async Task<StorageList> RemoveAsync(StorageIds ids, CancellationToken cancel)
     {
         foreach (uint id in ids.Ids)
             await node.Maintenance.Storages.RemoveAsync(id, cancel);
-    }, cancel);
-
-    public Task<StorageList> ReplaceAsync(StorageReplacement ids, CancellationToken cancel)
-    {
-        RingMember by = Member(ids.By);
-        return GuardAsync(() => node.Maintenance.Storages.ReplaceAsync(ids.Old, by, cancel), cancel);
+        return await ListAsync(cancel);
     }
 
-    public async Task<StorageIds> ScrubAsync(StorageIds ids, CancellationToken cancel)
+    private static AdminAction WithIds(
+        AdminContract<StorageIds, StorageList> action, Func<StorageIds, CancellationToken, Task<StorageList>> run)
+        => action.By((ids, cancel) => ids.Ids.Count > 0
+            ? run(ids, cancel)
+            : throw new AdminException(AdminFault.Invalid, $"{action.Name} needs storage ids."));
+
+    private async Task<StorageList> ReplaceAsync(StorageReplacement ids, CancellationToken cancel)
+    {
+        await node.Maintenance.Storages.ReplaceAsync(ids.Old, Member(ids.By), cancel);
+        return await ListAsync(cancel);
+    }
+
+    private async Task<StorageIds> ScrubAsync(StorageIds ids, CancellationToken cancel)
     {
         var begun = new StorageIds { Ids = await node.Scrubs.BeginAsync([.. ids.Ids], cancel) };
         await AdminAudit.WriteAsync(node.Store, $"began on {string.Join(',', begun.Ids)}", cancel);
@@ -56,22 +79,6 @@ internal sealed class RingAdmin(CurrentFile current, ClusterNode node) : IStorag
         {
             StorageId = id, Node = entry.Node, Host = File.HostOf(entry.Node), Zone = entry.Zone ?? "", Weight = (uint)entry.Weight,
         };
-    }
-
-    private async Task<StorageList> GuardAsync(Func<Task> change, CancellationToken cancel)
-    {
-        try
-        {
-            await change();
-            QueryResult rows = await node.Maintenance.Storages.RowsAsync(cancel);
-            uint[] nodes = [.. rows.Storages.Select(storage => storage.Node).Concat(File.Storages.Select(storage => storage.Node)).Distinct()];
-            NodeReport?[] reports = await Task.WhenAll(nodes.Select(number => node.Reports.OfAsync(number, cancel)));
-            return Show(rows, [.. reports.OfType<NodeReport>().SelectMany(report => report.Storages).Select(storage => storage.Id)]);
-        }
-        catch (StorageChangeException error)
-        {
-            throw new AdminException(error.Refused ? AdminFault.Refused : AdminFault.NotFound, error.Message);
-        }
     }
 
     private StorageList Show(QueryResult rows, HashSet<uint> answering)

@@ -5,11 +5,17 @@ using Predastore.Http.Admin.Upgrades;
 namespace Predastore.Host.Operate;
 
 /// <summary>Feature levels for the operator, who decides when an upgrade is final.</summary>
-internal sealed class UpgradeAdmin(ClusterNode node) : IUpgradeAdmin
+internal sealed class UpgradeAdmin(ClusterNode node)
 {
+    public IEnumerable<AdminAction> Actions() =>
+    [
+        UpgradeActions.Status.By(StatusAsync),
+        UpgradeActions.Finish.By(FinishAsync),
+    ];
+
     public async Task<UpgradeStatus> StatusAsync(CancellationToken cancel) => Show(await node.Levels.CheckUpgradeAsync(cancel));
 
-    public async Task<UpgradeStatus> FinishAsync(CancellationToken cancel)
+    private async Task<UpgradeStatus> FinishAsync(CancellationToken cancel)
     {
         UpgradeCheck before = await node.Levels.CheckUpgradeAsync(cancel);
         if (before.IsDone)

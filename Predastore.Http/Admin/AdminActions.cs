@@ -13,7 +13,7 @@ public sealed class AdminActions
     /// <summary>These.</summary>
     /// <exception cref="ArgumentException">Two have one name.</exception>
     public AdminActions(IEnumerable<AdminAction> actions)
-        => _actions = actions.ToDictionary(action => action.Name, StringComparer.Ordinal).ToFrozenDictionary(StringComparer.Ordinal);
+        => _actions = actions.ToDictionary(action => action.Contract.Name).ToFrozenDictionary(StringComparer.Ordinal);
 
     /// <summary>Names, in order.</summary>
     public IEnumerable<string> Names => _actions.Keys.Order(StringComparer.Ordinal);

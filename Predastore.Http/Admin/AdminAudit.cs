@@ -42,13 +42,29 @@ public static class AdminAudit
         }
     }
 
-    /// <summary>The row of a command whose action makes none itself. It names the action as the audit log does.</summary>
+    /// <summary>Gives a command of the current change a row with these words. The command and its row are applied together.</summary>
+    internal static Command Named(Command command, string action, string target, string account = "")
+    {
+        AuditRow row = ChangeScope.Current?.Describe(command)
+            ?? throw new InvalidOperationException($"{action} is part of an action whose contract says that it changes nothing.");
+        (row.Action, row.Target, row.Account) = (action, target, account);
+        command.Audit = row;
+        return command;
+    }
+
+    /// <summary>The row of a command of a change. It names the action as the audit log does.</summary>
     internal static AuditRow RowOf(string action, ReadOnlyMemory<byte> body, AdminCaller caller, Command command)
     {
         var call = AuditedCall.OfAdmin(action, changes: true, body);
-        AuditRow row = caller.Audit(call.Action, $"{call.Target} {SubjectOf(command)}".Trim());
-        row.Account = command.CreateBucket?.Owner ?? "";
-        return row;
+        return new AuditRow
+        {
+            Who = AuditRow.Administrator(caller.KeyId),
+            From = caller.From,
+            RequestId = caller.RequestId,
+            Account = command.CreateBucket?.Owner ?? "",
+            Action = call.Action,
+            Target = $"{call.Target} {SubjectOf(command)}".Trim(),
+        };
     }
 
     // What the request does not name, or names only deep inside.

@@ -32,28 +32,24 @@ internal sealed class AdminDoor(AdminActions actions, Authenticator authenticato
         {
             AdminAction action = actions.Find(RawTarget.Parse(raw).Path[Prefix.Length..])
                 ?? throw new AdminException(AdminFault.NotFound, $"There is no such action; there are: {string.Join(", ", actions.Names)}.");
-            byte[] body = await ReadAsync(http.Request, caller, action);
-
-            // A backup changes nothing, but it takes everything out of the cluster.
-            RequestRecord.Of(http)?.Call = AuditedCall.OfAdmin(action.Name, action.Changes || action.Name == Backups.BackupActions.Metadata, body);
-            if (action.Streams)
-            {
-                http.Response.ContentType = "application/octet-stream";
-                await action.WriteAsync(body, http.Response.Body, http.RequestAborted);
-                return;
-            }
-
-            byte[] answer = await action.RunAsync(
-                body,
-                new AdminCaller(caller.Key!.Id, GeneralFacts.AddressOf(http) ?? "", http.Response.Headers["x-amz-request-id"].ToString()),
-                http.RequestAborted);
-            await WriteAsync(http.Response, StatusCodes.Status200OK, answer);
+            byte[] body = await ReadAsync(http.Request, caller, action.Contract);
+            RequestRecord.Of(http)?.Call = AuditedCall.OfAdmin(action.Contract.Name, action.Contract.Effect != AdminEffect.Reads, body);
+            var admin = new AdminCaller(
+                caller.Key!.Id, GeneralFacts.AddressOf(http) ?? "", http.Response.Headers["x-amz-request-id"].ToString());
+            if (await action.RunAsync(body, admin, Open, http.RequestAborted) is { } answer)
+                await WriteAsync(http.Response, StatusCodes.Status200OK, answer);
         }
         catch (AdminException error)
         {
             var document = new AdminError(error.Fault.ToString().ToLowerInvariant(), error.Message);
             await WriteAsync(
                 http.Response, (int)error.Fault, JsonSerializer.SerializeToUtf8Bytes(document, AdminErrorJson.Default.AdminError));
+        }
+
+        Stream Open()
+        {
+            http.Response.ContentType = "application/octet-stream";
+            return http.Response.Body;
         }
     }
 
@@ -77,7 +73,7 @@ internal sealed class AdminDoor(AdminActions actions, Authenticator authenticato
         return caller;
     }
 
-    private static async Task<byte[]> ReadAsync(HttpRequest request, AuthResult caller, AdminAction action)
+    private static async Task<byte[]> ReadAsync(HttpRequest request, AuthResult caller, AdminContract action)
     {
         bool reads = HttpMethods.IsGet(request.Method);
         if (!HttpMethods.IsPost(request.Method) && (!reads || action.Changes))

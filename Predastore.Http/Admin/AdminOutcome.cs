@@ -1,10 +1,13 @@
+using Predastore.Actors.Maintenance;
 using Predastore.Actors.Metadata;
+using Predastore.Http.Identity;
+using Predastore.Http.Protocol;
 
 namespace Predastore.Http.Admin;
 
 /// <summary>
-/// What an admin action answers when the cluster fails under it. After 503 a client asks the next node, so a change gets that
-/// answer only if no part of it can have happened.
+/// What an admin action answers when it fails. After 503 a client asks the next node, so a change gets that answer
+/// only if no part of it can have happened.
 /// </summary>
 internal static class AdminOutcome
 {
@@ -18,6 +21,10 @@ internal static class AdminOutcome
             => Unknown(error),
         StoreException { Failure: StoreFailure.Damaged } => new AdminException(AdminFault.Refused, error.Message),
         StoreException => new AdminException(AdminFault.Unavailable, $"The cluster cannot answer now: {error.Message}"),
+        StorageChangeException ring => new AdminException(ring.Refused ? AdminFault.Refused : AdminFault.NotFound, error.Message),
+        IamError { Status: 400 or 404 } iam => new AdminException((AdminFault)iam.Status, error.Message),
+        IamError => new AdminException(AdminFault.Refused, error.Message),
+        S3Exception s3 => new AdminException(AdminFault.Refused, s3.Error.Message),
         _ => null,
     };
 

@@ -5,7 +5,7 @@ using Predastore.Http.Requests;
 namespace Predastore.Http.Admin;
 
 /// <summary>
-/// The metadata, for actions that need a feature level. Below it every member throws <see cref="AdminException"/>.
+/// The metadata, for actions that need a feature level. Below it queries and changes throw <see cref="AdminException"/>.
 /// </summary>
 /// <param name="gate">The services of the node.</param>
 /// <param name="level">The <see cref="Feature"/> that the actions need.</param>
@@ -14,10 +14,10 @@ internal sealed class AdminRows(Gate gate, uint level, string feature)
 {
     public Task<QueryResult> QueryAsync(Query query, CancellationToken cancel) => GuardAsync(() => gate.Store.QueryAsync(query, cancel), cancel);
 
-    /// <summary>Carries a command out, and writes into the audit who asked for it.</summary>
-    public async Task ChangeAsync(Command command, AdminCaller caller, string action, string target, CancellationToken cancel)
+    /// <summary>Carries a command out, and gives its row in the audit these words.</summary>
+    public async Task ChangeAsync(Command command, string action, string target, CancellationToken cancel)
     {
-        command.Audit = caller.Audit(action, target);
+        AdminAudit.Named(command, action, target);
         CommandResult result = await GuardAsync(() => gate.Store.ExecuteAsync(command, cancel), cancel);
         if (result.Code is ResultCode.ResultNotFound or ResultCode.ResultNoSuchBucket)
             throw new AdminException(AdminFault.NotFound, $"There is no {target}.");
@@ -25,10 +25,13 @@ internal sealed class AdminRows(Gate gate, uint level, string feature)
             throw new AdminException(AdminFault.Refused, $"Nothing was changed: {result.Message}");
     }
 
+    /// <summary>Refuses an account that is neither in the cluster file nor in the metadata. It works at every level.</summary>
     public async Task RequireAccountAsync(string account, CancellationToken cancel)
     {
+        if (gate.Identities.File.FindAccount(account) is not null)
+            return;
         var query = new Query { FindIdentities = new FindIdentities { Names = { new IdentityName { Kind = IdentityType.IdentityAccount, Id = account } } } };
-        if (gate.Identities.File.FindAccount(account) is null && (await QueryAsync(query, cancel)).Identities.All(row => row.Id.Length == 0))
+        if ((await gate.Store.QueryAsync(query, cancel)).Identities.All(row => row.Id.Length == 0))
             throw new AdminException(AdminFault.NotFound, $"There is no account {account}. 's3d admin account list' shows them.");
     }
 

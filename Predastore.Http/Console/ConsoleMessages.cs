@@ -1,5 +1,4 @@
 using System.Text.Json.Serialization;
-using Predastore.Actors.Nodes;
 
 namespace Predastore.Http.Console;
 
@@ -7,9 +6,6 @@ namespace Predastore.Http.Console;
 /// <param name="Region">Region of the cluster.</param>
 /// <param name="Endpoint">Where S3 listens, for links that others open.</param>
 internal sealed record ConsoleSettings(string Region, string Endpoint);
-
-/// <summary>The body of a question that needs none.</summary>
-internal sealed record NoQuestion;
 
 /// <summary>Who signed a request.</summary>
 /// <param name="User">Null for the root of an account and for a role.</param>
@@ -32,19 +28,14 @@ internal sealed record PolicyQuestion(string Text, string? Bucket = null);
 /// <param name="IsError">False if the policy can be saved all the same.</param>
 internal sealed record PolicyProblem(int Line, int Column, string Message, bool IsError);
 
-/// <summary>What one gate serves; without a report if the node does not answer.</summary>
-internal sealed record NodeTraffic(uint Node, TrafficReport? Report);
-
 /// <summary>The JSON form, made without reflection.</summary>
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true)]
 [JsonSerializable(typeof(ConsoleSettings))]
-[JsonSerializable(typeof(NoQuestion))]
 [JsonSerializable(typeof(ConsoleCaller))]
 [JsonSerializable(typeof(RightsQuestion))]
 [JsonSerializable(typeof(FoldersQuestion))]
 [JsonSerializable(typeof(PolicyQuestion))]
 [JsonSerializable(typeof(PolicyProblem[]))]
-[JsonSerializable(typeof(NodeTraffic[]))]
 [JsonSerializable(typeof(string[]))]
 internal sealed partial class ConsoleJson : JsonSerializerContext;

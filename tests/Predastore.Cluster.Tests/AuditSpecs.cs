@@ -79,9 +79,8 @@ public sealed class AuditSpecs(ITestOutputHelper output)
         yield return ("identity/change", "AddUser", Type(admin, "user add --name ann"));
         yield return ("identity/change", $"bucket {Bucket}", Type(admin, $"limit bucket --name {Bucket} --requests 900"));
         yield return ("identity/import", "new bucket imported", () => new AdminClient(TimeProvider.System).RunAsync(
-            TargetOf(cluster), "identity/import", changes: true,
-                new ImportRequest { Items = [new ImportedBucket { Name = "imported" }] },
-            IdentityAdminJson.Default.ImportRequest, IdentityAdminJson.Default.ImportAnswer, AdminClient.ActionTimeout, default));
+            TargetOf(cluster), IdentityActions.Import, new ImportRequest { Items = [new ImportedBucket { Name = "imported" }] },
+            AdminClient.ActionTimeout, default));
         yield return ("bucket/policy", "PutBucketPolicy",
             () => admin.AdminAsync("bucket-policy", "set", "--bucket", Bucket, "--file", policy));
         yield return ("bucket/policy", "DeleteBucketPolicy", Type(admin, $"bucket-policy remove --bucket {Bucket}"));

@@ -1,9 +1,9 @@
 using System.CommandLine;
 using System.Text.Json;
-using System.Text.Json.Serialization.Metadata;
 using Predastore.Host.Client;
 using Predastore.Host.Config;
 using Predastore.Host.Terminal;
+using Predastore.Http.Admin;
 using Spectre.Console;
 
 namespace Predastore.Host.Commands.Admin;
@@ -12,25 +12,16 @@ namespace Predastore.Host.Commands.Admin;
 /// One verb of <c>s3d admin</c>: sends a request to <c>/_/admin/</c> and shows the answer as a table for people, or as the JSON that came
 /// with <c>--json</c>.
 /// </summary>
-internal sealed record AdminVerb<TRequest, TAnswer>
+internal sealed record AdminVerb<TRequest, TAnswer>(AdminContract<TRequest, TAnswer> Action)
 {
     private const double DefaultTimeoutSeconds = 600;
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>Name on the command line.</summary>
-    public required string Verb { get; init; }
+    /// <summary>Name on the command line, if it is not the verb of the action.</summary>
+    public string Verb { get; init; } = Action.Name.Split('/')[^1];
 
-    public required string Description { get; init; }
-
-    /// <summary>Area and verb of the HTTP API.</summary>
-    public required string Action { get; init; }
-
-    /// <summary>True if it may change something.</summary>
-    public required bool Changes { get; init; }
-
-    public required JsonTypeInfo<TRequest> RequestForm { get; init; }
-
-    public required JsonTypeInfo<TAnswer> AnswerForm { get; init; }
+    /// <summary>For <c>--help</c>, if the description of the action does not fit.</summary>
+    public string Description { get; init; } = Action.Description;
 
     /// <summary>The flags of this verb beside those that every verb has.</summary>
     public IReadOnlyList<Option> Options { get; init; } = [];
@@ -71,16 +62,16 @@ internal sealed record AdminVerb<TRequest, TAnswer>
             StatusTarget whom = target.Read(result, context);
             TRequest request = Read(result);
             long started = context.Time.GetTimestamp();
-            TAnswer answer = await client.RunAsync(whom, Action, Changes, request, RequestForm, AnswerForm, Timeout, cancel);
+            TAnswer answer = await client.RunAsync(whom, Action, request, Timeout, cancel);
             while (IsUnderWay is not null && IsUnderWay(answer)
                 && context.Time.GetElapsedTime(started).TotalSeconds < result.GetValue(timeout))
             {
                 await Task.Delay(Pause, context.Time, cancel);
-                answer = await client.RunAsync(whom, Action, Changes, request, RequestForm, AnswerForm, Timeout, cancel);
+                answer = await client.RunAsync(whom, Action, request, Timeout, cancel);
             }
 
             if (result.GetValue(json))
-                context.Out.WriteLine(JsonSerializer.Serialize(answer, AnswerForm));
+                context.Out.WriteLine(JsonSerializer.Serialize(answer, Action.Answer));
             else
                 Show(Tables.ConsoleFor(context), answer);
             return IsUnderWay is not null && IsUnderWay(answer) ? ExitCode.Refused : Exit(answer);

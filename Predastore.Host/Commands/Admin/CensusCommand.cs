@@ -3,6 +3,7 @@ using System.Globalization;
 using Predastore.Actors.Maintenance;
 using Predastore.Host.Config;
 using Predastore.Host.Terminal;
+using Predastore.Http.Admin;
 using Predastore.Http.Admin.Census;
 using Spectre.Console;
 
@@ -14,16 +15,11 @@ internal static class CensusCommand
     // A census reads every row and every index, which takes hours on a large cluster.
     private static readonly TimeSpan Timeout = TimeSpan.FromHours(12);
 
-    public static Command Create(CommandContext context) => new AdminVerb<CensusRequest, CensusResult>
+    public static Command Create(CommandContext context) => new AdminVerb<NoArguments, CensusResult>(CensusActions.Count)
     {
-        Verb = "census",
-        Description = "Compare the data on all disks with the metadata, and list what is missing, wrong or left over. The exit code is 1 if anything is.",
-        Action = "census",
-        Changes = false,
+        Description = $"{CensusActions.Count.Description} The exit code is 1 if anything is.",
         Timeout = Timeout,
-        RequestForm = CensusJson.Default.CensusRequest,
-        AnswerForm = CensusJson.Default.CensusResult,
-        Read = _ => new CensusRequest(),
+        Read = _ => new NoArguments(),
         Show = Show,
         Exit = census => census.Exact ? ExitCode.Ok : ExitCode.Failed,
     }.Create(context);

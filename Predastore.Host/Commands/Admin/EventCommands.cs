@@ -1,8 +1,8 @@
 using System.CommandLine;
 using System.Globalization;
-using System.Text.Json.Serialization.Metadata;
 using Predastore.Host.Config;
 using Predastore.Host.Terminal;
+using Predastore.Http.Admin;
 using Predastore.Http.Admin.Events;
 using Spectre.Console;
 
@@ -20,26 +20,21 @@ internal static class EventCommands
         Option<ulong> through = new("--through") { Description = "The number of the last event to drop, as 'waiting' shows it.", HelpName = "N", Required = true };
         return new("events", "Manage the targets that buckets send events to.")
         {
-            Verb("list", "Show the targets, how many events wait, and why.", EventJson.Default.TargetList, ShowTargets),
+            new AdminVerb<NoArguments, TargetList>(EventActions.List) { Read = _ => new NoArguments(), Show = ShowTargets }
+                .Create(context),
             EventTargetCommand.Create(context, name),
-            Change("remove", "Remove a target.", force),
-            Change("test", "Send a test event, and say whether the target took it."),
-            Verb("waiting", "Show the oldest events that wait for a target.", EventJson.Default.WaitingEvents, ShowWaiting, name, limit),
-            Change("resend", "Send the waiting events now, without the pause after a failure.", since),
-            Change("skip", "Drop the oldest waiting events, if the target will never take them.", through),
+            Change(EventActions.Remove, force),
+            Change(EventActions.Test),
+            Verb(EventActions.Waiting, ShowWaiting, name, limit),
+            Change(EventActions.Resend, since),
+            Change(EventActions.Skip, through),
         };
 
-        Command Change(string verb, string description, params Option[] more)
-            => Verb(verb, description, EventJson.Default.EventAnswer, (console, answer) => console.WriteLine(answer.Message), [name, .. more]);
+        Command Change(AdminContract<EventRequest, EventAnswer> action, params Option[] more)
+            => Verb(action, (console, answer) => console.WriteLine(answer.Message), [name, .. more]);
 
-        Command Verb<T>(string verb, string description, JsonTypeInfo<T> form, Action<IAnsiConsole, T> show, params Option[] options) => new AdminVerb<EventRequest, T>
+        Command Verb<T>(AdminContract<EventRequest, T> action, Action<IAnsiConsole, T> show, params Option[] options) => new AdminVerb<EventRequest, T>(action)
         {
-            Verb = verb,
-            Description = description,
-            Action = "events/" + verb,
-            Changes = form is JsonTypeInfo<EventAnswer>,
-            RequestForm = EventJson.Default.EventRequest,
-            AnswerForm = form,
             Options = options,
             Read = flags => new EventRequest(flags.GetValue(name), flags.GetValue(force), flags.GetValue(limit), TimeOf(flags.GetValue(since), context.Time), flags.GetValue(through)),
             Show = show,

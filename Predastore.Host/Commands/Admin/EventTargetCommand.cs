@@ -26,14 +26,8 @@ internal static class EventTargetCommand
         Option<long> bytes = ByteSizes.Flag("--max-bytes", "If more than this waits, the oldest events are dropped. The default is 4GiB.");
         Option<int> days = new("--max-days") { Description = "An event that waits longer is dropped. The default is 30.", HelpName = "N" };
         Option<bool> skipTest = new("--skip-test") { Description = "Store the target without sending it a test event." };
-        return new AdminVerb<TargetChange, EventAnswer>
+        return new AdminVerb<TargetChange, EventAnswer>(EventActions.Set)
         {
-            Verb = "set",
-            Description = "Add a target, or replace all settings of one. Waiting events stay.",
-            Action = "events/set",
-            Changes = true,
-            RequestForm = EventJson.Default.TargetChange,
-            AnswerForm = EventJson.Default.EventAnswer,
             Options = [name, kind, address, topic, exchange, user, secret, signingKey, mechanism, ca, accounts, batch, bytes, days, skipTest],
             Read = flags => new TargetChange(
                 new EventTarget(flags.GetValue(name), flags.GetValue(kind), flags.GetValue(address))

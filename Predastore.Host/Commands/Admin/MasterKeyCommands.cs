@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using Predastore.Host.Terminal;
+using Predastore.Http.Admin;
 using Predastore.Http.Admin.MasterKeys;
 using Spectre.Console;
 
@@ -15,29 +16,17 @@ internal static class MasterKeyCommands
         Use().Create(context),
     };
 
-    private static AdminVerb<MasterKeyRequest, MasterKeyList> List() => new()
+    private static AdminVerb<NoArguments, MasterKeyList> List() => new(MasterKeyActions.List)
     {
-        Verb = "list",
-        Description = "Show the master keys, which nodes have them, and what comes next.",
-        Action = "master-key/list",
-        Changes = false,
-        RequestForm = MasterKeyJson.Default.MasterKeyRequest,
-        AnswerForm = MasterKeyJson.Default.MasterKeyList,
-        Read = _ => new MasterKeyRequest(),
+        Read = _ => new NoArguments(),
         Show = Show,
     };
 
     private static AdminVerb<MasterKeyRequest, MasterKeyList> Use()
     {
         Option<string> key = new("--key") { Description = "Id of the key, as 'list' and 's3d keygen' show it.", HelpName = "ID", Required = true };
-        return new()
+        return new(MasterKeyActions.Use)
         {
-            Verb = "use",
-            Description = "Use another master key that all nodes have. The cluster then wraps all its secrets under it, while it serves requests.",
-            Action = "master-key/use",
-            Changes = true,
-            RequestForm = MasterKeyJson.Default.MasterKeyRequest,
-            AnswerForm = MasterKeyJson.Default.MasterKeyList,
             Options = [key],
             Read = result => new MasterKeyRequest(result.GetRequiredValue(key)),
             Show = Show,

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Predastore.Host.Terminal;
+using Predastore.Http.Admin;
 using Predastore.Http.Admin.Nodes;
 using Spectre.Console;
 
@@ -10,28 +11,27 @@ internal static class NodeCommands
 {
     public static Command Create(CommandContext context) => new("node", "Add, replace and remove whole nodes while the cluster serves.")
     {
-        Change("add", "add", "Give a new node its part: the vote of its metadata replica, and data for its disks. All nodes need the cluster file that has it, and the node must run.").Create(context),
-        Change("replace", "add", "Put a new server in the place of a lost one. It has the same node number, and the cluster file says where it is. Start it with --new-replica first.").Create(context),
+        Change(NodeActions.Add).Create(context),
+        (Change(NodeActions.Add) with
+        {
+            Verb = "replace",
+            Description = "Put a new server in the place of a lost one. It has the same node number, and the cluster file "
+                + "says where it is. Start it with --new-replica first.",
+        }).Create(context),
         Remove().Create(context),
     };
 
     private static AdminVerb<NodeTarget, NodeChange> Remove()
     {
         Option<bool> fewer = new("--fewer") { Description = "Remove the node even if the metadata group can then lose fewer voters." };
-        return Change("remove", "remove", "Move the data of a node elsewhere, and remove the node for ever. Its disks and its replica cannot come back.", fewer);
+        return Change(NodeActions.Remove, fewer);
     }
 
-    private static AdminVerb<NodeTarget, NodeChange> Change(string verb, string action, string description, Option<bool>? fewer = null)
+    private static AdminVerb<NodeTarget, NodeChange> Change(AdminContract<NodeTarget, NodeChange> action, Option<bool>? fewer = null)
     {
         Option<uint> node = new("--node") { Description = "The number of the node.", HelpName = "N", Required = true };
-        return new AdminVerb<NodeTarget, NodeChange>
+        return new(action)
         {
-            Verb = verb,
-            Description = description,
-            Action = "node/" + action,
-            Changes = true,
-            RequestForm = NodeJson.Default.NodeTarget,
-            AnswerForm = NodeJson.Default.NodeChange,
             Options = fewer is null ? [node] : [node, fewer],
             Read = result => new NodeTarget(result.GetValue(node), fewer is not null && result.GetValue(fewer)),
             Show = (console, change) => console.WriteLine(change.Message),

@@ -12,41 +12,31 @@ internal static class QuotaCommands
 {
     public static Command Create(CommandContext context) => new("quota", "Limit what a bucket or an account may store. 's3d admin usage' shows the quotas.")
     {
-        Change("set", "Set the quota of a bucket or of an account. It replaces the one before.", hasLimits: true).Create(context),
-        Change("remove", "Remove the quota of a bucket or of an account.", hasLimits: false).Create(context),
+        Change(hasLimits: true).Create(context),
+        (Change(hasLimits: false) with { Verb = "remove", Description = "Remove the quota of a bucket or of an account." })
+            .Create(context),
     };
 
     public static Command Usage(CommandContext context)
     {
         (Option<string> bucket, Option<string> account) = Whose();
         Option<string> after = new("--after") { Description = "Begin after this bucket. An answer has up to 1,000.", HelpName = "BUCKET" };
-        return new AdminVerb<UsageRequest, UsageList>
+        return new AdminVerb<UsageRequest, UsageList>(QuotaActions.Usage)
         {
             Verb = "usage",
-            Description = "Show the objects, bytes and quotas of buckets and accounts.",
-            Action = "usage/list",
-            Changes = false,
-            RequestForm = UsageJson.Default.UsageRequest,
-            AnswerForm = UsageJson.Default.UsageList,
             Options = [bucket, account, after],
             Read = flags => new UsageRequest(flags.GetValue(bucket), flags.GetValue(account), flags.GetValue(after)),
             Show = Show,
         }.Create(context);
     }
 
-    private static AdminVerb<QuotaChange, UsageList> Change(string verb, string description, bool hasLimits)
+    private static AdminVerb<QuotaChange, UsageList> Change(bool hasLimits)
     {
         (Option<string> bucket, Option<string> account) = Whose();
         Option<long> bytes = ByteSizes.Flag("--bytes", "The most bytes in all versions and open uploads, such as 500GB or 1.5TiB.");
         Option<long?> objects = new("--objects") { Description = "The most objects. Each version counts.", HelpName = "N" };
-        return new()
+        return new(QuotaActions.Set)
         {
-            Verb = verb,
-            Description = description,
-            Action = "quota/set",
-            Changes = true,
-            RequestForm = UsageJson.Default.QuotaChange,
-            AnswerForm = UsageJson.Default.UsageList,
             Options = hasLimits ? [bucket, account, bytes, objects] : [bucket, account],
             Read = flags => hasLimits && (flags.GetValue(bytes), flags.GetValue(objects)) is (0, null) or (_, <= 0)
                 ? throw new StartupException("give --bytes, --objects or both, each above 0; 's3d admin quota remove' removes a quota", ExitCode.Usage)

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using Predastore.Host.Terminal;
+using Predastore.Http.Admin;
 using Predastore.Http.Admin.Replicas;
 using Spectre.Console;
 
@@ -12,51 +13,39 @@ internal static class ReplicaCommands
     public static Command Create(CommandContext context) => new("replica", "Show and change the metadata replicas.")
     {
         List().Create(context),
-        Change("add", "Add a node's new replica as a learner. A learner receives all metadata and has no vote.").Create(context),
-        Change("promote", "Give a node's learner a vote. It must have caught up.").Create(context),
+        Change(ReplicaActions.Add).Create(context),
+        Change(ReplicaActions.Promote).Create(context),
         Remove().Create(context),
         Replace().Create(context),
     };
 
-    private static AdminVerb<ReplicaListRequest, ReplicaList> List() => new()
+    private static AdminVerb<NoArguments, ReplicaList> List() => new(ReplicaActions.List)
     {
-        Verb = "list",
-        Description = "Show the voters and learners, and replicas outside the group.",
-        Action = "replica/list",
-        Changes = false,
-        RequestForm = ReplicaJson.Default.ReplicaListRequest,
-        AnswerForm = ReplicaJson.Default.ReplicaList,
-        Read = _ => new ReplicaListRequest(),
+        Read = _ => new NoArguments(),
         Show = ShowList,
     };
 
     private static AdminVerb<ReplicaTarget, ReplicaChange> Remove()
     {
         Option<bool> fewer = new("--fewer") { Description = "Remove the replica even if the group can then lose fewer voters." };
-        return Change("remove", "Remove a node's replica from the group. A leader hands its work over first.", fewer);
+        return Change(ReplicaActions.Remove, fewer);
     }
 
     private static AdminVerb<ReplicaTarget, ReplicaChange> Replace()
     {
-        AdminVerb<ReplicaTarget, ReplicaChange> once = Change(
-            "replace", "Replace a node's lost replica by its new one. Start the node with an empty metadata folder and --new-replica first.");
+        AdminVerb<ReplicaTarget, ReplicaChange> once = Change(ReplicaActions.Replace);
 
         // A new replica may take long to catch up. Each request only checks the progress and continues the change.
         return once with { IsUnderWay = change => !change.Done };
     }
 
-    private static AdminVerb<ReplicaTarget, ReplicaChange> Change(string verb, string description, Option<bool>? fewer = null)
+    private static AdminVerb<ReplicaTarget, ReplicaChange> Change(
+        AdminContract<ReplicaTarget, ReplicaChange> action, Option<bool>? fewer = null)
     {
         Option<uint> node = new("--node") { Description = "The number of the replica's node.", HelpName = "N", Required = true };
         Option<string?> replica = new("--replica") { Description = "The replica's id in 'replica list'. It is only needed if the node has several replicas.", HelpName = "HEX" };
-        return new AdminVerb<ReplicaTarget, ReplicaChange>
+        return new(action)
         {
-            Verb = verb,
-            Description = description,
-            Action = "replica/" + verb,
-            Changes = true,
-            RequestForm = ReplicaJson.Default.ReplicaTarget,
-            AnswerForm = ReplicaJson.Default.ReplicaChange,
             Options = fewer is null ? [node, replica] : [node, replica, fewer],
             Read = result => new ReplicaTarget(
                 result.GetValue(node), result.GetValue(replica), fewer is not null && result.GetValue(fewer)),

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using Predastore.Host.Terminal;
+using Predastore.Http.Admin;
 using Predastore.Http.Admin.Storages;
 using Spectre.Console;
 
@@ -12,36 +13,24 @@ internal static class StorageCommands
     public static Command Create(CommandContext context) => new("storage", "Show and change the disks of the cluster, and check their data.")
     {
         List().Create(context),
-        Change("add", "Add disks to the ring, or update their host, zone and weight from the cluster file. Their nodes must run with them.").Create(context),
-        Change("drain", "Take disks out of the ring. Their data moves to the other disks.").Create(context),
-        Change("remove", "Remove drained disks for ever. Their storage ids cannot be used again.").Create(context),
+        Change(StorageActions.Add).Create(context),
+        Change(StorageActions.Drain).Create(context),
+        Change(StorageActions.Remove).Create(context),
         Replace().Create(context),
         Scrub().Create(context),
     };
 
-    private static AdminVerb<StorageListRequest, StorageList> List() => new()
+    private static AdminVerb<NoArguments, StorageList> List() => new(StorageActions.List)
     {
-        Verb = "list",
-        Description = "Show every disk, and which of them are in the ring.",
-        Action = "storage/list",
-        Changes = false,
-        RequestForm = StorageJson.Default.StorageListRequest,
-        AnswerForm = StorageJson.Default.StorageList,
-        Read = _ => new StorageListRequest(),
+        Read = _ => new NoArguments(),
         Show = ShowList,
     };
 
-    private static AdminVerb<StorageIds, StorageList> Change(string verb, string description)
+    private static AdminVerb<StorageIds, StorageList> Change(AdminContract<StorageIds, StorageList> action)
     {
         Option<uint[]> ids = Ids(required: true);
-        return new()
+        return new(action)
         {
-            Verb = verb,
-            Description = description,
-            Action = "storage/" + verb,
-            Changes = true,
-            RequestForm = StorageJson.Default.StorageIds,
-            AnswerForm = StorageJson.Default.StorageList,
             Options = [ids],
             Read = result => new StorageIds { Ids = result.GetValue(ids) ?? [] },
             Show = ShowList,
@@ -52,14 +41,8 @@ internal static class StorageCommands
     {
         Option<uint> old = new("--id") { Description = "The storage id of the old disk.", Required = true };
         Option<uint> by = new("--by") { Description = "The storage id of the new disk.", Required = true };
-        return new()
+        return new(StorageActions.Replace)
         {
-            Verb = "replace",
-            Description = "Replace one disk by another. The data of the old one moves away.",
-            Action = "storage/replace",
-            Changes = true,
-            RequestForm = StorageJson.Default.StorageReplacement,
-            AnswerForm = StorageJson.Default.StorageList,
             Options = [old, by],
             Read = result => new StorageReplacement { Old = result.GetValue(old), By = result.GetValue(by) },
             Show = ShowList,
@@ -69,14 +52,8 @@ internal static class StorageCommands
     private static AdminVerb<StorageIds, StorageIds> Scrub()
     {
         Option<uint[]> ids = Ids(required: false);
-        return new()
+        return new(StorageActions.Scrub)
         {
-            Verb = "scrub",
-            Description = "Check all data on disks now, at full speed. 's3d status' shows the progress.",
-            Action = "storage/scrub",
-            Changes = true,
-            RequestForm = StorageJson.Default.StorageIds,
-            AnswerForm = StorageJson.Default.StorageIds,
             Options = [ids],
             Read = result => new StorageIds { Ids = result.GetValue(ids) ?? [] },
             Show = (console, begun) => console.MarkupLineInterpolated($"begun on storage ids {string.Join(", ", begun.Ids)}"),

@@ -36,7 +36,7 @@ internal static class TraceCommand
                 string coverage;
                 try
                 {
-                    answer.MergeFrom(await session.AskAsync(TraceActions.Watch, filter, TraceJson.Default.TraceFilter, cancel));
+                    answer.MergeFrom(await session.AskAsync(TraceActions.Watch, filter, cancel));
                     coverage = Coverage(answer);
                 }
                 catch (StartupException away) when (told.Length > 0)

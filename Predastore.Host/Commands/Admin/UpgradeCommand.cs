@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using Predastore.Host.Terminal;
+using Predastore.Http.Admin;
 using Predastore.Http.Admin.Upgrades;
 using Spectre.Console;
 
@@ -11,20 +12,13 @@ internal static class UpgradeCommand
 {
     public static Command Create(CommandContext context) => new("upgrade", "The versions of the nodes, and the end of a rolling upgrade.")
     {
-        Verb("status", "Show the feature level in force, what each node serves, and whether the upgrade can be finished.", changes: false).Create(context),
-        Verb("finish", "Put the feature level of the new version in force. Afterwards no node can go back to the old version.", changes: true)
-            .Create(context),
+        Verb(UpgradeActions.Status).Create(context),
+        Verb(UpgradeActions.Finish).Create(context),
     };
 
-    private static AdminVerb<UpgradeRequest, UpgradeStatus> Verb(string verb, string description, bool changes) => new()
+    private static AdminVerb<NoArguments, UpgradeStatus> Verb(AdminContract<NoArguments, UpgradeStatus> action) => new(action)
     {
-        Verb = verb,
-        Description = description,
-        Action = "upgrade/" + verb,
-        Changes = changes,
-        RequestForm = UpgradeJson.Default.UpgradeRequest,
-        AnswerForm = UpgradeJson.Default.UpgradeStatus,
-        Read = _ => new UpgradeRequest(),
+        Read = _ => new NoArguments(),
         Show = Show,
     };
 

@@ -12,19 +12,18 @@ public sealed class EventAdmin(Gate gate, SinkOpener open)
 {
     private readonly AdminRows _rows = new(gate, Feature.Events, "events");
 
-    public IEnumerable<AdminAction> Actions()
-    {
-        EventJson json = EventJson.Default;
-        yield return AdminAction.Create("events/list", changes: false, json.EventRequest, json.TargetList, (_, cancel) => ListAsync(cancel));
-        yield return AdminAction.Create("events/waiting", changes: false, json.EventRequest, json.WaitingEvents, WaitingAsync);
-        yield return AdminAction.Create("events/set", changes: true, json.TargetChange, json.EventAnswer, SetAsync);
-        yield return AdminAction.Create("events/remove", changes: true, json.EventRequest, json.EventAnswer, RemoveAsync);
-        yield return AdminAction.Create("events/test", changes: true, json.EventRequest, json.EventAnswer, TestAsync);
-        yield return AdminAction.Create("events/resend", changes: true, json.EventRequest, json.EventAnswer, ResendAsync);
-        yield return AdminAction.Create("events/skip", changes: true, json.EventRequest, json.EventAnswer, SkipAsync);
-    }
+    public IEnumerable<AdminAction> Actions() =>
+    [
+        EventActions.List.By(ListAsync),
+        EventActions.Set.By(SetAsync),
+        EventActions.Remove.By(RemoveAsync),
+        EventActions.Test.By(TestAsync),
+        EventActions.Waiting.By(WaitingAsync),
+        EventActions.Resend.By(ResendAsync),
+        EventActions.Skip.By(SkipAsync),
+    ];
 
-    internal async Task<TargetList> ListAsync(CancellationToken cancel)
+    private async Task<TargetList> ListAsync(CancellationToken cancel)
     {
         QueryResult found = await _rows.QueryAsync(new Query { ListOutboxes = new ListOutboxes() }, cancel);
         return new TargetList([.. found.Outboxes.Where(state => state.Target is not null).Select(state => new TargetStatus(
@@ -32,7 +31,7 @@ public sealed class EventAdmin(Gate gate, SinkOpener open)
             state.Outbox.Sent, state.Outbox.Failed, state.Outbox.Dropped, TimeOf(state.Outbox.SentMs), state.Outbox.Error.Length > 0 ? state.Outbox.Error : null))]);
     }
 
-    internal async Task<WaitingEvents> WaitingAsync(EventRequest asked, CancellationToken cancel)
+    private async Task<WaitingEvents> WaitingAsync(EventRequest asked, CancellationToken cancel)
     {
         if (asked.Limit is < 1 or > MetadataQueries.RowsMax)
             throw new AdminException(AdminFault.Invalid, $"The limit must be from 1 to {MetadataQueries.RowsMax}.");
@@ -41,7 +40,7 @@ public sealed class EventAdmin(Gate gate, SinkOpener open)
             row.Number, DateTimeOffset.FromUnixTimeMilliseconds(row.TimeMs), row.Name, row.Bucket, row.Key, row.Sequencer.ToUpperInvariant()))]);
     }
 
-    internal async Task<EventAnswer> SetAsync(TargetChange asked, AdminCaller caller, CancellationToken cancel)
+    private async Task<EventAnswer> SetAsync(TargetChange asked, AdminCaller caller, CancellationToken cancel)
     {
         TargetRow target = TargetRows.Read(asked.Target ?? new EventTarget(), gate.Masters);
         ClusterRow cluster = (await _rows.QueryAsync(new Query { GetCluster = new GetCluster() }, cancel)).Cluster;
@@ -53,20 +52,20 @@ public sealed class EventAdmin(Gate gate, SinkOpener open)
             throw new AdminException(AdminFault.Refused, $"The bucket {bucket.Name} of account {bucket.Owner} uses the target. Name that account too, or change the notifications of the bucket first.");
         if (!asked.SkipTest && await TryAsync(cluster, target, caller, cancel) is { } error)
             throw new AdminException(AdminFault.Refused, $"The target did not take a test event: {error}. Nothing was changed. Correct its settings, or store them untested with --skip-test.");
-        await _rows.ChangeAsync(new Command { PutTarget = target }, caller, "SetEventTarget", $"target {target.Name}", cancel);
+        await _rows.ChangeAsync(new Command { PutTarget = target }, "SetEventTarget", $"target {target.Name}", cancel);
         return new EventAnswer($"The target {target.Name} {(asked.SkipTest ? "" : "took a test event and ")}is stored. Buckets call it {TargetNames.Arn(cluster.Region, target.Name)}");
     }
 
-    internal async Task<EventAnswer> RemoveAsync(EventRequest asked, AdminCaller caller, CancellationToken cancel)
+    private async Task<EventAnswer> RemoveAsync(EventRequest asked, CancellationToken cancel)
     {
         string name = (await FindAsync(asked, cancel)).Outboxes[0].Target.Name;
         if (!asked.Force && await FindUserAsync(name, [], cancel) is { } bucket)
             throw new AdminException(AdminFault.Refused, $"The bucket {bucket.Name} uses the target {name}. Change its notifications first, or use --force: its rules then make no events.");
-        await _rows.ChangeAsync(new Command { RemoveTarget = new RemoveTarget { Name = name, Force = asked.Force } }, caller, "RemoveEventTarget", $"target {name}", cancel);
+        await _rows.ChangeAsync(new Command { RemoveTarget = new RemoveTarget { Name = name, Force = asked.Force } }, "RemoveEventTarget", $"target {name}", cancel);
         return new EventAnswer($"The target {name} is removed.");
     }
 
-    internal async Task<EventAnswer> TestAsync(EventRequest asked, AdminCaller caller, CancellationToken cancel)
+    private async Task<EventAnswer> TestAsync(EventRequest asked, AdminCaller caller, CancellationToken cancel)
     {
         QueryResult found = await FindAsync(asked, cancel);
         return await TryAsync(found.Cluster, found.Outboxes[0].Target, caller, cancel) is { } error
@@ -74,24 +73,24 @@ public sealed class EventAdmin(Gate gate, SinkOpener open)
             : new EventAnswer($"The target {asked.Name} took a test event.");
     }
 
-    internal async Task<EventAnswer> ResendAsync(EventRequest asked, AdminCaller caller, CancellationToken cancel)
+    private async Task<EventAnswer> ResendAsync(EventRequest asked, CancellationToken cancel)
     {
         QueryResult found = await FindAsync(asked, cancel, asked.Since is { } since ? new ListEvents { DoneSinceMs = since.ToUnixTimeMilliseconds() } : null);
         OutboxRow outbox = found.Outboxes[0].Outbox;
         EventRow? first = asked.Since is null ? null : found.Events.FirstOrDefault();
         var move = new MoveOutbox { Target = outbox.Target, BackTo = first?.Number ?? 0 };
-        await _rows.ChangeAsync(new Command { MoveOutbox = move }, caller, "ResendEvents", $"target {outbox.Target}", cancel);
+        await _rows.ChangeAsync(new Command { MoveOutbox = move }, "ResendEvents", $"target {outbox.Target}", cancel);
         string gap = asked.Since is not null && outbox.Kept > 1 && (first?.Number ?? outbox.Waiting) == outbox.Kept ? " Older events are no longer kept." : "";
         return new EventAnswer($"Events that are sent now: {outbox.Next - (first?.Number ?? outbox.Waiting)}.{(first is null ? "" : $" The oldest is of {TimeOf(first.TimeMs):u}.")}{gap}");
     }
 
-    internal async Task<EventAnswer> SkipAsync(EventRequest asked, AdminCaller caller, CancellationToken cancel)
+    private async Task<EventAnswer> SkipAsync(EventRequest asked, CancellationToken cancel)
     {
         OutboxRow outbox = (await FindAsync(asked, cancel)).Outboxes[0].Outbox;
         if (asked.Through < outbox.Waiting)
             throw new AdminException(AdminFault.Refused, $"Event {asked.Through} does not wait. 's3d admin events waiting' shows the numbers of those that do.");
         var move = new MoveOutbox { Target = outbox.Target, SkipThrough = asked.Through };
-        await _rows.ChangeAsync(new Command { MoveOutbox = move }, caller, "SkipEvents", $"target {outbox.Target}", cancel);
+        await _rows.ChangeAsync(new Command { MoveOutbox = move }, "SkipEvents", $"target {outbox.Target}", cancel);
         return new EventAnswer($"The waiting events up to number {asked.Through} are dropped.");
     }
 

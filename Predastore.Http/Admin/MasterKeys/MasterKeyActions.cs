@@ -1,27 +1,49 @@
+using System.Text.Json.Serialization;
+
 namespace Predastore.Http.Admin.MasterKeys;
 
-/// <summary>What carries the actions for master keys out.</summary>
-public interface IMasterKeyAdmin
-{
-    /// <summary>The master keys of the cluster, and which nodes have them.</summary>
-    /// <exception cref="AdminException">The metadata group does not answer.</exception>
-    Task<MasterKeyList> ListAsync(CancellationToken cancel);
-
-    /// <summary>Wraps everything new under a key that all nodes have, and begins to wrap the rest anew. Repeating it does no harm.</summary>
-    /// <exception cref="AdminException">It was not done; the message names the nodes in the way, and what to do about them.</exception>
-    Task<MasterKeyList> UseAsync(string key, CancellationToken cancel);
-}
-
-/// <summary>The actions of the area <c>master-key</c>.</summary>
+/// <summary>The keys that everything is encrypted under.</summary>
 public static class MasterKeyActions
 {
-    public static IEnumerable<AdminAction> Of(IMasterKeyAdmin keys)
-    {
-        yield return AdminAction.Create(
-            "master-key/list", changes: false, MasterKeyJson.Default.MasterKeyRequest, MasterKeyJson.Default.MasterKeyList,
-            (_, cancel) => keys.ListAsync(cancel));
-        yield return AdminAction.Create(
-            "master-key/use", changes: true, MasterKeyJson.Default.MasterKeyRequest, MasterKeyJson.Default.MasterKeyList,
-            (request, cancel) => keys.UseAsync(request.Key ?? "", cancel));
-    }
+    public static readonly AdminContract<NoArguments, MasterKeyList> List = new(
+        "master-key/list", AdminEffect.Reads, NoArguments.Form, MasterKeyJson.Default.MasterKeyList,
+        "Show the master keys, which nodes have them, and what comes next.");
+
+    public static readonly AdminContract<MasterKeyRequest, MasterKeyList> Use = new(
+        "master-key/use", AdminEffect.Changes, MasterKeyJson.Default.MasterKeyRequest, MasterKeyJson.Default.MasterKeyList,
+        "Use another master key that all nodes have. The cluster then wraps all its secrets under it, while it serves requests.");
 }
+
+/// <summary>Names a master key.</summary>
+/// <param name="Key">The key's id, 16 hex digits.</param>
+public sealed record MasterKeyRequest(string? Key = null);
+
+/// <summary>The master keys of a cluster. It only ever grows.</summary>
+public sealed record MasterKeyList
+{
+    /// <summary>The one in use first, then those that are still needed, then the others.</summary>
+    public required IReadOnlyList<MasterKeyStatus> Keys { get; init; }
+
+    /// <summary>Where the change of the key stands, and what comes next.</summary>
+    public required string Message { get; init; }
+}
+
+/// <summary>One master key.</summary>
+/// <param name="Id">16 hex digits. They say nothing about the key itself.</param>
+/// <param name="State"><c>current</c> wraps whatever is new, <c>former</c> is still needed, <c>retired</c> is not, <c>new</c> was never used.</param>
+/// <param name="Nodes">That have it.</param>
+/// <param name="MissingOn">Nodes that answer and do not have it.</param>
+public sealed record MasterKeyStatus(string Id, string State, IReadOnlyList<uint> Nodes, IReadOnlyList<uint> MissingOn)
+{
+    /// <summary>Secrets that are still wrapped under former keys; null where none are, or while the leader has not counted them.</summary>
+    public long? SecretsLeft { get; init; }
+
+    /// <summary>When the last temporary credentials end that were made under a retired key. Without the key they end at once.</summary>
+    public DateTimeOffset? SessionsEnd { get; init; }
+}
+
+/// <summary>The JSON form of what the actions for master keys take and give, made without reflection.</summary>
+[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, WriteIndented = true)]
+[JsonSerializable(typeof(MasterKeyRequest))]
+[JsonSerializable(typeof(MasterKeyList))]
+public sealed partial class MasterKeyJson : JsonSerializerContext;

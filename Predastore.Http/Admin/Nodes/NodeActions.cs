@@ -2,6 +2,19 @@ using System.Text.Json.Serialization;
 
 namespace Predastore.Http.Admin.Nodes;
 
+/// <summary>Whole nodes, with their metadata replica and their disks.</summary>
+public static class NodeActions
+{
+    public static readonly AdminContract<NodeTarget, NodeChange> Add = new(
+        "node/add", AdminEffect.Changes, NodeJson.Default.NodeTarget, NodeJson.Default.NodeChange,
+        "Give a new node its part: the vote of its metadata replica, and data for its disks. All nodes need the cluster file "
+        + "that has it, and the node must run.");
+
+    public static readonly AdminContract<NodeTarget, NodeChange> Remove = new(
+        "node/remove", AdminEffect.Changes, NodeJson.Default.NodeTarget, NodeJson.Default.NodeChange,
+        "Move the data of a node elsewhere, and remove the node for ever. Its disks and its replica cannot come back.");
+}
+
 /// <summary>What the node actions take.</summary>
 /// <param name="Node">Its number.</param>
 /// <param name="AcceptFewer">True if the metadata group may survive the loss of fewer voters afterwards; for <c>node/remove</c>.</param>
@@ -11,28 +24,6 @@ public sealed record NodeTarget(uint Node, bool AcceptFewer = false);
 /// <param name="Done">False if it is under way: the same request, asked again, carries it on.</param>
 /// <param name="Message">What was done, what comes next, and how to see that it is finished.</param>
 public sealed record NodeChange(bool Done, string Message);
-
-/// <summary>What carries the node actions out.</summary>
-public interface INodeAdmin
-{
-    /// <summary>Gives a node that runs its part of the cluster: the vote of its metadata replica, and a place in the ring for its disks.</summary>
-    /// <exception cref="AdminException">It was not done; the message says why and what would help.</exception>
-    Task<NodeChange> AddAsync(NodeTarget target, CancellationToken cancel);
-
-    /// <summary>Takes a node out for ever: its replica leaves the group, and its disks are removed once they are empty.</summary>
-    /// <exception cref="AdminException">As above.</exception>
-    Task<NodeChange> RemoveAsync(NodeTarget target, CancellationToken cancel);
-}
-
-/// <summary>The actions of the area <c>node</c>.</summary>
-public static class NodeActions
-{
-    public static IEnumerable<AdminAction> Of(INodeAdmin nodes)
-    {
-        yield return AdminAction.Create("node/add", changes: true, NodeJson.Default.NodeTarget, NodeJson.Default.NodeChange, nodes.AddAsync);
-        yield return AdminAction.Create("node/remove", changes: true, NodeJson.Default.NodeTarget, NodeJson.Default.NodeChange, nodes.RemoveAsync);
-    }
-}
 
 /// <summary>The JSON form of what the node actions take and give, made without reflection.</summary>
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, WriteIndented = true)]

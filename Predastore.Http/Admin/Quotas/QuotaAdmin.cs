@@ -11,11 +11,11 @@ public sealed class QuotaAdmin(Gate gate)
 
     public IEnumerable<AdminAction> Actions() =>
     [
-        AdminAction.Create("usage/list", changes: false, UsageJson.Default.UsageRequest, UsageJson.Default.UsageList, ListAsync),
-        AdminAction.Create("quota/set", changes: true, UsageJson.Default.QuotaChange, UsageJson.Default.UsageList, SetAsync),
+        QuotaActions.Usage.By(ListAsync),
+        QuotaActions.Set.By(SetAsync),
     ];
 
-    internal async Task<UsageList> ListAsync(UsageRequest asked, CancellationToken cancel)
+    private async Task<UsageList> ListAsync(UsageRequest asked, CancellationToken cancel)
     {
         var query = new ListUsage { Bucket = asked.Bucket ?? "", Account = asked.Account ?? "", After = asked.After ?? "" };
         QueryResult found = await _rows.QueryAsync(new Query { ListUsage = query }, cancel);
@@ -25,7 +25,7 @@ public sealed class QuotaAdmin(Gate gate)
         return Show(found);
     }
 
-    internal async Task<UsageList> SetAsync(QuotaChange asked, AdminCaller caller, CancellationToken cancel)
+    private async Task<UsageList> SetAsync(QuotaChange asked, CancellationToken cancel)
     {
         var whose = new ListUsage { Bucket = asked.Bucket ?? "", Account = asked.Account ?? "" };
         if (whose.Bucket.Length > 0 == whose.Account.Length > 0)
@@ -39,7 +39,7 @@ public sealed class QuotaAdmin(Gate gate)
         (Command command, string target) = whose.Bucket.Length > 0
             ? (new Command { UpdateBucket = new UpdateBucket { Name = whose.Bucket, Quota = quota } }, $"bucket {whose.Bucket}")
             : (new Command { SetAccountQuota = new SetAccountQuota { Account = whose.Account, Quota = quota } }, $"account {whose.Account}");
-        await _rows.ChangeAsync(command, caller, "SetQuota", target, cancel);
+        await _rows.ChangeAsync(command, "SetQuota", target, cancel);
         return Show(await _rows.QueryAsync(new Query { ListUsage = whose }, cancel));
     }
 

@@ -1,46 +1,78 @@
+using System.Text.Json.Serialization;
+
 namespace Predastore.Http.Admin.Replicas;
 
-/// <summary>What carries the replica actions out.</summary>
-public interface IReplicaAdmin
-{
-    /// <summary>The group as its leader sees it, and the replicas that wait for being added.</summary>
-    /// <exception cref="AdminException">No replica answers.</exception>
-    Task<ReplicaList> ListAsync(CancellationToken cancel);
-
-    /// <summary>Makes a replica that waits a learner.</summary>
-    /// <exception cref="AdminException">It was not done; the message says why and what would help.</exception>
-    Task<ReplicaChange> AddAsync(ReplicaTarget target, CancellationToken cancel);
-
-    /// <summary>Gives a learner that has caught up a vote.</summary>
-    /// <exception cref="AdminException">As above.</exception>
-    Task<ReplicaChange> PromoteAsync(ReplicaTarget target, CancellationToken cancel);
-
-    /// <summary>Takes a voter or learner out; a leader hands over first.</summary>
-    /// <exception cref="AdminException">As above.</exception>
-    Task<ReplicaChange> RemoveAsync(ReplicaTarget target, CancellationToken cancel);
-
-    /// <summary>
-    /// Puts the new replica of a node in the place of the one that its folder was before: adds it, waits until it has caught up, removes
-    /// the old one, promotes the new one. Asked again, it goes on where it stands.
-    /// </summary>
-    /// <exception cref="AdminException">As above.</exception>
-    Task<ReplicaChange> ReplaceAsync(ReplicaTarget target, CancellationToken cancel);
-}
-
-/// <summary>The actions of the area <c>replica</c>.</summary>
+/// <summary>Who is in the metadata group.</summary>
 public static class ReplicaActions
 {
-    public static IEnumerable<AdminAction> Of(IReplicaAdmin replicas)
-    {
-        yield return AdminAction.Create(
-            "replica/list", changes: false, ReplicaJson.Default.ReplicaListRequest, ReplicaJson.Default.ReplicaList,
-            (_, cancel) => replicas.ListAsync(cancel));
-        yield return Change("replica/add", replicas.AddAsync);
-        yield return Change("replica/promote", replicas.PromoteAsync);
-        yield return Change("replica/remove", replicas.RemoveAsync);
-        yield return Change("replica/replace", replicas.ReplaceAsync);
-    }
+    public static readonly AdminContract<NoArguments, ReplicaList> List = new(
+        "replica/list", AdminEffect.Reads, NoArguments.Form, ReplicaJson.Default.ReplicaList,
+        "Show the voters and learners, and replicas outside the group.");
 
-    private static AdminAction Change(string name, Func<ReplicaTarget, CancellationToken, Task<ReplicaChange>> run)
-        => AdminAction.Create(name, changes: true, ReplicaJson.Default.ReplicaTarget, ReplicaJson.Default.ReplicaChange, run);
+    public static readonly AdminContract<ReplicaTarget, ReplicaChange> Add = new(
+        "replica/add", AdminEffect.Changes, ReplicaJson.Default.ReplicaTarget, ReplicaJson.Default.ReplicaChange,
+        "Add a node's new replica as a learner. A learner receives all metadata and has no vote.");
+
+    public static readonly AdminContract<ReplicaTarget, ReplicaChange> Promote = new(
+        "replica/promote", AdminEffect.Changes, ReplicaJson.Default.ReplicaTarget, ReplicaJson.Default.ReplicaChange,
+        "Give a node's learner a vote. It must have caught up.");
+
+    public static readonly AdminContract<ReplicaTarget, ReplicaChange> Remove = new(
+        "replica/remove", AdminEffect.Changes, ReplicaJson.Default.ReplicaTarget, ReplicaJson.Default.ReplicaChange,
+        "Remove a node's replica from the group. A leader hands its work over first.");
+
+    public static readonly AdminContract<ReplicaTarget, ReplicaChange> Replace = new(
+        "replica/replace", AdminEffect.Changes, ReplicaJson.Default.ReplicaTarget, ReplicaJson.Default.ReplicaChange,
+        "Replace a node's lost replica by its new one. Start the node with an empty metadata folder and --new-replica first.");
 }
+
+/// <summary>What the actions that change one replica's part in the group take.</summary>
+/// <param name="Node">Its node.</param>
+/// <param name="Incarnation">16 hex digits, where the node has several; else the one there is.</param>
+/// <param name="AcceptFewer">True if the group may survive the loss of fewer voters afterwards; for <c>replica/remove</c>.</param>
+public sealed record ReplicaTarget(uint Node, string? Incarnation = null, bool AcceptFewer = false);
+
+/// <summary>How a change stands.</summary>
+/// <param name="Done">False if it is under way: the same request, asked again, carries it on.</param>
+/// <param name="Message">One sentence for the operator.</param>
+public sealed record ReplicaChange(bool Done, string Message);
+
+/// <summary>The metadata group and every replica that is in it or could be. It only ever grows.</summary>
+public sealed record ReplicaList
+{
+    /// <summary>Cluster id, 32 hex digits.</summary>
+    public required string ClusterId { get; init; }
+
+    /// <summary>The leader's node; null while there is none.</summary>
+    public required uint? Leader { get; init; }
+
+    public required ulong Term { get; init; }
+
+    /// <summary>Votes that decide.</summary>
+    public required int Quorum { get; init; }
+
+    /// <summary>By node, members of the group first.</summary>
+    public required IReadOnlyList<Replica> Replicas { get; init; }
+}
+
+/// <summary>One replica.</summary>
+/// <param name="Node">Its node.</param>
+/// <param name="Incarnation">16 hex digits; another one after its folder was emptied. Empty for a node that does not answer and is no member.</param>
+/// <param name="Member"><c>voter</c>, <c>learner</c>, or <c>none</c>: a folder that is no part of the group.</param>
+/// <param name="Role">
+/// <c>leader</c>, <c>follower</c>, <c>candidate</c>, <c>learner</c>, <c>waiting</c> (to be added), <c>removed</c>, <c>recovering</c>,
+/// <c>halted</c>, or <c>unreachable</c>.
+/// </param>
+/// <param name="Match">Last index the leader knows it to have durably; null where it is not known.</param>
+/// <param name="Behind">Entries it lacks of the leader's log; null where it is not known.</param>
+/// <param name="Applied">Applied index; null where it does not answer.</param>
+/// <param name="Note">What an operator should know; else empty.</param>
+public sealed record Replica(
+    uint Node, string Incarnation, string Member, string Role, ulong? Match, ulong? Behind, ulong? Applied, string Note);
+
+/// <summary>The JSON form of what the replica actions take and give, made without reflection.</summary>
+[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, WriteIndented = true)]
+[JsonSerializable(typeof(ReplicaList))]
+[JsonSerializable(typeof(ReplicaTarget))]
+[JsonSerializable(typeof(ReplicaChange))]
+public sealed partial class ReplicaJson : JsonSerializerContext;

@@ -1,48 +1,86 @@
+using System.Text.Json.Serialization;
+
 namespace Predastore.Http.Admin.Storages;
 
-/// <summary>What carries the storage actions out. Members throw <see cref="AdminException"/>.</summary>
-public interface IStorageAdmin
-{
-    /// <summary>All storage ids: of the ring, registered, and removed.</summary>
-    Task<StorageList> ListAsync(CancellationToken cancel);
-
-    /// <summary>Puts storage ids into the ring.</summary>
-    Task<StorageList> AddAsync(StorageIds ids, CancellationToken cancel);
-
-    /// <summary>Takes storage ids out of the ring; their shards move away.</summary>
-    Task<StorageList> DrainAsync(StorageIds ids, CancellationToken cancel);
-
-    /// <summary>Removes drained storage ids for ever.</summary>
-    Task<StorageList> RemoveAsync(StorageIds ids, CancellationToken cancel);
-
-    /// <summary>Puts one storage id into the place of another, which is drained.</summary>
-    Task<StorageList> ReplaceAsync(StorageReplacement ids, CancellationToken cancel);
-
-    /// <summary>Begins a scrub at full rate.</summary>
-    Task<StorageIds> ScrubAsync(StorageIds ids, CancellationToken cancel);
-}
-
-/// <summary>The actions of the area <c>storage</c>.</summary>
+/// <summary>Which disks take part, and scrub on demand.</summary>
 public static class StorageActions
 {
-    public static IEnumerable<AdminAction> Of(IStorageAdmin storages)
-    {
-        yield return AdminAction.Create(
-            "storage/list", changes: false, StorageJson.Default.StorageListRequest, StorageJson.Default.StorageList,
-            (_, cancel) => storages.ListAsync(cancel));
-        yield return Change("storage/add", storages.AddAsync);
-        yield return Change("storage/drain", storages.DrainAsync);
-        yield return Change("storage/remove", storages.RemoveAsync);
-        yield return AdminAction.Create(
-            "storage/replace", changes: true, StorageJson.Default.StorageReplacement, StorageJson.Default.StorageList,
-            storages.ReplaceAsync);
-        yield return AdminAction.Create(
-            "storage/scrub", changes: true, StorageJson.Default.StorageIds, StorageJson.Default.StorageIds, storages.ScrubAsync);
-    }
+    public static readonly AdminContract<NoArguments, StorageList> List = new(
+        "storage/list", AdminEffect.Reads, NoArguments.Form, StorageJson.Default.StorageList,
+        "Show every disk, and which of them are in the ring.");
 
-    private static AdminAction Change(string name, Func<StorageIds, CancellationToken, Task<StorageList>> run) => AdminAction.Create(
-        name, changes: true, StorageJson.Default.StorageIds, StorageJson.Default.StorageList,
-        (ids, cancel) => ids.Ids.Count > 0
-            ? run(ids, cancel)
-            : throw new AdminException(AdminFault.Invalid, $"{name} needs storage ids."));
+    public static readonly AdminContract<StorageIds, StorageList> Add = new(
+        "storage/add", AdminEffect.Changes, StorageJson.Default.StorageIds, StorageJson.Default.StorageList,
+        "Add disks to the ring, or update their host, zone and weight from the cluster file. Their nodes must run with them.");
+
+    public static readonly AdminContract<StorageIds, StorageList> Drain = new(
+        "storage/drain", AdminEffect.Changes, StorageJson.Default.StorageIds, StorageJson.Default.StorageList,
+        "Take disks out of the ring. Their data moves to the other disks.");
+
+    public static readonly AdminContract<StorageIds, StorageList> Remove = new(
+        "storage/remove", AdminEffect.Changes, StorageJson.Default.StorageIds, StorageJson.Default.StorageList,
+        "Remove drained disks for ever. Their storage ids cannot be used again.");
+
+    public static readonly AdminContract<StorageReplacement, StorageList> Replace = new(
+        "storage/replace", AdminEffect.Changes, StorageJson.Default.StorageReplacement, StorageJson.Default.StorageList,
+        "Replace one disk by another. The data of the old one moves away.");
+
+    public static readonly AdminContract<StorageIds, StorageIds> Scrub = new(
+        "storage/scrub", AdminEffect.Changes, StorageJson.Default.StorageIds, StorageJson.Default.StorageIds,
+        "Check all data on disks now, at full speed. 's3d status' shows the progress.");
 }
+
+/// <summary>Storage ids that an action is about; for a scrub none means all.</summary>
+public sealed record StorageIds
+{
+    public IReadOnlyList<uint> Ids { get; set; } = [];
+}
+
+/// <summary>What <c>storage/replace</c> takes.</summary>
+public sealed record StorageReplacement
+{
+    /// <summary>The storage id that goes.</summary>
+    public uint Old { get; init; }
+
+    /// <summary>The registered one that takes its place.</summary>
+    public uint By { get; init; }
+}
+
+/// <summary>The ring and every storage id. It only ever grows.</summary>
+public sealed record StorageList
+{
+    /// <summary>Epoch of the ring: rises with every change.</summary>
+    public required ulong Epoch { get; init; }
+
+    /// <summary>Shards of a new object.</summary>
+    public required int Shards { get; init; }
+
+    /// <summary>By storage id.</summary>
+    public required IReadOnlyList<StorageEntry> Storages { get; init; }
+}
+
+/// <summary>One storage id.</summary>
+/// <param name="Id">Its number.</param>
+/// <param name="Node">The node that registered it, or that the ring gives it.</param>
+/// <param name="InRing">True if new shards go to it.</param>
+/// <param name="State"><c>normal</c>, <c>healing</c>, <c>draining</c>, <c>removed</c>, or <c>unregistered</c>: its node has not started with it yet.</param>
+/// <param name="DataRows">Objects with a shard on it. A draining id can be removed when there is none.</param>
+/// <param name="Weight">Its share of the ring; 0 outside of it.</param>
+/// <param name="Zone">Its zone, or empty.</param>
+/// <param name="Host">Its host in the ring, or empty.</param>
+public sealed record StorageEntry(
+    uint Id, uint Node, bool InRing, string State, long DataRows, uint Weight, string Zone, string Host)
+{
+    /// <summary>False if its node does not answer now; null from a node that does not say.</summary>
+    public bool? Reachable { get; init; }
+
+    /// <summary>Host of its node in the cluster file, where that is another one than in the ring: placement still spreads by the old one.</summary>
+    public string? HostInFile { get; init; }
+}
+
+/// <summary>The JSON form of what the storage actions take and give, made without reflection.</summary>
+[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, WriteIndented = true)]
+[JsonSerializable(typeof(StorageIds))]
+[JsonSerializable(typeof(StorageReplacement))]
+[JsonSerializable(typeof(StorageList))]
+public sealed partial class StorageJson : JsonSerializerContext;

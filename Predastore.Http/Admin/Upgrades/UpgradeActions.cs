@@ -1,27 +1,47 @@
+using System.Text.Json.Serialization;
+
 namespace Predastore.Http.Admin.Upgrades;
 
-/// <summary>What carries the upgrade actions out.</summary>
-public interface IUpgradeAdmin
-{
-    /// <summary>The feature level in force, what each node serves, and whether the next level can be put in force.</summary>
-    /// <exception cref="AdminException">The metadata group does not answer.</exception>
-    Task<UpgradeStatus> StatusAsync(CancellationToken cancel);
-
-    /// <summary>Puts the highest feature level that all nodes serve in force, for ever. Repeating it does no harm.</summary>
-    /// <exception cref="AdminException">It was not done; the message names the nodes in the way, and what to do about them.</exception>
-    Task<UpgradeStatus> FinishAsync(CancellationToken cancel);
-}
-
-/// <summary>The actions of the area <c>upgrade</c>.</summary>
+/// <summary>The versions of the nodes, and the end of a rolling upgrade.</summary>
 public static class UpgradeActions
 {
-    public static IEnumerable<AdminAction> Of(IUpgradeAdmin upgrades)
-    {
-        yield return AdminAction.Create(
-            "upgrade/status", changes: false, UpgradeJson.Default.UpgradeRequest, UpgradeJson.Default.UpgradeStatus,
-            (_, cancel) => upgrades.StatusAsync(cancel));
-        yield return AdminAction.Create(
-            "upgrade/finish", changes: true, UpgradeJson.Default.UpgradeRequest, UpgradeJson.Default.UpgradeStatus,
-            (_, cancel) => upgrades.FinishAsync(cancel));
-    }
+    public static readonly AdminContract<NoArguments, UpgradeStatus> Status = new(
+        "upgrade/status", AdminEffect.Reads, NoArguments.Form, UpgradeJson.Default.UpgradeStatus,
+        "Show the feature level in force, what each node serves, and whether the upgrade can be finished.");
+
+    public static readonly AdminContract<NoArguments, UpgradeStatus> Finish = new(
+        "upgrade/finish", AdminEffect.Changes, NoArguments.Form, UpgradeJson.Default.UpgradeStatus,
+        "Put the feature level of the new version in force. Afterwards no node can go back to the old version.");
 }
+
+/// <summary>How an upgrade stands. It only ever grows.</summary>
+public sealed record UpgradeStatus
+{
+    /// <summary>Feature level in force.</summary>
+    public required uint Level { get; init; }
+
+    /// <summary>Highest feature level that any node serves.</summary>
+    public required uint NextLevel { get; init; }
+
+    /// <summary>True if <c>upgrade/finish</c> would put <see cref="NextLevel"/> in force now.</summary>
+    public required bool CanFinish { get; init; }
+
+    /// <summary>One or two sentences for the operator.</summary>
+    public required string Message { get; init; }
+
+    /// <summary>By number.</summary>
+    public required IReadOnlyList<UpgradeNodeStatus> Nodes { get; init; }
+}
+
+/// <summary>One node.</summary>
+/// <param name="Node">Its number.</param>
+/// <param name="Version">Version of its program; null if the node does not answer or does not say.</param>
+/// <param name="LevelMin">Lowest feature level that it serves; null if the node does not answer.</param>
+/// <param name="LevelMax">Highest one, likewise.</param>
+/// <param name="Note">Why the node is in the way of the next level, and what to do about it; else empty.</param>
+public sealed record UpgradeNodeStatus(uint Node, string? Version, uint? LevelMin, uint? LevelMax, string Note);
+
+/// <summary>The JSON form of what the upgrade actions take and give, made without reflection.</summary>
+[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, WriteIndented = true)]
+[JsonSerializable(typeof(UpgradeStatus))]
+public sealed partial class UpgradeJson : JsonSerializerContext;

@@ -20,7 +20,7 @@ internal sealed class AccessExplainer(Gate gate, string firstAccount)
     private static readonly HashSet<string> NeedNoRight =
         new(["sts:GetCallerIdentity", "sts:GetSessionToken", "sts:AssumeRole"], StringComparer.OrdinalIgnoreCase);
 
-    public Task<AccessAnswer> ExplainAsync(AccessQuestion asked, CancellationToken cancel) => IdentityAdmin.GuardAsync(async () =>
+    public async Task<AccessAnswer> ExplainAsync(AccessQuestion asked, CancellationToken cancel)
     {
         if (asked.Action.IndexOf(':', StringComparison.Ordinal) <= 0)
             throw new AdminException(AdminFault.Invalid, $"\"{asked.Action}\" is not an action; write one such as s3:GetObject.");
@@ -38,7 +38,7 @@ internal sealed class AccessExplainer(Gate gate, string firstAccount)
         {
             Warnings = [.. answer.Warnings.Concat(FindSlips(asked, given)).Select(SafeText.Line)],
         };
-    });
+    }
 
     private static string? FindBar(AccessKey? key, AccessQuestion asked)
     {

@@ -19,23 +19,20 @@ namespace Predastore.Http.Admin.Users;
 public sealed class IdentityAdmin(Gate gate, string firstAccount)
 {
     private readonly IamApi _api = new(gate);
+    private readonly AdminRows _rows = new(gate, Feature.Identities, "identities");
 
     /// <summary>The actions of the areas <c>identity</c>, <c>access</c> and <c>bucket</c>.</summary>
-    public IEnumerable<AdminAction> Actions()
-    {
-        IdentityAdminJson json = IdentityAdminJson.Default;
-        yield return AdminAction.Create("identity/read", changes: false, json.IdentityCall, json.IdentityAnswer, (call, caller, cancel)
-            => IsReading(call.Action) ? CallAsync(call, caller, cancel) : throw new AdminException(AdminFault.Invalid, $"{call.Action} may change something: use identity/change."));
-        yield return AdminAction.Create("identity/change", changes: true, json.IdentityCall, json.IdentityAnswer, CallAsync);
-        yield return AdminAction.Create("identity/import", changes: true, json.ImportRequest, json.ImportAnswer, ImportAsync);
-        yield return AdminAction.Create("identity/audit", changes: false, json.AuditQuestion, json.AuditAnswer, AuditAsync);
-        yield return AdminAction.Create("access/explain", changes: false, json.AccessQuestion, json.AccessAnswer,
-            new AccessExplainer(gate, firstAccount).ExplainAsync);
-        yield return AdminAction.Create("bucket/policy", changes: true, json.BucketPolicyChange, json.BucketPolicyChange, PolicyAsync);
-    }
-
-    private static bool IsReading(string action)
-        => action.StartsWith("Get", StringComparison.Ordinal) || action.StartsWith("List", StringComparison.Ordinal) || action.StartsWith("Find", StringComparison.Ordinal);
+    public IEnumerable<AdminAction> Actions() =>
+    [
+        IdentityActions.Read.By((call, caller, cancel) => IdentityActions.IsReading(call.Action)
+            ? CallAsync(call, caller, cancel)
+            : throw new AdminException(AdminFault.Invalid, $"{call.Action} may change something: use identity/change.")),
+        IdentityActions.Change.By(CallAsync),
+        IdentityActions.Import.By(ImportAsync),
+        IdentityActions.Audit.By(AuditAsync),
+        IdentityActions.Explain.By(new AccessExplainer(gate, firstAccount).ExplainAsync),
+        IdentityActions.BucketPolicy.By(PolicyAsync),
+    ];
 
     private async Task<IdentityAnswer> CallAsync(IdentityCall asked, AdminCaller admin, CancellationToken cancel)
     {
@@ -46,8 +43,8 @@ public sealed class IdentityAdmin(Gate gate, string firstAccount)
 
         // What a removed account has left must be removable.
         if (!isOfAccounts && asked.Action is not ("RemoveKey" or "RemoveUser"))
-            await RequireAccountAsync(account, cancel);
-        object?[] content = await GuardAsync(() => AccountActions.All.TryGetValue(asked.Action, out IamAction? own) || ShortActions.All.TryGetValue(asked.Action, out own)
+            await _rows.RequireAccountAsync(account, cancel);
+        object?[] content = await (AccountActions.All.TryGetValue(asked.Action, out IamAction? own) || ShortActions.All.TryGetValue(asked.Action, out own)
                 || EncryptionKeyActions.All.TryGetValue(asked.Action, out own)
                 || LimitActions.OfCluster.TryGetValue(asked.Action, out own) || LimitActions.OfUsers.TryGetValue(asked.Action, out own)
             ? _api.RunAsync(caller, asked.Action, asked.Parameters, own, cancel)
@@ -58,17 +55,14 @@ public sealed class IdentityAdmin(Gate gate, string firstAccount)
     private async Task<ImportAnswer> ImportAsync(ImportRequest asked, AdminCaller admin, CancellationToken cancel)
     {
         string account = asked.Account ?? firstAccount;
-        await RequireAccountAsync(account, cancel);
+        await _rows.RequireAccountAsync(account, cancel);
         var import = new IdentityImport(_api, CallerOf(admin, account), asked.DryRun, asked.Replace);
         var buckets = new BucketImport(gate, account, asked.DryRun, asked.Replace);
-        return await GuardAsync(async () =>
-        {
-            await _api.RequireLevelAsync(cancel);
-            List<ImportResult> results = [.. await import.RunAsync([.. asked.Items.Where(item => item is not ImportedBucket)], cancel)];
-            foreach (ImportedBucket bucket in asked.Items.OfType<ImportedBucket>())
-                results.AddRange(await buckets.RunAsync(bucket, cancel));
-            return new ImportAnswer(results);
-        });
+        await _api.RequireLevelAsync(cancel);
+        List<ImportResult> results = [.. await import.RunAsync([.. asked.Items.Where(item => item is not ImportedBucket)], cancel)];
+        foreach (ImportedBucket bucket in asked.Items.OfType<ImportedBucket>())
+            results.AddRange(await buckets.RunAsync(bucket, cancel));
+        return new ImportAnswer(results);
     }
 
     private static IamCaller CallerOf(AdminCaller admin, string account)
@@ -90,7 +84,7 @@ public sealed class IdentityAdmin(Gate gate, string firstAccount)
     }
 
     // A policy can shut out everybody who could mend it.
-    private async Task<BucketPolicyChange> PolicyAsync(BucketPolicyChange asked, AdminCaller admin, CancellationToken cancel)
+    private async Task<BucketPolicyChange> PolicyAsync(BucketPolicyChange asked, CancellationToken cancel)
     {
         QueryResult found = await gate.Store.QueryAsync(
             new Query { GetBucket = new GetBucket { Name = asked.Bucket } }, cancel);
@@ -102,46 +96,16 @@ public sealed class IdentityAdmin(Gate gate, string firstAccount)
             return asked with { Policy = Encoding.UTF8.GetString(text) };
         }
 
-        UpdateBucket update = await GuardAsync(async () =>
-        {
-            await _api.RequireLevelAsync(cancel);
-            return asked.Policy.Length == 0
-                ? BucketPolicies.Remove(bucket)
-                : await BucketPolicies.PutAsync(gate.Identities, gate.Store, gate.Rules, bucket,
-                    Encoding.UTF8.GetBytes(asked.Policy), locksOutRoot: false, cancel);
-        });
-        AuditRow audit = admin.Audit(
-            asked.Policy.Length == 0 ? "DeleteBucketPolicy" : "PutBucketPolicy", $"bucket {bucket.Name}");
-        audit.Account = bucket.Owner;
-        CommandResult result = await gate.Store.ExecuteAsync(new Command { UpdateBucket = update, Audit = audit }, cancel);
+        await _api.RequireLevelAsync(cancel);
+        UpdateBucket update = asked.Policy.Length == 0
+            ? BucketPolicies.Remove(bucket)
+            : await BucketPolicies.PutAsync(gate.Identities, gate.Store, gate.Rules, bucket,
+                Encoding.UTF8.GetBytes(asked.Policy), locksOutRoot: false, cancel);
+        string action = asked.Policy.Length == 0 ? "DeleteBucketPolicy" : "PutBucketPolicy";
+        Command command = AdminAudit.Named(new Command { UpdateBucket = update }, action, $"bucket {bucket.Name}", bucket.Owner);
+        CommandResult result = await gate.Store.ExecuteAsync(command, cancel);
         if (result.Code != ResultCode.ResultOk)
             throw new AdminException(AdminFault.Refused, $"The bucket did not take the policy: {result.Code} {result.Message}");
         return asked with { Warnings = [.. gate.Rules.Of(result.Bucket).Policy?.Warnings ?? []] };
-    }
-
-    private async Task RequireAccountAsync(string account, CancellationToken cancel)
-    {
-        if (gate.Identities.File.FindAccount(account) is not null)
-            return;
-        var query = new FindIdentities { Names = { new IdentityName { Kind = IdentityType.IdentityAccount, Id = account } } };
-        QueryResult found = await gate.Store.QueryAsync(new Query { FindIdentities = query }, cancel);
-        if (found.Identities.All(row => row.Id.Length == 0))
-            throw new AdminException(AdminFault.NotFound, $"There is no account {account}. 's3d admin account list' shows them.");
-    }
-
-    internal static async Task<T> GuardAsync<T>(Func<Task<T>> run)
-    {
-        try
-        {
-            return await run();
-        }
-        catch (IamError error)
-        {
-            throw new AdminException(error.Status == 404 ? AdminFault.NotFound : error.Status == 400 ? AdminFault.Invalid : AdminFault.Refused, error.Message);
-        }
-        catch (S3Exception error)
-        {
-            throw new AdminException(AdminFault.Refused, error.Error.Message);
-        }
     }
 }

@@ -49,8 +49,8 @@ public sealed class UnknownOutcomeSpecs(ITestOutputHelper output)
         var user = new Dictionary<string, string> { ["UserName"] = "ann" };
         var call = new IdentityCall { Action = "CreateAccessKey", Parameters = user };
         return new AdminClient(TimeProvider.System).RunAsync(
-            target with { Endpoints = [.. target.Endpoints, .. target.Endpoints] }, "identity/change", changes: true, call,
-            IdentityAdminJson.Default.IdentityCall, IdentityAdminJson.Default.IdentityAnswer, AdminClient.ActionTimeout, default);
+            target with { Endpoints = [.. target.Endpoints, .. target.Endpoints] }, IdentityActions.Change, call,
+            AdminClient.ActionTimeout, default);
     }
 
     private static async Task<int> KeysAsync(S3Cluster cluster)

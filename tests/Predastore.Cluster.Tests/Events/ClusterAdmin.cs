@@ -1,9 +1,9 @@
-using System.Text.Json.Serialization.Metadata;
 using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Host.Client;
 using Predastore.Host.Config;
+using Predastore.Http.Admin;
 using Predastore.Http.Admin.Events;
 using Predastore.Http.Admin.Quotas;
 
@@ -25,17 +25,17 @@ internal sealed class ClusterAdmin(S3Cluster cluster)
     /// <summary>Asks until it is done, because a node that is slow to answer is in the way.</summary>
     public Task FinishUpgradeAsync() => S3Cluster.WaitUntilAsync(async () => (await TryAsync(["upgrade", "finish"])).ExitCode == 0, Limit, "the end of the upgrade");
 
-    public Task SetAsync(TargetChange change) => RunAsync("events/set", change, EventJson.Default.TargetChange, EventJson.Default.EventAnswer);
+    public Task SetAsync(TargetChange change) => RunAsync(EventActions.Set, change);
 
-    public Task SetAsync(QuotaChange change) => RunAsync("quota/set", change, UsageJson.Default.QuotaChange, UsageJson.Default.UsageList);
+    public Task SetAsync(QuotaChange change) => RunAsync(QuotaActions.Set, change);
 
-    public Task ChangeAsync(string verb, EventRequest request) => RunAsync("events/" + verb, request, EventJson.Default.EventRequest, EventJson.Default.EventAnswer);
+    public Task RemoveAsync(EventRequest request) => RunAsync(EventActions.Remove, request);
 
     public async Task<TargetStatus> WaitForAsync(string? target, Func<TargetStatus, bool> wanted)
     {
         TargetStatus? status = null;
         await S3Cluster.WaitUntilAsync(
-            async () => wanted(status = (await RunAsync("events/list", new EventRequest(), EventJson.Default.EventRequest, EventJson.Default.TargetList)).Targets.Single(one => one.Target.Name == target)),
+            async () => wanted(status = (await RunAsync(EventActions.List, new NoArguments())).Targets.Single(one => one.Target.Name == target)),
             Limit, $"the outbox of {target}");
         return status!;
     }
@@ -49,7 +49,7 @@ internal sealed class ClusterAdmin(S3Cluster cluster)
             {
                 try
                 {
-                    return !(usage = await RunAsync("usage/list", new UsageRequest(), UsageJson.Default.UsageRequest, UsageJson.Default.UsageList)).Buckets[0].Counting;
+                    return !(usage = await RunAsync(QuotaActions.Usage, new UsageRequest())).Buckets[0].Counting;
                 }
                 catch (StartupException)
                 {
@@ -90,6 +90,9 @@ internal sealed class ClusterAdmin(S3Cluster cluster)
 
     private Task<CommandResult> TryAsync(string[] words) => S3dProcess.RunAsync(["admin", .. words, "--config", cluster.Files.ConfigFile, "--tls-ca", cluster.Files.CaFile]);
 
-    private Task<TAnswer> RunAsync<TRequest, TAnswer>(string action, TRequest request, JsonTypeInfo<TRequest> form, JsonTypeInfo<TAnswer> answer) => new AdminClient(TimeProvider.System).RunAsync(
-        StatusTarget.Resolve(ClusterFile.Load(cluster.Files.ConfigFile), null, cluster.Files.CaFile, _ => null), action, changes: false, request, form, answer, AdminClient.ActionTimeout, default);
+    // Tests kill nodes, and their changes can be repeated.
+    private Task<TAnswer> RunAsync<TRequest, TAnswer>(AdminContract<TRequest, TAnswer> action, TRequest request)
+        => new AdminClient(TimeProvider.System).RunAsync(
+            StatusTarget.Resolve(ClusterFile.Load(cluster.Files.ConfigFile), null, cluster.Files.CaFile, _ => null),
+            action with { Effect = AdminEffect.Converges }, request, AdminClient.ActionTimeout, default);
 }

@@ -37,7 +37,7 @@ public sealed class EventTargetSpecs(SharedCluster shared)
             await admin.WaitForAsync(kind, status => status.Waiting == 0);
 
             Assert.Equal([("a+b", 1), ("a+b", 2), ("a+b", 3)], (await receiver.ReadAsync()).Distinct().Select(arrival => (arrival.Key, arrival.Size)));
-            await admin.ChangeAsync("remove", new EventRequest(kind, Force: true));
+            await admin.RemoveAsync(new EventRequest(kind, Force: true));
         });
     }
 }

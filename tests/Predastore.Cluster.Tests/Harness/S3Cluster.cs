@@ -237,8 +237,7 @@ public sealed class S3Cluster : IAsyncDisposable
     /// <summary>What <c>s3d admin census</c> shows of the answer of one node that runs.</summary>
     /// <exception cref="StartupException">The node does not answer, or cannot count now.</exception>
     public Task<CensusResult> CensusAsync(int? node = null) => new AdminClient(TimeProvider.System).RunAsync(
-        Target(node ?? Nodes.First(IsRunning)), "census", changes: false, new CensusRequest(), CensusJson.Default.CensusRequest,
-        CensusJson.Default.CensusResult, CensusTimeout, CancellationToken.None);
+        Target(node ?? Nodes.First(IsRunning)), CensusActions.Count, new(), CensusTimeout, CancellationToken.None);
 
     /// <summary>Calls an action of the IAM API, or one that only administrators have, as <c>s3d admin</c> does.</summary>
     /// <returns>Its result.</returns>
@@ -247,8 +246,7 @@ public sealed class S3Cluster : IAsyncDisposable
     {
         var call = new IdentityCall { Action = action, Parameters = parameters.ToDictionary(pair => pair.Name, pair => pair.Value) };
         return (await new AdminClient(TimeProvider.System).RunAsync(
-            Target(Nodes.First(IsRunning)), "identity/change", changes: true, call, IdentityAdminJson.Default.IdentityCall,
-            IdentityAdminJson.Default.IdentityAnswer, AdminClient.ActionTimeout, CancellationToken.None)).Result;
+            Target(Nodes.First(IsRunning)), IdentityActions.Change, call, AdminClient.ActionTimeout, CancellationToken.None)).Result;
     }
 
     /// <summary>Waits until a node gives this answer to the question whether it may be stopped.</summary>

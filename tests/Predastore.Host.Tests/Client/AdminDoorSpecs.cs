@@ -16,6 +16,12 @@ namespace Predastore.Host.Tests.Client;
 /// <summary>Cluster management over HTTP, from the client of <c>s3d admin</c> to the action.</summary>
 public sealed partial class AdminDoorSpecs
 {
+    internal static readonly AdminContract<EchoRequest, EchoAnswer> Echo = new(
+        "test/echo", AdminEffect.Reads, EchoJson.Default.EchoRequest, EchoJson.Default.EchoAnswer, "Say the same.");
+
+    internal static readonly AdminContract<EchoRequest, EchoAnswer> Change =
+        Echo with { Name = "test/change", Effect = AdminEffect.Changes };
+
     private int _runs;
 
     [Fact]
@@ -23,7 +29,7 @@ public sealed partial class AdminDoorSpecs
     {
         await using RealDoor door = await StartAsync();
 
-        EchoAnswer answer = await AskAsync(door.Target(RealDoor.Admin), "test/echo", "ä \" \\ 日本");
+        EchoAnswer answer = await AskAsync(door.Target(RealDoor.Admin), Echo, "ä \" \\ 日本");
 
         Assert.Equal("ä \" \\ 日本", answer.Said);
     }
@@ -147,7 +153,7 @@ public sealed partial class AdminDoorSpecs
         await using RealDoor other = await StartAsync();
         StatusTarget target = new([refusing.Address, other.Address], refusing.CaFile, RealDoor.Region, RealDoor.Admin);
 
-        StartupException error = await Assert.ThrowsAsync<StartupException>(() => AskAsync(target, "test/change", "x", changes: true));
+        StartupException error = await Assert.ThrowsAsync<StartupException>(() => AskAsync(target, Change, "x"));
 
         Assert.Equal((ExitCode.Refused, "not now"), (error.ExitCode, error.Message));
         Assert.Equal(1, _runs);
@@ -158,14 +164,14 @@ public sealed partial class AdminDoorSpecs
     {
         await using RealDoor door = await StartAsync();
 
-        EchoAnswer answer = await AskAsync(door.Target(RealDoor.Admin, new Uri("https://127.0.0.1:1")), "test/echo", "hello", changes: true);
+        EchoAnswer answer = await AskAsync(door.Target(RealDoor.Admin, new Uri("https://127.0.0.1:1")), Echo with { Effect = AdminEffect.Changes }, "hello");
 
         Assert.Equal("hello", answer.Said);
     }
 
-    private static Task<EchoAnswer> AskAsync(StatusTarget target, string action, string say, bool changes = false)
+    private static Task<EchoAnswer> AskAsync(StatusTarget target, AdminContract<EchoRequest, EchoAnswer> action, string say)
         => new AdminClient(TimeProvider.System).RunAsync(
-            target, action, changes, new EchoRequest(say), EchoJson.Default.EchoRequest, EchoJson.Default.EchoAnswer, AdminClient.ActionTimeout, CancellationToken.None);
+            target, action, new EchoRequest(say), AdminClient.ActionTimeout, CancellationToken.None);
 
     private static HttpRequestMessage Request(RealDoor door, string path, AuthEntry caller, string body, string method = "POST", string region = RealDoor.Region)
     {
@@ -200,12 +206,12 @@ public sealed partial class AdminDoorSpecs
 
     private AdminAction[] Actions() =>
     [
-        AdminAction.Create("test/echo", false, EchoJson.Default.EchoRequest, EchoJson.Default.EchoAnswer, (request, _) =>
+        Echo.By((request, _) =>
         {
             _runs++;
             return Task.FromResult(new EchoAnswer(request.Say));
         }),
-        AdminAction.Create<EchoRequest, EchoAnswer>("test/change", true, EchoJson.Default.EchoRequest, EchoJson.Default.EchoAnswer, (_, _) =>
+        Change.By((_, _) =>
         {
             _runs++;
             throw new AdminException(AdminFault.Refused, "not now");

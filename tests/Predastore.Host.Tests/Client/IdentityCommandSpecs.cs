@@ -25,7 +25,7 @@ public sealed class IdentityCommandSpecs : IDisposable
     [InlineData("--role=reader", "RoleName=reader")]
     public async Task Session_end_should_say_whose_sessions_end(string flag, string expected)
     {
-        IdentityCall asked = await RunAsync("change", "{}", "session", "end", flag);
+        IdentityCall asked = await RunAsync(IdentityActions.Change, "{}", "session", "end", flag);
         Assert.Equal(["EndSessions", expected], [asked.Action, .. asked.Parameters.Select(pair => $"{pair.Key}={pair.Value}")]);
     }
 
@@ -36,7 +36,7 @@ public sealed class IdentityCommandSpecs : IDisposable
             {"Keys": [{"AccountId": "1", "AccessKeyId": "K", "Status": "Active", "CreateDate": "May", "LastUsed": "June",
               "Reason": "Why.", "Advice": "How."}], "Remarks": ["Some [are] missing."]}
             """;
-        await RunAsync("read", Answer, "key", "review");
+        await RunAsync(IdentityActions.Read, Answer, "key", "review");
         Assert.Equal(
             "K of the root in account 1\n  Active, made May, last used June\n  Why.\n  How.\n"
             + "Keys to review: 1.\n! Some [are] missing.\n",
@@ -67,12 +67,11 @@ public sealed class IdentityCommandSpecs : IDisposable
         Assert.Contains("is empty, so nothing was changed", error, StringComparison.Ordinal);
     }
 
-    private async Task<IdentityCall> RunAsync(string verb, string answer, params string[] words)
+    private async Task<IdentityCall> RunAsync(
+        AdminContract<IdentityCall, IdentityAnswer> action, string answer, params string[] words)
     {
         var asked = new List<IdentityCall>();
-        await using RealDoor door = await RealDoor.StartAsync(AdminAction.Create(
-            "identity/" + verb, changes: verb == "change", IdentityAdminJson.Default.IdentityCall,
-            IdentityAdminJson.Default.IdentityAnswer,
+        await using RealDoor door = await RealDoor.StartAsync(action.By(
             (call, _) =>
             {
                 asked.Add(call);

@@ -83,8 +83,7 @@ public sealed class ImportCommandSpecs : IDisposable
     private Task<int> RunAsync(RealDoor door, params string[] flags) => _runner.RunAsync(Command(door, flags));
 
     // A node that takes whatever it gets, and refuses all that comes after so many requests.
-    private Task<RealDoor> StartAsync(int answers = int.MaxValue) => RealDoor.StartAsync(AdminAction.Create(
-        "identity/import", changes: true, IdentityAdminJson.Default.ImportRequest, IdentityAdminJson.Default.ImportAnswer,
+    private Task<RealDoor> StartAsync(int answers = int.MaxValue) => RealDoor.StartAsync(IdentityActions.Import.By(
         (request, _) =>
         {
             if (_asked.Count == answers)

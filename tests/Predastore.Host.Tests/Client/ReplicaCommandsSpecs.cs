@@ -23,7 +23,7 @@ public sealed class ReplicaCommandsSpecs : IDisposable
     [Fact]
     public async Task List_should_be_a_table_for_people_and_json_for_programs()
     {
-        await using RealDoor door = await RealDoor.StartAsync([.. ReplicaActions.Of(new FakeReplicas())]);
+        await using RealDoor door = await RealDoor.StartAsync(new FakeReplicas().Actions());
 
         Assert.Equal(0, await RunAsync(door, "list"));
         string table = _runner.Out.ToString();
@@ -40,7 +40,7 @@ public sealed class ReplicaCommandsSpecs : IDisposable
     public async Task Change_should_send_its_target_and_say_what_was_done()
     {
         var replicas = new FakeReplicas();
-        await using RealDoor door = await RealDoor.StartAsync([.. ReplicaActions.Of(replicas)]);
+        await using RealDoor door = await RealDoor.StartAsync(replicas.Actions());
 
         Assert.Equal(0, await RunAsync(door, "add", "--node", "3"));
         Assert.Equal(0, await RunAsync(door, "promote", "--node", "3", "--replica", "00000000000000cc"));
@@ -55,7 +55,7 @@ public sealed class ReplicaCommandsSpecs : IDisposable
     public async Task Replacement_should_be_asked_for_until_it_is_done()
     {
         var replicas = new FakeReplicas { StepsToReplace = 3 };
-        await using RealDoor door = await RealDoor.StartAsync([.. ReplicaActions.Of(replicas)]);
+        await using RealDoor door = await RealDoor.StartAsync(replicas.Actions());
 
         Assert.Equal(0, await RunAsync(door, "replace", "--node", "3"));
         Assert.Equal(3, replicas.Asked.Count);
@@ -69,7 +69,7 @@ public sealed class ReplicaCommandsSpecs : IDisposable
     public async Task Refusal_should_be_one_line_with_its_own_exit_code()
     {
         var replicas = new FakeReplicas { Refusal = "the group would survive the loss of 0 voters" };
-        await using RealDoor door = await RealDoor.StartAsync([.. ReplicaActions.Of(replicas)]);
+        await using RealDoor door = await RealDoor.StartAsync(replicas.Actions());
 
         string error = await _runner.FailAsync(
             ExitCode.Refused, "admin", "replica", "remove", "--node", "2", "--endpoint", door.Address.ToString(), "--tls-ca", door.CaFile);
@@ -80,13 +80,22 @@ public sealed class ReplicaCommandsSpecs : IDisposable
     private Task<int> RunAsync(RealDoor door, params string[] verb)
         => _runner.RunAsync(["admin", "replica", .. verb, "--endpoint", door.Address.ToString(), "--tls-ca", door.CaFile]);
 
-    private sealed class FakeReplicas : IReplicaAdmin
+    private sealed class FakeReplicas
     {
         public List<string> Asked { get; } = [];
 
         public int StepsToReplace { get; set; } = 1;
 
         public string? Refusal { get; init; }
+
+        public AdminAction[] Actions() =>
+        [
+            ReplicaActions.List.By(ListAsync),
+            ReplicaActions.Add.By(AddAsync),
+            ReplicaActions.Promote.By(PromoteAsync),
+            ReplicaActions.Remove.By(RemoveAsync),
+            ReplicaActions.Replace.By(ReplaceAsync),
+        ];
 
         public Task<ReplicaChange> AddAsync(ReplicaTarget target, CancellationToken cancel) => Take("add", target, true);
 

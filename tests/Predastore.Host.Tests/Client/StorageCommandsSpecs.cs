@@ -22,7 +22,7 @@ public sealed class StorageCommandsSpecs : IDisposable
     [Fact]
     public async Task Verbs_should_reach_their_actions_with_the_ids_given_and_show_the_ring()
     {
-        await using RealDoor door = await RealDoor.StartAsync([.. StorageActions.Of(_storages)]);
+        await using RealDoor door = await RealDoor.StartAsync(_storages.Actions());
         Assert.Equal(0, await RunAsync(door, "list"));
         Assert.Equal(0, await RunAsync(door, "add", "--id", "6", "7"));
         Assert.Equal(0, await RunAsync(door, "drain", "--id", "5"));
@@ -37,7 +37,7 @@ public sealed class StorageCommandsSpecs : IDisposable
     [Fact]
     public async Task Refusal_should_be_one_line_and_an_exit_code()
     {
-        await using RealDoor door = await RealDoor.StartAsync([.. StorageActions.Of(_storages)]);
+        await using RealDoor door = await RealDoor.StartAsync(_storages.Actions());
         Assert.NotEqual(0, await RunAsync(door, "remove", "--id", "9"));
         Assert.Contains("data rows still name storage id 9", _runner.Error.ToString());
         Assert.NotEqual(0, await RunAsync(door, "add"));
@@ -46,7 +46,7 @@ public sealed class StorageCommandsSpecs : IDisposable
     private Task<int> RunAsync(RealDoor door, params string[] verb)
         => _runner.RunAsync(["admin", "storage", .. verb, "--endpoint", door.Address.ToString(), "--tls-ca", door.CaFile]);
 
-    private sealed class FakeStorages : IStorageAdmin
+    private sealed class FakeStorages
     {
         private static readonly StorageList List = new()
         {
@@ -60,6 +60,16 @@ public sealed class StorageCommandsSpecs : IDisposable
         };
 
         public List<string> Calls { get; } = [];
+
+        public AdminAction[] Actions() =>
+        [
+            StorageActions.List.By(ListAsync),
+            StorageActions.Add.By(AddAsync),
+            StorageActions.Drain.By(DrainAsync),
+            StorageActions.Remove.By(RemoveAsync),
+            StorageActions.Replace.By(ReplaceAsync),
+            StorageActions.Scrub.By(ScrubAsync),
+        ];
 
         public Task<StorageList> ListAsync(CancellationToken cancel) => Note("list");
 

@@ -3,17 +3,13 @@ using Predastore.Actors.Metadata;
 using Predastore.Host.Client;
 using Predastore.Host.Config;
 using Predastore.Http.Admin;
-using EchoAnswer = Predastore.Host.Tests.Client.AdminDoorSpecs.EchoAnswer;
-using EchoJson = Predastore.Host.Tests.Client.AdminDoorSpecs.EchoJson;
-using EchoRequest = Predastore.Host.Tests.Client.AdminDoorSpecs.EchoRequest;
+using static Predastore.Host.Tests.Client.AdminDoorSpecs;
 
 namespace Predastore.Host.Tests.Client;
 
 /// <summary>The command line sends a change to a second node only if the first one has certainly done nothing.</summary>
 public sealed class UnknownOutcomeSpecs
 {
-    private const string Action = "test/action";
-
     private int _runs;
 
     [Theory]
@@ -26,8 +22,7 @@ public sealed class UnknownOutcomeSpecs
     public async Task Action_should_be_sent_again_only_if_no_part_of_it_can_have_happened(
         bool changes, ResultCode? firstStep, StoreFailure failure, int sends)
     {
-        await using RealDoor door = await RealDoor.StartAsync(
-            AdminAction.Create(Action, changes, EchoJson.Default.EchoRequest, EchoJson.Default.EchoAnswer, RunAsync));
+        await using RealDoor door = await RealDoor.StartAsync((changes ? Change : Echo).By(RunAsync));
 
         StartupException error = await FailureAsync(door.Target(RealDoor.Admin, door.Address), changes);
 
@@ -71,6 +66,5 @@ public sealed class UnknownOutcomeSpecs
 
     private static Task<StartupException> FailureAsync(StatusTarget target, bool changes) => Assert.ThrowsAsync<StartupException>(
         () => new AdminClient(TimeProvider.System).RunAsync(
-            target, Action, changes, new EchoRequest("x"), EchoJson.Default.EchoRequest, EchoJson.Default.EchoAnswer,
-            AdminClient.ActionTimeout, CancellationToken.None));
+            target, changes ? Change : Echo, new EchoRequest("x"), AdminClient.ActionTimeout, CancellationToken.None));
 }

@@ -31,7 +31,7 @@ public sealed class UpgradeCommandSpecs : IDisposable
     [Fact]
     public async Task Status_should_name_every_node_and_who_is_in_the_way()
     {
-        await using RealDoor door = await RealDoor.StartAsync([.. UpgradeActions.Of(new FakeUpgrades(new UpgradeCheck(1, 2, [Fresh, Old, Silent])))]);
+        await using RealDoor door = await RealDoor.StartAsync(new FakeUpgrades(new UpgradeCheck(1, 2, [Fresh, Old, Silent])).Actions());
 
         Assert.Equal(0, await RunAsync(door, "status", "--json"));
         using JsonDocument json = JsonDocument.Parse(_runner.Out.ToString());
@@ -48,7 +48,7 @@ public sealed class UpgradeCommandSpecs : IDisposable
     [Fact]
     public async Task Status_should_be_a_table_for_people()
     {
-        await using RealDoor door = await RealDoor.StartAsync([.. UpgradeActions.Of(new FakeUpgrades(new UpgradeCheck(1, 2, [Fresh])))]);
+        await using RealDoor door = await RealDoor.StartAsync(new FakeUpgrades(new UpgradeCheck(1, 2, [Fresh])).Actions());
 
         Assert.Equal(0, await RunAsync(door, "status"));
         foreach (string expected in new[] { "0.2.0", "1-2", "s3d admin upgrade finish" })
@@ -59,7 +59,7 @@ public sealed class UpgradeCommandSpecs : IDisposable
     public async Task Finish_should_say_that_there_is_no_way_back_and_a_refusal_who_is_in_the_way()
     {
         var upgrades = new FakeUpgrades(new UpgradeCheck(1, 2, [Fresh]));
-        await using RealDoor door = await RealDoor.StartAsync([.. UpgradeActions.Of(upgrades)]);
+        await using RealDoor door = await RealDoor.StartAsync(upgrades.Actions());
         Assert.Equal(0, await RunAsync(door, "finish"));
         Assert.Contains("finished", _runner.Out.ToString(), StringComparison.Ordinal);
 
@@ -86,8 +86,7 @@ public sealed class UpgradeCommandSpecs : IDisposable
         var whom = new StatusTarget([door.Address, door.Address], temp.Write("ca.pem", door.CaPem), RealDoor.Region, RealDoor.Admin);
 
         UpgradeStatus status = await new AdminClient(TimeProvider.System).RunAsync(
-            whom, "upgrade/finish", changes: true, new UpgradeRequest(), UpgradeJson.Default.UpgradeRequest, UpgradeJson.Default.UpgradeStatus,
-            TimeSpan.FromSeconds(20), CancellationToken.None);
+            whom, UpgradeActions.Finish, new NoArguments(), TimeSpan.FromSeconds(20), CancellationToken.None);
 
         Assert.Equal((2, 2u), (asked, status.Level));
     }
@@ -95,9 +94,15 @@ public sealed class UpgradeCommandSpecs : IDisposable
     private Task<int> RunAsync(RealDoor door, params string[] verb)
         => _runner.RunAsync(["admin", "upgrade", .. verb, "--endpoint", door.Address.ToString(), "--tls-ca", door.CaFile]);
 
-    private sealed class FakeUpgrades(UpgradeCheck check) : IUpgradeAdmin
+    private sealed class FakeUpgrades(UpgradeCheck check)
     {
         public string? Refusal { get; set; }
+
+        public AdminAction[] Actions() =>
+        [
+            UpgradeActions.Status.By(StatusAsync),
+            UpgradeActions.Finish.By(FinishAsync),
+        ];
 
         public Task<UpgradeStatus> StatusAsync(CancellationToken cancel) => Task.FromResult(UpgradeAdmin.Show(check));
 

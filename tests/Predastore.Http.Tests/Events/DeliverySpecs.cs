@@ -3,6 +3,7 @@ using Google.Protobuf;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Events;
+using Predastore.Http.Tests.Admin;
 using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Events;
@@ -37,23 +38,23 @@ public sealed class DeliverySpecs : EventDoor
         foreach (S3Call call in (S3Call[])[Configure(Rule()), Call("PUT", "bad"), Call("PUT", "good")])
             await OkAsync(call);
         await DispatchAsync(outbox => outbox.Failed > 1);
-        TargetStatus status = Assert.Single((await Admin.ListAsync(default)).Targets);
+        TargetStatus status = Assert.Single((await Admin.AskAsync(EventActions.List, new())).Targets);
         Assert.Equal((2UL, "not this one"), (status.Waiting, status.LastError));
-        await RefusedAsync(Admin.TestAsync(OfHook, Caller, default), "not this one");
-        await RefusedAsync(Admin.SetAsync(new TargetChange(Hook), Caller, default), "Nothing was changed");
-        await RefusedAsync(Admin.RemoveAsync(OfHook, Caller, default), "photos uses");
+        await RefusedAsync(Admin.AskAsync(EventActions.Test, OfHook), "not this one");
+        await RefusedAsync(Admin.AskAsync(EventActions.Set, new TargetChange(Hook)), "Nothing was changed");
+        await RefusedAsync(Admin.AskAsync(EventActions.Remove, OfHook), "photos uses");
         await RefusedAsync(SetAsync(Hook with { Accounts = [WireDoor.Other.Account.Id] }), "photos of account");
-        await RefusedAsync(Admin.SkipAsync(OfHook with { Through = 99 }, Caller, default), "no event 99");
+        await RefusedAsync(Admin.AskAsync(EventActions.Skip, OfHook with { Through = 99 }), "no event 99");
 
-        WaitingEvent bad = (await Admin.WaitingAsync(OfHook, default)).Events[0];
-        await Admin.SkipAsync(OfHook with { Through = bad.Number }, Caller, default);
+        WaitingEvent bad = (await Admin.AskAsync(EventActions.Waiting, OfHook)).Events[0];
+        await Admin.AskAsync(EventActions.Skip, OfHook with { Through = bad.Number });
         await DispatchAsync();
         Assert.Equal(["good"], Keys);
         Before = (_, _) => Task.CompletedTask;
-        await Admin.ResendAsync(OfHook with { Since = bad.Time }, Caller, default);
+        await Admin.AskAsync(EventActions.Resend, OfHook with { Since = bad.Time });
         await DispatchAsync();
         Assert.Equal(["good", "bad", "good"], Keys);
-        Assert.Null((await Admin.ListAsync(default)).Targets[0].LastError);
+        Assert.Null((await Admin.AskAsync(EventActions.List, new())).Targets[0].LastError);
     }
 
     [Fact]
@@ -62,7 +63,7 @@ public sealed class DeliverySpecs : EventDoor
         await SetAsync(Hook with { Address = Hook.Address + "?key=hidden", Secret = "hidden", SigningKey = "hidden" });
         QueryResult rows = await Door.Store.QueryAsync(new Query { ListOutboxes = new ListOutboxes() }, default);
         Assert.Equal(-1, rows.ToByteArray().AsSpan().IndexOf("hidden"u8));
-        Assert.DoesNotContain("hidden", JsonSerializer.Serialize(await Admin.ListAsync(default), EventJson.Default.TargetList), StringComparison.Ordinal);
+        Assert.DoesNotContain("hidden", JsonSerializer.Serialize(await Admin.AskAsync(EventActions.List, new()), EventJson.Default.TargetList), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -8,6 +8,7 @@ using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Events;
+using Predastore.Http.Tests.Admin;
 using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Events;
@@ -15,12 +16,11 @@ namespace Predastore.Http.Tests.Events;
 /// <summary>A door with the bucket <c>photos</c> and the target <c>hook</c>, whose messages end in a list.</summary>
 public abstract class EventDoor : IAsyncLifetime
 {
-    protected static readonly AdminCaller Caller = new("test", "", "");
     protected static readonly EventTarget Hook = new("hook", "webhook", "http://127.0.0.1/events");
 
     protected WireDoor Door { get; private set; } = null!;
 
-    protected EventAdmin Admin => new(Door.Gate, Open);
+    protected IEnumerable<AdminAction> Admin => new EventAdmin(Door.Gate, Open).Actions();
 
     /// <summary>Runs before a target takes a message. It may throw, or never end.</summary>
     protected Func<TargetRow, EventMessage, Task> Before { get; set; } = (_, _) => Task.CompletedTask;
@@ -52,7 +52,7 @@ public abstract class EventDoor : IAsyncLifetime
         return answer;
     }
 
-    protected Task SetAsync(EventTarget target) => Admin.SetAsync(new TargetChange(target, SkipTest: true), Caller, default);
+    protected Task SetAsync(EventTarget target) => Admin.AskAsync(EventActions.Set, new TargetChange(target, SkipTest: true));
 
     protected S3Call Call(string method, string key, string body = "", params string[] query) => Door.Call(method, "/photos/" + key, Encoding.UTF8.GetBytes(body)) with { Query = query };
 

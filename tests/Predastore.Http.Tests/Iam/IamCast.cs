@@ -1,8 +1,7 @@
-using System.Text.Json;
 using System.Text.Json.Nodes;
-using Predastore.Http.Admin;
 using Predastore.Http.Admin.Users;
 using Predastore.Http.Auth;
+using Predastore.Http.Tests.Admin;
 using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Iam;
@@ -83,12 +82,9 @@ internal static class IamCast
     /// <summary>What an administrator of the cluster does in any account.</summary>
     public static async Task<JsonObject> AdminInAsync(this IamDoor door, string account, string action, params string[] pairs)
     {
-        var admin = new AdminActions(new IdentityAdmin(door.Door.Gate, MainAccount).Actions());
+        var admin = new IdentityAdmin(door.Door.Gate, MainAccount);
         var call = new IdentityCall { Account = account, Action = action, Parameters = Form(pairs).ToDictionary() };
-        byte[] question = JsonSerializer.SerializeToUtf8Bytes(call, IdentityAdminJson.Default.IdentityCall);
-        byte[] answer = await admin.Find("identity/change")!.RunAsync(
-            question, new AdminCaller("test", "", ""), CancellationToken.None);
-        return JsonSerializer.Deserialize(answer, IdentityAdminJson.Default.IdentityAnswer)!.Result;
+        return (await admin.Actions().AskAsync(IdentityActions.Change, call)).Result;
     }
 
     /// <summary>Runs a step while the cluster is at the feature level of version 0.2.0.</summary>

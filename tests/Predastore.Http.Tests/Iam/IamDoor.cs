@@ -1,10 +1,9 @@
 using System.Text;
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Xml.Linq;
-using Predastore.Http.Admin;
 using Predastore.Http.Admin.Users;
 using Predastore.Http.Auth;
+using Predastore.Http.Tests.Admin;
 using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Iam;
@@ -66,11 +65,9 @@ public sealed class IamDoor : IAsyncLifetime
     /// <summary>What only an administrator of the cluster may do.</summary>
     public async Task<JsonObject> AdminAsync(string action, params (string Name, string Value)[] parameters)
     {
-        var admin = new AdminActions(new IdentityAdmin(Door.Gate, WireDoor.Main.Account.Id).Actions());
+        var admin = new IdentityAdmin(Door.Gate, WireDoor.Main.Account.Id);
         var call = new IdentityCall { Action = action, Parameters = parameters.ToDictionary(pair => pair.Name, pair => pair.Value) };
-        byte[] answer = await admin.Find("identity/change")!.RunAsync(
-            JsonSerializer.SerializeToUtf8Bytes(call, IdentityAdminJson.Default.IdentityCall), new AdminCaller("test", "", ""), CancellationToken.None);
-        return JsonSerializer.Deserialize(answer, IdentityAdminJson.Default.IdentityAnswer)!.Result;
+        return (await admin.Actions().AskAsync(IdentityActions.Change, call)).Result;
     }
 
     /// <summary>Makes a user with a key.</summary>

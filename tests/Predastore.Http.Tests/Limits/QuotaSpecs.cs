@@ -5,6 +5,7 @@ using Predastore.Http.Admin.Imports;
 using Predastore.Http.Admin.Quotas;
 using Predastore.Http.Admin.Users;
 using Predastore.Http.Minio;
+using Predastore.Http.Tests.Admin;
 using Predastore.Http.Tests.Minio;
 using Predastore.Http.Tests.Wire;
 
@@ -17,7 +18,7 @@ public sealed class QuotaSpecs : IAsyncLifetime
 
     private WireDoor _door = null!;
 
-    private QuotaAdmin Admin => new(_door.Gate);
+    private IEnumerable<AdminAction> Admin => new QuotaAdmin(_door.Gate).Actions();
 
     public async Task InitializeAsync()
     {
@@ -51,7 +52,7 @@ public sealed class QuotaSpecs : IAsyncLifetime
         Assert.Equal([Full, Full], [await PutAsync("/one/big", 21, upload, "partNumber=2"), await PutAsync("/two/a", 21)]);
         Assert.Equal(204, (await _door.Call("DELETE", "/one").SendAsync()).Status);
         Assert.Equal("200", await PutAsync("/two/a", 100));
-        Assert.Equal(new UsedAmount(100, 1, 0, 0, 0), Assert.Single((await Admin.ListAsync(new UsageRequest(), default)).Accounts).Used);
+        Assert.Equal(new UsedAmount(100, 1, 0, 0, 0), Assert.Single((await Admin.AskAsync(QuotaActions.Usage, new UsageRequest())).Accounts).Used);
     }
 
     [Fact]
@@ -102,10 +103,10 @@ public sealed class QuotaSpecs : IAsyncLifetime
         using var export = new MinioExport();
         var import = MinioImport.Read(export.WriteIam(), export.Write("buckets.zip", ("moved/quota.json", Encoding.UTF8.GetBytes(file))), "minioadmin", DateTimeOffset.UtcNow);
         await new BucketImport(_door.Gate, WireDoor.Main.Account.Id, dryRun: false, replace: false).RunAsync(import.Items.OfType<ImportedBucket>().Single(), default);
-        Assert.Equal((bytes, losses), ((await Admin.ListAsync(new UsageRequest("moved"), default)).Buckets[0].Quota?.Bytes, import.Losses.Count));
+        Assert.Equal((bytes, losses), ((await Admin.AskAsync(QuotaActions.Usage, new UsageRequest("moved"))).Buckets[0].Quota?.Bytes, import.Losses.Count));
     }
 
-    private Task<UsageList> SetAsync(QuotaChange change) => Admin.SetAsync(change, new AdminCaller("test", "", ""), default);
+    private Task<UsageList> SetAsync(QuotaChange change) => Admin.AskAsync(QuotaActions.Set, change);
 
     private async Task<string> BeginAsync(string path) => "uploadId=" + (await (_door.Call("POST", path) with { Query = ["uploads"] }).SendAsync()).Element("UploadId");
 

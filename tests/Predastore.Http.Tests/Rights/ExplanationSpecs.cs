@@ -1,8 +1,7 @@
-using System.Text.Json;
-using System.Text.Json.Serialization.Metadata;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Users;
 using Predastore.Http.Auth;
+using Predastore.Http.Tests.Admin;
 using Predastore.Http.Tests.Iam;
 using Predastore.Http.Tests.Wire;
 
@@ -42,12 +41,9 @@ public sealed class ExplanationSpecs(IamDoor door) : IClassFixture<IamDoor>
             {"Statement": {"Effect": "Deny", "Principal": "*", "Action": "s3:*", "Resource": "*",
              "Condition": {"StringNotEquals": {"aws:PrincipalOrgID": "o-1"}}}}
             """);
-        var admin = new AdminActions(
-            new IdentityAdmin(door.Door.Gate, WireDoor.Main.Account.Id).Actions());
-        JsonTypeInfo<BucketPolicyChange> form = IdentityAdminJson.Default.BucketPolicyChange;
-        byte[] answer = await admin.Find("bucket/policy")!.RunAsync(
-            JsonSerializer.SerializeToUtf8Bytes(change, form), new AdminCaller("test", "", ""), CancellationToken.None);
-        Assert.EndsWith("So the condition always holds.", Assert.Single(JsonSerializer.Deserialize(answer, form)!.Warnings));
+        var admin = new IdentityAdmin(door.Door.Gate, WireDoor.Main.Account.Id);
+        BucketPolicyChange answer = await admin.Actions().AskAsync(IdentityActions.BucketPolicy, change);
+        Assert.EndsWith("So the condition always holds.", Assert.Single(answer.Warnings));
     }
 
     [Fact]
@@ -154,6 +150,5 @@ public sealed class ExplanationSpecs(IamDoor door) : IClassFixture<IamDoor>
     }
 
     private Task<AccessAnswer> ExplainAsync(AccessQuestion question)
-        => new AccessExplainer(door.Door.Gate, WireDoor.Main.Account.Id)
-            .ExplainAsync(question, CancellationToken.None);
+        => new IdentityAdmin(door.Door.Gate, WireDoor.Main.Account.Id).Actions().AskAsync(IdentityActions.Explain, question);
 }

@@ -31,14 +31,9 @@ internal static class AccessCommands
         Option<string> action = IdentityVerb.Needed("--action", "What he would do, such as s3:GetObject.", "ACTION");
         Option<string> resource = IdentityVerb.Needed("--resource", "What he would do it to, such as arn:aws:s3:::BUCKET/KEY.", "ARN");
         Option<string[]> with = IdentityVerb.Several("--with", "A condition key of the request, such as aws:SourceIp=192.0.2.1.", "KEY=VALUE");
-        return new()
+        return new(IdentityActions.Explain)
         {
-            Verb = "explain",
-            Description = "Say whether somebody may do something, and which statement decided. The exit code is 0 if he may, else 1.",
-            Action = "access/explain",
-            Changes = false,
-            RequestForm = IdentityAdminJson.Default.AccessQuestion,
-            AnswerForm = IdentityAdminJson.Default.AccessAnswer,
+            Description = $"{IdentityActions.Explain.Description} The exit code is 0 if he may, else 1.",
             Options = [account, user, key, token, anonymous, action, resource, with],
             Read = result => new AccessQuestion
             {
@@ -61,14 +56,10 @@ internal static class AccessCommands
     {
         Option<string> bucket = IdentityVerb.Needed("--bucket", "The bucket.", "BUCKET");
         Option<FileInfo> file = new("--file") { Description = "The policy as JSON.", HelpName = "FILE", Required = true };
-        return new()
+        return new(IdentityActions.BucketPolicy)
         {
             Verb = verb,
             Description = description,
-            Action = "bucket/policy",
-            Changes = true,
-            RequestForm = IdentityAdminJson.Default.BucketPolicyChange,
-            AnswerForm = IdentityAdminJson.Default.BucketPolicyChange,
             Options = needsFile ? [bucket, file] : [bucket],
             Read = result => new BucketPolicyChange(
                 result.GetValue(bucket)!, needsFile ? IdentityVerb.ReadFile(result.GetValue(file)!) : remove ? "" : null),

@@ -23,14 +23,8 @@ internal static class AuditCommand
             Description = "Show only entries with a lower number: the next page.",
             HelpName = "NUMBER",
         };
-        return new AdminVerb<AuditQuestion, AuditAnswer>
+        return new AdminVerb<AuditQuestion, AuditAnswer>(IdentityActions.Audit)
         {
-            Verb = "audit",
-            Description = "Show who changed rights and settings, newest first.",
-            Action = "identity/audit",
-            Changes = false,
-            RequestForm = IdentityAdminJson.Default.AuditQuestion,
-            AnswerForm = IdentityAdminJson.Default.AuditAnswer,
             Options = [limit, before],
             Read = result => new AuditQuestion(result.GetValue(limit), result.GetValue(before)),
             Show = Show,

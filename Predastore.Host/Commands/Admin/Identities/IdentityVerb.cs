@@ -28,15 +28,10 @@ internal static class IdentityVerb
         params (string Name, string Value)[] fixedParameters)
     {
         Option<string?> account = Account();
-        bool reads = action.StartsWith("Get", StringComparison.Ordinal) || action.StartsWith("List", StringComparison.Ordinal);
-        return new()
+        return new(IdentityActions.IsReading(action) ? IdentityActions.Read : IdentityActions.Change)
         {
             Verb = verb,
             Description = description,
-            Action = reads ? "identity/read" : "identity/change",
-            Changes = !reads,
-            RequestForm = IdentityAdminJson.Default.IdentityCall,
-            AnswerForm = IdentityAdminJson.Default.IdentityAnswer,
             Options = [.. parameters.Select(parameter => parameter.Flag), account],
             Read = result =>
             {

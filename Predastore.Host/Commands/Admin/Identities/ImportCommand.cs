@@ -45,7 +45,7 @@ internal static class ImportCommand
             (List<ImportResult> results, StartupException? stopped) = await SendAsync(context, whom, request, items, cancel);
             var all = new ImportAnswer([.. results, .. import.Losses]);
             if (result.GetValue(json))
-                context.Out.WriteLine(JsonSerializer.Serialize(all, IdentityAdminJson.Default.ImportAnswer));
+                context.Out.WriteLine(JsonSerializer.Serialize(all, IdentityActions.Import.Answer));
             else
                 ImportReport.Write(context.Out, all.Results, [.. items.OfType<ImportedBucket>()], request.DryRun);
             return stopped is null ? ExitCode.Ok : throw stopped;
@@ -77,10 +77,8 @@ internal static class ImportCommand
         {
             foreach (ImportedItem[] batch in Batches(items))
             {
-                // What is there already stays as it is. So another node can take the same items again if the first one is lost.
                 ImportAnswer answer = await client.RunAsync(
-                    whom, "identity/import", changes: false, request with { Items = batch }, IdentityAdminJson.Default.ImportRequest, IdentityAdminJson.Default.ImportAnswer,
-                    AdminClient.ActionTimeout, cancel);
+                    whom, IdentityActions.Import, request with { Items = batch }, AdminClient.ActionTimeout, cancel);
                 results.AddRange(answer.Results);
                 done += batch.Length;
             }

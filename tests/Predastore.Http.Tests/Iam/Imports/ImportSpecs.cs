@@ -1,12 +1,11 @@
 using System.Text;
-using System.Text.Json;
 using Predastore.Actors.Metadata;
-using Predastore.Http.Admin;
 using Predastore.Http.Admin.Users;
 using Predastore.Http.Auth;
 using Predastore.Http.Identity;
 using Predastore.Http.Minio;
 using Predastore.Http.Protocol;
+using Predastore.Http.Tests.Admin;
 using Predastore.Http.Tests.Minio;
 using Predastore.Http.Tests.Wire;
 using Predastore.Shards.Crypto;
@@ -180,10 +179,8 @@ public sealed class ImportSpecs(IamDoor door) : IClassFixture<IamDoor>, IDisposa
 
     private async Task<IReadOnlyList<ImportResult>> ImportAsync(ImportRequest request)
     {
-        AdminAction action = new IdentityAdmin(door.Door.Gate, WireDoor.Main.Account.Id).Actions().Single(action => action.Name == "identity/import");
-        byte[] answer = await action.RunAsync(
-            JsonSerializer.SerializeToUtf8Bytes(request, IdentityAdminJson.Default.ImportRequest), new AdminCaller("AKIAADMIN", "", ""), CancellationToken.None);
-        return JsonSerializer.Deserialize(answer, IdentityAdminJson.Default.ImportAnswer)!.Results;
+        var admin = new IdentityAdmin(door.Door.Gate, WireDoor.Main.Account.Id);
+        return (await admin.Actions().AskAsync(IdentityActions.Import, request)).Results;
     }
 
     private Task<string> S3Async(string key, string method, string path) => door.S3Async(new AccessKey(key, $"secret of {key}", WireDoor.Main.Account), method, path);

@@ -163,8 +163,8 @@ internal sealed class Drawing
         };
         try
         {
-            byte[] answer = await _explain.RunAsync(
-                JsonSerializer.SerializeToUtf8Bytes(question), new AdminCaller("test", "", ""), CancellationToken.None);
+            byte[]? answer = await _explain.RunAsync(
+                JsonSerializer.SerializeToUtf8Bytes(question), new AdminCaller("test", "", ""), () => Stream.Null, default);
             JsonNode said = JsonNode.Parse(answer)!;
             return ((bool)said["allowed"]!, (string)said["reason"]!);
         }

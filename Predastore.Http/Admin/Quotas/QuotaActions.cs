@@ -2,6 +2,18 @@ using System.Text.Json.Serialization;
 
 namespace Predastore.Http.Admin.Quotas;
 
+/// <summary>What buckets and accounts hold, and what they may hold.</summary>
+public static class QuotaActions
+{
+    public static readonly AdminContract<UsageRequest, UsageList> Usage = new(
+        "usage/list", AdminEffect.Reads, UsageJson.Default.UsageRequest, UsageJson.Default.UsageList,
+        "Show the objects, bytes and quotas of buckets and accounts.");
+
+    public static readonly AdminContract<QuotaChange, UsageList> Set = new(
+        "quota/set", AdminEffect.Changes, UsageJson.Default.QuotaChange, UsageJson.Default.UsageList,
+        "Set the quota of a bucket or of an account. It replaces the one before.");
+}
+
 /// <summary>Asks for the usage of one bucket, of the buckets of one account, or of all.</summary>
 /// <param name="After"><see cref="UsageList.Next"/> of the page before.</param>
 public sealed record UsageRequest(string? Bucket = null, string? Account = null, string? After = null);

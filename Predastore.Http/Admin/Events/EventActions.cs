@@ -2,6 +2,38 @@ using System.Text.Json.Serialization;
 
 namespace Predastore.Http.Admin.Events;
 
+/// <summary>The targets that buckets send events to.</summary>
+public static class EventActions
+{
+    public static readonly AdminContract<NoArguments, TargetList> List = new(
+        "events/list", AdminEffect.Reads, NoArguments.Form, EventJson.Default.TargetList,
+        "Show the targets, how many events wait, and why.");
+
+    public static readonly AdminContract<TargetChange, EventAnswer> Set = new(
+        "events/set", AdminEffect.Changes, EventJson.Default.TargetChange, EventJson.Default.EventAnswer,
+        "Add a target, or replace all settings of one. Waiting events stay.");
+
+    public static readonly AdminContract<EventRequest, EventAnswer> Remove = new(
+        "events/remove", AdminEffect.Changes, EventJson.Default.EventRequest, EventJson.Default.EventAnswer,
+        "Remove a target.");
+
+    public static readonly AdminContract<EventRequest, EventAnswer> Test = new(
+        "events/test", AdminEffect.Changes, EventJson.Default.EventRequest, EventJson.Default.EventAnswer,
+        "Send a test event, and say whether the target took it.");
+
+    public static readonly AdminContract<EventRequest, WaitingEvents> Waiting = new(
+        "events/waiting", AdminEffect.Reads, EventJson.Default.EventRequest, EventJson.Default.WaitingEvents,
+        "Show the oldest events that wait for a target.");
+
+    public static readonly AdminContract<EventRequest, EventAnswer> Resend = new(
+        "events/resend", AdminEffect.Changes, EventJson.Default.EventRequest, EventJson.Default.EventAnswer,
+        "Send the waiting events now, without the pause after a failure.");
+
+    public static readonly AdminContract<EventRequest, EventAnswer> Skip = new(
+        "events/skip", AdminEffect.Changes, EventJson.Default.EventRequest, EventJson.Default.EventAnswer,
+        "Drop the oldest waiting events, if the target will never take them.");
+}
+
 /// <summary>A target of events, as an operator describes it. Answers leave its secrets out. A number that is 0 has its default.</summary>
 /// <param name="Kind"><c>webhook</c>, <c>nats</c>, <c>kafka</c> or <c>amqp</c>.</param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]

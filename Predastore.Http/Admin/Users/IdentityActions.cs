@@ -3,6 +3,40 @@ using System.Text.Json.Serialization;
 
 namespace Predastore.Http.Admin.Users;
 
+/// <summary>Identities and rights, in any account.</summary>
+public static class IdentityActions
+{
+    public static readonly AdminContract<IdentityCall, IdentityAnswer> Read = new(
+        "identity/read", AdminEffect.Reads, IdentityAdminJson.Default.IdentityCall, IdentityAdminJson.Default.IdentityAnswer,
+        "Call an action of the IAM API, or one of administrators, whose name begins with Get, List or Find.");
+
+    public static readonly AdminContract<IdentityCall, IdentityAnswer> Change = new(
+        "identity/change", AdminEffect.Changes, IdentityAdminJson.Default.IdentityCall, IdentityAdminJson.Default.IdentityAnswer,
+        "Call any action of the IAM API, or one of administrators, as the root of an account.");
+
+    public static readonly AdminContract<ImportRequest, ImportAnswer> Import = new(
+        "identity/import", AdminEffect.Converges, IdentityAdminJson.Default.ImportRequest, IdentityAdminJson.Default.ImportAnswer,
+        "Take over policies, groups, users, keys and buckets, and say what became of each.");
+
+    public static readonly AdminContract<AuditQuestion, AuditAnswer> Audit = new(
+        "identity/audit", AdminEffect.Reads, IdentityAdminJson.Default.AuditQuestion, IdentityAdminJson.Default.AuditAnswer,
+        "Show who changed rights and settings, newest first.");
+
+    public static readonly AdminContract<AccessQuestion, AccessAnswer> Explain = new(
+        "access/explain", AdminEffect.Reads, IdentityAdminJson.Default.AccessQuestion, IdentityAdminJson.Default.AccessAnswer,
+        "Say whether somebody may do something, and which statement decided.");
+
+    public static readonly AdminContract<BucketPolicyChange, BucketPolicyChange> BucketPolicy = new(
+        "bucket/policy", AdminEffect.Changes,
+        IdentityAdminJson.Default.BucketPolicyChange, IdentityAdminJson.Default.BucketPolicyChange,
+        "Show, set or remove the policy of any bucket, also one that shuts out its owner.");
+
+    /// <summary>True if <see cref="Read"/> takes this action of the IAM API.</summary>
+    public static bool IsReading(string action)
+        => action.StartsWith("Get", StringComparison.Ordinal) || action.StartsWith("List", StringComparison.Ordinal)
+            || action.StartsWith("Find", StringComparison.Ordinal);
+}
+
 /// <summary>A call of the IAM API for any account.</summary>
 public sealed record IdentityCall
 {

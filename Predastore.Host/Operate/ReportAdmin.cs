@@ -1,0 +1,31 @@
+using Google.Protobuf;
+using Predastore.Actors.Nodes;
+using Predastore.Actors.Tracing;
+using Predastore.Host.Files;
+using Predastore.Http.Admin;
+using Predastore.Http.Admin.Census;
+using Predastore.Http.Admin.Traces;
+using Predastore.Http.Admin.Traffic;
+using Predastore.Http.Console;
+
+namespace Predastore.Host.Operate;
+
+/// <summary>Asks all nodes what they hold and what they serve.</summary>
+internal sealed class ReportAdmin(CurrentFile current, ClusterNode node, LiveTraffic traffic)
+{
+    public IEnumerable<AdminAction> Actions() =>
+    [
+        CensusActions.Count.By(node.Maintenance.CensusAsync),
+        TraceActions.Watch.By(WatchAsync),
+        TrafficActions.Show.By(cancel => Task.WhenAll(current.Now.Nodes.Select(number => TrafficAsync(number, cancel)))),
+    ];
+
+    private async Task WatchAsync(TraceFilter filter, Stream output, CancellationToken cancel)
+    {
+        var question = new WatchQuestion { Id = filter.Id.ToString(), SlowerMs = filter.SlowerMs, Errors = filter.Errors };
+        await output.WriteAsync((await node.Traces.WatchAsync(question, cancel)).ToByteArray(), cancel);
+    }
+
+    private async Task<NodeTraffic> TrafficAsync(uint number, CancellationToken cancel)
+        => new(number, number == node.Node ? traffic.Report() : await node.Reports.TrafficOfAsync(number, cancel));
+}

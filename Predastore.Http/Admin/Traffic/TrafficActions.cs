@@ -1,0 +1,20 @@
+using System.Text.Json.Serialization;
+using Predastore.Actors.Nodes;
+
+namespace Predastore.Http.Admin.Traffic;
+
+/// <summary>What the console shows live.</summary>
+public static class TrafficActions
+{
+    public static readonly AdminContract<NoArguments, NodeTraffic[]> Show = new(
+        "traffic", AdminEffect.Reads, NoArguments.Form, TrafficJson.Default.NodeTrafficArray,
+        "Show what the gates of all nodes serve now.");
+}
+
+/// <summary>What one gate serves; without a report if the node does not answer.</summary>
+public sealed record NodeTraffic(uint Node, TrafficReport? Report);
+
+/// <summary>The JSON form of <see cref="NodeTraffic"/>, made without reflection.</summary>
+[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]
+[JsonSerializable(typeof(NodeTraffic[]))]
+public sealed partial class TrafficJson : JsonSerializerContext;
