@@ -23,7 +23,7 @@ internal static class EventTargetCommand
         Option<string> ca = Flag("--target-ca", "FILE", "The CA of the target's certificate, in PEM. The default is the authorities of the system.");
         Option<string[]> accounts = new("--account") { Description = "Only buckets of this account may use the target. Repeat it for more. The default is all accounts.", HelpName = "ID" };
         Option<int> batch = new("--batch") { Description = "The most events in one request of a webhook. The default is 1.", HelpName = "N" };
-        Option<long> bytes = ByteSizes.Flag("--max-bytes", "If more than this waits, the oldest events are dropped. The default is 4GiB.");
+        Option<long> bytes = SizeOption.Create("--max-bytes", "If more than this waits, the oldest events are dropped. The default is 4GiB.");
         Option<int> days = new("--max-days") { Description = "An event that waits longer is dropped. The default is 30.", HelpName = "N" };
         Option<bool> skipTest = new("--skip-test") { Description = "Store the target without sending it a test event." };
         return new AdminVerb<TargetChange, EventAnswer>(EventActions.Set)
@@ -50,11 +50,11 @@ internal static class EventTargetCommand
             return null;
         try
         {
-            return TextFile.Read(path).TrimEnd('\n') is { Length: > 0 } text ? text : throw new StartupException($"{flag.Name} {path} is empty");
+            return TextFile.Read(path).TrimEnd('\n') is { Length: > 0 } text ? text : throw new StartupException($"{flag.Name} {path} is empty", ExitCode.Usage);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or TextFileException or ArgumentException)
         {
-            throw new StartupException($"cannot read {flag.Name} {path}: {error.Message}");
+            throw new StartupException($"cannot read {flag.Name} {path}: {error.Message}", ExitCode.Usage);
         }
     }
 }

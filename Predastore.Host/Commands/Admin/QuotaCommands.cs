@@ -33,7 +33,7 @@ internal static class QuotaCommands
     private static AdminVerb<QuotaChange, UsageList> Change(bool hasLimits)
     {
         (Option<string> bucket, Option<string> account) = Whose();
-        Option<long> bytes = ByteSizes.Flag("--bytes", "The most bytes in all versions and open uploads, such as 500GB or 1.5TiB.");
+        Option<long> bytes = SizeOption.Create("--bytes", "The most bytes in all versions and open uploads, such as 500GB or 1.5TiB.");
         Option<long?> objects = new("--objects") { Description = "The most objects. Each version counts.", HelpName = "N" };
         return new(QuotaActions.Set)
         {

@@ -16,8 +16,6 @@ internal static class LimitActions
     /// <summary>Less would leave clients without a byte for longer than they wait.</summary>
     private const ulong BytesMin = 1_000_000;
 
-    private static readonly (string Unit, ulong Factor)[] Units = [("K", 1000), ("M", 1_000_000), ("G", 1_000_000_000)];
-
     /// <summary>Those that are not about one account.</summary>
     public static readonly IReadOnlyDictionary<string, IamAction> OfCluster = new Dictionary<string, IamAction>
     {
@@ -113,18 +111,11 @@ internal static class LimitActions
 
     private static RequestLimits Read(IamCall call)
     {
-        var limits = new RequestLimits { Requests = Read(call, "Requests"), Bytes = Read(call, "Bytes") };
+        var limits = new RequestLimits { Requests = Read(call, "Requests", ByteSizes.ParseCount), Bytes = Read(call, "Bytes", ByteSizes.Parse) };
         return limits.Bytes is 0 or >= BytesMin ? limits : throw IamError.Invalid($"Bytes must be at least {BytesMin} a second: clients give up on slower transfers.");
     }
 
-    private static ulong Read(IamCall call, string parameter)
-    {
-        if (call[parameter] is not { } text)
-            return 0;
-        (string unit, ulong factor) = Array.Find(Units, unit => text.EndsWith(unit.Unit, StringComparison.OrdinalIgnoreCase));
-        string digits = unit is null ? text : text[..^unit.Length];
-        return ulong.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out ulong number) && number is > 0 and <= 1_000_000_000_000
-            ? number * Math.Max(factor, 1)
-            : throw IamError.Invalid($"{parameter} must be a number from 1 on, such as 500, 20K or 100M.");
-    }
+    private static ulong Read(IamCall call, string parameter, Func<string, ulong?> parse)
+        => call[parameter] is not { } text ? 0
+            : parse(text) ?? throw IamError.Invalid($"{parameter} must be a number from 1 on, such as 500, 20K or 100M.");
 }

@@ -67,6 +67,28 @@ public sealed class IdentityCommandSpecs : IDisposable
         Assert.Contains("is empty, so nothing was changed", error, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("session end", "give one of --user, --role and --root")]
+    [InlineData("session end --root --user ann", "give one of --user, --role and --root")]
+    [InlineData("audit --limit 0", "--limit must be 1 or more")]
+    [InlineData("limit user --name ann --bytes 5XB", "--bytes must be a size")]
+    [InlineData("bucket-policy set --bucket one --file missing.json", "missing.json")]
+    [InlineData("events set --name hook --kind webhook --address http://127.0.0.1:1 --secret-file missing.txt", "missing.txt")]
+    public async Task Wrong_command_line_should_have_the_exit_code_of_the_manual(string command, string reason)
+    {
+        await using RealDoor door = await RealDoor.StartAsync();
+        string error = await _runner.FailAsync(
+            ExitCode.Usage, ["admin", .. command.Split(' '), "--endpoint", door.Address.ToString(), "--tls-ca", door.CaFile]);
+        Assert.Contains(reason, error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Limit_should_take_the_sizes_that_a_quota_takes()
+    {
+        IdentityCall asked = await RunAsync(IdentityActions.Change, "{}", "limit", "user", "--name", "ann", "--bytes", "500MB");
+        Assert.Equal("500000000", asked.Parameters["Bytes"]);
+    }
+
     private async Task<IdentityCall> RunAsync(
         AdminContract<IdentityCall, IdentityAnswer> action, string answer, params string[] words)
     {

@@ -106,7 +106,7 @@ public sealed class LimitSpecs : IAsyncLifetime
         await _iam.UserAsync("cid");
         await _iam.AdminAsync("SetBucketLimits", ("BucketName", "full"), ("Requests", "2K"), ("Bytes", "20m"));
         await _iam.AdminAsync("SetUserLimits", ("UserName", "cid"), ("Requests", "7"));
-        await _iam.AdminAsync("SetAccountLimits", ("AccountId", WireDoor.Main.Account.Id), ("Bytes", "1000000"));
+        await _iam.AdminAsync("SetAccountLimits", ("AccountId", WireDoor.Main.Account.Id), ("Bytes", "1MB"));
         JsonObject listed = await _iam.AdminAsync("ListRequestLimits");
         Assert.Equal(
             [$"account {WireDoor.Main.Account.Id}  1000000", $"user cid of {WireDoor.Main.Account.Id} 7 ", "bucket full 2000 20000000"],

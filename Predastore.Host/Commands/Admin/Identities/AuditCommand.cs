@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using Predastore.Actors.Metadata.Queries;
+using Predastore.Host.Config;
 using Predastore.Host.Terminal;
 using Predastore.Http.Admin.Users;
 using Spectre.Console;
@@ -26,7 +27,9 @@ internal static class AuditCommand
         return new AdminVerb<AuditQuestion, AuditAnswer>(IdentityActions.Audit)
         {
             Options = [limit, before],
-            Read = result => new AuditQuestion(result.GetValue(limit), result.GetValue(before)),
+            Read = result => result.GetValue(limit) > 0
+                ? new AuditQuestion(result.GetValue(limit), result.GetValue(before))
+                : throw new StartupException("--limit must be 1 or more", ExitCode.Usage),
             Show = Show,
         }.Create(context);
     }

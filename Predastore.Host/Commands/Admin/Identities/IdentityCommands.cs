@@ -1,6 +1,8 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
+using Predastore.Host.Config;
 using Predastore.Host.Terminal;
+using Predastore.Http.Admin.Users;
 using Spectre.Console;
 using static Predastore.Host.Commands.Admin.Identities.IdentityVerb;
 
@@ -52,12 +54,7 @@ internal static class IdentityCommands
         };
         yield return new Command("session", "Temporary credentials from STS.")
         {
-            Make("end", "End all sessions of a user, a role or a root, and the sessions that were made with them.", "EndSessions",
-                [
-                    (Optional("--user", "The user."), "UserName"), (Optional("--role", "The role."), "RoleName"),
-                    (new Option<bool>("--root") { Description = "The root of the account." }, "Root"),
-                ],
-                Done("The sessions are ended. Whoever still has a key can get a new one.")).Create(context),
+            EndSessions(context),
         };
         yield return new Command("group", "Groups of users that share policies.")
         {
@@ -80,6 +77,23 @@ internal static class IdentityCommands
                 Done("Revoked. It applies from the next request on.")).Create(context),
             Make("remove", "Remove a policy that nobody has.", "DeletePolicy", [(Needed("--arn", "The policy's ARN, as 'policy list' shows it.", "ARN"), "PolicyArn")], Done("The policy is removed.")).Create(context),
         };
+    }
+
+    private static Command EndSessions(CommandContext context)
+    {
+        (Option Flag, string Parameter)[] whose =
+        [
+            (Optional("--user", "The user."), "UserName"), (Optional("--role", "The role."), "RoleName"),
+            (new Option<bool>("--root") { Description = "The root of the account." }, "Root"),
+        ];
+        AdminVerb<IdentityCall, IdentityAnswer> end = Make(
+            "end", "End all sessions of a user, a role or a root, and the sessions that were made with them.", "EndSessions", whose,
+            Done("The sessions are ended. Whoever still has a key can get a new one."));
+        return (end with
+        {
+            Read = flags => end.Read(flags) is { Parameters.Count: 1 } call ? call
+                : throw new StartupException("say whose sessions end: give one of --user, --role and --root", ExitCode.Usage),
+        }).Create(context);
     }
 
     private static Option<string> Id() => Needed("--id", "The access key.", "ID");

@@ -111,6 +111,10 @@ internal static class IdentityVerb
         {
             throw new StartupException($"{file}:{error.Line}: {error.Message}", ExitCode.Usage);
         }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            throw new StartupException(error.Message, ExitCode.Usage);
+        }
     }
 
     // A shell variable that is not set gives an empty value. Without the flag, a command is often about the root.

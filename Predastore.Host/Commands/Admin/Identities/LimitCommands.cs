@@ -24,6 +24,6 @@ internal static class LimitCommands
     private static (Option Flag, string Parameter)[] Numbers() =>
     [
         (Optional("--requests", "Requests a second, in the whole cluster.", "N"), "Requests"),
-        (Optional("--bytes", "Bytes a second, sent and received, in the whole cluster. 20M is 20,000,000.", "N"), "Bytes"),
+        (SizeOption.OfLimit("--bytes", "Bytes a second, sent and received, in the whole cluster. 20M is 20,000,000."), "Bytes"),
     ];
 }

@@ -1,0 +1,46 @@
+using System.CommandLine;
+using System.CommandLine.Parsing;
+using System.Globalization;
+using Predastore.Http.Admin;
+
+namespace Predastore.Host.Commands;
+
+/// <summary>Flags that take a size, like <c>500GB</c>.</summary>
+internal static class SizeOption
+{
+    private const ulong LimitDigitsMax = 1_000_000_000_000;
+
+    /// <summary>It is 0 if it is not given.</summary>
+    public static Option<long> Create(string name, string description) => new(name)
+    {
+        Description = description,
+        HelpName = "SIZE",
+        CustomParser = given => (long)Read(name, given, long.MaxValue),
+    };
+
+    /// <summary>A size that goes to the node as text.</summary>
+    public static Option<string?> OfLimit(string name, string description) => new(name)
+    {
+        Description = description,
+        HelpName = "N",
+        CustomParser = given => ForLimit(Read(name, given, ulong.MaxValue)),
+    };
+
+    /// <summary>Nodes of version 0.2.0 read a number up to 10^12, with K, M or G. So larger sizes are rounded down to these.</summary>
+    internal static string ForLimit(ulong bytes)
+    {
+        int steps = 0;
+        for (; bytes > LimitDigitsMax; steps++)
+            bytes /= 1000;
+        return string.Create(CultureInfo.InvariantCulture, $"{bytes}{" KMG"[steps]}").TrimEnd();
+    }
+
+    private static ulong Read(string name, ArgumentResult given, ulong max)
+    {
+        string text = given.Tokens[0].Value;
+        if (ByteSizes.Parse(text) is { } bytes && bytes <= max)
+            return bytes;
+        given.AddError($"{name} must be a size of at least one byte, such as 1000000, 500GB or 1.5TiB, and not '{text}'");
+        return 0;
+    }
+}
