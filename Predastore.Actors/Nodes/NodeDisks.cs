@@ -75,7 +75,7 @@ internal sealed class NodeDisks(
             }
 
             reports.AddRange(_failed.Where(disk => !_opened.ContainsKey(disk.Key))
-                .Select(disk => new StorageReport { Id = disk.Key, Space = "normal", Failure = disk.Value }));
+                .Select(disk => new StorageReport { Id = disk.Key, Space = DiskStates.Normal, Failure = disk.Value }));
         }
 
         return reports;

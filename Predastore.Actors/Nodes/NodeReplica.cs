@@ -121,10 +121,10 @@ internal sealed class NodeReplica : IDisposable
 
     private static string RoleOf(RaftStatus replica) => replica.Phase switch
     {
-        RaftPhase.Halted => "halted",
-        RaftPhase.Running when replica.Outside => replica.Members.Voters.IsEmpty ? "waiting" : "removed",
-        RaftPhase.Running when replica.Members.Learners.Contains(replica.Id) => "learner",
-        RaftPhase.Running when replica.Role is RaftRole.PreCandidate or RaftRole.Candidate => "candidate",
+        RaftPhase.Halted => ReplicaRoles.Halted,
+        RaftPhase.Running when replica.Outside => replica.Members.Voters.IsEmpty ? ReplicaRoles.Waiting : ReplicaRoles.Removed,
+        RaftPhase.Running when replica.Members.Learners.Contains(replica.Id) => ReplicaRoles.Learner,
+        RaftPhase.Running when replica.Role is RaftRole.PreCandidate or RaftRole.Candidate => ReplicaRoles.Candidate,
         RaftPhase.Running => replica.Role.ToString().ToLowerInvariant(),
         _ => replica.Phase.ToString().ToLowerInvariant(),
     };

@@ -70,7 +70,8 @@ public sealed record UpgradeCheck(uint Level, uint Goal, IReadOnlyList<UpgradeNo
     private static IEnumerable<uint> Members(QueryResult rows, IEnumerable<NodeReport> reports)
     {
         IEnumerable<uint> replicas = reports.Where(report => report.Replica?.Members?.Members.Count > 0)
-            .OrderByDescending(report => report.Replica.Role == "leader").ThenByDescending(report => report.Replica.Commit)
+            .OrderByDescending(report => report.Replica.Role == ReplicaRoles.Leader)
+            .ThenByDescending(report => report.Replica.Commit)
             .Take(1).SelectMany(report => Raft.Core.Membership.From(report.Replica.Members).All).Select(replica => replica.Node);
         return rows.Rings.Take(1).SelectMany(ring => ring.Members).Select(member => member.Node)
             .Concat(rows.Storages.Where(storage => storage.State != StorageState.StorageRemoved).Select(storage => storage.Node))

@@ -8,6 +8,7 @@ using Predastore.Host.Files;
 using Predastore.Host.Terminal;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Backups;
+using Predastore.Http.Admin.MasterKeys;
 using Predastore.Http.Protocol;
 
 namespace Predastore.Host.Backups;
@@ -70,7 +71,8 @@ internal sealed class BackupWriter(StatusTarget cluster, IBackupPlace place, Com
             await place.WriteAsync(ClusterFileName, await File.ReadAllBytesAsync(clusterFile, cancel), cancel);
         Volumes? data = withData ? await CopyAsync(new BackupRows(snapshot), cancel) : null;
         var note = new BackupNote(1, status.Cluster, status.ClusterId ?? "", began, rows, status.FeatureLevel ?? 1, status.Version,
-            [.. (status.MasterKeys?.Keys ?? []).Where(key => key.State is "current" or "former").Select(key => key.Id)], metadata, data, _unreadable);
+            [.. (status.MasterKeys?.Keys ?? []).Where(key => MasterKeyStates.IsNeeded(key.State)).Select(key => key.Id)],
+            metadata, data, _unreadable);
         await place.WriteAsync(BackupNote.FileName, JsonSerializer.SerializeToUtf8Bytes(note, BackupJson.Default.BackupNote), cancel);
         return note;
     }

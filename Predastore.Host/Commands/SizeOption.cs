@@ -26,7 +26,7 @@ internal static class SizeOption
         CustomParser = given => ForLimit(Read(name, given, ulong.MaxValue)),
     };
 
-    /// <summary>Nodes of version 0.2.0 read a number up to 10^12, with K, M or G. So larger sizes are rounded down to these.</summary>
+    /// <summary>Version 0.2.0 reads a number up to 10^12 with K, M or G, so larger sizes are rounded down to these.</summary>
     internal static string ForLimit(ulong bytes)
     {
         int steps = 0;

@@ -35,7 +35,7 @@ internal sealed class MasterKeyAdmin(ClusterNode node)
         (MasterKeyList keys, HashSet<uint> answering) = await ReadAsync(cancel);
         MasterKeyStatus next = keys.Keys.FirstOrDefault(known => known.Id == MasterKey.NameOf(id))
             ?? throw new AdminException(AdminFault.NotFound, $"No node has master key {key}: add it to the key file of every node. A running node reads the file again within 20 seconds.");
-        if (next.State == "current")
+        if (next.State == MasterKeyStates.Current)
             return keys;
         string[] hindrances =
         [

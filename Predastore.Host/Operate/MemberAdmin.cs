@@ -48,7 +48,8 @@ internal sealed class MemberAdmin(CurrentFile current, ClusterNode node)
     private async Task<NodeChange> RemoveAsync(NodeTarget target, CancellationToken cancel)
     {
         StorageList ring = await _ring.ListAsync(cancel);
-        StorageEntry[] disks = [.. ring.Storages.Where(storage => storage.Node == target.Node && storage.State is not ("removed" or "unregistered"))];
+        StorageEntry[] disks = [.. ring.Storages.Where(storage => storage.Node == target.Node
+            && storage.State is not (DiskStates.Removed or DiskStates.Unregistered))];
         uint[] inRing = [.. disks.Where(storage => storage.InRing).Select(storage => storage.Id)];
         int left = ring.Storages.Count(storage => storage.InRing) - inRing.Length;
         if (inRing.Length > 0 && left < ring.Shards)
@@ -58,7 +59,8 @@ internal sealed class MemberAdmin(CurrentFile current, ClusterNode node)
         }
 
         // This may be refused, so it comes before the disks are drained.
-        if ((await _replicas.ListAsync(cancel)).Replicas.Any(replica => replica.Node == target.Node && replica.Member != "none"))
+        if ((await _replicas.ListAsync(cancel)).Replicas.Any(replica => replica.Node == target.Node
+            && replica.Member != ReplicaMembers.None))
             await _replicas.RemoveAsync(new ReplicaTarget(target.Node, AcceptFewer: target.AcceptFewer), cancel);
         if (inRing.Length > 0)
             await _ring.DrainAsync(new StorageIds { Ids = inRing }, cancel);
@@ -95,7 +97,7 @@ internal sealed class MemberAdmin(CurrentFile current, ClusterNode node)
 
         uint[] disks = [.. file.StoragesOf(target.Node).Select(storage => storage.Id).Order()];
         StorageEntry[] listed = [.. (await _ring.ListAsync(cancel)).Storages.Where(storage => disks.Contains(storage.Id))];
-        if (listed.FirstOrDefault(storage => storage.State == "unregistered") is { } closed)
+        if (listed.FirstOrDefault(storage => storage.State == DiskStates.Unregistered) is { } closed)
             return new NodeChange(false, $"Node {target.Node} is not finished yet: it still opens storage {closed.Id}. Run the same command again to go on.");
         if (listed.Any(storage => !storage.InRing || storage.HostInFile is not null))
             await _ring.AddAsync(new StorageIds { Ids = disks }, cancel);
@@ -106,7 +108,8 @@ internal sealed class MemberAdmin(CurrentFile current, ClusterNode node)
     }
 
     private async Task<bool> VotesAsync(uint number, CancellationToken cancel)
-        => (await _replicas.ListAsync(cancel)).Replicas.Any(replica => replica.Node == number && replica is { Member: "voter", Role: not "unreachable" });
+        => (await _replicas.ListAsync(cancel)).Replicas.Any(replica => replica.Node == number
+            && replica is { Member: ReplicaMembers.Voter, Role: not ReplicaRoles.Unreachable });
 
     // A node that does not know the new one could neither store on it nor count its vote.
     private async Task RequireKnownAsync(ClusterFile file, uint number, CancellationToken cancel)

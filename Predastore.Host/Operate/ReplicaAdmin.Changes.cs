@@ -1,4 +1,5 @@
 using System.Globalization;
+using Predastore.Actors.Nodes;
 using Predastore.Actors.Raft.Core;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Replicas;
@@ -16,7 +17,8 @@ internal sealed partial class ReplicaAdmin
 
     public async Task<ReplicaChange> AddAsync(ReplicaTarget target, CancellationToken cancel)
     {
-        Replica waiting = Find(await ListAsync(cancel), target, replica => replica.Member == "none" && replica.Incarnation.Length > 0,
+        Replica waiting = Find(await ListAsync(cancel), target,
+            replica => replica.Member == ReplicaMembers.None && replica.Incarnation.Length > 0,
             $"no replica that waits to be added; start the node with an empty metadata folder and --new-replica, and repeat this command");
         await StepAsync(MembershipStep.AddLearner, waiting, false, cancel);
         return new ReplicaChange(true, $"replica {waiting.Incarnation} of node {target.Node} is now a learner; promote it once it has caught up");
@@ -24,14 +26,16 @@ internal sealed partial class ReplicaAdmin
 
     public async Task<ReplicaChange> PromoteAsync(ReplicaTarget target, CancellationToken cancel)
     {
-        Replica learner = Find(await ListAsync(cancel), target, replica => replica.Member == "learner", "no learner");
+        Replica learner = Find(await ListAsync(cancel), target, replica => replica.Member == ReplicaMembers.Learner,
+            "no learner");
         await StepAsync(MembershipStep.Promote, learner, false, cancel);
         return new ReplicaChange(true, $"replica {learner.Incarnation} of node {target.Node} is now a voter");
     }
 
     public async Task<ReplicaChange> RemoveAsync(ReplicaTarget target, CancellationToken cancel)
     {
-        Replica member = Find(await ListAsync(cancel), target, replica => replica.Member != "none", "no replica in the group");
+        Replica member = Find(await ListAsync(cancel), target, replica => replica.Member != ReplicaMembers.None,
+            "no replica in the group");
         await StepAsync(MembershipStep.Remove, member, target.AcceptFewer, cancel);
         return new ReplicaChange(true, $"replica {member.Incarnation} of node {target.Node} has left the group");
     }
@@ -40,23 +44,24 @@ internal sealed partial class ReplicaAdmin
     {
         ReplicaList list = await ListAsync(cancel);
         Replica[] own = [.. list.Replicas.Where(replica => replica.Node == target.Node)];
-        Replica? old = own.FirstOrDefault(replica => replica.Member == "voter");
-        if (old is { Role: not "unreachable" })
+        Replica? old = own.FirstOrDefault(replica => replica.Member == ReplicaMembers.Voter);
+        if (old is { Role: not ReplicaRoles.Unreachable })
             throw Refused($"the replica of node {target.Node} works, so there is nothing to replace");
-        Replica fresh = own.FirstOrDefault(replica => replica.Member == "learner")
-            ?? Find(list, target, replica => replica.Member == "none" && replica.Role == "waiting",
+        Replica fresh = own.FirstOrDefault(replica => replica.Member == ReplicaMembers.Learner)
+            ?? Find(list, target, replica => replica.Member == ReplicaMembers.None && replica.Role == ReplicaRoles.Waiting,
                 "no new replica yet. Start it with an empty metadata folder and --new-replica (on another machine if the old one is lost), and "
                 + $"repeat this command. If the node never comes back, run 's3d admin replica remove --node {target.Node} --fewer'");
-        if (fresh.Member == "none")
+        if (fresh.Member == ReplicaMembers.None)
         {
             await StepAsync(MembershipStep.AddLearner, fresh, false, cancel);
             return new ReplicaChange(false, $"replica {fresh.Incarnation} of node {target.Node} was added and is catching up");
         }
 
         // Remove the old voter only when the new replica can replace it. Until then the group stays as it was.
-        if (fresh.Behind is not { } behind || behind > RaftNode.CaughtUpEntries || fresh.Role != "learner")
+        if (fresh.Behind is not { } behind || behind > RaftNode.CaughtUpEntries || fresh.Role != ReplicaRoles.Learner)
         {
-            string how = fresh.Role != "learner" ? "does not answer" : $"lacks {fresh.Behind?.ToString("N0", CultureInfo.InvariantCulture) ?? "some"} entries";
+            string how = fresh.Role != ReplicaRoles.Learner ? "does not answer"
+                : $"lacks {fresh.Behind?.ToString("N0", CultureInfo.InvariantCulture) ?? "some"} entries";
             return new ReplicaChange(false, $"replica {fresh.Incarnation} of node {target.Node} {how}");
         }
 
@@ -102,8 +107,8 @@ internal sealed partial class ReplicaAdmin
         ReplicaList list = await ListAsync(cancel);
         if (list.Leader is not null)
             return null;
-        Replica[] voters = [.. list.Replicas.Where(replica => replica.Member == "voter")];
-        uint[] silent = [.. voters.Where(replica => replica.Role == "unreachable").Select(replica => replica.Node)];
+        Replica[] voters = [.. list.Replicas.Where(replica => replica.Member == ReplicaMembers.Voter)];
+        uint[] silent = [.. voters.Where(replica => replica.Role == ReplicaRoles.Unreachable).Select(replica => replica.Node)];
         int answer = voters.Length - silent.Length;
         return answer >= list.Quorum
             ? "the metadata group is electing a leader; repeat this command in a few seconds"

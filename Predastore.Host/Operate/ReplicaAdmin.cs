@@ -28,7 +28,7 @@ internal sealed partial class ReplicaAdmin(CurrentFile current, ClusterNode node
             .ToDictionary(report => report.Node, report => report.Replica);
 
         // A leader of an earlier term may not know yet that it was replaced.
-        KeyValuePair<uint, ReplicaReport>? leader = reports.Where(report => report.Value.Role == "leader")
+        KeyValuePair<uint, ReplicaReport>? leader = reports.Where(report => report.Value.Role == ReplicaRoles.Leader)
             .OrderByDescending(report => report.Value.Term).Cast<KeyValuePair<uint, ReplicaReport>?>().FirstOrDefault();
         ReplicaReport best = leader?.Value
             ?? reports.Values.Where(report => report.Members?.Members.Count > 0).OrderByDescending(report => report.Commit).FirstOrDefault()
@@ -61,13 +61,16 @@ internal sealed partial class ReplicaAdmin(CurrentFile current, ClusterNode node
             : report is not null ? $"node {id.Node} runs replica {Hex(report.Incarnation)} instead"
             : "the node does not answer";
         return new Replica(
-            id.Node, Hex(id.Incarnation), members.IsVoter(id) ? "voter" : "learner", here ? report!.Role : "unreachable",
+            id.Node, Hex(id.Incarnation), members.IsVoter(id) ? ReplicaMembers.Voter : ReplicaMembers.Learner,
+            here ? report!.Role : ReplicaRoles.Unreachable,
             match, match is { } at ? lastIndex - Math.Min(at, lastIndex) : null, here ? report!.Applied : null, note);
     }
 
     private static Replica Outside(uint number, ReplicaReport? report) => report is null
-        ? new Replica(number, "", "none", "unreachable", null, null, null, "the cluster file gives this node a replica, and it does not answer")
-        : new Replica(number, Hex(report.Incarnation), "none", report.Role, null, null, report.Applied, report.Reason);
+        ? new Replica(number, "", ReplicaMembers.None, ReplicaRoles.Unreachable, null, null, null,
+            "the cluster file gives this node a replica, and it does not answer")
+        : new Replica(number, Hex(report.Incarnation), ReplicaMembers.None, report.Role, null, null, report.Applied,
+            report.Reason);
 
     private static ulong Incarnation(uint number, Dictionary<uint, ReplicaReport> reports)
         => reports.GetValueOrDefault(number)?.Incarnation ?? 0;

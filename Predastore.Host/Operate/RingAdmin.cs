@@ -99,12 +99,12 @@ internal sealed class RingAdmin(CurrentFile current, ClusterNode node)
         RingMember? member = ring.Members.FirstOrDefault(of => of.StorageId == id);
         StorageRow? row = rows.Storages.FirstOrDefault(of => of.Id == id);
         uint onNode = row?.Node ?? member?.Node ?? File.Storages.First(of => of.Id == id).Node;
-        string state = row is null ? "unregistered" : row.State switch
+        string state = row is null ? DiskStates.Unregistered : row.State switch
         {
-            StorageState.StorageHealing => "healing",
-            StorageState.StorageDraining => "draining",
-            StorageState.StorageRemoved => "removed",
-            _ => "normal",
+            StorageState.StorageHealing => DiskStates.Healing,
+            StorageState.StorageDraining => DiskStates.Draining,
+            StorageState.StorageRemoved => DiskStates.Removed,
+            _ => DiskStates.Normal,
         };
         long named = (long)(rows.StorageUse.FirstOrDefault(use => use.StorageId == id)?.DataRows ?? 0);
         return new StorageEntry(

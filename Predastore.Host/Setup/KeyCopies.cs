@@ -31,7 +31,7 @@ internal static class KeyCopies
                 yield return unusable;
         }
 
-        foreach (MasterKeyStatus key in keys?.Keys.Where(key => key.State is "current" or "former") ?? [])
+        foreach (MasterKeyStatus key in keys?.Keys.Where(key => MasterKeyStates.IsNeeded(key.State)) ?? [])
         {
             string[] outdated = [.. copies.Where(copy => !copy.Ids.Contains(key.Id)).Select(copy => copy.File)];
             if (outdated.Length > 0)

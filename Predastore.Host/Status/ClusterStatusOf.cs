@@ -1,6 +1,7 @@
 using System.Reflection;
 using Predastore.Actors.Client;
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Nodes;
 using Predastore.Actors.Topology;
 using Predastore.Host.Config;
 using Predastore.Http.Admin;
@@ -65,7 +66,8 @@ internal static class ClusterStatusOf
             roles.Add("storage");
         roles.Add("gate");
         NodeView? seen = inputs.Topology.Nodes.GetValueOrDefault(number);
-        string state = seen is null ? "down" : seen.Alive ? "up" : seen.Up ? "unreachable" : "down";
+        string state = seen is null ? NodeStates.Down
+            : seen.Alive ? NodeStates.Up : seen.Up ? NodeStates.Unreachable : NodeStates.Down;
         NodeReport? report = inputs.Reports.GetValueOrDefault(number);
         string host = inputs.Files.TryGetValue(number, out IReadOnlyDictionary<string, string>? own) ? ClusterFileKeys.ControlOf(own, number) ?? "" : "";
         return new NodeStatus(number, host.Length > 0 ? host : file.ControlOf(number).ToString(), roles, state, report?.Replica is { } replica
@@ -94,15 +96,15 @@ internal static class ClusterStatusOf
         RingMember? member = inputs.Rows?.Rings.FirstOrDefault()?.Members.FirstOrDefault(storage => storage.StorageId == id);
         uint node = row?.Node ?? entry!.Node;
         StorageReport? disk = inputs.Reports.GetValueOrDefault(node)?.Storages.FirstOrDefault(storage => storage.Id == id);
-        string state = row?.State == StorageState.StorageRemoved ? "removed"
-            : disk is null ? "unreachable"
-            : disk.FencedSegments > 0 || disk.Failure.Length > 0 ? "fenced"
-            : disk.Space != "normal" ? disk.Space
+        string state = row?.State == StorageState.StorageRemoved ? DiskStates.Removed
+            : disk is null ? DiskStates.Unreachable
+            : disk.FencedSegments > 0 || disk.Failure.Length > 0 ? DiskStates.Fenced
+            : disk.Space != DiskStates.Normal ? disk.Space
             : row?.State switch
             {
-                StorageState.StorageHealing => "healing",
-                StorageState.StorageDraining => "draining",
-                _ => "ok",
+                StorageState.StorageHealing => DiskStates.Healing,
+                StorageState.StorageDraining => DiskStates.Draining,
+                _ => DiskStates.Ok,
             };
 
         // A disk that is out of service has no numbers.

@@ -1,6 +1,7 @@
 using Predastore.Actors.Client;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Admin;
+using DiskStates = Predastore.Actors.Nodes.DiskStates;
 
 namespace Predastore.Host.Status;
 
@@ -32,8 +33,8 @@ internal static class MaintenanceStatusOf
         return storage.State switch
         {
             StorageState.StorageHealing => new StorageProgress(
-                storage.Id, "healing", System.Numerics.BitOperations.PopCount(storage.Healed) * 100 / 64, named),
-            StorageState.StorageDraining => new StorageProgress(storage.Id, "draining", null, named),
+                storage.Id, DiskStates.Healing, System.Numerics.BitOperations.PopCount(storage.Healed) * 100 / 64, named),
+            StorageState.StorageDraining => new StorageProgress(storage.Id, DiskStates.Draining, null, named),
             _ => null,
         };
     }

@@ -28,22 +28,24 @@ internal static class MasterKeysOf
         return new MasterKeyList { Keys = keys, Message = string.Join(' ', Sentences(keys, work)) };
     }
 
-    private static readonly string[] States = ["current", "former", "retired", "new"];
+    private static readonly string[] States =
+        [MasterKeyStates.Current, MasterKeyStates.Former, MasterKeyStates.Retired, MasterKeyStates.New];
 
     private static MasterKeyStatus Key(ulong id, bool isCurrent, MasterKeyRow? row, NodeReport[] nodes, MasterKeyReport? work)
     {
-        string state = isCurrent ? "current" : row?.State switch
+        string state = isCurrent ? MasterKeyStates.Current : row?.State switch
         {
-            MasterKeyState.MasterKeyFormer => "former",
-            MasterKeyState.MasterKeyRetired => "retired",
-            _ => "new",
+            MasterKeyState.MasterKeyFormer => MasterKeyStates.Former,
+            MasterKeyState.MasterKeyRetired => MasterKeyStates.Retired,
+            _ => MasterKeyStates.New,
         };
         return new MasterKeyStatus(
             MasterKey.NameOf(id), state, [.. nodes.Where(node => node.MasterKeys.Contains(id)).Select(node => node.Node)],
             [.. nodes.Where(node => !node.MasterKeys.Contains(id)).Select(node => node.Node)])
         {
-            SecretsLeft = state == "former" ? (long?)work?.Left : null,
-            SessionsEnd = state == "retired" ? DateTimeOffset.FromUnixTimeMilliseconds(row!.SinceMs) + SessionTimes.Max : null,
+            SecretsLeft = state == MasterKeyStates.Former ? (long?)work?.Left : null,
+            SessionsEnd = state == MasterKeyStates.Retired
+                ? DateTimeOffset.FromUnixTimeMilliseconds(row!.SinceMs) + SessionTimes.Max : null,
         };
     }
 
@@ -54,21 +56,21 @@ internal static class MasterKeysOf
             string missing = key.MissingOn.Count == 0 ? "" : $"{(key.MissingOn.Count == 1 ? "node" : "nodes")} {string.Join(", ", key.MissingOn)}";
             switch (key.State)
             {
-                case "current" or "former" when missing.Length > 0:
+                case MasterKeyStates.Current or MasterKeyStates.Former when missing.Length > 0:
                     yield return $"Master key {key.Id} is missing on {missing}, and is needed there: give all nodes the same key file.";
                     break;
-                case "new":
+                case MasterKeyStates.New:
                     yield return missing.Length > 0 ? $"Master key {key.Id} is new, and is still missing on {missing}: give all nodes the same key file."
                         : $"Master key {key.Id} is new, and all nodes that answer have it: 's3d admin master-key use --key {key.Id}' puts it in force.";
                     break;
-                case "retired":
+                case MasterKeyStates.Retired:
                     yield return $"Master key {key.Id} is not needed any more: take it out of the key files. Temporary credentials from before the change may end with it; "
                         + $"the last ones end on {key.SessionsEnd:yyyy-MM-dd} at {key.SessionsEnd:HH:mm} UTC.";
                     break;
             }
         }
 
-        string[] former = [.. keys.Where(key => key.State == "former").Select(key => key.Id)];
+        string[] former = [.. keys.Where(key => key.State == MasterKeyStates.Former).Select(key => key.Id)];
         if (former.Length == 0)
             yield break;
         yield return (work is null ? "Secrets are" : $"{work.Left.ToString("N0", CultureInfo.InvariantCulture)} secrets are")

@@ -1,5 +1,6 @@
 using Predastore.Actors.Client;
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Nodes;
 using Predastore.Actors.Raft.Core;
 using Predastore.Actors.Topology;
 
@@ -36,7 +37,7 @@ internal sealed record StatusInputs
         .Where(replica => replica.Members?.Members.Count > 0).MaxBy(replica => replica.Commit);
 
     /// <summary>Whoever was leader in an earlier term may not know yet.</summary>
-    public KeyValuePair<uint, ReplicaReport>? Leader => Reports.Where(report => report.Value.Replica?.Role == "leader")
+    public KeyValuePair<uint, ReplicaReport>? Leader => Reports.Where(report => report.Value.Replica?.Role == ReplicaRoles.Leader)
         .Select(report => KeyValuePair.Create(report.Key, report.Value.Replica)).OrderByDescending(replica => replica.Value.Term)
         .Cast<KeyValuePair<uint, ReplicaReport>?>().FirstOrDefault();
 
@@ -45,5 +46,5 @@ internal sealed record StatusInputs
 
     /// <summary>True if this very replica answers and takes part: a new one in an emptied folder of its node is another.</summary>
     public bool Votes(ReplicaId voter) => Reports.GetValueOrDefault(voter.Node)?.Replica is { } replica
-        && replica.Incarnation == voter.Incarnation && replica.Role is "leader" or "follower" or "candidate";
+        && replica.Incarnation == voter.Incarnation && ReplicaRoles.Votes(replica.Role);
 }

@@ -1,4 +1,5 @@
 using Predastore.Actors.Client;
+using Predastore.Actors.Nodes;
 using Predastore.Host.Config;
 using Predastore.Host.Files;
 
@@ -91,7 +92,7 @@ internal static class StatusWarnings
                 yield return $"The metadata replica of node {number} is {report.Replica.Role}: {report.Replica.Reason}";
             if (report.Replica.Full)
                 yield return $"The disk of the metadata replica of node {number} has less than 5 % free space, so uploads are refused there: free some space.";
-            if (report.Replica.Role is "waiting" or "removed")
+            if (report.Replica.Role is ReplicaRoles.Waiting or ReplicaRoles.Removed)
                 yield return $"The metadata replica of node {number} is not in the group: look at 's3d admin replica list'.";
         }
     }
@@ -104,8 +105,9 @@ internal static class StatusWarnings
                 yield return $"Storage {disk.Id} has failed: {disk.Failure}";
             else if (disk.FencedSegments > 0)
                 yield return $"Storage {disk.Id} has {disk.FencedSegments} segments that take no more writes, because a sync failed: check the disk.";
-            else if (disk.Space != "normal")
-                yield return disk.Space == "full" ? $"Storage {disk.Id} is full: free some space or add disks." : $"Storage {disk.Id} is low on space: add disks.";
+            else if (disk.Space != DiskStates.Normal)
+                yield return disk.Space == DiskStates.Full ? $"Storage {disk.Id} is full: free some space or add disks."
+                    : $"Storage {disk.Id} is low on space: add disks.";
         }
     }
 

@@ -1,3 +1,5 @@
+using Predastore.Actors.Nodes;
+
 namespace Predastore.Http.Admin;
 
 /// <summary>How a cluster is, in one word. The order is that of severity: <c>s3d status --fail-if</c> takes a word and fails from there on.</summary>
@@ -29,16 +31,16 @@ public static class ClusterHealth
     {
         RaftStatus raft = status.Raft;
         int quorum = (raft.Voters / 2) + 1;
-        StorageStatus[] disks = [.. status.Storages.Where(storage => storage.State is not "removed")];
-        int away = ShardsOn(disks.Where(disk => disk.State is "unreachable" or "fenced"), status.Ring);
+        StorageStatus[] disks = [.. status.Storages.Where(storage => storage.State is not DiskStates.Removed)];
+        int away = ShardsOn(disks.Where(disk => disk.State is DiskStates.Unreachable or DiskStates.Fenced), status.Ring);
         int lacking = ShardsOn(disks.Where(Lacks), status.Ring);
         if (raft.Leader is null || raft.VotersReachable < quorum || away > status.Ring.Parity)
             return Down;
         bool votersAway = raft.VotersReachable < raft.Voters;
         if ((votersAway && raft.VotersReachable == quorum) || (lacking > 0 && lacking >= status.Ring.Parity))
             return Critical;
-        bool lacks = votersAway || lacking > 0 || status.Nodes.Any(node => node.State is not "up") || status.Maintenance.HealBacklog > 0
-            || disks.Any(disk => disk.State is "full");
+        bool lacks = votersAway || lacking > 0 || status.Nodes.Any(node => node.State is not NodeStates.Up)
+            || status.Maintenance.HealBacklog > 0 || disks.Any(disk => disk.State is DiskStates.Full);
         return lacks ? Degraded : status.Warnings.Count > 0 ? Warning : Ok;
     }
 
@@ -49,13 +51,15 @@ public static class ClusterHealth
         if (status.FeatureLevel is null || status.Maintenance.HealBacklog > 0 || status.Maintenance.Nodes.Any(node => node.Rate > 0))
             return false;
         NodeStatus[] leaving = [.. status.Nodes.Where(node => node.Stopping || node.Node == status.AnsweredBy)];
-        int voters = status.Raft.VotersReachable - leaving.Count(node => node.Replica?.Role is "leader" or "follower" or "candidate");
-        StorageStatus[] gone = [.. status.Storages.Where(disk => Lacks(disk) || (disk.State is not "removed" && leaving.Any(node => node.Node == disk.Node)))];
-        int writable = status.Storages.Except(gone).Count(disk => disk.State is "ok" or "low");
+        int voters = status.Raft.VotersReachable - leaving.Count(node => ReplicaRoles.Votes(node.Replica?.Role));
+        StorageStatus[] gone = [.. status.Storages.Where(disk => Lacks(disk)
+            || (disk.State is not DiskStates.Removed && leaving.Any(node => node.Node == disk.Node)))];
+        int writable = status.Storages.Except(gone).Count(disk => disk.State is DiskStates.Ok or DiskStates.Low);
         return voters > status.Raft.Voters / 2 && ShardsOn(gone, status.Ring) <= status.Ring.Parity && writable > status.Ring.Parity;
     }
 
-    private static bool Lacks(StorageStatus disk) => disk.State is "unreachable" or "fenced" or "healing";
+    private static bool Lacks(StorageStatus disk)
+        => disk.State is DiskStates.Unreachable or DiskStates.Fenced or DiskStates.Healing;
 
     // The most shards of one object that these disks hold together.
     private static int ShardsOn(IEnumerable<StorageStatus> disks, RingStatus ring) => disks.GroupBy(disk => disk.Zone).Sum(zone => Math.Min(

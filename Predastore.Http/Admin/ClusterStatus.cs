@@ -67,7 +67,7 @@ public sealed record RingStatus(ulong Epoch, int Data, int Parity)
 /// <summary>One node.</summary>
 /// <param name="Host">Its control-plane address, host:port.</param>
 /// <param name="Roles">Of <c>db</c>, <c>storage</c>, <c>gate</c>.</param>
-/// <param name="State"><c>up</c>, <c>joining</c>, <c>unreachable</c>, <c>down</c>.</param>
+/// <param name="State"><c>up</c>, <c>unreachable</c>, <c>down</c>.</param>
 /// <param name="Replica">Its metadata replica; null for a node without one, or when it cannot be asked.</param>
 public sealed record NodeStatus(uint Node, string Host, IReadOnlyList<string> Roles, string State, ReplicaStatus? Replica)
 {
@@ -88,6 +88,14 @@ public sealed record NodeStatus(uint Node, string Host, IReadOnlyList<string> Ro
 
     /// <summary>When its certificate ends.</summary>
     public DateTimeOffset? CertificateEnds { get; init; }
+}
+
+/// <summary>The words of <see cref="NodeStatus.State"/>.</summary>
+public static class NodeStates
+{
+    public const string Up = "up";
+    public const string Unreachable = "unreachable";
+    public const string Down = "down";
 }
 
 /// <summary>One metadata replica. <paramref name="Role"/> is <c>leader</c>, <c>follower</c>, <c>candidate</c>, <c>learner</c> or <c>halted</c>.</summary>

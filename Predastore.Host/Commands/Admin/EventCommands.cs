@@ -33,12 +33,13 @@ internal static class EventCommands
         Command Change(AdminContract<EventRequest, EventAnswer> action, params Option[] more)
             => Verb(action, (console, answer) => console.WriteLine(answer.Message), [name, .. more]);
 
-        Command Verb<T>(AdminContract<EventRequest, T> action, Action<IAnsiConsole, T> show, params Option[] options) => new AdminVerb<EventRequest, T>(action)
-        {
-            Options = options,
-            Read = flags => new EventRequest(flags.GetValue(name), flags.GetValue(force), flags.GetValue(limit), TimeOf(flags.GetValue(since), context.Time), flags.GetValue(through)),
-            Show = show,
-        }.Create(context);
+        Command Verb<T>(AdminContract<EventRequest, T> action, Action<IAnsiConsole, T> show, params Option[] options)
+            => new AdminVerb<EventRequest, T>(action)
+            {
+                Options = options,
+                Read = flags => new EventRequest(flags.GetValue(name), flags.GetValue(force), flags.GetValue(limit), TimeOf(flags.GetValue(since), context.Time), flags.GetValue(through)),
+                Show = show,
+            }.Create(context);
     }
 
     private static DateTimeOffset? TimeOf(string? text, TimeProvider time)

@@ -56,7 +56,7 @@ internal static class ReplicaCommands
     private static void ShowList(IAnsiConsole console, ReplicaList list)
     {
         string leader = list.Leader is { } node ? $"node {node}" : "none";
-        int voters = list.Replicas.Count(replica => replica.Member == "voter");
+        int voters = list.Replicas.Count(replica => replica.Member == ReplicaMembers.Voter);
         console.MarkupLineInterpolated($"leader {leader}, term {list.Term}, {list.Quorum} of {voters} votes decide");
         Table table = Tables.New("Node", "Replica", "Member", "Role", "Behind", "Applied", "Note");
         foreach (Replica replica in list.Replicas)

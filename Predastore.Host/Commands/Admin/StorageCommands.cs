@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using Predastore.Actors.Nodes;
 using Predastore.Host.Terminal;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Storages;
@@ -76,7 +77,8 @@ internal static class StorageCommands
         Table table = Tables.New("Storage", "Node", "Ring", "State", "Objects", "Weight", "Zone", "Host");
         foreach (StorageEntry storage in list.Storages)
             Tables.Row(table, Text(storage.Id), Text(storage.Node), storage.InRing ? "in" : "out",
-                storage.Reachable == false && storage.State is not ("removed" or "unregistered") ? $"{storage.State}, unreachable" : storage.State,
+                storage.Reachable == false && storage.State is not (DiskStates.Removed or DiskStates.Unregistered)
+                    ? $"{storage.State}, unreachable" : storage.State,
                 storage.DataRows.ToString("N0", CultureInfo.InvariantCulture), Text(storage.Weight), storage.Zone, storage.Host);
         console.Write(table);
         foreach (StorageEntry moved in ring.Where(storage => storage.HostInFile is not null))

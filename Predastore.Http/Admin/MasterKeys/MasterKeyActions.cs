@@ -42,6 +42,18 @@ public sealed record MasterKeyStatus(string Id, string State, IReadOnlyList<uint
     public DateTimeOffset? SessionsEnd { get; init; }
 }
 
+/// <summary>The words of <see cref="MasterKeyStatus.State"/>.</summary>
+public static class MasterKeyStates
+{
+    public const string Current = "current";
+    public const string Former = "former";
+    public const string Retired = "retired";
+    public const string New = "new";
+
+    /// <summary>True if something is still wrapped under a key in this state.</summary>
+    public static bool IsNeeded(string state) => state is Current or Former;
+}
+
 /// <summary>The JSON form of what the actions for master keys take and give, made without reflection.</summary>
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, WriteIndented = true)]
 [JsonSerializable(typeof(MasterKeyRequest))]

@@ -70,6 +70,14 @@ public sealed record ReplicaList
 public sealed record Replica(
     uint Node, string Incarnation, string Member, string Role, ulong? Match, ulong? Behind, ulong? Applied, string Note);
 
+/// <summary>The words of <see cref="Replica.Member"/>.</summary>
+public static class ReplicaMembers
+{
+    public const string Voter = "voter";
+    public const string Learner = "learner";
+    public const string None = "none";
+}
+
 /// <summary>The JSON form of what the replica actions take and give, made without reflection.</summary>
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, WriteIndented = true)]
 [JsonSerializable(typeof(ReplicaList))]

@@ -111,7 +111,10 @@ internal static class LimitActions
 
     private static RequestLimits Read(IamCall call)
     {
-        var limits = new RequestLimits { Requests = Read(call, "Requests", ByteSizes.ParseCount), Bytes = Read(call, "Bytes", ByteSizes.Parse) };
+        var limits = new RequestLimits
+        {
+            Requests = Read(call, "Requests", ByteSizes.ParseCount), Bytes = Read(call, "Bytes", ByteSizes.Parse),
+        };
         return limits.Bytes is 0 or >= BytesMin ? limits : throw IamError.Invalid($"Bytes must be at least {BytesMin} a second: clients give up on slower transfers.");
     }
 
