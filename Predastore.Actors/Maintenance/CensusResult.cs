@@ -45,7 +45,7 @@ public sealed record CensusResult
     /// <summary>What each storage id of the cluster has, by id.</summary>
     public required IReadOnlyList<CensusOfDisk> Disks { get; init; }
 
-    /// <summary>The first problems, one sentence each, at most <see cref="Census.ProblemsMax"/>.</summary>
+    /// <summary>The first problems, one sentence each.</summary>
     public required IReadOnlyList<string> Problems { get; init; }
 
     /// <summary>Every shard of every row is there.</summary>

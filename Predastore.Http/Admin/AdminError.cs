@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 namespace Predastore.Http.Admin;
 
 /// <summary>The JSON body of an action that was not carried out.</summary>
-/// <param name="Error">The <see cref="AdminFault"/>, in lower case.</param>
+/// <param name="Error">The kind of fault, such as <c>notfound</c>.</param>
 /// <param name="Message">One line for the operator.</param>
 public sealed record AdminError(string Error, string Message);
 

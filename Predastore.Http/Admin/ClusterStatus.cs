@@ -3,7 +3,7 @@ using Predastore.Http.Admin.MasterKeys;
 namespace Predastore.Http.Admin;
 
 /// <summary>
-/// What <c>GET /_/status</c> answers, as JSON with camelCase names (<see cref="ClusterStatusJson"/>). One node gives its view of
+/// What <c>GET /_/status</c> answers. One node gives its view of
 /// the whole cluster; what it cannot know now is null. It only ever grows: readers ignore members they do not know.
 /// </summary>
 public sealed record ClusterStatus
@@ -41,7 +41,7 @@ public sealed record ClusterStatus
     /// <summary>What an operator should look at, one sentence each; empty when all is well.</summary>
     public required IReadOnlyList<string> Warnings { get; init; }
 
-    /// <summary>All of it in one word of <see cref="ClusterHealth"/>.</summary>
+    /// <summary>All of it in one word (<c>ok</c>, <c>warning</c>, <c>degraded</c>, <c>critical</c>, <c>down</c>).</summary>
     public string Health => ClusterHealth.Of(this);
 
     /// <summary>The feature level in force; null while it is not known.</summary>

@@ -3,6 +3,7 @@ using Predastore.Cluster.Tests.Events;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Host.Client;
 using Predastore.Host.Config;
+using Predastore.Http.Admin;
 using Predastore.Http.Admin.Events;
 using Predastore.Http.Admin.Users;
 using Xunit.Abstractions;
@@ -144,6 +145,10 @@ public sealed class AuditSpecs(ITestOutputHelper output)
     {
         HttpClient http = cluster.Http();
         string[] all = (await RefusalAsync("none")).Split(": ")[^1].TrimEnd('.').Split(", ");
+        IEnumerable<AdminContract> declared = typeof(AdminContract).Assembly.GetExportedTypes().SelectMany(type => type.GetFields())
+            .Where(member => member.IsStatic && member.FieldType.IsAssignableTo(typeof(AdminContract)))
+            .Select(member => (AdminContract)member.GetValue(null)!);
+        Assert.Equal(declared.Select(contract => contract.Name).Order(StringComparer.Ordinal), all);
         string[] refusals = await Task.WhenAll(all.Select(RefusalAsync));
         string[] changing = [.. all.Where((_, at) => refusals[at].EndsWith("with POST.", StringComparison.Ordinal))];
         Assert.Contains("storage/drain", changing);

@@ -1,5 +1,4 @@
 using System.Text.Json.Serialization;
-using Predastore.Actors.Backups;
 
 namespace Predastore.Http.Admin.Backups;
 
@@ -22,7 +21,7 @@ public static class BackupActions
 /// <summary>Begins, renews or ends the hold of a backup.</summary>
 public sealed record BackupHold(Guid Id, bool Release);
 
-/// <summary>A piece of a <see cref="BackupItem"/>. It brings its rows in protobuf, because the cluster may have deleted them since the snapshot.</summary>
+/// <summary>A piece of an object. It brings its rows in protobuf, because the cluster may have deleted them since.</summary>
 public sealed record BackupPiece(ReadOnlyMemory<byte> Row, ReadOnlyMemory<byte> Bucket, int Piece);
 
 /// <summary>The JSON form of what the backup actions take, made without reflection.</summary>

@@ -77,7 +77,7 @@ public sealed record EventTarget(string? Name = null, string? Kind = null, strin
 /// <summary>Adds a target, or replaces the one of its name.</summary>
 public sealed record TargetChange(EventTarget? Target = null, bool SkipTest = false);
 
-/// <summary>What the other actions take.</summary>
+/// <summary>Names a target, and what to do with it.</summary>
 /// <param name="Name">Of the target.</param>
 /// <param name="Force">For <c>remove</c>: also if events wait or buckets use it.</param>
 /// <param name="Limit">For <c>waiting</c>.</param>
@@ -101,7 +101,7 @@ public sealed record TargetStatus(
 /// <summary>The oldest events that wait.</summary>
 public sealed record WaitingEvents(IReadOnlyList<WaitingEvent> Events);
 
-/// <summary>One of them.</summary>
+/// <summary>An event that waits.</summary>
 public sealed record WaitingEvent(ulong Number, DateTimeOffset Time, string Name, string Bucket, string Key, string Sequencer);
 
 /// <summary>The JSON form of what the actions for events take and give, made without reflection.</summary>
