@@ -42,6 +42,9 @@ public sealed record ClusterShape(int Nodes, int Data, int Parity)
     /// <summary>Variables of one node's process, over those of all.</summary>
     public Func<ClusterFolder, int, IReadOnlyDictionary<string, string>>? NodeEnvironment { get; init; }
 
+    /// <summary>A program, with its arguments, that becomes the node's process.</summary>
+    public IReadOnlyList<string> Prefix { get; init; } = [];
+
     /// <summary>Values laid over those of <c>hocon/</c>.</summary>
     public string Hocon { get; init; } = "";
 

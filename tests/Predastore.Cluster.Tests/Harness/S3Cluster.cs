@@ -141,7 +141,8 @@ public sealed class S3Cluster : IAsyncDisposable
         if (IsRunning(node))
             throw new InvalidOperationException($"node {node} runs");
         _processes[node]?.Dispose();
-        _processes[node] = S3dProcess.Start([.. Files.NodeArgs(node, Shape), .. moreArgs], Files.LogFile(node), EnvironmentOf(node), _programs[node]);
+        _processes[node] = S3dProcess.Start(
+            [.. Files.NodeArgs(node, Shape), .. moreArgs], Files.LogFile(node), EnvironmentOf(node), _programs[node], Shape.Prefix);
     }
 
     /// <summary>kill -9 of nodes, at the same moment as far as that goes.</summary>

@@ -104,8 +104,9 @@ public sealed class S3dProcess : IDisposable
     public int OpenDescriptors => Directory.GetFileSystemEntries($"/proc/{Pid}/fd").Length;
 
     /// <summary>Starts a node and leaves it running.</summary>
-    public static S3dProcess Start(IEnumerable<string> args, string logFile, IReadOnlyDictionary<string, string> environment, string? program = null) =>
-        new(args, logFile, environment, keepOutput: false, program: program);
+    public static S3dProcess Start(
+        IEnumerable<string> args, string logFile, IReadOnlyDictionary<string, string> environment, string? program = null,
+        IReadOnlyList<string>? prefix = null) => new(args, logFile, environment, keepOutput: false, prefix, program);
 
     /// <summary>Runs a command to its end.</summary>
     /// <param name="args">The command line.</param>

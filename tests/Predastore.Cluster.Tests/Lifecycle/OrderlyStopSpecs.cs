@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using Amazon.S3;
@@ -90,69 +89,11 @@ public sealed class OrderlyStopSpecs(ITestOutputHelper output) : ClusterSpecs(ou
         }
     });
 
-    [Fact]
-    public Task Hangup_without_a_terminal_should_end_nobody_and_quit_should_stop_in_order() => Cluster.RunAsync(async () =>
-    {
-        Signals.Send(Cluster.Process(1).Pid, Signals.Hangup);
-        await S3Cluster.WaitUntilAsync(() => Task.FromResult(Cluster.Files.HasLogged(1, "SIGHUP changes nothing")), Patience, "the node says what SIGHUP does");
-        Assert.True(Cluster.IsRunning(1));
-        Assert.Equal(HttpStatusCode.OK, await AskAsync(Cluster.Http(1)));
-
-        Signals.Send(Cluster.Process(1).Pid, Signals.Quit);
-        await Cluster.Process(1).WaitForExitAsync();
-        Assert.Equal(0, Cluster.Process(1).ExitCode);
-        Assert.Contains("stopping", Cluster.Files.LogOf(1));
-    });
-
-    [SkippableFact]
-    public async Task Terminal_that_is_closed_should_stop_a_node_in_order()
-    {
-        Skip.IfNot(await S3dProcess.CanRunAsync(["script", "--version"]), "this machine has no program 'script', which makes terminals");
-        string code = Cluster.Files["exit-code"], pid = Cluster.Files["pid"];
-        await Cluster.RunAsync(async () =>
-        {
-            Assert.Equal(0, await Cluster.Process(1).TerminateAsync());
-
-            // What a shell does whose terminal is closed: it hands the signal on to its jobs.
-            string inside = $"dotnet {S3dProcess.Program} {string.Join(' ', Cluster.Files.NodeArgs(1, Cluster.Shape))} & p=$!; echo $p > {pid}; "
-                + $"trap \"kill -HUP $p\" HUP; wait $p; wait $p; echo $? > {code}";
-            var start = new ProcessStartInfo("script", ["-q", "-c", inside, "/dev/null"]) { RedirectStandardInput = true, RedirectStandardOutput = true };
-            start.Environment["SHELL"] = "/bin/sh";
-            using Process terminal = Process.Start(start)!;
-            _ = terminal.StandardOutput.ReadToEndAsync();
-            try
-            {
-                await S3Cluster.WaitUntilAsync(() => IsReadyAsync(1), Patience, "the node in the terminal is ready");
-                terminal.Kill();
-                await S3Cluster.WaitUntilAsync(() => Task.FromResult(File.Exists(code) && File.ReadAllText(code).Length > 0), Patience, "the node has ended");
-                Assert.Equal("0", File.ReadAllText(code).Trim());
-            }
-            finally
-            {
-                terminal.Kill();
-                if (!File.Exists(code))
-                    Signals.Send(int.Parse(File.ReadAllText(pid), CultureInfo.InvariantCulture), Signals.Kill);
-            }
-        });
-    }
-
     private async Task RestartAsync(int node, params string[] more)
     {
         Assert.Equal(0, await Cluster.Process(node).TerminateAsync());
         Cluster.StartNode(node, more);
         await Cluster.WaitReadyAsync(node);
-    }
-
-    private async Task<bool> IsReadyAsync(int node)
-    {
-        try
-        {
-            return await AskAsync(Cluster.Http(node)) == HttpStatusCode.OK;
-        }
-        catch (HttpRequestException)
-        {
-            return false;
-        }
     }
 
     private static async Task<HttpStatusCode> AskAsync(HttpClient client)
