@@ -16,7 +16,6 @@ case ${1:-} in
     ;;
 esac
 
-export CHAOS_LONG=1 CONSOLE_SCRIPTS=$ROOT/tests/Predastore.Cluster.Tests/WebConsole CONSOLE_SHOTS=${CONSOLE_SHOTS:-$ROOT/artifacts/console}
-export JS_PACKAGES=${PREDASTORE_CLIENTS:-$HOME/.cache/predastore/clients}/console
-timeout 300 npm install --silent --no-audit --no-fund --prefer-offline --prefix "$JS_PACKAGES" playwright-core@1.64.1 axe-core@4
+export CHAOS_LONG=1 CONSOLE_SHOTS=${CONSOLE_SHOTS:-$ROOT/artifacts/console}
+CLIENT_RETRY=1 "$ROOT/scripts/clients.sh" playwright
 run_specs Predastore.Cluster.Tests "$filter"

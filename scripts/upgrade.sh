@@ -22,6 +22,6 @@ export UPGRADE_PLANS=${2:-20} UPGRADE_SEED=${3:-1}
 require_dotnet
 use_old_state "$old"
 precompile_s3d
-export UPGRADE_FROM=$OLD_PROGRAM
+export UPGRADE_FROM=$OLD_PROGRAM CHAOS_LONG=1
 export CHAOS_REPORT=${CHAOS_REPORT:-$ROOT/artifacts/upgrade.txt} CHAOS_ORPHAN_SECONDS=${CHAOS_ORPHAN_SECONDS:-300}
 run_specs Predastore.Cluster.Tests Upgrades.UpgradeSpecs normal

@@ -88,8 +88,20 @@ public sealed partial class FailingCalls : IDisposable
         _strace.Dispose();
     }
 
-    private static bool IsTraced(int pid) => File.ReadLines($"/proc/{pid}/status")
-        .Any(line => line.StartsWith("TracerPid:", StringComparison.Ordinal) && line["TracerPid:".Length..].Trim() != "0");
+    // strace attaches to one thread after the other, and a call of a thread that it has not reached yet would succeed.
+    private static bool IsTraced(int pid)
+    {
+        try
+        {
+            return Directory.GetDirectories($"/proc/{pid}/task")
+                .All(thread => !File.ReadLines($"{thread}/status").Contains("TracerPid:\t0"));
+        }
+        catch (IOException)
+        {
+            // A thread ended meanwhile.
+            return false;
+        }
+    }
 
     [GeneratedRegex(@"\w+\(\d+<(.*?)>")]
     private static partial Regex FileOf();

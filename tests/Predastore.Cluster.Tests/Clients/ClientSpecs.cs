@@ -43,8 +43,7 @@ public sealed class ClientSpecs(SharedCluster cluster, ITestOutputHelper output)
 
     private Dictionary<string, string> Environment(string client, string folder)
     {
-        string fetched = System.Environment.GetEnvironmentVariable("PREDASTORE_CLIENTS")
-            ?? Path.Combine(System.Environment.GetFolderPath(System.Environment.SpecialFolder.UserProfile), ".cache", "predastore", "clients");
+        string fetched = TestVariables.Clients;
         Uri endpoint = cluster.Cluster.Endpoint(1);
         return new Dictionary<string, string>
         {

@@ -14,15 +14,16 @@ public sealed class UpgradeSpecs(ITestOutputHelper output)
 {
     private const int WritesAroundStep = 10;
 
-    private static readonly string? OldProgram = Environment.GetEnvironmentVariable("UPGRADE_FROM");
+    internal static readonly string? OldProgram = Environment.GetEnvironmentVariable("UPGRADE_FROM");
     private static readonly int Plans = TestVariables.Number("UPGRADE_PLANS", 1);
     private static readonly int FirstSeed = TestVariables.Number("UPGRADE_SEED", 1);
-    private static readonly TimeSpan LoadLimit = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan LoadLimit = TimeSpan.FromMinutes(3);
 
     [SkippableFact]
     public async Task Loaded_cluster_should_move_to_this_program_and_back_without_loss()
     {
-        Skip.If(string.IsNullOrEmpty(OldProgram), "no older program is there: scripts/upgrade.sh builds one and runs this");
+        Skip.If(
+            !ChaosOptions.IsLong || string.IsNullOrEmpty(OldProgram), "it takes minutes, and an older program: scripts/upgrade.sh runs it");
         Assert.True(File.Exists(OldProgram), $"UPGRADE_FROM names {OldProgram}, which is not there");
         List<string> failed = [];
         foreach (int seed in Enumerable.Range(FirstSeed, Plans))
@@ -73,7 +74,7 @@ public sealed class UpgradeSpecs(ITestOutputHelper output)
         });
     }
 
-    private static async Task StepAsync(S3Cluster cluster, UpgradeStep step)
+    internal static async Task StepAsync(S3Cluster cluster, UpgradeStep step)
     {
         if (step.How is Stop.Kill)
             await cluster.KillAsync(step.Node);
@@ -102,7 +103,7 @@ public sealed class UpgradeSpecs(ITestOutputHelper output)
     }
 
     // The ledger's writers work before, during and after a step; then the cluster is compared with what they were told.
-    private static async Task LoadAsync(ChaosCluster chaos, string when, Func<Task> step)
+    internal static async Task LoadAsync(ChaosCluster chaos, string when, Func<Task> step)
     {
         using var stop = new CancellationTokenSource();
         Task load = chaos.Workload.RunAsync(stop.Token);

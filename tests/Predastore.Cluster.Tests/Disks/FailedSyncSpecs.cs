@@ -1,0 +1,50 @@
+using System.Net;
+using Amazon.S3;
+using Amazon.S3.Model;
+using Predastore.Cluster.Tests.Chaos;
+using Predastore.Cluster.Tests.Harness;
+using Predastore.Cluster.Tests.Maintenance;
+using Predastore.Shards.Segments;
+using Xunit.Abstractions;
+
+namespace Predastore.Cluster.Tests.Disks;
+
+/// <summary>The I/O error that every run has time for. <see cref="DiskErrorSpecs"/> fails more calls, under load.</summary>
+public sealed class FailedSyncSpecs(ITestOutputHelper output)
+{
+    // Far more than the attempts for which the gate has time.
+    private const int SegmentsMax = 256;
+
+    [SkippableFact]
+    public async Task Write_whose_sync_fails_should_be_refused_and_cost_no_other_object()
+    {
+        await using S3Cluster cluster = await S3Cluster.CreateAsync(DiskCluster.Shape(1), output);
+        await cluster.RunAsync(async () =>
+        {
+            ObjectSet objects = await cluster.StartFilledAsync();
+            AmazonS3Client once = cluster.Client(1, config => config.MaxErrorRetry = 0);
+
+            // The gate tries a failed shard again, in a new segment. So the syncs of the next segments fail too.
+            string folder = Path.Combine(cluster.Files.StorageFolder(1), SegmentStore.SegmentsFolder);
+            IEnumerable<string> segments = Enumerable.Range(0, SegmentsMax).Select(n => Path.Combine(folder, $"{n:x8}.segment"));
+            using FailingCalls failing = await FailingCalls.AttachAsync(
+                cluster.Process(1).Pid, "fdatasync", cluster.Files["logs/strace.log"], segments);
+            AmazonS3Exception refused = await Assert.ThrowsAsync<AmazonS3Exception>(() => PutAsync(once, "refused"));
+            Assert.Equal(HttpStatusCode.ServiceUnavailable, refused.StatusCode);
+            await failing.DetachAsync();
+            Assert.NotEmpty(failing.Files());
+
+            // A second sync of a file could succeed, although the first one lost its bytes.
+            Assert.Distinct(failing.Files());
+
+            await cluster.KillAsync(1);
+            await cluster.StartReadyAsync();
+            await objects.ReadAllAsync([cluster.Client()]);
+            Assert.Equal(objects.Count, (await cluster.Client().ListObjectsAsync(ObjectSet.Bucket)).S3Objects.Count);
+            await objects.PutAsync(cluster.Client(), objects.Count);
+        });
+    }
+
+    private static Task<PutObjectResponse> PutAsync(AmazonS3Client s3, string key) => s3.PutObjectAsync(
+        new PutObjectRequest { BucketName = ObjectSet.Bucket, Key = key, InputStream = new MemoryStream(new byte[100_000]) });
+}

@@ -1,0 +1,71 @@
+using Amazon.S3;
+using Amazon.S3.Model;
+using Predastore.Cluster.Tests.Harness;
+using Xunit.Abstractions;
+
+namespace Predastore.Cluster.Tests.Links;
+
+/// <summary>The partition that every run has time for. It measures no time; <see cref="LinkSpecs"/> does, under load.</summary>
+public sealed class PartitionSpecs(ITestOutputHelper output) : ClusterSpecs(output, ClusterShape.Three with { Relayed = true })
+{
+    private const string Bucket = "partition";
+    private const string Key = "key";
+
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan RefusalTime = TimeSpan.FromSeconds(3);
+
+    [Fact]
+    public Task Leader_that_is_cut_off_should_serve_nothing_while_the_others_go_on() => Cluster.RunAsync(async () =>
+    {
+        await Cluster.Client(1).PutBucketAsync(Bucket);
+        int leader = 0;
+        await S3Cluster.WaitUntilAsync(
+            async () => (leader = (int)((await Cluster.TryStatusAsync())?.Raft.Leader ?? 0)) > 0, Patience, "a leader");
+        AmazonS3Client alone = Client(leader), second = Client((leader % 3) + 1), third = Client(((leader + 1) % 3) + 1);
+        await UntilAnsweredAsync(() => PutAsync(alone, Key, "before"), "the leader's gate takes a write");
+        Assert.Equal("before", await UntilAnsweredAsync(() => GetAsync(alone), "the leader's gate reads"));
+
+        Cluster.Links!.SetAll(leader, Link.Dead, Link.Dead);
+        await UntilAnsweredAsync(() => PutAsync(second, Key, "during"), "the majority takes a write");
+        Assert.Equal("during", await UntilAnsweredAsync(() => GetAsync(third), "the majority reads"));
+        using var refusal = new CancellationTokenSource(RefusalTime);
+        string?[] answers = await Task.WhenAll(
+            TryAsync(() => GetAsync(alone, refusal.Token)), TryAsync(() => PutAsync(alone, "other", "alone", refusal.Token)));
+        Assert.All(answers, Assert.Null);
+
+        Cluster.Links.Heal();
+        Assert.Equal("during", await UntilAnsweredAsync(() => GetAsync(alone), "the old leader's gate reads again"));
+        await UntilAnsweredAsync(() => PutAsync(alone, "other", "after"), "the old leader's gate takes a write again");
+    });
+
+    private AmazonS3Client Client(int node) => Cluster.Client(node, config => config.MaxErrorRetry = 0);
+
+    private static async Task<string> PutAsync(AmazonS3Client s3, string key, string body, CancellationToken cancel = default) =>
+        (await s3.PutObjectAsync(new PutObjectRequest { BucketName = Bucket, Key = key, ContentBody = body }, cancel)).ETag;
+
+    private static async Task<string> GetAsync(AmazonS3Client s3, CancellationToken cancel = default)
+    {
+        using GetObjectResponse got = await s3.GetObjectAsync(Bucket, Key, cancel);
+        using var reader = new StreamReader(got.ResponseStream);
+        return await reader.ReadToEndAsync(cancel);
+    }
+
+    private static async Task<string?> UntilAnsweredAsync(Func<Task<string>> request, string what)
+    {
+        string? answer = null;
+        await S3Cluster.WaitUntilAsync(async () => (answer = await TryAsync(request)) is not null, Patience, what);
+        return answer;
+    }
+
+    private static async Task<string?> TryAsync(Func<Task<string>> request)
+    {
+        try
+        {
+            return await request();
+        }
+        catch (Exception e) when (NoAnswer.Is(e))
+        {
+            return null;
+        }
+    }
+}

@@ -1,0 +1,36 @@
+using System.Diagnostics;
+using Predastore.Cluster.Tests.Chaos;
+using Predastore.Cluster.Tests.Events;
+using Predastore.Cluster.Tests.Harness;
+using Xunit.Abstractions;
+
+namespace Predastore.Cluster.Tests.Upgrades;
+
+/// <summary>The upgrade that every run has time for. <see cref="UpgradeSpecs"/> also kills nodes, and goes back.</summary>
+public sealed class LastReleaseSpecs(ITestOutputHelper output)
+{
+    [SkippableFact]
+    public async Task Loaded_cluster_of_the_last_release_should_move_to_this_program_without_loss()
+    {
+        string? old = UpgradeSpecs.OldProgram;
+        Skip.If(string.IsNullOrEmpty(old), "no older program is there: scripts/test.sh builds one if the clone has its commit");
+        Assert.True(File.Exists(old), $"{old} was not built; see build.log in the folder above");
+
+        var options = new ChaosOptions { Seed = 1, Writers = 2 };
+        ClusterShape shape = ClusterShape.Three with { Program = old };
+        await using ChaosCluster chaos = await ChaosCluster.StartAsync(shape, options, output);
+        S3Cluster cluster = chaos.Nodes;
+        await cluster.RunAsync(async () =>
+        {
+            long started = Stopwatch.GetTimestamp();
+            foreach (UpgradeStep step in cluster.Nodes.Select(node => new UpgradeStep(node, Stop.Orderly, IsNew: true)))
+            {
+                await UpgradeSpecs.LoadAsync(chaos, $"step {step}", () => UpgradeSpecs.StepAsync(cluster, step));
+                chaos.Say($"{step} after {Stopwatch.GetElapsedTime(started).TotalSeconds:0} s");
+            }
+
+            await UpgradeSpecs.LoadAsync(chaos, "after the upgrade was finished", new ClusterAdmin(cluster).FinishUpgradeAsync);
+            chaos.Say($"upgrade: {chaos.Workload.Acked} acknowledged, {chaos.Workload.Unknown} unknown, 0 lost, 0 wrong");
+        });
+    }
+}

@@ -1,0 +1,12 @@
+using Predastore.Cluster.Tests.Harness;
+using Xunit.Abstractions;
+
+namespace Predastore.Cluster.Tests.WebConsole;
+
+/// <summary>The part of <see cref="ConsoleTourSpecs"/> that every run has time for.</summary>
+public sealed class ShortTourSpecs(ITestOutputHelper output)
+{
+    [SkippableFact]
+    public Task Console_should_sign_in_move_files_and_manage_users() =>
+        Tour.RunAsync("tour-short.mjs", new ClusterShape(1, 1, 0), TimeSpan.FromMinutes(9), output);
+}

@@ -1,0 +1,65 @@
+using System.Diagnostics;
+using Predastore.Cluster.Tests.Harness;
+using Xunit.Abstractions;
+
+namespace Predastore.Cluster.Tests.WebConsole;
+
+/// <summary>Runs a Playwright script of this folder against the console of a new cluster.</summary>
+internal static class Tour
+{
+    private const int ConsolePort = 8444;
+
+    private static readonly string[] Browsers = ["chromium", "chromium-browser", "google-chrome"];
+    private static readonly string Packages = Path.Combine(TestVariables.Clients, "console");
+
+    public static async Task RunAsync(string script, ClusterShape shape, TimeSpan limit, ITestOutputHelper output)
+    {
+        string[] folders = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator);
+        Skip.IfNot(folders.SelectMany(_ => Browsers, Path.Combine).Any(File.Exists), "Chromium is not on the PATH.");
+        Skip.IfNot(
+            Directory.Exists(Path.Combine(Packages, "node_modules", "playwright-core")),
+            "Playwright is not here; scripts/clients.sh fetches it");
+        await using S3Cluster cluster = await S3Cluster.CreateAsync(shape, output);
+        string toml = await File.ReadAllTextAsync(cluster.Files.ConfigFile);
+        await File.WriteAllTextAsync(
+            cluster.Files.ConfigFile, toml.Replace("[s3]", $"[s3]\nconsole_port = {ConsolePort}", StringComparison.Ordinal));
+        await cluster.RunAsync(async () =>
+        {
+            foreach (int node in cluster.Nodes)
+                cluster.StartNode(node);
+            await cluster.WaitReadyAsync();
+            using Process tour = Start(script, cluster);
+            Task<string[]> said = Task.WhenAll(tour.StandardOutput.ReadToEndAsync(), tour.StandardError.ReadToEndAsync());
+            try
+            {
+                await tour.WaitForExitAsync().WaitAsync(limit);
+            }
+            finally
+            {
+                tour.Kill(entireProcessTree: true);
+                output.WriteLine(string.Concat(await said));
+            }
+
+            IEnumerable<string> faults = string.Concat(await said).Split('\n')
+                .Where(line => !line.StartsWith("ok: ", StringComparison.Ordinal));
+            Assert.True(tour.ExitCode == 0, string.Join('\n', faults));
+        });
+    }
+
+    private static Process Start(string script, S3Cluster cluster) => Process.Start(
+        new ProcessStartInfo("node", [Path.Combine(AppContext.BaseDirectory, "WebConsole", script)])
+        {
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+            Environment =
+            {
+                ["CONSOLE_URL"] = $"https://{cluster.Host(1)}:{ConsolePort}/",
+                ["LAST_NODE_URL"] = cluster.Endpoint(cluster.Shape.Nodes).ToString(),
+                ["LAST_NODE_PID"] = $"{cluster.Process(cluster.Shape.Nodes).Pid}",
+                ["JS_PACKAGES"] = Packages,
+                ["NODE_EXTRA_CA_CERTS"] = cluster.Files.CaFile,
+                ["AWS_ACCESS_KEY_ID"] = ClusterFolder.AccessKeyId,
+                ["AWS_SECRET_ACCESS_KEY"] = ClusterFolder.SecretAccessKey,
+            },
+        })!;
+}

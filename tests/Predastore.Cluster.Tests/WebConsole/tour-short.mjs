@@ -1,0 +1,23 @@
+// The steps of the tour that every run of the tests has time for. They need only one node.
+import { run, see, visit } from './browser.mjs';
+import access from './tour-access.mjs';
+import objects from './tour-objects.mjs';
+
+const steps = { ...objects, ...access };
+const chosen = [
+  'a wrong secret is refused, and the right one is never sent',
+  'make buckets',
+  'upload files and a folder, drop a folder, and download them',
+  'share a link for a chosen time',
+  'add a user with a key, a group and policies',
+  'may this user do that, and why not',
+];
+
+await run({
+  ...Object.fromEntries(chosen.map(name => [name, steps[name]])),
+
+  async 'see the health of the cluster'() {
+    await visit('health');
+    await see('1 of 1');
+  },
+});
