@@ -1,23 +1,39 @@
 # shellcheck shell=bash
 # Builds the program of an older state of this repository. Sourced, never run.
 
-# Sets OLD_SOURCE and OLD_PROGRAM to the sources and the s3d.dll of commit $1, which are below artifacts/upgrade and are built once.
-use_old_state() {
-  local commit folder log
-  commit=$(git -C "$ROOT" rev-parse --verify --quiet "$1^{commit}") \
+# Version 0.2.0. Every run of the cluster tests upgrades from it.
+LAST_RELEASE=c8f9e7f7ede8ac1f2e9eaa4358e50c36ca390d04
+
+# True if this clone has the last release. A clone without history fetches that one commit, if it can.
+has_last_release() {
+  git -C "$ROOT" cat-file -e "$LAST_RELEASE^{commit}" 2> /dev/null && return
+  [[ $(git -C "$ROOT" rev-parse --is-shallow-repository 2> /dev/null) == true ]] \
+    && GIT_TERMINAL_PROMPT=0 timeout 120 git -C "$ROOT" fetch --quiet --depth 1 origin "$LAST_RELEASE" 2> /dev/null
+}
+
+# Sets the variables that use_old_state sets, and builds nothing.
+name_old_state() {
+  OLD_COMMIT=$(git -C "$ROOT" rev-parse --verify --quiet "$1^{commit}") \
     || die "there is no commit '$1' in this clone; name another one, or fetch all history with: git fetch --unshallow"
-  folder=$ROOT/artifacts/upgrade/${commit:0:12}
-  log=$folder/build.log
+  OLD_FOLDER=$ROOT/artifacts/upgrade/${OLD_COMMIT:0:12}${2:+-$2}
   # shellcheck disable=SC2034 # used by the scripts that source this
-  OLD_SOURCE=$folder/source OLD_PROGRAM=$folder/s3d/s3d.dll
-  [[ ! -e $folder/built ]] || return 0
+  OLD_SOURCE=$OLD_FOLDER/source OLD_PROGRAM=$OLD_FOLDER/s3d/s3d.dll
+}
+
+# Sets OLD_SOURCE and OLD_PROGRAM to the sources and the s3d.dll of commit $1, which are below artifacts/upgrade and are built once.
+# With "quick" as $2 the program is not compiled ahead of time: that halves the build, and nodes start more slowly.
+use_old_state() {
+  name_old_state "$@"
+  local log=$OLD_FOLDER/build.log flags=("${PRECOMPILED[@]}")
+  [[ ! -e $OLD_FOLDER/built ]] || return 0
+  [[ ${2:-} != quick ]] || flags=(-p:RunAnalyzers=false -maxCpuCount:1)
   echo "building s3d of $1"
-  mkdir -p "$folder"
+  mkdir -p "$OLD_FOLDER"
   git -C "$ROOT" worktree prune
-  [[ -e $OLD_SOURCE/.git ]] || git -C "$ROOT" worktree add --quiet --force --detach "$OLD_SOURCE" "$commit"
-  if ! compile publish "$OLD_SOURCE/Predastore.Host" -c Release -o "$folder/s3d" -v quiet "${PRECOMPILED[@]}" > "$log" 2>&1; then
+  [[ -e $OLD_SOURCE/.git ]] || git -C "$ROOT" worktree add --quiet --force --detach "$OLD_SOURCE" "$OLD_COMMIT"
+  if ! compile publish "$OLD_SOURCE/Predastore.Host" -c Release -o "$OLD_FOLDER/s3d" -v quiet "${flags[@]}" > "$log" 2>&1; then
     grep -E 'error|warn' "$log" | sort -u | head -n 20 >&2
     die "the build of $1 failed; all of it is in $log"
   fi
-  touch "$folder/built"
+  touch "$OLD_FOLDER/built"
 }

@@ -1,24 +1,41 @@
 #!/usr/bin/env bash
-# Builds and runs all tests. The last line is "N passed, N failed[, N skipped]", and the exit code is 0 only if all passed.
-#   scripts/test.sh [PROJECT-PATTERN...]     e.g. scripts/test.sh Shards Http
+# Builds and runs the tests. The last line is "N passed, N failed[, N skipped]", and the exit code is 0 only if none failed.
+#   scripts/test.sh [WORD...]           all tests but the long ones, of the projects whose name contains a word: Shards Http
+#   scripts/test.sh --ci [WORD...]      the same with analyzers and lint.sh; a skip that .ci/skips.txt does not list is a failure
+#   scripts/test.sh --long [WORD...]    the tests that .ci/skips.txt lists as long and whose name contains a word; prints a table
 # TEST_JOBS (default 2): test projects at the same time; the cluster tests always run alone. TEST_CONFIGURATION: default Release.
-# TEST_ANALYZERS=true runs the analyzers as well, which makes the build half as long again. dotnet build and continuous integration run them.
-# Two runs may be started at once, also in one clone. They keep their results apart, and take turns building and testing: the tests have
-# deadlines, and two runs beside each other take no less time than one after the other.
+# TEST_ANALYZERS=true runs the analyzers as well, which makes the build half as long again.
+# Two runs may be started at once, also in one clone. They keep their results apart, and take turns building and testing: the
+# tests have deadlines, and two runs beside each other take no less time than one after the other.
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 # shellcheck source=scripts/results.sh
 source "$ROOT/scripts/results.sh"
+# shellcheck source=scripts/old-state.sh
+source "$ROOT/scripts/old-state.sh"
 
+MODE=plain
 JOBS=${TEST_JOBS:-2}
 CONFIGURATION=${TEST_CONFIGURATION:-Release}
 ANALYZERS=${TEST_ANALYZERS:-false}
 HANG_LIMIT=10m
+case ${1:-} in
+  --ci) MODE=ci ANALYZERS=${TEST_ANALYZERS:-true} && shift ;;
+  --long) MODE=long HANG_LIMIT=70m && shift ;;
+esac
+if [[ " $*" == *" -"* ]]; then
+  sed -n '2,5s/^# \{0,1\}//p' "${BASH_SOURCE[0]}" >&2
+  exit 2
+fi
+WORDS=$(printf '%s\n' "$@")
+[[ $MODE == plain ]] || export CLIENT_RETRY=1
 
 # Test processes live for seconds: the compiler that works for long-lived ones would take a third of the cores. (The threshold is hexadecimal.)
 export DOTNET_TieredPGO=${DOTNET_TieredPGO:-0} DOTNET_TC_CallCountThreshold=${DOTNET_TC_CallCountThreshold:-100}
 RESULTS=$ROOT/artifacts/test-results/$(date +%Y%m%d-%H%M%S)-$$
+# Rows of .ci/skips.txt: all of them, or with --long the chosen ones.
+LISTED=$RESULTS/listed
 
 # Gives way from here on: tests of another run may be waiting for real clocks.
 yield_cores() {
@@ -42,18 +59,95 @@ build_all() {
   mv "$RESULTS/stamp" "$stamp"
 }
 
+# Downloads and lint need no build, so they run beside it.
+prepare() {
+  if [[ "${alone[*]:-} ${together[*]:-}" =~ (Cluster|Host)\.Tests ]]; then
+    with_lock "$CLIENTS/download.lock" "$ROOT/scripts/clients.sh"
+  fi
+  if [[ $MODE == ci ]] && ! "$ROOT/scripts/lint.sh" 2>&1 | tee "$RESULTS/lint.log"; then
+    failure_row lint scripts/lint.sh < "$RESULTS/lint.log" > "$RESULTS/lint.rows"
+  fi
+}
+
+# Chooses the long tests. It ends at once, and not after an hour, if the machine lacks what no script can download.
+choose_long() {
+  listed_skips "$ROOT/.ci/skips.txt" | awk -F '\t' -v words="$*" '
+    BEGIN { n = split(words, word, " ") }
+    $1 == "long" { wanted = n == 0; for (i in word) if (index($3, word[i])) wanted = 1; if (wanted) print }' > "$LISTED"
+  [[ -s $LISTED ]] || die "no long test in .ci/skips.txt has '$*' in its name"
+  if grep -q libmsquic "$LISTED" && ! has_msquic; then
+    die "the tests of QUIC need libmsquic. Install it from Microsoft's package feed, or name its folder in LD_LIBRARY_PATH."
+  fi
+  if grep -q 'needs Vault' "$LISTED"; then
+    VAULT_PROGRAM=$(command -v "${VAULT_PROGRAM:-vault}") \
+      || die "a test needs Vault. Put it on the PATH, or name it in VAULT_PROGRAM."
+    export VAULT_PROGRAM
+  fi
+  if grep -qE 'RabbitMQ|EventTargetSpecs' "$LISTED" && ! PATH=$PATH:/usr/lib/rabbitmq/bin command -v rabbitmq-server > /dev/null; then
+    die "the tests of AMQP need RabbitMQ. Install the package rabbitmq-server, or put it on the PATH."
+  fi
+  export CHAOS_LONG=1 CONSOLE_SHOTS=${CONSOLE_SHOTS:-$ROOT/artifacts/console}
+}
+
+has_msquic() {
+  local folder folders
+  IFS=: read -ra folders <<< "${LD_LIBRARY_PATH:-}"
+  for folder in ${folders[@]+"${folders[@]}"}; do
+    compgen -G "$folder/libmsquic.so*" > /dev/null && return
+  done
+  [[ $(PATH=$PATH:/sbin ldconfig -p 2> /dev/null) == *libmsquic.so* ]]
+}
+
 run_project() {
-  local project=$1 name
+  local project=$1 name filter=()
   name=$(basename "$project")
-  local log=$RESULTS/$name.log started=$SECONDS
+  local log=$RESULTS/$name.log rows=$RESULTS/$name.rows started=$SECONDS
   # It counts no time but its own, on all cores; the tests beside it have deadlines.
-  [[ $name != *Simulation.Tests ]] || yield_cores
-  echo "The script ended while the tests ran; see $log" | failure_row "$name" "$name did not end" > "$RESULTS/$name.rows"
+  if [[ $name == *Simulation.Tests ]]; then
+    yield_cores
+    # On a busy machine it may get no core until the other projects have ended.
+    local HANG_LIMIT=30m
+  fi
+  [[ $MODE != long ]] || filter=(--filter "$(cut -f 3 "$LISTED" | sed 's/^/FullyQualifiedName=Predastore./' | paste -sd '|' -)")
+  echo "The script ended while the tests ran; see $log" | failure_row "$name" "$name did not end" > "$rows"
   # --no-build: a build during the other script's run would replace assemblies it has loaded.
   dotnet test "$project" -c "$CONFIGURATION" --no-build --results-directory "$RESULTS/$name" --logger "trx;LogFileName=$name.trx" \
-    --blame-hang-timeout "$HANG_LIMIT" --blame-hang-dump-type none > "$log" 2>&1 < /dev/null 9>&- || true
-  project_rows "$name" "$RESULTS/$name/$name.trx" "$log" > "$RESULTS/$name.rows"
-  echo "$(count_rows < "$RESULTS/$name.rows") ($((SECONDS - started)) s) $name"
+    ${filter[@]+"${filter[@]}"} --blame-hang-timeout "$HANG_LIMIT" --blame-hang-dump-type none > "$log" 2>&1 < /dev/null 9>&- || true
+  project_rows "$name" "$RESULTS/$name/$name.trx" "$log" | judge > "$rows.new"
+  # A run that broke off lacks tests anyway.
+  [[ $MODE == plain ]] || grep -q '^failed' "$rows.new" || missing_tests "$LISTED" "$name" < "$rows.new" > "$RESULTS/$name.missing.rows"
+  mv "$rows.new" "$rows"
+  echo "$(cat "$RESULTS/$name".*rows | count_rows) ($((SECONDS - started)) s) $name"
+  grep -sho 'Seeds of [^<&]*' "$RESULTS/$name/$name.trx" | sort -u || true
+}
+
+judge() {
+  case $MODE in
+    ci) judge_skips "$LISTED" "Install what it needs, or list it with this reason in .ci/skips.txt." ;;
+    long) judge_skips /dev/null "The long run may skip nothing. Install what the test needs." ;;
+    *) cat ;;
+  esac
+}
+
+# Builds the programs that the cluster tests run. Each of the two builds uses about one core, so they run beside each other.
+build_programs() {
+  if [[ -z ${UPGRADE_FROM:-} ]] && { [[ $MODE != long ]] || grep -q 'older program' "$LISTED"; }; then
+    if has_last_release; then
+      local how=quick
+      [[ $MODE != long ]] || how=
+      name_old_state "$LAST_RELEASE" "$how"
+      export UPGRADE_FROM=$OLD_PROGRAM
+      # If it fails, so do the tests that need it.
+      use_old_state "$LAST_RELEASE" "$how" &
+    else
+      echo "This clone lacks the last release, so no upgrade is tested. To get it, run: git fetch --unshallow"
+    fi
+  fi
+  # These tests start hundreds of processes, and each would compile the same code.
+  if [[ $CONFIGURATION == Release && -z ${S3D_PROGRAM:-} ]]; then
+    precompile_s3d > "$RESULTS/precompile.txt" 2>&1 || echo "s3d was not compiled ahead of time, so the cluster tests take longer; see $RESULTS/precompile.txt"
+  fi
+  wait
 }
 
 finish() {
@@ -61,12 +155,13 @@ finish() {
   if ! grep -qsE '^(passed|failed)' "$RESULTS"/*.rows; then
     echo "The arguments match no test that runs here." | failure_row test.sh "no test ran" > "$RESULTS/none.rows"
   fi
-  for rows in "$RESULTS"/Predastore*.rows; do
+  for rows in "$RESULTS"/Predastore*.Tests.rows; do
     log=${rows%.rows}.log
     grep -qs '^failed' "$rows" || continue
     echo "--- $(basename "$log" .log) (all of it in $log)"
     grep -vE '^\[xUnit|^ *Skipped ' "$log" | grep -E -A 25 '^ *Failed |Unhandled|aborted' | head -n 200 || true
   done
+  [[ $MODE != long ]] || cat "$RESULTS"/*.rows | print_table
   cat "$RESULTS"/*.rows | print_failures
   counts=$(cat "$RESULTS"/*.rows | count_rows)
   echo "${counts%, 0 skipped}"
@@ -75,20 +170,17 @@ finish() {
 
 require_dotnet
 mkdir -p "$RESULTS"
-if ! (with_lock "$ROOT/artifacts/build.lock" build_all); then
-  echo "the build failed"
-  echo "0 passed, 1 failed"
-  exit 1
+if [[ $MODE == long ]]; then
+  choose_long "$@"
+  WORDS=$(cut -f 3 "$LISTED" | cut -d . -f 1,2)
+else
+  listed_skips "$ROOT/.ci/skips.txt" > "$LISTED"
 fi
 
 alone=() together=()
 for project in "$ROOT"/tests/*.Tests; do
   name=$(basename "$project")
-  wanted=$(($# == 0))
-  for pattern in "$@"; do
-    [[ $name == *"$pattern"* ]] && wanted=1
-  done
-  ((wanted)) || continue
+  grep -qF -e "$WORDS" <<< "$name" || continue
   case $name in
     *Cluster.Tests) alone+=("$project") ;;
     # It takes longest, and would run on alone at the end.
@@ -96,6 +188,15 @@ for project in "$ROOT"/tests/*.Tests; do
     *) together+=("$project") ;;
   esac
 done
+
+prepare &
+if ! (with_lock "$ROOT/artifacts/build.lock" build_all); then
+  wait
+  echo "the build failed"
+  echo "0 passed, 1 failed"
+  exit 1
+fi
+wait
 
 run_all() {
   local project
@@ -106,13 +207,7 @@ run_all() {
     run_project "$project" &
   done
   wait
-  if ((${#alone[@]} > 0)); then
-    "$ROOT/scripts/clients.sh"
-    # These tests start hundreds of processes, and each would compile the same code.
-    if [[ $CONFIGURATION == Release && -z ${S3D_PROGRAM:-} ]]; then
-      precompile_s3d > "$RESULTS/precompile.txt" 2>&1 || echo "s3d was not compiled ahead of time, so the cluster tests take longer; see $RESULTS/precompile.txt"
-    fi
-  fi
+  ((${#alone[@]} == 0)) || build_programs
   for project in ${alone[@]+"${alone[@]}"}; do
     run_project "$project"
   done

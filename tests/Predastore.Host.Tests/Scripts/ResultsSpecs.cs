@@ -1,0 +1,66 @@
+using System.Diagnostics;
+
+namespace Predastore.Host.Tests.Scripts;
+
+/// <summary><c>scripts/results.sh</c>, which decides what a run of the tests says at its end.</summary>
+public sealed class ResultsSpecs : IDisposable
+{
+    private readonly TempFolder _folder = new();
+
+    public void Dispose() => _folder.Dispose();
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(27)]
+    [InlineData(28)]
+    [InlineData(200)]
+    public async Task Last_sixty_lines_should_name_every_failed_test_and_its_message(int failures)
+    {
+        IEnumerable<int> numbers = Enumerable.Range(0, failures);
+        string more = string.Concat(Enumerable.Repeat("\nmore", 30));
+
+        string[] lines = await RunAsync(
+            numbers.Select(n => Result($"A.Tests.Test_{n}_", "Failed", $"&lt;{n}&gt; is wrong{more}")), "print_failures");
+
+        Assert.InRange(lines.Length, 1, 57);
+        Assert.All(numbers, n => Assert.Contains(lines, line => line.Contains($"A.Tests.Test_{n}_", StringComparison.Ordinal)));
+        Assert.All(numbers, n => Assert.Contains(lines, line => line.Contains($"<{n}> is wrong", StringComparison.Ordinal)));
+    }
+
+    [Theory]
+    [InlineData("A.Tests.Listed(row: 1)", "NotExecuted", "it is slow: a script runs it", "0 passed, 0 failed, 1 skipped")]
+    [InlineData("A.Tests.Listed", "Passed", "", "1 passed, 0 failed, 0 skipped")]
+    [InlineData("A.Tests.Listed", "NotExecuted", "strace is missing", "0 passed, 1 failed, 0 skipped")]
+    [InlineData("A.Tests.Listed_not", "NotExecuted", "it is slow", "0 passed, 1 failed, 0 skipped")]
+    public async Task Skip_should_fail_unless_it_is_listed_with_its_reason(string test, string outcome, string why, string counts)
+        => Assert.Equal([counts], await RunAsync([Result(test, outcome, why)], "judge_skips listed advice | count_rows"));
+
+    [Fact]
+    public async Task Listed_test_that_does_not_exist_should_be_named()
+    {
+        string[] rows = await RunAsync([Result("A.Tests.Other", "Passed", "")], "missing_tests listed Predastore.A.Tests");
+
+        Assert.Matches("^failed\t.*\tA.Tests.Listed\tThere is no such test", Assert.Single(rows));
+    }
+
+    private static string Result(string test, string outcome, string message) => $"""
+        <UnitTestResult testName="Predastore.{test}" duration="00:00:01.5" outcome="{outcome}">
+          <Output><ErrorInfo><Message>{message}</Message></ErrorInfo></Output>
+        </UnitTestResult>
+        """;
+
+    private async Task<string[]> RunAsync(IEnumerable<string> results, string command)
+    {
+        await File.WriteAllTextAsync(_folder["trx"], $"<TestRun><Results>{string.Concat(results)}</Results></TestRun>");
+        await File.WriteAllTextAsync(_folder["skips"], "long: it is slow\n  A.Tests.Listed\n  B.Tests.Listed\n");
+        string script = $"source \"$0\"; listed_skips skips > listed; project_rows A trx /dev/null | {command}";
+        string library = Path.Combine(Repository.Root, "scripts", "results.sh");
+        using Process bash = Process.Start(new ProcessStartInfo("bash", ["-c", script, library])
+        {
+            WorkingDirectory = _folder.Path,
+            RedirectStandardOutput = true,
+        })!;
+        string output = await bash.StandardOutput.ReadToEndAsync().WaitAsync(TimeSpan.FromMinutes(3));
+        return output.Split('\n', StringSplitOptions.RemoveEmptyEntries);
+    }
+}
