@@ -61,7 +61,9 @@ public sealed class Proposer(IMetadata metadata, SessionHolder sessions, TimePro
         }
         catch (Exception error) when (error is TimeoutException or OperationCanceledException)
         {
-            _ = outcome.ContinueWith(static task => _ = task.Exception, TaskScheduler.Default);
+            _ = outcome.ContinueWith(
+                static task => _ = task.Exception,
+                CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
             throw new StoreException(StoreFailure.Unknown, "The metadata group did not confirm the write in time. It may still take effect.", error);
         }
     }

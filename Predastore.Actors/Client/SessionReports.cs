@@ -25,7 +25,7 @@ internal sealed class SessionReports(SessionSettings settings)
 {
     // A nonce names one session for ever, so each session gets a new one. A delayed copy of the opening command then returns the same session and
     // opens no other.
-    private byte[] _nonce = Guid.NewGuid().ToByteArray();
+    private byte[] _nonce = Entropy.NewGuid().ToByteArray();
 
     /// <summary>The next command, and the session it reports; null if it opens one.</summary>
     public (Command Command, WriteSession? Session) Next()
@@ -62,7 +62,7 @@ internal sealed class SessionReports(SessionSettings settings)
     private void RenewNonce()
     {
         if (!Planted.Has(PlantedBug.NonceKept))
-            _nonce = Guid.NewGuid().ToByteArray();
+            _nonce = Entropy.NewGuid().ToByteArray();
     }
 
     private Command Open() => new()

@@ -28,7 +28,7 @@ internal sealed class ShardMover(MaintenanceParts parts)
     {
         using var verifier = new ShardVerifier(row, move.Shard, key);
         var put = new PutShardRequest(
-            new ObjectHash(row.ObjectHash.Span), move.Shard, writeId, Guid.NewGuid(), (ushort)row.DataShards, (ushort)row.ParityShards, move.To,
+            new ObjectHash(row.ObjectHash.Span), move.Shard, writeId, Entropy.NewGuid(), (ushort)row.DataShards, (ushort)row.ParityShards, move.To,
             verifier.Length);
         byte[] buffer = ArrayPool<byte>.Shared.Rent(ShardVerifier.StepBytesMax);
         try

@@ -1,5 +1,6 @@
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
+using Predastore.Shards;
 using Predastore.Shards.Crypto;
 using Predastore.Shards.Protocol;
 using Predastore.Shards.Striping;
@@ -74,7 +75,7 @@ internal sealed class ShardRebuilder(MaintenanceParts parts)
     private async Task<Target> OpenAsync(DataRow row, ShardTask task, long shardBytes, CancellationToken cancel)
     {
         var put = new PutShardRequest(
-            new ObjectHash(row.ObjectHash.Span), task.Shard, task.WriteId, Guid.NewGuid(), (ushort)row.DataShards,
+            new ObjectHash(row.ObjectHash.Span), task.Shard, task.WriteId, Entropy.NewGuid(), (ushort)row.DataShards,
             (ushort)row.ParityShards, task.StorageId, FragmentLayout.SealedBytes(shardBytes));
         var target = new Target(task, put);
         await target.TryAsync(async () => target.Sink = await parts.Shards.BeginPutAsync(put, cancel).ConfigureAwait(false), cancel)

@@ -4,6 +4,7 @@ using Predastore.Actors.Client;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Stores;
 using Predastore.Actors.Tracing;
+using Predastore.Shards;
 using Predastore.Shards.Crypto;
 using Predastore.Shards.Placement;
 using Predastore.Shards.Protocol;
@@ -262,7 +263,7 @@ internal sealed class ObjectUploader(
         public bool HasFailures => _failures.Contains(StoreFailure.Unavailable);
 
         public PutShardRequest Request(int shard, uint storageId, long hint) => new(
-            ObjectHash, (uint)shard, WriteId, Guid.NewGuid(), (ushort)Plan.Geometry.K, (ushort)Plan.Geometry.M, storageId, hint);
+            ObjectHash, (uint)shard, WriteId, Entropy.NewGuid(), (ushort)Plan.Geometry.K, (ushort)Plan.Geometry.M, storageId, hint);
 
         public void Place(int shard, uint storageId)
         {

@@ -15,5 +15,17 @@ internal static class TransferArrays
     /// arrays of a size for each core. The garbage collector frees the others late, because they are large, so a gate with many transfers used twice
     /// the memory.
     /// </summary>
-    public static ArrayPool<byte> Pool { get; } = ArrayPool<byte>.Create(ArrayBytesMax, KeptOfEachSize);
+#if PLANTED_BUGS
+    public static ArrayPool<byte> Pool => s_pool ??= Create();
+
+    [ThreadStatic]
+    private static ArrayPool<byte>? s_pool;
+
+    /// <summary>Gives this thread an empty pool, so that a simulated run meets no bytes of another one.</summary>
+    public static void Renew() => s_pool = null;
+#else
+    public static ArrayPool<byte> Pool { get; } = Create();
+#endif
+
+    private static ArrayPool<byte> Create() => ArrayPool<byte>.Create(ArrayBytesMax, KeptOfEachSize);
 }

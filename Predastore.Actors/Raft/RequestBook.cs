@@ -1,6 +1,4 @@
 using Predastore.Shards;
-using System.Buffers.Binary;
-using System.Security.Cryptography;
 using Google.Protobuf;
 using Predastore.Actors.Raft.Core;
 
@@ -27,9 +25,7 @@ internal sealed partial class RequestBook(
     private readonly Queue<(ulong Id, int Tick, ulong Term)> _forwards = new();
 
     // Start at a random number, so that a late answer to an earlier start of this replica does not match a request of this one.
-    private ulong _nextId = Planted.Has(PlantedBug.RequestIdsRepeat)
-        ? 0
-        : BinaryPrimitives.ReadUInt64LittleEndian(RandomNumberGenerator.GetBytes(8));
+    private ulong _nextId = Planted.Has(PlantedBug.RequestIdsRepeat) ? 0 : Entropy.NextUInt64();
     private int _waitingReads;
     private int _ticks;
 

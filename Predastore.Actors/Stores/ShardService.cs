@@ -58,7 +58,8 @@ public sealed class ShardService(TimeProvider? time = null) : IShardService
         {
             // If the caller gave up, free the space that was reserved for it.
             _ = reserve.Answer.Task.ContinueWith(
-                static late => (late.IsCompletedSuccessfully ? late.Result : null)?.Abort(), TaskScheduler.Default);
+                static late => (late.IsCompletedSuccessfully ? late.Result : null)?.Abort(),
+                CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
             throw;
         }
     }

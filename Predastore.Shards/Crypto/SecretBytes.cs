@@ -15,7 +15,7 @@ internal sealed class SecretBytes : IDisposable
     public static SecretBytes Random(int length)
     {
         SecretBytes secret = new(length);
-        RandomNumberGenerator.Fill(secret._bytes);
+        Entropy.Fill(secret._bytes);
         return secret;
     }
 

@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using Predastore.Actors.Raft;
 using Predastore.Actors.Raft.Core;
 
@@ -27,7 +28,7 @@ internal sealed partial class RaftSimulation
     {
         if (Lost(message.From.Node, message.To.Node) || RunningOn(message.To.Node) is not { } replica)
             return;
-        _hash = SimMachine.Mix(SimMachine.Mix(_hash, (ulong)message.Type), ((ulong)message.To.Node << 32) ^ message.LogIndex);
+        Digest.Add(message.From.Node, message.To.Node, message.ToByteArray());
         replica.Node!.Step(message);
         Pump(replica);
     }

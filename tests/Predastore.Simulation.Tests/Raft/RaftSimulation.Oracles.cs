@@ -25,7 +25,7 @@ internal sealed partial class RaftSimulation
     {
         SimMachine machine = replica.Machine;
         _oracles.ObserveApply(replica, machine.Applied, machine.Term, machine.Hash);
-        _hash = SimMachine.Mix(_hash, machine.Hash);
+        Digest.Add(machine.Hash);
     }
 
     // Liveness: when all is well again the group agrees, and commits what comes.

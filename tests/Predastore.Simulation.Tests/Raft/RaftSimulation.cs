@@ -31,11 +31,11 @@ internal sealed partial class RaftSimulation
     private bool _healed;
     private int _commands;
     private int _folders;
-    private ulong _hash = SimMachine.Empty.Hash;
 
     public RaftSimulation(SimSettings settings)
     {
         _settings = settings;
+        Digest = new Digest(() => _now);
         _random = new SplitMix(settings.Seed);
         _oracles = new RaftOracles(id => _replicas.GetValueOrDefault(id), () => _now) { Founded = 1, OnCommitted = Retire };
         _raft = new RaftSettings
@@ -55,8 +55,8 @@ internal sealed partial class RaftSimulation
         }
     }
 
-    /// <summary>Grows with everything that happened: equal for equal seeds.</summary>
-    public ulong Trace => _hash;
+    /// <summary>Of every step, message and applied entry.</summary>
+    public Digest Digest { get; }
 
     /// <summary>Commands acknowledged.</summary>
     public int Acknowledged { get; private set; }
@@ -88,6 +88,7 @@ internal sealed partial class RaftSimulation
         {
             Action action = _queue.Dequeue();
             _now = next.Time;
+            Digest.Add((ulong)next.Order);
             action();
         }
 

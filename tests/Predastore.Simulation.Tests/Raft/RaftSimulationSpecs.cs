@@ -29,7 +29,7 @@ public sealed class RaftSimulationSpecs(ITestOutputHelper output)
             Interlocked.Add(ref acknowledged, simulation.Acknowledged);
             Interlocked.Add(ref reads, simulation.ReadsServed);
             if (seed % 100 == 0)
-                Assert.True(simulation.Trace == Run(seed).Trace, $"seed {seed} ran twice and took two ways");
+                Assert.True(simulation.Digest.Value == Run(seed).Digest.Value, $"seed {seed} ran twice and took two ways");
         }, Seeds.Until(Seeds.InCi ? SecondsInCi : SecondsInTests));
         output.WriteLine($"{seeds} seeds, {acknowledged} commands, {reads} reads in {watch.Elapsed}");
         Assert.True(seeds <= 1 || (acknowledged > seeds * 20 && reads > seeds * 20), "the simulation hardly does anything");

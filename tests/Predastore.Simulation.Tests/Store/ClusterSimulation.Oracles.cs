@@ -28,7 +28,7 @@ internal sealed partial class ClusterSimulation
         foreach (byte b in result)
             hash = (hash ^ b) * 1099511628211;
         Oracles.ObserveApply(replica, entry.Position.Index, entry.Position.Term, hash);
-        Mix(entry.Position.Index);
+        Digest.Add(hash);
         if (!entry.IsCommand)
             return;
         Command command = Command.Parser.ParseFrom(entry.Command.Span);
@@ -110,7 +110,7 @@ internal sealed partial class ClusterSimulation
     /// <summary>A position is sealed once: whoever stores a shard of an object stores the same tags, or a key met a nonce twice.</summary>
     public void ObserveShard(uint storageId, ShardKey shard, UInt128 digest)
     {
-        Mix(storageId);
+        Digest.Add((ulong)digest ^ storageId);
         if (!_sealed.TryAdd(shard, digest) && _sealed[shard] != digest)
             Fail(new InvariantException($"shard {shard.ShardIndex} of {shard.ObjectHash} was sealed twice, with two results"));
     }

@@ -148,7 +148,7 @@ internal sealed partial class ClusterSimulation
         SimReplica? leader = Hosts.Select(h => h.Process?.Replica).FirstOrDefault(r => r?.Node.Role == RaftRole.Leader);
         SimHost to = _troubleRandom.Pick(Hosts);
         if (leader is not null && to.HasReplica)
-            _ = leader.Door.Transfer(to.Node, TimeSpan.FromSeconds(5)).ContinueWith(static t => _ = t.Exception, TaskScheduler.Default);
+            _ = leader.Door.Transfer(to.Node, TimeSpan.FromSeconds(5));
     }
 
     // Turns a bit of a live shard, or puts the bytes of another one in its place: never of more shards of an object than it has parity

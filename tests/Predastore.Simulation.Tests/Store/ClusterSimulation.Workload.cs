@@ -135,7 +135,7 @@ internal sealed partial class ClusterSimulation
             if (!Answered(gate))
                 return null;
             ResultCode code = result.Deletes.Count > 0 ? result.Deletes[0].Code : result.Code;
-            Mix((ulong)code);
+            Digest.Add((ulong)code);
             outcome = code switch
             {
                 ResultCode.ResultOk => KeyOutcome.Done,
@@ -184,7 +184,7 @@ internal sealed partial class ClusterSimulation
         InvariantException.Check(reader.Version.Code is ResultCode.ResultOk or ResultCode.ResultNoSuchKey, $"a read answered {reader.Version.Code}");
         if (Answered(gate))
             History.Add($"{bucket}/{key}", start, Clock.Now, new KeyOperation(KeyAction.Read, KeyOutcome.Done, etag));
-        Mix((ulong)(etag?.Length ?? 0));
+        Digest.Add((ulong)(etag?.Length ?? 0));
         if (etag is null)
             return;
         InvariantException.Check((int)reader.Version.Version.Size == _bodies.Of(etag).Length, $"{key} has {reader.Version.Version.Size} bytes of {etag}");

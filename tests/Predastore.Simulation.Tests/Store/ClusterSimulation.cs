@@ -1,10 +1,12 @@
 using System.Globalization;
 using System.Text;
 using Google.Protobuf;
+using Predastore.Actors.Objects;
 using Predastore.Actors.Raft;
 using Predastore.Actors.Raft.Core;
 using Predastore.Shards;
 using Predastore.Shards.Crypto;
+using Predastore.Shards.Disk;
 using Predastore.Shards.Protocol;
 using Predastore.Shards.Segments;
 using Predastore.Simulation.Tests.Raft;
@@ -32,7 +34,6 @@ internal sealed partial class ClusterSimulation : IDisposable
     private int _lives;
     private bool _healed;
     private long _healsAt;
-    private ulong _trace = SimMachine.Empty.Hash;
     private Exception? _violation;
 
     public ClusterSimulation(ClusterSettings settings)
@@ -40,10 +41,13 @@ internal sealed partial class ClusterSimulation : IDisposable
         Settings = settings;
         SimRandom root = new(settings.Seed);
         (_diskRandom, _workRandom, _troubleRandom, ClockRandom) = (new(root.Next()), new(root.Next()), new(root.Next()), new(root.Next()));
+        Digest = new Digest(() => Clock.Now);
         AnswerOptions.SetInline(true);
+        Entropy.Seed(new Random((int)(new SimRandom(~settings.Seed).Next() >> 33)));
+        TransferArrays.Renew();
         Planted.Set(Enum.TryParse(settings.Bug, out PlantedBug bug) ? bug : PlantedBug.None);
         Masters = new MasterKeys(new MasterKey(Enumerable.Range(1, 32).Select(i => (byte)i).ToArray()));
-        Network = new SimNetwork(Clock, new SimRandom(root.Next()), settings) { Running = node => _byNode[node].Process, Trace = Mix };
+        Network = new SimNetwork(Clock, new SimRandom(root.Next()), settings, Digest) { Running = node => _byNode[node].Process };
         Raft = new RaftSettings
         {
             MessageBytesMax = settings.MessageBytesMax,
@@ -95,8 +99,8 @@ internal sealed partial class ClusterSimulation : IDisposable
 
     public ByteString ClusterId { get; } = ByteString.CopyFrom(Guid.Parse("00112233-4455-6677-8899-aabbccddeeff").ToByteArray(bigEndian: true));
 
-    /// <summary>Grows with everything that happened: equal for equal seeds.</summary>
-    public ulong Trace => _trace;
+    /// <summary>Of every step, message, result and note, and of the files at the end.</summary>
+    public Digest Digest { get; }
 
     private RaftFault RaftBug => Enum.TryParse(Settings.Bug, out RaftFault fault) ? fault : RaftFault.None;
 
@@ -119,6 +123,7 @@ internal sealed partial class ClusterSimulation : IDisposable
             Heal();
             RunUntil(Clock.Now + ConvergeMs);
             CheckConverged();
+            DigestFiles();
         }
         catch (Exception e)
         {
@@ -128,7 +133,9 @@ internal sealed partial class ClusterSimulation : IDisposable
 
     public void Dispose()
     {
+        Clock.Dispose();
         AnswerOptions.SetInline(false);
+        Entropy.Seed(null);
         Planted.Set(PlantedBug.None);
         Masters.Dispose();
     }
@@ -150,9 +157,24 @@ internal sealed partial class ClusterSimulation : IDisposable
     /// <summary>Something is broken: the run ends after this step, wherever it was found.</summary>
     public void Fail(Exception violation) => _violation ??= violation;
 
-    public void Note(string what) => _log.Add($"{Clock.Now} {what}");
+    public void Note(string what)
+    {
+        _log.Add($"{Clock.Now} {what}");
+        Digest.Add(Encoding.UTF8.GetBytes(what));
+    }
 
-    private void Mix(ulong value) => _trace = SimMachine.Mix(SimMachine.Mix(_trace, (ulong)Clock.Now), value);
+    private void DigestFiles()
+    {
+        foreach (MemoryDisk disk in Hosts.SelectMany(host => host.Disks.Values.Append(host.ReplicaDisk)))
+        {
+            foreach ((string path, long length) in disk.Files())
+            {
+                using IDiskFile file = disk.Open(path, DiskOpenMode.ReadOnly);
+                byte[] bytes = new byte[length];
+                Digest.Add(bytes.AsSpan(0, file.Read(0, bytes)));
+            }
+        }
+    }
 
     private void RunUntil(long end, Func<bool>? condition = null) => Clock.RunUntil(end, condition);
 
@@ -200,6 +222,7 @@ internal sealed partial class ClusterSimulation : IDisposable
 
     private void AfterStep()
     {
+        Digest.Add((ulong)Clock.Steps);
         InvariantException.Check(Clock.LeftThreadAt is null, $"the simulation left its thread{Clock.LeftThreadAt}");
         if (_violation is not null)
             throw _violation is InvariantException ? _violation : new InvariantException(_violation.ToString());

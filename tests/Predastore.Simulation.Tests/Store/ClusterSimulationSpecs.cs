@@ -40,7 +40,7 @@ public sealed class ClusterSimulationSpecs(ITestOutputHelper output)
             if (seed % 100 != 0)
                 return;
             using ClusterSimulation again = Seeds.Run(Seeds.Draw(seed));
-            Assert.True(simulation.Trace == again.Trace, $"seed {seed} ran twice and took two ways");
+            Assert.True(simulation.Digest.Value == again.Digest.Value, $"seed {seed} ran twice and took two ways");
         }, Seeds.Until(SecondsMax));
         output.WriteLine($"{seeds} seeds, {definite} of {all} operations answered, {undecided} histories undecided, {flips} shards damaged in {watch.Elapsed}, CPU {Environment.CpuUsage.TotalTime - before}");
         Assert.True(seeds == 0 || definite > seeds * 60, "the simulation hardly does anything");
@@ -62,7 +62,7 @@ public sealed class ClusterSimulationSpecs(ITestOutputHelper output)
         try
         {
             using ClusterSimulation simulation = Seeds.Run(settings);
-            output.WriteLine($"{settings}: {simulation.Done.Definite} of {simulation.Done.All} operations answered, trace {simulation.Trace:x16}");
+            output.WriteLine($"{settings}: {simulation.Done.Definite} of {simulation.Done.All} operations answered, digest {simulation.Digest.Value:x16}");
         }
         catch (InvariantException found)
         {

@@ -7,7 +7,7 @@ namespace Predastore.Simulation.Tests.Store;
 /// Directed links with delay, loss, duplicates, reordering, late replays, clogs and cuts. Messages go through their bytes. A stream
 /// keeps its order: what is lost on it comes later, and a cut link stops it until it breaks.
 /// </summary>
-internal sealed class SimNetwork(VirtualClock clock, SimRandom random, ClusterSettings settings)
+internal sealed class SimNetwork(VirtualClock clock, SimRandom random, ClusterSettings settings, Digest digest)
 {
     private readonly HashSet<(uint From, uint To)> _cut = [];
     private readonly Dictionary<(uint From, uint To), int> _clogs = [];
@@ -17,8 +17,8 @@ internal sealed class SimNetwork(VirtualClock clock, SimRandom random, ClusterSe
     /// <summary>No trouble of its own: before the start is over, and after the healing.</summary>
     public bool Calm { get; set; } = true;
 
-    /// <summary>Called with every message that arrives.</summary>
-    public Action<ulong> Trace { get; set; } = static _ => { };
+    /// <summary>Gets all bytes that travel.</summary>
+    public Digest Digest => digest;
 
     public void Cut(uint from, uint to) => _cut.Add((from, to));
 
@@ -55,9 +55,6 @@ internal sealed class SimNetwork(VirtualClock clock, SimRandom random, ClusterSe
             return;
         byte[] bytes = message.ToByteArray();
         MessageParser parser = message.Descriptor.Parser;
-
-        // Not the length: request ids are drawn anew in every run, and long ones take a byte more.
-        ulong kind = (ulong)message.Descriptor.Index;
         int copies = !Calm && to != from.Node && random.Chance(settings.DuplicatePerMille) ? 2 : 1;
         for (int i = 0; i < copies; i++)
         {
@@ -71,7 +68,7 @@ internal sealed class SimNetwork(VirtualClock clock, SimRandom random, ClusterSe
                     return;
                 process.Do(() =>
                 {
-                    Trace(((ulong)sender << 40) ^ ((ulong)to << 32) ^ kind);
+                    digest.Add(sender, to, bytes);
                     process.Receive(parser.ParseFrom(bytes));
                 });
             });
@@ -87,10 +84,12 @@ internal sealed class SimNetwork(VirtualClock clock, SimRandom random, ClusterSe
         {
             if (Lost(from.Node, to) || Running(to) is not { } process)
                 return;
+            digest.Add(from.Node, to, request);
             process.Do(() => _ = serve(process, request, reply =>
             {
                 if (!process.Acts)
                     return;
+                digest.Add(to, from.Node, reply);
                 clock.After(Delay(to, from.Node), () =>
                 {
                     if (!Lost(to, from.Node))

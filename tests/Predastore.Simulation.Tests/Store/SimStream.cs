@@ -189,6 +189,7 @@ internal sealed class SimStream : ITransportStream
     {
         if (_broken is not null)
             return;
+        _network.Digest.Add(_peer._owner.Node, _owner.Node, bytes);
         if (bytes.Length > 0)
             _arrived.Enqueue(bytes);
         _ended |= last;

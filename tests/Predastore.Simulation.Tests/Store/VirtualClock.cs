@@ -4,12 +4,17 @@ using Predastore.Testing.Disk;
 namespace Predastore.Simulation.Tests.Store;
 
 /// <summary>Virtual milliseconds and what is to happen at them, in order of time and then of asking. One thread.</summary>
-internal sealed class VirtualClock
+internal sealed class VirtualClock : IDisposable
 {
+    // Work that the run hands to another thread takes this value along, and so tells on itself when it starts.
+    private static readonly AsyncLocal<VirtualClock?> Running = new(static change => change.CurrentValue?.CheckThread());
+
     private readonly PriorityQueue<Action, (long Time, long Order)> _queue = new();
     private readonly int _thread = Environment.CurrentManagedThreadId;
     private long _order;
     private volatile string? _leftAt;
+
+    public VirtualClock() => Running.Value = this;
 
     /// <summary>The time.</summary>
     public long Now { get; private set; }
@@ -23,17 +28,12 @@ internal sealed class VirtualClock
     /// <summary>Does something later; 0 is after everything that stands at this instant.</summary>
     public void After(long milliseconds, Action action)
     {
-        if (Environment.CurrentManagedThreadId != _thread)
-        {
-            // The first place is the one that matters: what follows on that thread is its consequence.
-            _leftAt ??= Environment.StackTrace;
+        if (!CheckThread())
             throw new InvalidOperationException("the simulation left its thread");
-        }
-
         _queue.Enqueue(action, (Now + Math.Max(0, milliseconds), _order++));
     }
 
-    /// <summary>Where something was asked for from another thread, or null. Such a run cannot be repeated.</summary>
+    /// <summary>Where something of the run went on in another thread, or null. Such a run cannot be repeated.</summary>
     public string? LeftThreadAt => _leftAt;
 
     /// <summary>Completes later.</summary>
@@ -67,6 +67,18 @@ internal sealed class VirtualClock
         }
 
         Now = Math.Max(Now, end);
+    }
+
+    public void Dispose() => Running.Value = null;
+
+    private bool CheckThread()
+    {
+        if (Environment.CurrentManagedThreadId == _thread)
+            return true;
+
+        // The first place is the one that matters: what follows on that thread is its consequence.
+        _leftAt ??= Environment.StackTrace;
+        return false;
     }
 }
 

@@ -1,0 +1,51 @@
+using Predastore.Actors.Objects;
+using Predastore.Simulation.Tests.Raft;
+using Predastore.Simulation.Tests.Store;
+using Xunit;
+
+namespace Predastore.Simulation.Tests;
+
+/// <summary>A seed gives the same run every time. Otherwise a failure could not be run again.</summary>
+[Collection("seeds")]
+public sealed class RepeatSpecs
+{
+    [Fact]
+    public void Cluster_seeds_should_run_the_same_way_twice() => AssertRepeats(1, 4, seed =>
+    {
+        using ClusterSimulation simulation = Seeds.Run(ClusterSettings.Draw(seed));
+        return simulation.Digest.Value;
+    });
+
+    [Fact]
+    public void Raft_seeds_should_run_the_same_way_twice() => AssertRepeats(1, 20, seed =>
+    {
+        var simulation = new RaftSimulation(SimSettings.Draw(seed));
+        simulation.Run();
+        return simulation.Digest.Value;
+    });
+
+    // A bug can serve what a pooled buffer held before, so that must be the same in every run.
+    [Fact]
+    public void Run_should_meet_no_pooled_bytes_of_an_earlier_one() => SeedRunner.Run(() =>
+    {
+        byte[] used = TransferArrays.Pool.Rent(4096);
+        used.AsSpan().Fill(1);
+        TransferArrays.Pool.Return(used);
+        using var simulation = new ClusterSimulation(ClusterSettings.Draw(1));
+        Assert.DoesNotContain((byte)1, TransferArrays.Pool.Rent(4096));
+    });
+
+    // The second pass runs backwards and on another thread, so each seed follows other ones than the first time.
+    private static void AssertRepeats(ulong first, int count, Func<ulong, ulong> digestOf)
+    {
+        ulong[] seeds = [.. Enumerable.Range(0, count).Select(i => first + (ulong)i)];
+        Dictionary<ulong, ulong> digests = [];
+        SeedRunner.Run(() => digests = seeds.ToDictionary(seed => seed, digestOf));
+        Assert.Equal(count, digests.Values.Distinct().Count());
+        SeedRunner.Run(() =>
+        {
+            foreach (ulong seed in Enumerable.Reverse(seeds))
+                Assert.True(digests[seed] == digestOf(seed), $"seed {seed} ran twice and took two ways");
+        });
+    }
+}
