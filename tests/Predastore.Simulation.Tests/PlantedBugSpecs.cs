@@ -14,8 +14,6 @@ namespace Predastore.Simulation.Tests;
 [Collection("seeds")]
 public sealed class PlantedBugSpecs(ITestOutputHelper output)
 {
-    private const int HuntSecondsMax = 1_200;
-
     /// <summary>
     /// Seeds that are tried for one bug. Any change of timing in the simulated code moves the seed that finds it.
     /// </summary>
@@ -61,10 +59,10 @@ public sealed class PlantedBugSpecs(ITestOutputHelper output)
 
     private void Hunt(string bug)
     {
-        (ulong first, ulong last) = Seeds.Range(1, 10_000);
+        (ulong first, ulong last, _, _) = SeedRange.Choose(10_000, 10_000);
         (ulong Seed, string What)? found = null;
         var gate = new Lock();
-        SeedRunner.RunAll(first, last, Seeds.Threads, seed =>
+        SeedRunner.RunAll(first, last, SeedRunner.Threads, seed =>
         {
             if (found is not null && found.Value.Seed < seed)
                 return;
@@ -79,7 +77,7 @@ public sealed class PlantedBugSpecs(ITestOutputHelper output)
             }
 
             throw new OperationCanceledException();
-        }, Seeds.Until(HuntSecondsMax), stopped: typeof(OperationCanceledException));
+        }, SeedRunner.Until, stopped: typeof(OperationCanceledException));
         Assert.True(found is not null, $"{bug} was not found in seeds {first} to {last}");
         output.WriteLine($"FOUND {bug} {found!.Value.Seed}: {found.Value.What}");
         Console.WriteLine($"FOUND {bug} {found.Value.Seed}: {found.Value.What}");

@@ -10,14 +10,14 @@ namespace Predastore.Simulation.Tests;
 public sealed class RepeatSpecs
 {
     [Fact]
-    public void Cluster_seeds_should_run_the_same_way_twice() => AssertRepeats(1, 4, seed =>
+    public void Cluster_seeds_should_run_the_same_way_twice() => AssertRepeats(4, seed =>
     {
         using ClusterSimulation simulation = Seeds.Run(ClusterSettings.Draw(seed));
         return simulation.Digest.Value;
     });
 
     [Fact]
-    public void Raft_seeds_should_run_the_same_way_twice() => AssertRepeats(1, 20, seed =>
+    public void Raft_seeds_should_run_the_same_way_twice() => AssertRepeats(20, seed =>
     {
         var simulation = new RaftSimulation(SimSettings.Draw(seed));
         simulation.Run();
@@ -36,9 +36,9 @@ public sealed class RepeatSpecs
     });
 
     // The second pass runs backwards and on another thread, so each seed follows other ones than the first time.
-    private static void AssertRepeats(ulong first, int count, Func<ulong, ulong> digestOf)
+    private static void AssertRepeats(int count, Func<ulong, ulong> digestOf)
     {
-        ulong[] seeds = [.. Enumerable.Range(0, count).Select(i => first + (ulong)i)];
+        ulong[] seeds = [.. Enumerable.Range(0, count).Select(i => FreshSeeds.Current.First + (ulong)i)];
         Dictionary<ulong, ulong> digests = [];
         SeedRunner.Run(() => digests = seeds.ToDictionary(seed => seed, digestOf));
         Assert.Equal(count, digests.Values.Distinct().Count());

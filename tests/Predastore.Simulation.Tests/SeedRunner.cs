@@ -8,9 +8,16 @@ internal static class SeedRunner
 {
     private const int StackBytes = 64 << 20;
 
-    /// <summary>Number in an environment variable, or null.</summary>
+    public static int Threads => (int)(Number("PREDA_THREADS") ?? 2);
+
+    /// <summary>No seed starts after this time. Only PREDA_SECONDS sets one.</summary>
+    public static DateTime Until => Number("PREDA_SECONDS") is { } seconds ? DateTime.UtcNow.AddSeconds(seconds) : DateTime.MaxValue;
+
+    /// <summary>Number in an environment variable; null if it is not set.</summary>
     public static ulong? Number(string variable)
-        => ulong.TryParse(Environment.GetEnvironmentVariable(variable), CultureInfo.InvariantCulture, out ulong value) ? value : null;
+        => Environment.GetEnvironmentVariable(variable) is not { Length: > 0 } text ? null
+            : ulong.TryParse(text, CultureInfo.InvariantCulture, out ulong value) ? value
+            : throw new FormatException($"{variable} is '{text}'. Set it to a whole number, or unset it.");
 
     /// <summary>Runs something alone on a thread and throws what it threw.</summary>
     public static void Run(Action action)

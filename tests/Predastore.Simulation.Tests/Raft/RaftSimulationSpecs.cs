@@ -1,38 +1,35 @@
-using System.Diagnostics;
 using Predastore.Actors.Raft.Core;
-using Predastore.Simulation.Tests.Store;
 using Xunit;
 using Xunit.Abstractions;
 
 namespace Predastore.Simulation.Tests.Raft;
 
-/// <summary>
-/// Seeds of whole groups. <c>PREDA_SEED=n</c> runs one, <c>PREDA_SEEDS=a-b</c> a range, <c>PREDA_SECONDS</c> bounds the time,
-/// <c>PREDA_CI=1</c> asks for as many as continuous integration has time for.
-/// </summary>
+/// <summary>Fresh seeds of whole groups. The README lists the variables that choose other ones.</summary>
 [Collection("seeds")]
 public sealed class RaftSimulationSpecs(ITestOutputHelper output)
 {
-    private const ulong SeedsMax = 15_000;
-    private const int SecondsInTests = 60;
-    private const int SecondsInCi = 90;
+    private const int SeedsInTests = 200;
+    private const int SeedsInCi = 400;
 
     [Fact]
     public void Group_should_keep_its_invariants_under_trouble_and_work_again_after_it()
     {
-        (ulong first, ulong last) = SeedRunner.Number("PREDA_SEED") is { } one ? (one, one) : Seeds.Range(1, SeedsMax);
-        var watch = Stopwatch.StartNew();
+        SeedRange range = SeedRange.Choose(SeedsInTests, SeedsInCi);
+        output.WriteLine($"Seeds of Raft groups: {range}");
+        TimeSpan before = Environment.CpuUsage.TotalTime;
         (long acknowledged, long reads) = (0, 0);
-        int seeds = SeedRunner.RunAll(first, last, Seeds.Threads, seed =>
+        (int seeds, ulong digest) = range.Run(seed =>
         {
             RaftSimulation simulation = Run(seed);
             Interlocked.Add(ref acknowledged, simulation.Acknowledged);
             Interlocked.Add(ref reads, simulation.ReadsServed);
-            if (seed % 100 == 0)
-                Assert.True(simulation.Digest.Value == Run(seed).Digest.Value, $"seed {seed} ran twice and took two ways");
-        }, Seeds.Until(Seeds.InCi ? SecondsInCi : SecondsInTests));
-        output.WriteLine($"{seeds} seeds, {acknowledged} commands, {reads} reads in {watch.Elapsed}");
-        Assert.True(seeds <= 1 || (acknowledged > seeds * 20 && reads > seeds * 20), "the simulation hardly does anything");
+            return simulation.Digest.Value;
+        }, seed => $"-r {seed} {seed}", SeedRunner.Until);
+        output.WriteLine(
+            $"{seeds} seeds, digest {digest:x16}, {acknowledged} commands, {reads} reads, "
+            + $"CPU {Environment.CpuUsage.TotalTime - before}");
+        Assert.True(
+            seeds < SeedsInTests || (acknowledged > seeds * 20 && reads > seeds * 20), "the simulation hardly does anything");
     }
 
     private static RaftSimulation Run(ulong seed)

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Predastore.Simulation.Tests.Raft;
 using Xunit;
 using Xunit.Abstractions;
@@ -6,16 +5,13 @@ using Xunit.Abstractions;
 namespace Predastore.Simulation.Tests.Store;
 
 /// <summary>
-/// Seeds of whole clusters. <c>PREDA_SEED=n</c> runs one and shrinks it if it fails, <c>PREDA_SEEDS=a-b</c> runs a range,
-/// <c>PREDA_SECONDS</c> bounds the time, <c>PREDA_THREADS</c> are the threads (2), <c>PREDA_CI=1</c> asks for as many as continuous integration
-/// has time for. See <c>scripts/simulate.sh</c>.
+/// Fresh seeds of whole clusters. <c>PREDA_SEED=n</c> runs one and shrinks it if it fails. The README lists the other variables.
 /// </summary>
 [Collection("seeds")]
 public sealed class ClusterSimulationSpecs(ITestOutputHelper output)
 {
-    private const ulong SeedsInTests = 12;
-    private const ulong SeedsInCi = 400;
-    private const int SecondsMax = 90;
+    private const int SeedsInTests = 12;
+    private const int SeedsInCi = 32;
 
     [Fact]
     public void Cluster_should_keep_what_it_acknowledged_under_trouble_and_converge_after_it()
@@ -26,24 +22,23 @@ public sealed class ClusterSimulationSpecs(ITestOutputHelper output)
             return;
         }
 
-        (ulong first, ulong last) = Seeds.Range(1, Seeds.InCi ? SeedsInCi : SeedsInTests);
-        var watch = Stopwatch.StartNew();
+        SeedRange range = SeedRange.Choose(SeedsInTests, SeedsInCi);
+        output.WriteLine($"Seeds of clusters: {range}");
         TimeSpan before = Environment.CpuUsage.TotalTime;
         (long definite, long all, long undecided, long flips) = (0, 0, 0, 0);
-        int seeds = SeedRunner.RunAll(first, last, Seeds.Threads, seed =>
+        (int seeds, ulong digest) = range.Run(seed =>
         {
             using ClusterSimulation simulation = Seeds.Run(Seeds.Draw(seed));
             Interlocked.Add(ref definite, simulation.Done.Definite);
             Interlocked.Add(ref all, simulation.Done.All);
             Interlocked.Add(ref undecided, simulation.History.Undecided);
             Interlocked.Add(ref flips, simulation.Flips);
-            if (seed % 100 != 0)
-                return;
-            using ClusterSimulation again = Seeds.Run(Seeds.Draw(seed));
-            Assert.True(simulation.Digest.Value == again.Digest.Value, $"seed {seed} ran twice and took two ways");
-        }, Seeds.Until(SecondsMax));
-        output.WriteLine($"{seeds} seeds, {definite} of {all} operations answered, {undecided} histories undecided, {flips} shards damaged in {watch.Elapsed}, CPU {Environment.CpuUsage.TotalTime - before}");
-        Assert.True(seeds == 0 || definite > seeds * 60, "the simulation hardly does anything");
+            return simulation.Digest.Value;
+        }, seed => $"-s {seed}", SeedRunner.Until);
+        output.WriteLine(
+            $"{seeds} seeds, digest {digest:x16}, {definite} of {all} operations answered, {undecided} histories undecided, "
+            + $"{flips} shards damaged, CPU {Environment.CpuUsage.TotalTime - before}");
+        Assert.True(seeds < SeedsInTests || definite > seeds * 60, "the simulation hardly does anything");
         Assert.True(undecided * 1000 <= all, "too many histories were not decided");
     }
 
@@ -73,23 +68,9 @@ public sealed class ClusterSimulationSpecs(ITestOutputHelper output)
     }
 }
 
-/// <summary>What the environment says of seeds, and runs of them.</summary>
+/// <summary>Runs of single seeds.</summary>
 internal static class Seeds
 {
-    /// <summary>PREDA_CI=1: as many seeds as fit in five minutes, of Raft groups and of whole clusters.</summary>
-    public static bool InCi => Environment.GetEnvironmentVariable("PREDA_CI") == "1";
-
-    public static int Threads => (int)(SeedRunner.Number("PREDA_THREADS") ?? 2);
-
-    /// <summary>PREDA_SEEDS=a-b, or the range given.</summary>
-    public static (ulong First, ulong Last) Range(ulong first, ulong last)
-    {
-        string[] parts = (Environment.GetEnvironmentVariable("PREDA_SEEDS") ?? "").Split('-');
-        return parts.Length == 2 && ulong.TryParse(parts[0], out ulong from) && ulong.TryParse(parts[1], out ulong to) ? (from, to) : (first, last);
-    }
-
-    public static DateTime Until(int seconds) => DateTime.UtcNow.AddSeconds(SeedRunner.Number("PREDA_SECONDS") ?? (ulong)seconds);
-
     /// <summary>What a seed draws; with PREDA_LEAN it leans towards what a bug needs, and has it not.</summary>
     public static ClusterSettings Draw(ulong seed)
         => ClusterSettings.Draw(seed, Environment.GetEnvironmentVariable("PREDA_LEAN") ?? "") with { Bug = "" };

@@ -1,0 +1,54 @@
+using System.Globalization;
+using Predastore.Simulation.Tests.Raft;
+
+namespace Predastore.Simulation.Tests;
+
+/// <summary>The seeds [First, Last] of a test. It fails unless at least <paramref name="Least"/> of them ran.</summary>
+internal sealed record SeedRange(ulong First, ulong Last, int Least, string Origin)
+{
+    /// <summary>The seeds that the variables name, or else a fixed number of this commit's fresh seeds.</summary>
+    public static SeedRange Choose(int inTests, int inCi)
+    {
+        if (SeedRunner.Number("PREDA_SEED") is { } one)
+            return new SeedRange(one, one, 1, "from PREDA_SEED");
+        if (Environment.GetEnvironmentVariable("PREDA_SEEDS") is { Length: > 0 } range)
+            return Parse(range);
+        int count = Environment.GetEnvironmentVariable("PREDA_CI") == "1" ? inCi : inTests;
+        FreshSeeds fresh = FreshSeeds.Current;
+        return new SeedRange(fresh.First, fresh.First + (ulong)count - 1, count, fresh.Origin);
+    }
+
+    public static SeedRange Parse(string text)
+        => text.Split('-') is [string from, string to]
+            && ulong.TryParse(from, CultureInfo.InvariantCulture, out ulong first)
+            && ulong.TryParse(to, CultureInfo.InvariantCulture, out ulong last) && first <= last
+            ? new SeedRange(first, last, 1, "from PREDA_SEEDS")
+            : throw new FormatException($"PREDA_SEEDS is '{text}'. Name the first and the last seed, as in 1-500.");
+
+    /// <summary>Runs the seeds. Every hundredth one runs twice.</summary>
+    /// <param name="digestOf">Runs one seed.</param>
+    /// <param name="replay">The arguments with which <c>scripts/simulate.sh</c> runs one seed again.</param>
+    /// <param name="until">No seed starts after this time.</param>
+    /// <returns>The number of seeds that ran, and the sum of their digests.</returns>
+    public (int Seeds, ulong Digest) Run(Func<ulong, ulong> digestOf, Func<ulong, string> replay, DateTime until)
+    {
+        ulong sum = 0;
+        int seeds = SeedRunner.RunAll(First, Last, SeedRunner.Threads, seed =>
+        {
+            try
+            {
+                ulong digest = digestOf(seed);
+                InvariantException.Check(seed % 100 != 0 || digest == digestOf(seed), $"seed {seed} ran twice and took two ways");
+                Interlocked.Add(ref sum, digest);
+            }
+            catch (InvariantException found)
+            {
+                throw new InvariantException($"Run it again with 'scripts/simulate.sh {replay(seed)}': {found.Message}");
+            }
+        }, until);
+        InvariantException.Check(seeds >= Least, $"Only {seeds} seeds ran, and {Least} must. Raise or unset PREDA_SECONDS.");
+        return (seeds, sum);
+    }
+
+    public override string ToString() => $"{First} to {Last} ({Origin})";
+}
