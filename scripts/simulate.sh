@@ -2,7 +2,7 @@
 # Runs simulations of Raft groups and of whole clusters from many seeds, and names each seed that fails. -s runs and shrinks one.
 #   scripts/simulate.sh [-r | -c] [FROM TO]        seeds FROM to TO (default 1 10000) of Raft groups (-r), of clusters (-c), or of both
 #   scripts/simulate.sh -s SEED                    one cluster seed; PREDA_BUG, PREDA_TROUBLES and PREDA_UNTIL change the run
-#   scripts/simulate.sh --planted [FROM TO]        find the first seed that detects each planted bug
+#   scripts/simulate.sh --planted [FROM TO]        count the seeds (default 1 200) that find each planted bug
 #   scripts/simulate.sh --crash [WORKLOADS]        cut the power at every I/O step of this many workloads (default 200)
 #   scripts/simulate.sh --flips [COUNT]            flip this many bits, in every kind of file (default 1000000)
 # SIMULATE_SECONDS (a day): no new seed starts after this time. PREDA_THREADS (2): threads. Every hundredth seed runs twice.
@@ -35,7 +35,7 @@ esac
 compile build "$SIMULATION" -c Release -v quiet -nologo
 case $what in
   one) PREDA_SEED=${1:?a seed} run "$SIMULATION" ClusterSimulationSpecs.Cluster_should ;;
-  planted) PREDA_SEEDS=${1:-1}-${2:-10000} PREDA_HUNT=1 run "$SIMULATION" PlantedBugSpecs ;;
+  planted) PREDA_SEEDS=${1:-1}-${2:-200} PREDA_HUNT=1 run "$SIMULATION" PlantedBugSpecs ;;
   crash)
     compile build "$SHARDS" -c Release -v quiet -nologo
     PREDA_WORKLOADS=${1:-200} run "$SHARDS" Every_crash_point

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Predastore.Actors.Raft.Core;
 using Predastore.Shards;
 using Predastore.Simulation.Tests.Raft;
@@ -8,79 +9,75 @@ using Xunit.Abstractions;
 namespace Predastore.Simulation.Tests;
 
 /// <summary>
-/// Every planted bug is found: here from the seed that found it onward, and with <c>PREDA_HUNT=1</c> by whichever seed of
-/// PREDA_SEEDS is the first, and finds nothing without the bug. A simulation that does not find them proves nothing.
+/// Every planted bug is found, because a simulation that misses them proves nothing. A change of timing moves the seeds that find
+/// a bug, so the test searches for one. With <c>PREDA_HUNT=1</c> it counts the seeds of PREDA_SEEDS that find each bug.
 /// </summary>
 [Collection("seeds")]
 public sealed class PlantedBugSpecs(ITestOutputHelper output)
 {
-    /// <summary>
-    /// Seeds that are tried for one bug. Any change of timing in the simulated code moves the seed that finds it.
-    /// </summary>
-    private const ulong SearchMax = 2_000;
+    // Far more seeds than the rarest bug needs on average, so that no search ends by bad luck.
+    private const ulong RaftSeedsMax = 20_000;
+    private const ulong ClusterSeedsMax = 500;
 
-    /// <summary>Bug and the seed that finds it; on a hunt, every bug there is.</summary>
-    public static TheoryData<string, ulong> Known
+    /// <summary>Where a search begins, if not at 1. An outdated hint only costs time.</summary>
+    private static readonly Dictionary<string, ulong> Hints = new()
     {
-        get
-        {
-            var data = new TheoryData<string, ulong>();
-            bool hunt = SeedRunner.Number("PREDA_HUNT") is not null;
-            foreach ((string bug, ulong seed) in hunt ? FindingSeeds.Names.Select(name => (name, 0UL)) : FindingSeeds.All)
-                data.Add(bug, seed);
-            return data;
-        }
-    }
+        [nameof(RaftFault.HeartbeatCommitUnbounded)] = 29,
+        [nameof(RaftFault.OverlappingMembership)] = 31,
+        [nameof(RaftFault.LeaseRead)] = 43,
+        [nameof(RaftFault.MembershipBeforeOwnTerm)] = 178,
+        [nameof(PlantedBug.ClosedSessionApplied)] = 2,
+        [nameof(PlantedBug.NonceKept)] = 2,
+        [nameof(PlantedBug.CopyWithOldKey)] = 5,
+        [nameof(PlantedBug.HealedUnseen)] = 7,
+    };
+
+    public static TheoryData<string> Bugs
+        => [.. Enum.GetNames<RaftFault>().Concat(Enum.GetNames<PlantedBug>()).Where(name => name != nameof(PlantedBug.None))];
 
     [Theory]
-    [MemberData(nameof(Known))]
-    public void Planted_bug_should_be_found_by_its_seed(string bug, ulong seed)
+    [MemberData(nameof(Bugs))]
+    public void Planted_bug_should_be_found(string bug)
     {
-        if (SeedRunner.Number("PREDA_HUNT") is not null)
+        if (SeedRunner.Number("PREDA_HUNT") is null)
+            SeedRunner.Run(() => Search(bug));
+        else
+            Count(bug);
+    }
+
+    private void Search(string bug)
+    {
+        ulong hint = Hints.GetValueOrDefault(bug, 1UL);
+        ulong end = hint + (Enum.TryParse(bug, out RaftFault _) ? RaftSeedsMax : ClusterSeedsMax);
+        for (ulong seed = hint; seed < end; seed++)
         {
-            Hunt(bug);
+            if (Find(bug, seed) is not { } what)
+                continue;
+
+            // A long search could meet another fault and take it for this bug.
+            if (seed != hint && Find(bug, seed, planted: false) is { } other)
+                Assert.Fail($"Seed {seed} fails without a planted bug too. Run it with PREDA_LEAN={bug}: {other}");
+            output.WriteLine($"{bug} is found by seed {seed}: {what}");
             return;
         }
 
-        string? found = null;
-        SeedRunner.Run(() =>
-        {
-            for (ulong at = Math.Max(seed, 1); found is null && at <= seed + SearchMax; at++)
-                found = Find(bug, at) is { } what ? $"{bug} is found by seed {at}: {what}" : null;
-        });
-        Assert.True(found is not null,
-            $"{bug} is not found from seed {seed} on: look for another one with scripts/simulate.sh --planted");
-        output.WriteLine(found);
+        Assert.Fail($"No seed from {hint} to {end - 1} finds {bug}. A check is gone, or the simulation no longer gets there.");
     }
 
-    [Fact]
-    public void Every_planted_bug_should_have_its_seed()
-        => Assert.Equal(FindingSeeds.Names.Order(), FindingSeeds.All.Select(known => known.Bug).Order());
-
-    private void Hunt(string bug)
+    private void Count(string bug)
     {
-        (ulong first, ulong last, _, _) = SeedRange.Choose(10_000, 10_000);
-        (ulong Seed, string What)? found = null;
-        var gate = new Lock();
-        SeedRunner.RunAll(first, last, SeedRunner.Threads, seed =>
+        SeedRange range = SeedRange.Choose(100, 100);
+        var finding = new ConcurrentBag<ulong>();
+        TimeSpan before = Environment.CpuUsage.TotalTime;
+        int seeds = SeedRunner.RunAll(range.First, range.Last, SeedRunner.Threads, seed =>
         {
-            if (found is not null && found.Value.Seed < seed)
-                return;
-            if (Find(bug, seed) is not { } what)
-                return;
-            if (Find(bug, seed, planted: false) is { } own)
-                throw new InvariantException($"seed {seed} of {bug} fails without it: {own}");
-            lock (gate)
-            {
-                if (found is null || seed < found.Value.Seed)
-                    found = (seed, what);
-            }
-
-            throw new OperationCanceledException();
-        }, SeedRunner.Until, stopped: typeof(OperationCanceledException));
-        Assert.True(found is not null, $"{bug} was not found in seeds {first} to {last}");
-        output.WriteLine($"FOUND {bug} {found!.Value.Seed}: {found.Value.What}");
-        Console.WriteLine($"FOUND {bug} {found.Value.Seed}: {found.Value.What}");
+            if (Find(bug, seed) is not null)
+                finding.Add(seed);
+        }, SeedRunner.Until);
+        output.WriteLine(
+            $"{bug} is found by {finding.Count} of {seeds} seeds, CPU {(Environment.CpuUsage.TotalTime - before).TotalSeconds:0.0} s: "
+            + string.Join(' ', finding.Order().Take(10)));
+        Assert.False(finding.IsEmpty, $"No seed from {range} finds {bug}.");
     }
 
     /// <summary>What the seed finds of a bug, or null; without the bug, what it finds in spite of that.</summary>
@@ -99,61 +96,4 @@ public sealed class PlantedBugSpecs(ITestOutputHelper output)
             return violation.Message.Split('\n')[0];
         }
     }
-}
-
-/// <summary>The seeds that found the planted bugs.</summary>
-internal static class FindingSeeds
-{
-    /// <summary>Every bug that can be planted.</summary>
-    public static IEnumerable<string> Names
-        => Enum.GetNames<RaftFault>().Concat(Enum.GetNames<PlantedBug>()).Where(name => name is not nameof(RaftFault.None));
-
-    /// <summary>Bug and seed.</summary>
-    public static IReadOnlyList<(string Bug, ulong Seed)> All { get; } =
-    [
-        (nameof(RaftFault.VoteNotPersisted), 749),
-        (nameof(RaftFault.AckBeforePersist), 1),
-        (nameof(RaftFault.CountSelfBeforePersist), 1),
-        (nameof(RaftFault.CommitOldTerm), 6),
-        (nameof(RaftFault.TruncateOnEqual), 7),
-        (nameof(RaftFault.LeaseRead), 487),
-        (nameof(RaftFault.ReadBeforeOwnTerm), 2),
-        (nameof(RaftFault.HeartbeatCommitUnbounded), 29),
-        (nameof(RaftFault.VoteForShorterLog), 2),
-        (nameof(RaftFault.OverlappingMembership), 62),
-        (nameof(RaftFault.MembershipBeforeOwnTerm), 178),
-        (nameof(PlantedBug.SegmentNotSynced), 2),
-        (nameof(PlantedBug.DirectoryNotSynced), 2),
-        (nameof(PlantedBug.IndexRowNotSynced), 2),
-        (nameof(PlantedBug.FailedSyncIgnored), 3),
-        (nameof(PlantedBug.CompactedNotSynced), 3),
-        (nameof(PlantedBug.LiveSessionCollected), 1),
-        (nameof(PlantedBug.ClosedSessionApplied), 14),
-        (nameof(PlantedBug.CopyNotCounted), 3),
-        (nameof(PlantedBug.GenerationIgnored), 2),
-        (nameof(PlantedBug.LocalRead), 1),
-        (nameof(PlantedBug.SnapshotNotVerified), 2),
-        (nameof(PlantedBug.RequestIdsRepeat), 187),
-        (nameof(PlantedBug.NonceKept), 0),
-        (nameof(PlantedBug.SnapshotWithoutConfiguration), 1),
-        (nameof(PlantedBug.AbortAfterPropose), 0),
-        (nameof(PlantedBug.PreconditionsIgnored), 0),
-        (nameof(PlantedBug.JournalNotSynced), 0),
-        (nameof(PlantedBug.ReplayedTwice), 0),
-        (nameof(PlantedBug.ResultsForgotten), 0),
-        (nameof(PlantedBug.UnversionedShardKey), 0),
-        (nameof(PlantedBug.ModifiedGoesBack), 0),
-        (nameof(PlantedBug.GarbageCollectedEarly), 0),
-
-        // What it serves depends on what the pooled buffer held before, so no single seed is sure to find it.
-        (nameof(PlantedBug.DamageServed), 0),
-        (nameof(PlantedBug.CutBeforeFlush), 0),
-        (nameof(PlantedBug.QuorumTooSmall), 0),
-        (nameof(PlantedBug.SupersededKept), 46),
-        (nameof(PlantedBug.CopyWithOldKey), 5),
-        (nameof(PlantedBug.HealedUnseen), 7),
-        (nameof(PlantedBug.MoveNotCommitted), 2),
-        (nameof(PlantedBug.BucketGenerationIgnored), 0),
-        (nameof(PlantedBug.ReturnedDiskNotHealed), 0),
-    ];
 }

@@ -51,9 +51,8 @@ internal static class SeedRunner
     /// <param name="threads">Threads.</param>
     /// <param name="run">Runs one seed.</param>
     /// <param name="until">No further seed is begun after it.</param>
-    /// <param name="stopped">Kind of exception that stops the run and is no failure.</param>
     /// <returns>Seeds run.</returns>
-    public static int RunAll(ulong first, ulong last, int threads, Action<ulong> run, DateTime until, Type? stopped = null)
+    public static int RunAll(ulong first, ulong last, int threads, Action<ulong> run, DateTime until)
     {
         long next = (long)first - 1;
         int done = 0;
@@ -75,8 +74,7 @@ internal static class SeedRunner
                     }
                     catch (Exception error)
                     {
-                        if (error.GetType() != stopped)
-                            Console.WriteLine($"seed {seed} fails: {error.Message.Split('\n')[0]}");
+                        Console.WriteLine($"seed {seed} fails: {error.Message.Split('\n')[0]}");
                         Interlocked.CompareExchange(ref failure, error, null);
                         Interlocked.Increment(ref failures);
                     }
@@ -89,7 +87,7 @@ internal static class SeedRunner
             thread.Join();
         if (failures > 0 && kept > 1)
             Console.WriteLine($"{done} seeds passed, {failures} failed, CPU {Environment.CpuUsage.TotalTime}");
-        if (failure is not null && failure.GetType() != stopped)
+        if (failure is not null)
             ExceptionDispatchInfo.Throw(failure);
         return done;
     }

@@ -135,12 +135,15 @@ internal sealed class RaftOracles(Func<ReplicaId, IObservedReplica?> find, Func<
     private static bool Holds(RaftLog durable, RaftNode leader)
         => durable.BaseIndex >= leader.Commit || durable.TermOf(leader.Commit) == leader.Log.TermOf(leader.Commit);
 
-    /// <summary>A vote is given once a term, whatever happened to the voter in between.</summary>
+    /// <summary>A vote is durable when it is sent, and given once a term, whatever happened to the voter in between.</summary>
     public void ObserveSend(IObservedReplica from, RaftMessage message)
     {
         if (message.Type != MessageType.MessageVoteReply || message.Reject)
             return;
         ReplicaId candidate = ReplicaId.From(message.To);
+        InvariantException.Check(
+            from.Durable.Term > message.Term || (from.Durable.Term == message.Term && from.Durable.VotedFor == candidate),
+            $"{from.Id} sent a vote of term {message.Term} that a restart would forget");
         if (!_votes.TryAdd((from.Id, message.Term), candidate))
             InvariantException.Check(_votes[(from.Id, message.Term)] == candidate, $"{from.Id} voted twice in term {message.Term}");
     }

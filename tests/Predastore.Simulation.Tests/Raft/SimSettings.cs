@@ -80,6 +80,12 @@ internal sealed record SimSettings
     {
         RaftFault.OverlappingMembership => Changing(drawn, random) with { MembershipPerMille = 400, TroubleMs = 100 + random.Next(500) },
         RaftFault.MembershipBeforeOwnTerm => Changing(drawn, random) with { MembershipPerMille = 100, MembershipOnElection = true, TroubleMs = 300 + random.Next(1500) },
+
+        // A leader that is cut off answers a read only until it notices. Meanwhile the others must elect and commit.
+        RaftFault.LeaseRead => drawn with
+        {
+            Voters = 3, LossPerMille = 0, DelayMs = 2, DiskMs = 2, ProposalMs = 20, TroubleMs = 300 + random.Next(1000),
+        },
         _ => drawn,
     };
 

@@ -29,14 +29,22 @@ internal sealed partial record ClusterSettings
             PlantedBug.LiveSessionCollected => drawn with { MaintenanceMs = 100, OrphanRounds = 1, DelayMs = 20 + random.Next(80) },
 
             // Copies of commands that come when their session, or their write id, is long over.
-            PlantedBug.ClosedSessionApplied => Late(drawn, random) with { OrphanRounds = 1 },
+            PlantedBug.ClosedSessionApplied => Late(drawn, random) with
+            {
+                Troubles = Crashes,
+                TroubleMs = soon + 2_000,
+                Operations = 900,
+            },
             PlantedBug.RequestIdsRepeat or PlantedBug.NonceKept => Late(drawn, random) with { Troubles = Crashes, TroubleMs = soon },
 
+            // Damaged shards that are read before they are healed.
+            PlantedBug.DamageServed => drawn with { Troubles = [Trouble.Flip], TroubleMs = soon, Keys = 3 },
+
             // Two nodes that heal one row.
-            PlantedBug.GenerationIgnored => drawn with
-            {
-                Troubles = [Trouble.Flip, Trouble.Flip, Trouble.Crash, Trouble.Partition], TroubleMs = soon, MaintenanceMs = 100, DelayMs = 20 + random.Next(80),
-            },
+            PlantedBug.GenerationIgnored => Healing(drawn, random, soon),
+
+            // A heal that leaves the damaged copy behind, of an object that lives to the end.
+            PlantedBug.SupersededKept => Healing(drawn, random, soon / 2) with { Keys = 30, TroubledMs = 30_000 },
 
             // Data that is written anew, at full width, while it is copied: every node that is away makes narrow objects.
             PlantedBug.CopyWithOldKey => drawn with
@@ -67,6 +75,14 @@ internal sealed partial record ClusterSettings
             _ => drawn,
         };
     }
+
+    private static ClusterSettings Healing(ClusterSettings drawn, SimRandom random, int troubleMs) => drawn with
+    {
+        Troubles = [Trouble.Flip, Trouble.Flip, Trouble.Crash, Trouble.Partition],
+        TroubleMs = troubleMs,
+        MaintenanceMs = 100,
+        DelayMs = 20 + random.Next(80),
+    };
 
     private static ClusterSettings Grouped(ClusterSettings drawn) => drawn with { Nodes = Math.Max(3, drawn.Nodes), Replicas = Math.Max(3, drawn.Replicas) };
 

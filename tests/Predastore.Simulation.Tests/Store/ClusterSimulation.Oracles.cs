@@ -54,6 +54,7 @@ internal sealed partial class ClusterSimulation
         // A command that comes again changes nothing and gets its first answer, however long ago that was true.
         if (command.WriteId != 0 && !_done.Add(command.WriteId))
             return;
+        CheckSessionOpen(command, answer);
         if (command.OpCase == Command.OpOneofCase.HealedPartition)
             CheckFilled(command.HealedPartition, replica);
         else if (command.OpCase == Command.OpOneofCase.PlaceShards)

@@ -151,6 +151,8 @@ internal sealed class SimReplica : IObservedReplica, IReplicaHost, IRaftPeers
     {
         if (message is RaftMessage raft)
             _simulation.Oracles.ObserveSend(this, raft);
+        if (((message as ReadRequest)?.Id ?? (message as ProposeRequest)?.Id) is { } request)
+            _simulation.ObserveRequest(this, request);
         _simulation.Network.Send(_process, node, message);
     }
 
