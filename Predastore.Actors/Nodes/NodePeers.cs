@@ -14,6 +14,8 @@ internal sealed class NodePeers(uint self, IReadOnlyDictionary<uint, Peer> peers
     /// <summary>Time that a node has for an answer.</summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
 
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
+
     public uint Self => self;
 
     public ITopology Topology => topology;
@@ -41,17 +43,28 @@ internal sealed class NodePeers(uint self, IReadOnlyDictionary<uint, Peer> peers
     public async Task<IEnumerable<NodeReport>> OtherReportsAsync(CancellationToken cancel)
         => (await Task.WhenAll(Others.Select(node => ReportOfAsync(node, cancel))).ConfigureAwait(false)).OfType<NodeReport>();
 
-    /// <summary>Asks another node; returns null if it does not answer within <see cref="Timeout"/>.</summary>
+    /// <summary>Asks another node; returns null if it does not answer within <see cref="Timeout"/>. It may be asked twice.</summary>
     public async Task<T?> AskAsync<T>(uint node, uint kind, byte[] question, MessageParser<T> parser, CancellationToken cancel)
         where T : class, IMessage<T>
     {
-        if (!topology.View.IsAlive(node))
-            return null;
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         limit.CancelAfter(Timeout);
         try
         {
-            return parser.ParseFrom(await SendAsync(node, kind, question, limit.Token).ConfigureAwait(false));
+            while (topology.View.IsAlive(node))
+            {
+                try
+                {
+                    return parser.ParseFrom(await SendAsync(node, kind, question, limit.Token).ConfigureAwait(false));
+                }
+                catch (TransportException) when (peers.ContainsKey(node))
+                {
+                    // After a restart of that node, a connection is dead, or the transport still pauses after a failed dial.
+                    await Task.Delay(Pause, limit.Token).ConfigureAwait(false);
+                }
+            }
+
+            return null;
         }
         catch (Exception error) when (error is IOException or ShardException or InvalidProtocolBufferException
             || (error is OperationCanceledException && !cancel.IsCancellationRequested))
