@@ -121,6 +121,11 @@ public sealed class AuditSpecs(ITestOutputHelper output)
             Directory.Delete(cluster.Files.DbFolder(3), recursive: true);
             cluster.StartNode(3, "--new-replica");
             await cluster.WaitReadyAsync(3);
+
+            // Node 3 may know before node 1 that it is a member.
+            await S3Cluster.WaitUntilAsync(
+                async () => (await admin.AdminAsync("replica", "list")).Contains("waiting", StringComparison.Ordinal),
+                TimeSpan.FromMinutes(1), "the new replica in the list");
             await admin.AdminAsync("replica", "add", "--node", "3");
         }
 

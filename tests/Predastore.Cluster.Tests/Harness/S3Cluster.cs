@@ -72,6 +72,8 @@ public sealed class S3Cluster : IAsyncDisposable
             foreach (int node in cluster.Nodes)
                 cluster.StartNode(node);
             await cluster.WaitReadyAsync();
+            if (shape.Program is null)
+                await cluster.WaitLevelAsync();
             return cluster;
         }
         catch
@@ -309,6 +311,11 @@ public sealed class S3Cluster : IAsyncDisposable
         _network.Dispose();
         return ValueTask.CompletedTask;
     }
+
+    // A new cluster serves before it has raised its feature level, and until then it refuses what the level brings.
+    private Task WaitLevelAsync() => Task.WhenAll(Nodes.Select(node => WaitUntilAsync(
+        async () => await TryStatusAsync(node) is { } status && status.FeatureLevel == status.Nodes.Max(row => row.LevelMax),
+        ReadyTimeout, $"the feature level of node {node}")));
 
     private HttpClient HealthClient() => new(new TrustedHttp(Files.CaFile).CreateHandler()) { Timeout = TimeSpan.FromSeconds(2) };
 

@@ -16,11 +16,14 @@ namespace Predastore.Http.Tests.Iam;
 internal sealed class FakeProvider : IAsyncDisposable
 {
     private readonly WebApplication _app;
+
+    // Tests share a gate, and a provider may get the port of an earlier one.
+    private readonly string _realm = $"/realms/Staff{Guid.NewGuid():N}";
     private int _fetches;
 
     private FakeProvider(WebApplication app) => _app = app;
 
-    public string Issuer => _app.Urls.Single() + "/realms/Staff";
+    public string Issuer => _app.Urls.Single() + _realm;
 
     /// <summary>What condition keys call it.</summary>
     public string Name => Issuer.Split("://")[1];
@@ -67,7 +70,7 @@ internal sealed class FakeProvider : IAsyncDisposable
 
     private Task AnswerAsync(HttpContext http)
     {
-        if (http.Request.Path == "/realms/Staff/.well-known/openid-configuration")
+        if (http.Request.Path == _realm + "/.well-known/openid-configuration")
             return http.Response.WriteAsJsonAsync(new { issuer = Issuer, jwks_uri = Issuer + "/keys" });
         Interlocked.Increment(ref _fetches);
         JsonWebKey key = JsonWebKeyConverter.ConvertFromECDsaSecurityKey(Key);

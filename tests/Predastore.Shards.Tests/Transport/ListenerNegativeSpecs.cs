@@ -151,6 +151,11 @@ public sealed class ListenerNegativeSpecs
             if (i % 3 == 0) return;
             await socket.SendAsync(garbage, cancel);
         });
+
+        // The last probes may still fill the bound of handshakes, and so long the listener closes every new connection.
+        using var limit = new CancellationTokenSource(Patience);
+        while (await Record.ExceptionAsync(() => harness.Client.PingAsync(harness.Peer, limit.Token).AsTask()) is TransportException)
+            await Task.Delay(20, limit.Token);
         await StillServesAsync(harness);
     }
 
