@@ -1,18 +1,16 @@
-using System.Collections.Concurrent;
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
+using Predastore.Shards.Caching;
 using Predastore.Shards.Crypto;
 
 namespace Predastore.Actors.Client;
 
-/// <summary>
-/// Caches unwrapped bucket keys. When the cache is full it is emptied, because unwrapping a key again takes microseconds. Thread-safe.
-/// </summary>
+/// <summary>Caches unwrapped bucket keys. Thread-safe.</summary>
 public sealed class KeyCache(MasterKeys masters) : IDisposable
 {
     private const int KeysMax = 4096;
 
-    private readonly ConcurrentDictionary<(ulong Bucket, uint Version), BucketKey> _keys = [];
+    private readonly BoundedCache<(ulong Bucket, uint Version), BucketKey> _keys = new(KeysMax);
 
     /// <summary>A new bucket key, wrapped for its row.</summary>
     public WrappedKey NewBucketKey(uint version)
@@ -57,7 +55,7 @@ public sealed class KeyCache(MasterKeys masters) : IDisposable
 
     private BucketKey Find(BucketRow bucket, uint version)
     {
-        if (_keys.TryGetValue((bucket.Id, version), out BucketKey? found))
+        if (_keys.TryGet((bucket.Id, version), out BucketKey? found))
             return found;
         WrappedKey wrapped = bucket.Keys.FirstOrDefault(key => key.KeyVersion == version)
             ?? throw new StoreException(StoreFailure.Damaged, $"Bucket {bucket.Name} has no key version {version}.");
@@ -71,9 +69,8 @@ public sealed class KeyCache(MasterKeys masters) : IDisposable
             throw new StoreException(StoreFailure.Damaged, $"The key of bucket {bucket.Name} cannot be unwrapped.", error);
         }
 
-        // Do not zero these keys, because others may still use them. The garbage collector frees them.
-        if (_keys.Count >= KeysMax)
-            _keys.Clear();
-        return _keys.GetOrAdd((bucket.Id, version), key);
+        // The cache does not zero the keys that it drops, because others may still use them.
+        _keys.Set((bucket.Id, version), key);
+        return key;
     }
 }

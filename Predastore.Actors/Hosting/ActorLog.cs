@@ -3,6 +3,7 @@ using Akka.Dispatch;
 using Akka.Event;
 using Akka.Hosting.Logging;
 using Microsoft.Extensions.Logging;
+using Predastore.Shards.Caching;
 using LogLevel = Microsoft.Extensions.Logging.LogLevel;
 
 namespace Predastore.Actors.Hosting;
@@ -18,8 +19,7 @@ internal sealed class ActorLog : ActorBase, IRequiresMessageQueue<ILoggerMessage
     private const string ConnectionClosed = "Akka.Remote.EndpointDisassociatedException";
     private const string OwnPrefix = "Predastore.";
     private const int SourcesMax = 256;
-    private readonly Dictionary<string, ILogger> _loggers = [];
-    private readonly LineBudget _budget = new(TimeProvider.System);
+    private readonly BoundedCache<string, (ILogger, LineBudget)> _sources = new(SourcesMax);
     private readonly ILoggerFactory _factory =
         Context.System.Settings.Setup.Get<LoggerFactorySetup>().Value.LoggerFactory;
 
@@ -45,7 +45,7 @@ internal sealed class ActorLog : ActorBase, IRequiresMessageQueue<ILoggerMessage
     {
         string name = line.LogClass.FullName ?? line.LogClass.Name;
         bool own = IsOwn(line);
-        ILogger log = LoggerOf(name);
+        (ILogger log, LineBudget budget) = _sources.GetOrAdd(name, SourceOf, name);
         LogLevel level = own ? OwnLevel(line.LogLevel()) : AkkaLevel(line);
         if (!log.IsEnabled(level))
             return;
@@ -58,7 +58,7 @@ internal sealed class ActorLog : ActorBase, IRequiresMessageQueue<ILoggerMessage
         }
 
         int dropped = 0;
-        if (level >= LogLevel.Warning && !_budget.TryTake(name, out dropped))
+        if (level >= LogLevel.Warning && !budget.TryTake(out dropped))
             return;
         if (log.IsEnabled(LogLevel.Debug))
         {
@@ -72,15 +72,7 @@ internal sealed class ActorLog : ActorBase, IRequiresMessageQueue<ILoggerMessage
         Log.Actor(log, level, dropped == 0 ? text : $"{text} ({dropped} earlier lines of this class were left out)", null);
     }
 
-    private ILogger LoggerOf(string name)
-    {
-        if (_loggers.TryGetValue(name, out ILogger? log))
-            return log;
-        // Class names come from code, so there are few. The bound only guards against names from another source.
-        if (_loggers.Count >= SourcesMax)
-            _loggers.Clear();
-        return _loggers[name] = _factory.CreateLogger(name);
-    }
+    private (ILogger, LineBudget) SourceOf(string name) => (_factory.CreateLogger(name), new LineBudget(TimeProvider.System));
 
     private static LogLevel OwnLevel(Akka.Event.LogLevel level) => level switch
     {

@@ -1,10 +1,11 @@
 using Google.Protobuf;
+using Predastore.Shards.Caching;
 
 namespace Predastore.Actors.Maintenance;
 
 /// <summary>
 /// Remembers rows whose heal has failed repeatedly, because more than M shards are missing or a node is away. They are tried less often, so that they
-/// neither fill the log nor delay other rows. When the table is full it is emptied, and then all rows are tried once more. Thread-safe.
+/// neither fill the log nor delay other rows. Thread-safe.
 /// </summary>
 internal sealed class HealBackoff(TimeProvider time)
 {
@@ -18,17 +19,12 @@ internal sealed class HealBackoff(TimeProvider time)
     private static readonly TimeSpan PauseMin = TimeSpan.FromSeconds(5);
 
     private readonly Lock _lock = new();
-    private readonly Dictionary<ByteString, (int Failures, long Since)> _rows = [];
+    private readonly BoundedCache<ByteString, (int Failures, long Since)> _rows = new(RowsMax);
 
     /// <summary>True if the row should not be tried yet.</summary>
     public bool IsPaused(ByteString dataId)
-    {
-        lock (_lock)
-        {
-            return _rows.TryGetValue(dataId, out (int Failures, long Since) row) && row.Failures >= FailuresFree
-                && time.GetElapsedTime(row.Since) < PauseAfter(row.Failures);
-        }
-    }
+        => _rows.TryGet(dataId, out (int Failures, long Since) row) && row.Failures >= FailuresFree
+            && time.GetElapsedTime(row.Since) < PauseAfter(row.Failures);
 
     /// <summary>Notes how a heal of the row ended.</summary>
     public void Note(ByteString dataId, bool healed)
@@ -41,9 +37,7 @@ internal sealed class HealBackoff(TimeProvider time)
                 return;
             }
 
-            if (_rows.Count >= RowsMax)
-                _rows.Clear();
-            _rows[dataId] = (_rows.GetValueOrDefault(dataId).Failures + 1, time.GetTimestamp());
+            _rows.Set(dataId, (_rows.TryGet(dataId, out (int Failures, long) row) ? row.Failures + 1 : 1, time.GetTimestamp()));
         }
     }
 

@@ -1,3 +1,5 @@
+using Predastore.Actors.Hosting;
+
 namespace Predastore.Actors.Maintenance;
 
 /// <summary>

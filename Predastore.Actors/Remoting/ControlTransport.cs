@@ -206,12 +206,7 @@ internal sealed class ControlTransport : Transport
 
     private void Refused(string peer, string reason)
     {
-        int dropped;
-        lock (_budget)
-        {
-            if (!_budget.TryTake(nameof(ControlTransport), out dropped)) return;
-        }
-
+        if (!_budget.TryTake(out int dropped)) return;
         string more = dropped == 0 ? "" : $" ({dropped} earlier ones are not shown)";
         _log.Warning("Refused a control connection with {0}: {1}{2}", peer, reason, more);
     }

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Identity;
@@ -6,6 +5,7 @@ using Predastore.Http.Policies;
 using Predastore.Http.Protocol;
 using Predastore.Http.Requests;
 using Predastore.Http.Settings;
+using Predastore.Shards.Caching;
 using Predastore.Shards.Crypto;
 
 namespace Predastore.Http.Iam;
@@ -20,7 +20,7 @@ internal sealed class StoredKeyring(Gate gate) : IKeyring
     private const int KeysMax = 10_000;
 
     private readonly IamApi _api = new(gate);
-    private readonly ConcurrentDictionary<string, (IdentityRow Row, ulong HeededAt)> _keys = new(StringComparer.Ordinal);
+    private readonly BoundedCache<string, (IdentityRow Row, ulong HeededAt)> _keys = new(KeysMax);
 
     /// <inheritdoc/>
     public async Task<byte[]> WrapAsync(string name, InnerKey key, ReadOnlyMemory<byte> context, CancellationToken cancel)
@@ -70,15 +70,13 @@ internal sealed class StoredKeyring(Gate gate) : IKeyring
         if (!KeyName.IsValid(name))
             return null;
         ulong heededAt = gate.Identities.HeededAt;
-        if (_keys.TryGetValue(name, out (IdentityRow Row, ulong HeededAt) known) && known.HeededAt == heededAt)
+        if (_keys.TryGet(name, out (IdentityRow Row, ulong HeededAt) known) && known.HeededAt == heededAt)
             return known.Row;
         var query = new FindIdentities { Names = { new IdentityName { Kind = IdentityType.IdentityEncryptionKey, Id = name } } };
         QueryResult found = await gate.Store.QueryAsync(new Query { FindIdentities = query }, cancel);
         if (found.Identities[0] is not { Id.Length: > 0 } row)
             return null;
-        if (_keys.Count >= KeysMax)
-            _keys.Clear();
-        _keys[name] = (row, heededAt);
+        _keys.Set(name, (row, heededAt));
         return row;
     }
 

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using System.Text;
 using Google.Protobuf;
@@ -9,6 +8,7 @@ using Predastore.Http.Auth;
 using Predastore.Http.Policies;
 using Predastore.Http.Protocol;
 using Predastore.Http.Settings;
+using Predastore.Shards.Caching;
 using Predastore.Shards.Crypto;
 
 namespace Predastore.Http.Identity;
@@ -28,7 +28,7 @@ public sealed class Identities(FixedAccounts file, IObjectStore store, MasterKey
     private const int WaitingMax = 10_000;
     private const int AskedMax = 20;
 
-    private readonly ConcurrentDictionary<string, AccessKey> _keys = new(StringComparer.Ordinal);
+    private readonly BoundedCache<string, AccessKey> _keys = new(KeysMax);
     private readonly Lock _lock = new();
     private Dictionary<string, TaskCompletionSource<AccessKey?>> _waiting = new(StringComparer.Ordinal);
     private bool _isAsking;
@@ -72,7 +72,7 @@ public sealed class Identities(FixedAccounts file, IObjectStore store, MasterKey
             return null;
         if (token is null && file.FindKey(id) is not null)
             return null;
-        AccessKey? key = _keys.TryGetValue(token ?? id, out AccessKey? known) ? known
+        AccessKey? key = _keys.TryGet(token ?? id, out AccessKey? known) ? known
             : token is null ? await ReadAsync(id, cancel)
             : await ReadSessionAsync(token, id, cancel);
         if (key is null || !IsOver(key.ExpiresMs))
@@ -125,7 +125,7 @@ public sealed class Identities(FixedAccounts file, IObjectStore store, MasterKey
             await ReadAccountsAsync(changed, cancel);
         if (caller is null || caller.ReadAt >= changed)
             return caller;
-        AccessKey? now = _keys.TryGetValue(caller.Session?.Token ?? caller.Id, out AccessKey? known) && known.ReadAt >= changed ? known : await ReadAgainAsync(caller, cancel);
+        AccessKey? now = _keys.TryGet(caller.Session?.Token ?? caller.Id, out AccessKey? known) && known.ReadAt >= changed ? known : await ReadAgainAsync(caller, cancel);
         if (now is null)
             throw S3Error.InvalidAccessKeyId.With("AWSAccessKeyId", caller.Id);
 
@@ -155,7 +155,7 @@ public sealed class Identities(FixedAccounts file, IObjectStore store, MasterKey
             || AccountOf(session.Account, rows) is not { } account
             || rows.Session(session, maker?.Principal.SessionPolicies) is not { } principal)
         {
-            _keys.TryRemove(session.Token, out _);
+            _keys.Remove(session.Token);
             return null;
         }
 
@@ -165,15 +165,8 @@ public sealed class Identities(FixedAccounts file, IObjectStore store, MasterKey
             ExpiresMs = maker is { ExpiresMs: > 0 } ? Math.Min(maker.ExpiresMs, session.ExpiresMs) : session.ExpiresMs,
             Limits = rows.Find(session.Kind, session.Principal) is { } row ? Settings.LimitsOf.Find(row.Documents) : null,
         };
-        Keep(session.Token, key);
+        _keys.Set(session.Token, key);
         return key;
-    }
-
-    private void Keep(string name, AccessKey key)
-    {
-        if (_keys.Count >= KeysMax)
-            _keys.Clear();
-        _keys[name] = key;
     }
 
     private async Task AskAsync()
@@ -235,9 +228,9 @@ public sealed class Identities(FixedAccounts file, IObjectStore store, MasterKey
         {
             AccessKey? key = Make(id, rows, readAt);
             if (key is null)
-                _keys.TryRemove(id, out _);
+                _keys.Remove(id);
             else
-                Keep(id, key);
+                _keys.Set(id, key);
 
             answer.SetResult(key);
         }

@@ -1,6 +1,6 @@
-using System.Collections.Concurrent;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Settings;
+using Predastore.Shards.Caching;
 
 namespace Predastore.Http.Identity;
 
@@ -14,7 +14,7 @@ public sealed class RuleCache(Identities identities)
     /// <summary>Buckets that are kept. Their policies have up to 64 KiB each.</summary>
     private const int BucketsMax = 4096;
 
-    private readonly ConcurrentDictionary<ulong, (ulong Generation, BucketRules Rules)> _rules = new();
+    private readonly BoundedCache<ulong, (ulong Generation, BucketRules Rules)> _rules = new(BucketsMax);
 
     /// <summary>The rules of a bucket as its row has them.</summary>
     public BucketRules Of(BucketRow bucket)
@@ -24,14 +24,10 @@ public sealed class RuleCache(Identities identities)
     {
         if (bucket.Documents.Count == 0)
             return BucketRules.None;
-        if (_rules.TryGetValue(bucket.Id, out (ulong Generation, BucketRules Rules) known) && known.Generation == bucket.Generation)
+        if (_rules.TryGet(bucket.Id, out (ulong Generation, BucketRules Rules) known) && known.Generation == bucket.Generation)
             return known.Rules;
         var rules = BucketRules.Read(bucket);
-
-        // Whoever has more buckets in use reads some of them again.
-        if (_rules.Count >= BucketsMax)
-            _rules.Clear();
-        _rules[bucket.Id] = (bucket.Generation, rules);
+        _rules.Set(bucket.Id, (bucket.Generation, rules));
         return rules;
     }
 }

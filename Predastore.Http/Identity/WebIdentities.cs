@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Text.Json;
 using Microsoft.Extensions.Logging;
 using Microsoft.IdentityModel.JsonWebTokens;
@@ -9,6 +8,7 @@ using Predastore.Http.Auth;
 using Predastore.Http.Identity.Providers;
 using Predastore.Http.Policies;
 using Predastore.Http.Protocol;
+using Predastore.Shards.Caching;
 
 namespace Predastore.Http.Identity;
 
@@ -26,7 +26,7 @@ internal sealed class WebIdentities(IObjectStore store, TimeProvider time, ILogg
     private const int ProvidersMax = 1000;
 
     private readonly JsonWebTokenHandler _handler = new() { MapInboundClaims = false };
-    private readonly ConcurrentDictionary<(string Id, ulong Changed), ProviderKeys> _providers = new();
+    private readonly BoundedCache<(string Id, ulong Changed), ProviderKeys> _providers = new(ProvidersMax);
 
     /// <summary>Verifies a token of a provider that the account has.</summary>
     /// <exception cref="IamError">InvalidIdentityToken, ExpiredTokenException, IDPCommunicationError.</exception>
@@ -96,9 +96,5 @@ internal sealed class WebIdentities(IObjectStore store, TimeProvider time, ILogg
     }
 
     private ProviderKeys KeysOf(IdentityRow provider)
-    {
-        if (_providers.Count > ProvidersMax)
-            _providers.Clear();
-        return _providers.GetOrAdd((provider.Id, provider.Changed), _ => new ProviderKeys(provider, time, log));
-    }
+        => _providers.GetOrAdd((provider.Id, provider.Changed), row => new ProviderKeys(row, time, log), provider);
 }

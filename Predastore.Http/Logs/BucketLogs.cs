@@ -5,6 +5,7 @@ using Predastore.Actors.Hosting;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Protocol;
 using Predastore.Http.Settings;
+using Predastore.Shards.Caching;
 
 namespace Predastore.Http.Logs;
 
@@ -38,7 +39,7 @@ internal sealed partial class BucketLogs : IAsyncDisposable
     private readonly ILogger _log;
     private readonly Lock _lock = new();
     private readonly Dictionary<(ulong Bucket, ulong Generation, DateOnly Day), LogBatch> _open = [];
-    private readonly HashSet<(string From, string To)> _failing = [];
+    private readonly BoundedCache<(string From, string To), bool> _failing = new(FailingMax);
     private readonly Queue<LogBatch> _full = [];
     private readonly Channel<bool> _news = Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
     private readonly SemaphoreSlim _writing = new(1);
@@ -202,9 +203,8 @@ internal sealed partial class BucketLogs : IAsyncDisposable
             else
             {
                 _dropped += CountLines(batch.Lines);
-                if (_failing.Count >= FailingMax)
-                    _failing.Clear();
-                isNew = _failing.Add(way);
+                isNew = !_failing.TryGet(way, out _);
+                _failing.Set(way, true);
             }
         }
 

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Security.Authentication;
 using System.Text;
 using Microsoft.AspNetCore.Connections.Features;
@@ -9,6 +8,7 @@ using Predastore.Http.Identity;
 using Predastore.Http.Policies;
 using Predastore.Http.Protocol;
 using Predastore.Http.Requests;
+using Predastore.Shards.Caching;
 
 namespace Predastore.Http.Logs;
 
@@ -20,7 +20,7 @@ internal sealed class ServerLogs(BucketLogs logs, Identities accounts)
     private const int SourcesMax = 1024;
 
     // A request that is refused for its signature never gets to the row of the bucket.
-    private readonly ConcurrentDictionary<string, LogSource> _sources = new(StringComparer.Ordinal);
+    private readonly BoundedCache<string, LogSource> _sources = new(SourcesMax);
 
     /// <summary>Where the log of the request's bucket goes; null if it has none.</summary>
     public LogSource? SourceOf(RequestRecord request)
@@ -28,20 +28,18 @@ internal sealed class ServerLogs(BucketLogs logs, Identities accounts)
         if (request.Name.Bucket is not { Length: > 0 } name)
             return null;
         if (request.Request is not { Row: { } row } known)
-            return request.Error != S3Error.NoSuchBucket ? _sources.GetValueOrDefault(name) : null;
+            return request.Error != S3Error.NoSuchBucket && _sources.TryGet(name, out LogSource? last) ? last : null;
         if (known.Gate.Rules.Of(row).Logging is { } target)
             return new LogSource(row, target);
-        if (_sources.ContainsKey(name))
-            _sources.TryRemove(name, out _);
+        if (_sources.TryGet(name, out _))
+            _sources.Remove(name);
         return null;
     }
 
     /// <summary>Adds what the log says of a request.</summary>
     public void Add(LogSource source, RequestRecord request, AccessLine line)
     {
-        if (_sources.Count >= SourcesMax && !_sources.ContainsKey(source.Bucket.Name))
-            _sources.Clear();
-        _sources[source.Bucket.Name] = source;
+        _sources.Set(source.Bucket.Name, source);
         var text = new StringBuilder();
         ServerLine first = Describe(source, request, line);
         first.Write(text);

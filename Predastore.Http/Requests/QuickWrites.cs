@@ -1,10 +1,10 @@
-using System.Collections.Concurrent;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Identity;
 using Predastore.Http.Protocol;
 using Predastore.Http.Requests.Rights;
+using Predastore.Shards.Caching;
 
 namespace Predastore.Http.Requests;
 
@@ -22,15 +22,13 @@ public sealed class QuickWrites(TimeProvider time)
     // Nothing safe rests on this time. It keeps a node without a quorum from proposing writes whose outcome it cannot learn.
     private static readonly TimeSpan Fresh = TimeSpan.FromSeconds(1);
 
-    private readonly ConcurrentDictionary<string, (QueryResult Answer, long At)> _answers = new(StringComparer.Ordinal);
+    private readonly BoundedCache<string, (QueryResult Answer, long At)> _answers = new(BucketsMax);
 
     /// <summary>Asks for the bucket of a request, and keeps the answer for the next ones.</summary>
     internal async Task<BucketRow> AskAsync(S3Request request)
     {
         QueryResult answer = await request.AskForBucketAsync(request.Bucket);
-        if (!_answers.ContainsKey(answer.Bucket.Name) && _answers.Count >= BucketsMax)
-            _answers.Clear();
-        _answers[answer.Bucket.Name] = (answer, time.GetTimestamp());
+        _answers.Set(answer.Bucket.Name, (answer, time.GetTimestamp()));
         return answer.Bucket;
     }
 
@@ -83,7 +81,7 @@ public sealed class QuickWrites(TimeProvider time)
     }
 
     private QueryResult? Known(S3Request request)
-        => CanStartAgain(request) && _answers.TryGetValue(request.Bucket, out (QueryResult Answer, long At) known) && time.GetElapsedTime(known.At) <= Fresh
+        => CanStartAgain(request) && _answers.TryGet(request.Bucket, out (QueryResult Answer, long At) known) && time.GetElapsedTime(known.At) <= Fresh
             ? known.Answer
             : null;
 

@@ -1,9 +1,9 @@
-using System.Collections.Concurrent;
 using Microsoft.AspNetCore.Http;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Auth;
 using Predastore.Http.Identity;
 using Predastore.Http.Protocol;
+using Predastore.Shards.Caching;
 
 namespace Predastore.Http.Requests;
 
@@ -25,7 +25,7 @@ public sealed class RequestRates(Identities identities, Func<int> nodes, TimePro
 
     private const int RatesMax = 10_000;
 
-    private readonly ConcurrentDictionary<(RateOf, string), Rate> _rates = new();
+    private readonly BoundedCache<(RateOf, string), Rate> _rates = new(RatesMax);
 
     /// <summary>Takes a request of whoever signed it.</summary>
     /// <exception cref="S3Exception">SlowDown.</exception>
@@ -50,12 +50,7 @@ public sealed class RequestRates(Identities identities, Func<int> nodes, TimePro
     private void Require(HttpContext http, RateOf kind, string id, string name, RequestLimits limits)
     {
         var record = RequestRecord.Of(http);
-        if (!_rates.TryGetValue((kind, id), out Rate? rate))
-        {
-            if (_rates.Count >= RatesMax)
-                RemoveIdle();
-            rate = _rates.GetOrAdd((kind, id), static (_, clock) => new Rate(clock), time);
-        }
+        Rate rate = _rates.GetOrAdd((kind, id), static clock => new Rate(clock), time);
 
         // A website can open several objects for one request.
         if (record?.Rates.Contains(rate) == true)
@@ -67,18 +62,5 @@ public sealed class RequestRates(Identities identities, Func<int> nodes, TimePro
         }
 
         record?.Limit(rate);
-    }
-
-    private void RemoveIdle()
-    {
-        foreach (((RateOf, string) id, Rate rate) in _rates)
-        {
-            if (rate.IsIdle)
-                _rates.TryRemove(id, out _);
-        }
-
-        // If that was not worth it, all begin again, each with the burst of one second.
-        if (_rates.Count >= RatesMax / 2)
-            _rates.Clear();
     }
 }

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Collections.Concurrent;
 using System.Numerics;
+using Predastore.Shards.Caching;
 
 namespace Predastore.Shards.Codec;
 
@@ -14,7 +15,7 @@ public sealed unsafe class ReedSolomon
     /// <summary>Largest K+M.</summary>
     public const int CellsMax = 32;
 
-    /// <summary>Decode rows kept; when full the cache is emptied, since loss patterns change rarely.</summary>
+    /// <summary>Decode rows kept.</summary>
     internal const int DecodeRowsMax = 1024;
 
     private static readonly ConcurrentDictionary<(int Data, int Parity), ReedSolomon> Shared = new();
@@ -22,7 +23,7 @@ public sealed unsafe class ReedSolomon
     private readonly GaloisKernel _kernel;
     private readonly byte[,] _matrix;
     private readonly CoefficientRow[] _parityRows;
-    private readonly ConcurrentDictionary<(uint Sources, int Wanted), CoefficientRow> _decodeRows = new();
+    private readonly BoundedCache<(uint Sources, int Wanted), CoefficientRow> _decodeRows = new(DecodeRowsMax);
 
     /// <summary>Makes a code with the fastest kernel of this CPU.</summary>
     /// <param name="data">K, at least 1.</param>
@@ -108,7 +109,7 @@ public sealed unsafe class ReedSolomon
 
     private CoefficientRow DecodeRow(uint sources, int wanted)
     {
-        if (_decodeRows.TryGetValue((sources, wanted), out CoefficientRow? row)) return row;
+        if (_decodeRows.TryGet((sources, wanted), out CoefficientRow? row)) return row;
         byte[,] square = new byte[Data, Data];
         for (int i = 0, n = 0; n < Data; i++)
         {
@@ -119,8 +120,7 @@ public sealed unsafe class ReedSolomon
         byte[,] target = new byte[1, Data];
         for (int c = 0; c < Data; c++) target[0, c] = _matrix[wanted, c];
         row = RowOf(GaloisMatrix.Multiply(target, GaloisMatrix.Invert(square)), 0);
-        if (_decodeRows.Count >= DecodeRowsMax) _decodeRows.Clear();
-        _decodeRows[(sources, wanted)] = row;
+        _decodeRows.Set((sources, wanted), row);
         return row;
     }
 

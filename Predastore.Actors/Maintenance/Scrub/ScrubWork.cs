@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Microsoft.Extensions.Logging;
+using Predastore.Actors.Hosting;
 using Predastore.Actors.Hosting.Partitions;
 using Predastore.Actors.Maintenance.Wire;
 using Predastore.Actors.Metadata;

@@ -1,4 +1,4 @@
-using System.Collections.Concurrent;
+using Predastore.Shards.Caching;
 using Predastore.Shards.Disk;
 
 namespace Predastore.Actors.Metadata.Storage;
@@ -12,9 +12,8 @@ internal sealed class HotRowsKv(IOrderedKv database, int bytesMax = 8 << 20) : I
 {
     private const int RowOverheadBytes = 128;
 
-    private readonly ConcurrentDictionary<byte[], Row> _rows = new(ByteOrder.Instance);
+    private readonly BoundedCache<byte[], Row> _rows = new(bytesMax, ByteOrder.Instance);
     private readonly Lock _lock = new();
-    private long _bytes;
 
     // Grows before and after each write, so it is odd while one is under way.
     private long _version;
@@ -38,7 +37,7 @@ internal sealed class HotRowsKv(IOrderedKv database, int bytesMax = 8 << 20) : I
                 if (written)
                     KeepAll(batch);
                 else
-                    Forget();
+                    _rows.Clear();
                 Interlocked.Increment(ref _version);
             }
         }
@@ -66,7 +65,7 @@ internal sealed class HotRowsKv(IOrderedKv database, int bytesMax = 8 << 20) : I
 
     private byte[]? Read(IKvView view, long version, ReadOnlySpan<byte> key)
     {
-        if (_rows.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(key, out Row? row) && row.Since <= version)
+        if (_rows.TryGetBy(key, out Row? row) && row.Since <= version)
             return row.Value;
         byte[]? value = view.Get(key);
         lock (_lock)
@@ -87,25 +86,10 @@ internal sealed class HotRowsKv(IOrderedKv database, int bytesMax = 8 << 20) : I
         }
     }
 
-    private void Keep(byte[] key, Row row)
-    {
-        if (_bytes > bytesMax)
-            Forget();
-        _bytes += _rows.TryGetValue(key, out Row? old) ? row.Bytes - old.Bytes : row.Bytes + key.Length + RowOverheadBytes;
-        _rows[key] = row;
-    }
-
-    private void Forget()
-    {
-        _rows.Clear();
-        _bytes = 0;
-    }
+    private void Keep(byte[] key, Row row) => _rows.Set(key, row, key.Length + (row.Value?.Length ?? 0) + RowOverheadBytes);
 
     /// <summary>A value, or null for a missing row, as it stands from a version on.</summary>
-    private sealed record Row(byte[]? Value, long Since)
-    {
-        public int Bytes => Value?.Length ?? 0;
-    }
+    private sealed record Row(byte[]? Value, long Since);
 
     private sealed class HotView(HotRowsKv rows, IKvView view, long version) : IKvView
     {

@@ -1,3 +1,5 @@
+using Predastore.Shards.Caching;
+
 namespace Predastore.Http.Identity.Vault;
 
 /// <summary>Data keys that were used a moment ago. Many requests that need the same one ask Vault once. Thread-safe.</summary>
@@ -6,7 +8,7 @@ internal sealed class KeptKeys(TimeProvider time)
     private const int KeysMax = 10_000;
 
     private readonly Lock _lock = new();
-    private readonly Dictionary<string, (Task<VaultDataKey> Key, long At)> _keys = new(StringComparer.Ordinal);
+    private readonly BoundedCache<string, (Task<VaultDataKey> Key, long At)> _keys = new(KeysMax);
 
     /// <summary>The key of that id.</summary>
     /// <param name="id">Names it.</param>
@@ -16,13 +18,11 @@ internal sealed class KeptKeys(TimeProvider time)
     {
         lock (_lock)
         {
-            if (_keys.TryGetValue(id, out (Task<VaultDataKey> Key, long At) known)
+            if (_keys.TryGet(id, out (Task<VaultDataKey> Key, long At) known)
                 && !known.Key.IsFaulted && time.GetElapsedTime(known.At) < VaultKeyring.KeptFor)
                 return known.Key.WaitAsync(cancel);
-            if (_keys.Count >= KeysMax)
-                _keys.Clear();
             Task<VaultDataKey> key = ask();
-            _keys[id] = (key, time.GetTimestamp());
+            _keys.Set(id, (key, time.GetTimestamp()));
             return key.WaitAsync(cancel);
         }
     }

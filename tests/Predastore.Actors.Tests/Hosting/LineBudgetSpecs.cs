@@ -13,16 +13,14 @@ public sealed class LineBudgetSpecs
         var budget = new LineBudget(time);
 
         for (int i = 0; i < LineBudget.LinesMax; i++)
-            Assert.True(budget.TryTake("a", out _));
-        Assert.False(budget.TryTake("a", out _));
-        Assert.False(budget.TryTake("a", out _));
-        Assert.True(budget.TryTake("b", out int other));
-        Assert.Equal(0, other);
+            Assert.True(budget.TryTake(out _));
+        Assert.False(budget.TryTake(out _));
+        Assert.False(budget.TryTake(out _));
 
         time.Advance(TimeSpan.FromMinutes(1));
-        Assert.True(budget.TryTake("a", out int dropped));
+        Assert.True(budget.TryTake(out int dropped));
         Assert.Equal(2, dropped);
-        Assert.True(budget.TryTake("a", out dropped));
+        Assert.True(budget.TryTake(out dropped));
         Assert.Equal(0, dropped);
     }
 }

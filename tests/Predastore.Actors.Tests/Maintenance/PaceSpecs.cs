@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Time.Testing;
+using Predastore.Actors.Hosting;
 using Predastore.Actors.Maintenance;
 
 namespace Predastore.Actors.Tests.Maintenance;

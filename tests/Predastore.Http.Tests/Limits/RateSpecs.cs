@@ -37,9 +37,15 @@ public sealed class RateSpecs
         Assert.False(rest.IsCompleted);
         time.Advance(TimeSpan.FromSeconds(1));
         Assert.True(rest.IsCompleted);
-        Assert.False(rate.IsIdle);
-        time.Advance(TimeSpan.FromSeconds(1));
-        Assert.True(rate.IsIdle);
+    }
+
+    [Fact]
+    public void Requests_from_before_a_limit_should_not_count_against_it()
+    {
+        var rate = new Rate(new FakeTimeProvider());
+        for (int i = 0; i < 100; i++)
+            Assert.True(rate.TryBegin(new RequestLimits { Bytes = 1000 }, nodes: 1));
+        Assert.True(rate.TryBegin(new RequestLimits { Bytes = 1000, Requests = 1 }, nodes: 1));
     }
 
     [Fact]
