@@ -1,6 +1,7 @@
 using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
 using Predastore.Actors.Client;
+using Predastore.Actors.Hosting;
 using Predastore.Actors.Metadata;
 
 namespace Predastore.Actors.Events;
@@ -19,6 +20,9 @@ public sealed class EventDispatcher(ILeaderRows rows, SinkOpener open, TimeProvi
 
     private readonly Channel<bool> _news = Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
     private readonly Dictionary<string, OutboxSender> _senders = [];
+
+    /// <summary>Sends while this node leads.</summary>
+    public Job Job => Job.Loop("sender of events", RunAsync) with { Place = JobPlace.Leader };
 
     /// <summary>Runs until it is cancelled.</summary>
     public async Task RunAsync(CancellationToken cancel)

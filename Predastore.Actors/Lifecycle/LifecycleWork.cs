@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Microsoft.Extensions.Logging;
+using Predastore.Actors.Hosting;
 using Predastore.Actors.Maintenance;
 using Predastore.Actors.Metadata;
 
@@ -18,9 +19,18 @@ internal sealed partial class LifecycleWork(MaintenanceParts parts, LifecycleClo
 
     private static readonly EventOrigin Origin = new() { Cause = EventCause.Lifecycle, Principal = "s3.amazonaws.com" };
 
-    /// <summary>One walk over all buckets.</summary>
-    public async Task RunAsync(CancellationToken cancel)
+    /// <summary>Walks now and then, if the clock can be relied on. One in the cluster; two do no harm.</summary>
+    public Job JobOf(ClockGuard guard) => new("walk of the lifecycle rules", clock.Interval, async round =>
     {
+        if (await guard.MayActAsync(round.Cancel).ConfigureAwait(false))
+            await RunAsync(round).ConfigureAwait(false);
+    })
+    { Place = JobPlace.OneNode, Tolerates = error => error is StoreException };
+
+    /// <summary>One walk over all buckets.</summary>
+    public async Task RunAsync(JobRound round)
+    {
+        CancellationToken cancel = round.Cancel;
         string after = "";
         QueryResult page;
         do
@@ -31,13 +41,16 @@ internal sealed partial class LifecycleWork(MaintenanceParts parts, LifecycleClo
                 LifecycleRules? rules = LifecycleOf.Rules(bucket, out IReadOnlyList<int> unclear);
                 if (unclear.Count > 0)
                     Unclear(log, bucket.Name, unclear);
-                if (rules is not null && rules.Rules.Any(rule => rule.Enabled))
-                    await new BucketWalk(parts, clock, bucket, rules, log).RunAsync(cancel).ConfigureAwait(false);
+                if (rules is null || !rules.Rules.Any(rule => rule.Enabled))
+                    continue;
+                round.Progress = new($"at bucket {bucket.Name}");
+                await new BucketWalk(parts, clock, bucket, rules, log).RunAsync(cancel).ConfigureAwait(false);
             }
 
             after = page.NextAfter;
         }
         while (page.Truncated);
+        round.Progress = null;
     }
 
     [LoggerMessage(1, LogLevel.Information, "Lifecycle rules of bucket {Bucket}: {Deleted} versions deleted, {Moved} got another storage class, {Aborted} uploads aborted")]

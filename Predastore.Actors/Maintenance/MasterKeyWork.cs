@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Predastore.Actors.Client;
+using Predastore.Actors.Hosting;
 using Predastore.Actors.Metadata;
 using Predastore.Shards.Crypto;
 
@@ -7,7 +8,7 @@ namespace Predastore.Actors.Maintenance;
 
 /// <summary>
 /// Wraps anew what is wrapped under former master keys, and retires them once nothing is. Runs on the leader. A second leader does no harm:
-/// each secret is replaced only if it is still the one that was read.
+/// each secret is replaced only if it is still the one that was read. It needs no cursor: each row names its key, and a walk finds only what is left.
 /// </summary>
 /// <param name="metadata">The metadata group.</param>
 /// <param name="masters">The keys of this node.</param>
@@ -19,9 +20,6 @@ internal sealed class MasterKeyWork(IMetadata metadata, MasterKeys masters, int 
     private const int BatchMax = 64;
 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
-
-    /// <summary>True while it is this node's turn. A walk ends when it is no more.</summary>
-    public Func<bool> IsMine { get; init; } = static () => true;
 
     /// <summary>True once all nodes wrap under the new key. Before, one of them could not write what it has just wrapped.</summary>
     public Func<CancellationToken, Task<bool>> HaveAllFollowed { get; init; } = static _ => Task.FromResult(true);
@@ -38,8 +36,9 @@ internal sealed class MasterKeyWork(IMetadata metadata, MasterKeys masters, int 
     /// <summary>Walks once over everything that is wrapped under former keys. If there was nothing, they are retired.</summary>
     /// <returns>True if they are.</returns>
     /// <exception cref="StoreException">The metadata group does not answer.</exception>
-    public async Task<bool> RunAsync(CancellationToken cancel)
+    public async Task<bool> RunAsync(JobRound round)
     {
+        CancellationToken cancel = round.Cancel;
         (ulong left, ulong checkedAt) = await CountAsync(cancel).ConfigureAwait(false);
         _report = new MasterKeyReport { Done = _done, Left = left };
         if (left == 0)
@@ -51,8 +50,6 @@ internal sealed class MasterKeyWork(IMetadata metadata, MasterKeys masters, int 
         string trouble = "";
         await foreach (QueryResult page in PagesAsync(BatchMax, cancel).ConfigureAwait(false))
         {
-            if (!IsMine())
-                break;
             if (page.Wrapped.Count == 0)
                 continue;
             var command = new WrapAnew();
@@ -74,6 +71,7 @@ internal sealed class MasterKeyWork(IMetadata metadata, MasterKeys masters, int 
             _done += (ulong)command.Items.Count;
             left -= Math.Min(left, (ulong)command.Items.Count);
             _report = new MasterKeyReport { Done = _done, Left = left, Trouble = trouble };
+            round.Progress = new($"{_done} done, {left} left", (double)_done / Math.Max(1, _done + left));
             await Task.Delay(TimeSpan.FromSeconds((double)page.Wrapped.Count / perSecondMax), time, cancel).ConfigureAwait(false);
         }
 

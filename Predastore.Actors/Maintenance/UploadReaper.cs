@@ -1,42 +1,30 @@
-using Akka.Actor;
 using Google.Protobuf;
 using Microsoft.Extensions.Logging;
 using Predastore.Actors.Client;
+using Predastore.Actors.Hosting;
 using Predastore.Actors.Metadata;
 
 namespace Predastore.Actors.Maintenance;
 
 /// <summary>Aborts multipart uploads that were begun long ago and never completed. One in the cluster; two do no harm.</summary>
-internal sealed class UploadReaper : ReceiveActor, IWithTimers
+internal static class UploadReaper
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromMinutes(10);
     private const uint PageRows = 100;
 
-    public UploadReaper(MaintenanceParts parts, ClockGuard clock, ILogger log)
-    {
-        ReceiveAsync<Look>(async _ =>
+    private static readonly TimeSpan Interval = TimeSpan.FromMinutes(10);
+
+    public static Job JobOf(MaintenanceParts parts, ClockGuard clock, ILogger log)
+        => new("abort of old uploads", Interval, round => ReapAsync(parts, clock, log, round.Cancel))
         {
-            try
-            {
-                await ReapAsync(parts, clock, log);
-            }
-            catch (StoreException)
-            {
-                // Asked again at the next interval.
-            }
-        });
-    }
-
-    /// <inheritdoc/>
-    public ITimerScheduler Timers { get; set; } = null!;
-
-    /// <inheritdoc/>
-    protected override void PreStart() => Timers.StartPeriodicTimer(Look.Instance, Look.Instance, TimeSpan.FromMinutes(1), Interval);
+            Place = JobPlace.OneNode,
+            FirstPause = TimeSpan.FromMinutes(1),
+            Tolerates = error => error is StoreException,
+        };
 
     /// <summary>Aborts what is too old now, if the clock that says so can be relied on.</summary>
-    internal static async Task ReapAsync(MaintenanceParts parts, ClockGuard clock, ILogger log)
+    internal static async Task ReapAsync(MaintenanceParts parts, ClockGuard clock, ILogger log, CancellationToken cancel = default)
     {
-        if (!await clock.MayActAsync(CancellationToken.None))
+        if (!await clock.MayActAsync(cancel))
             return;
         ByteString after = ByteString.Empty;
         QueryResult page;
@@ -53,12 +41,12 @@ internal sealed class UploadReaper : ReceiveActor, IWithTimers
                     },
                 },
                 MaintenanceParts.QueryTimeout,
-                CancellationToken.None);
+                cancel);
             after = page.NextCursor;
             foreach (UploadRow upload in page.Uploads)
             {
                 QueryResult bucket = await parts.Metadata.QueryAsync(
-                    new Query { GetBucket = new GetBucket { Id = upload.BucketId } }, MaintenanceParts.QueryTimeout, CancellationToken.None);
+                    new Query { GetBucket = new GetBucket { Id = upload.BucketId } }, MaintenanceParts.QueryTimeout, cancel);
                 if (bucket.Code != ResultCode.ResultOk)
                     continue;
                 await parts.Proposer.RunAsync(
@@ -69,15 +57,10 @@ internal sealed class UploadReaper : ReceiveActor, IWithTimers
                             Bucket = bucket.Bucket.Name, BucketId = upload.BucketId, Key = upload.Key, UploadId = upload.UploadId,
                         },
                     },
-                    CancellationToken.None);
+                    cancel);
                 Log.Reaped(log, upload.Key, DateTimeOffset.FromUnixTimeMilliseconds(upload.CreatedMs));
             }
         }
         while (page.Truncated);
-    }
-
-    private sealed class Look : INoSerializationVerificationNeeded
-    {
-        public static readonly Look Instance = new();
     }
 }

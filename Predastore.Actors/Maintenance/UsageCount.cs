@@ -1,4 +1,5 @@
 using Predastore.Actors.Client;
+using Predastore.Actors.Hosting;
 using Predastore.Actors.Metadata;
 
 namespace Predastore.Actors.Maintenance;
@@ -15,25 +16,22 @@ public static class UsageCount
     private static readonly TimeSpan StepPause = TimeSpan.FromMilliseconds(25);
     private static readonly TimeSpan LookAfter = TimeSpan.FromSeconds(1);
 
-    /// <summary>Runs until this node leads and finds everything counted.</summary>
-    public static async Task RunAsync(ILeaderRows rows, TimeProvider time, CancellationToken cancel)
+    /// <summary>Runs until everything is counted. Each step stores its cursor in the counters.</summary>
+    public static Job JobOf(ILeaderRows rows) => new("count of usage", LookAfter, round => StepAsync(rows, round))
     {
-        while (rows.Ask(new Query { GetCluster = new GetCluster() }) is var cluster and not { Counters.IsAllCounted: true })
-        {
-            bool stepped = cluster is not null && await TryStepAsync(rows, cancel).ConfigureAwait(false);
-            await Task.Delay(stepped ? StepPause : LookAfter, time, cancel).ConfigureAwait(false);
-        }
-    }
+        Place = JobPlace.Leader,
+        FirstPause = TimeSpan.Zero,
+        Tolerates = error => error is StoreException,
+    };
 
-    private static async Task<bool> TryStepAsync(ILeaderRows rows, CancellationToken cancel)
+    private static async Task StepAsync(ILeaderRows rows, JobRound round)
     {
-        try
-        {
-            return (await rows.ProposeAsync(new Command { CountUsage = new CountUsage { Limit = StepRows } }, cancel).ConfigureAwait(false)).Code == ResultCode.ResultOk;
-        }
-        catch (StoreException)
-        {
-            return false;
-        }
+        QueryResult? cluster = rows.Ask(new Query { GetCluster = new GetCluster() });
+        round.IsLast = cluster is { Counters.IsAllCounted: true };
+        if (cluster is null || round.IsLast)
+            return;
+        var step = new Command { CountUsage = new CountUsage { Limit = StepRows } };
+        if (await rows.ProposeAsync(step, round.Cancel).ConfigureAwait(false) is { Code: ResultCode.ResultOk })
+            round.Pause = StepPause;
     }
 }

@@ -13,43 +13,27 @@ namespace Predastore.Actors.Nodes;
 internal sealed class BootCounts(ClusterNodeSettings settings, IDisk disk, NodeDisks disks, Registrar registrar, TimeSpan interval, ILogger log)
 {
     /// <summary>Counts each folder separately, so that a disk that hangs does not delay the others. A refused replica ends the node.</summary>
-    public Task RunAsync(BackgroundJobs jobs, RaftReplica? replica, Action<NodeRefusedException> end, CancellationToken cancel)
+    public IEnumerable<Job> Jobs(RaftReplica? replica, Action<NodeRefusedException> end)
     {
-        IEnumerable<Task> counts = settings.StorageFolders.Select(storage => CountAsync(
-            jobs,
-            $"boot count of storage {storage.Key}",
-            () => CountDiskAsync(storage.Key, storage.Value, cancel),
-            refused => Log.DiskRefused(log, refused.Message),
-            cancel));
+        foreach ((uint id, string folder) in settings.StorageFolders)
+            yield return Count($"storage {id}", cancel => CountDiskAsync(id, folder, cancel), why => Log.DiskRefused(log, why.Message));
         if (replica is not null)
-        {
-            counts = counts.Append(CountAsync(
-                jobs, "boot count of the metadata replica",
-                () => registrar.RegisterAsync(replica, replica.Count(), cancel), end, cancel));
-        }
-
-        return Task.WhenAll(counts);
+            yield return Count("the metadata replica", cancel => registrar.RegisterAsync(replica, replica.Count(), cancel), end);
     }
 
-    private async Task CountAsync(
-        BackgroundJobs jobs, string name, Func<Task> count, Action<NodeRefusedException> refuse, CancellationToken cancel)
-    {
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        await jobs.RepeatAsync(name, interval, RoundAsync, ended.Token).ConfigureAwait(false);
-
-        async Task RoundAsync()
+    private Job Count(string what, Func<CancellationToken, Task> count, Action<NodeRefusedException> refuse)
+        => new($"boot count of {what}", interval, async round =>
         {
             try
             {
-                await count().ConfigureAwait(false);
+                await count(round.Cancel).ConfigureAwait(false);
             }
             catch (NodeRefusedException refused)
             {
                 refuse(refused);
-                await ended.CancelAsync().ConfigureAwait(false);
+                (round.Fault, round.IsLast) = (refused.Message, true);
             }
-        }
-    }
+        });
 
     private async Task CountDiskAsync(uint storageId, string folder, CancellationToken cancel)
     {

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Predastore.Actors.Client;
+using Predastore.Actors.Hosting;
 
 namespace Predastore.Actors.Nodes;
 
@@ -9,6 +10,7 @@ internal sealed class ClockWatch(NodePeers peers, ILogger log)
     private static readonly TimeSpan FirstClockLook = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan ClockInterval = TimeSpan.FromSeconds(30);
 
+    private readonly ClockSights _sights = new();
     private volatile IReadOnlyDictionary<uint, TimeSpan> _clocksAhead = new Dictionary<uint, TimeSpan>();
 
     /// <summary>
@@ -17,20 +19,15 @@ internal sealed class ClockWatch(NodePeers peers, ILogger log)
     /// </summary>
     public IReadOnlyDictionary<uint, TimeSpan> ClocksAhead => _clocksAhead;
 
-    public async Task RunAsync(CancellationToken stopping)
+    public Job Job => new("check of the clocks", ClockInterval, LookAsync) { FirstPause = FirstClockLook };
+
+    private async Task LookAsync(JobRound round)
     {
-        var sights = new ClockSights();
-        TimeSpan pause = FirstClockLook;
-        while (true)
-        {
-            await Task.Delay(pause, stopping).ConfigureAwait(false);
-            (uint Node, TimeSpan? Ahead)[] looks = await Task.WhenAll(
-                peers.Others.Select(node => ReadClockAsync(node, stopping))).ConfigureAwait(false);
-            _clocksAhead = looks.Where(look => look.Ahead is not null).ToDictionary(look => look.Node, look => look.Ahead!.Value);
-            foreach (ClockNews news in sights.Look(_clocksAhead))
-                Say(news);
-            pause = ClockInterval;
-        }
+        (uint Node, TimeSpan? Ahead)[] looks = await Task.WhenAll(
+            peers.Others.Select(node => ReadClockAsync(node, round.Cancel))).ConfigureAwait(false);
+        _clocksAhead = looks.Where(look => look.Ahead is not null).ToDictionary(look => look.Node, look => look.Ahead!.Value);
+        foreach (ClockNews news in _sights.Look(_clocksAhead))
+            Say(news);
     }
 
     private async Task<(uint Node, TimeSpan? Ahead)> ReadClockAsync(uint node, CancellationToken cancel)

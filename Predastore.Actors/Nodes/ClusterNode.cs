@@ -66,7 +66,10 @@ public sealed class ClusterNode : IAsyncDisposable
             },
         };
         _log = loggers.CreateLogger<ClusterNode>();
-        Jobs = new BackgroundJobs(loggers.CreateLogger<BackgroundJobs>(), TimeProvider.System);
+        Jobs = new BackgroundJobs(loggers.CreateLogger<BackgroundJobs>(), TimeProvider.System)
+        {
+            Leads = () => _replica is { Leads: true },
+        };
         Config files = NodeConfiguration.Load(settings.System.Timing);
         _hocon = settings.System.Overrides?.WithFallback(files) ?? files;
         MasterKeys masters = MasterKeys.Load(settings.MasterKeyFiles);
@@ -97,7 +100,7 @@ public sealed class ClusterNode : IAsyncDisposable
         Scrubs = new NodeScrubs(settings.StorageFolders, _disk, _objects.Maintenance, peers, _log);
         _diskMetrics = new DiskMetrics(settings.Meters);
         var opener = new DiskOpener(_disk, databases, _diskMetrics, Scrubs.IndexRebuilt, _log, settings);
-        Disks = new NodeDisks(settings.StorageFolders, opener, service, Scrubs, () => _keeper.Current, _log, _stopping.Token);
+        Disks = new NodeDisks(settings.StorageFolders, opener, service, Scrubs, Jobs, () => _keeper.Current, _log, _stopping.Token);
         Masters = new NodeMasterKeys(masters, _objects, _replica, peers, _log);
         Backups = new NodeBackups(Node, _replica, _objects, masters);
         Reports = new NodeReports(peers, _objects, _addresses, Report);
@@ -278,7 +281,7 @@ public sealed class ClusterNode : IAsyncDisposable
         _running = Task.Run(() => RunAsync(_stopping.Token), CancellationToken.None);
     }
 
-    // Joins the cluster, and then runs the loops of the parts until the node stops.
+    // Joins the cluster, and then runs the jobs of the parts until the node stops.
     private async Task RunAsync(CancellationToken cancel)
     {
         List<Task> loops = [];
@@ -292,17 +295,15 @@ public sealed class ClusterNode : IAsyncDisposable
             Guid clusterId = await new NodeJoin(_settings, registrar, Masters, _log).RunAsync(_replica?.Raft, cancel)
                 .ConfigureAwait(false);
             if (_replica is { MadeClusterNow: true })
-                loops.Add(Jobs.KeepAsync("raise of the feature level", () => Levels.RaiseNewClusterAsync(cancel), cancel));
+                loops.Add(Jobs.RunAsync(Levels.RaiseNewCluster(), cancel));
             await Disks.OpenAsync(clusterId, registrar).ConfigureAwait(false);
             while (_objects.Cluster.Current is null)
                 await Task.Delay(Registrar.Pause, cancel).ConfigureAwait(false);
             _readiness.Joined = true;
             Log.Joined(_log, Node);
             var counts = new BootCounts(_settings, _disk, Disks, registrar, TimeOf("predastore.count-interval"), _log);
-            loops.AddRange(
-                counts.RunAsync(Jobs, _replica?.Raft, refused => _ended.TrySetException(refused), cancel),
-                Jobs.KeepAsync("check of the clocks", () => _clocks.RunAsync(cancel), cancel),
-                Masters.RunAsync(Jobs, cancel));
+            Job[] jobs = [.. counts.Jobs(_replica?.Raft, refused => _ended.TrySetException(refused)), _clocks.Job, .. Masters.Jobs()];
+            loops.Add(Jobs.RunAsync(jobs, cancel));
         }
         catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
         {
@@ -328,7 +329,7 @@ public sealed class ClusterNode : IAsyncDisposable
             system.ActorOf(SessionActor.Props(_objects.SessionOf(SessionKind.SessionGate)), "gate-session");
         });
         if (_settings.StorageFolders.Count > 0)
-            Maintenance.Compose(builder, _settings.LifecycleDay);
+            Maintenance.Compose(builder, Jobs, _settings.LifecycleDay);
     }
 
     private NodeReport Report()
@@ -344,6 +345,7 @@ public sealed class ClusterNode : IAsyncDisposable
             CertificateEndsMs = new DateTimeOffset(_settings.System.Trust.Certificate.NotAfter).ToUnixTimeMilliseconds(),
             Replica = _replica?.Report(),
             Storages = { Disks.Report() },
+            Jobs = { Jobs.States.Select(NodeReports.Of) },
         };
         Masters.Describe(report, _settings.Accounts);
         (report.Version, report.LevelMin, report.LevelMax) = (FeatureLevels.Version, FeatureLevels.Min, FeatureLevels.Max);

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using Akka.Actor;
 using Microsoft.Extensions.Logging;
 using Predastore.Actors.Client;
-using Predastore.Actors.Maintenance.Scrub;
+using Predastore.Actors.Hosting;
 using Predastore.Actors.Stores;
 using Predastore.Shards.Segments;
 
@@ -10,7 +10,7 @@ namespace Predastore.Actors.Nodes;
 
 /// <summary>The disks of this node: opens them, starts the actors that own them, and opens a disk again after a fault. Thread-safe.</summary>
 internal sealed class NodeDisks(
-    IReadOnlyDictionary<uint, string> folders, DiskOpener opener, ShardService service, NodeScrubs scrubs, Func<ActorSystem?> actors, ILogger log,
+    IReadOnlyDictionary<uint, string> folders, DiskOpener opener, ShardService service, NodeScrubs scrubs, BackgroundJobs jobs, Func<ActorSystem?> actors, ILogger log,
     CancellationToken stopping)
 {
     // Between two tries to open a disk anew.
@@ -129,7 +129,7 @@ internal sealed class NodeDisks(
             store, storageId, scrubs.CheckOf(storageId), trouble => RunAside(() => ReopenAsync(storageId, trouble)));
         IActorRef actor = disk.Start(
             system, (StoreActor.NameOf(storageId), owner),
-            (ScrubActor.NameOf(storageId), ScrubActor.Props(scrubs.Of(storageId, store), storageId, log)));
+            ($"scrub-{storageId}", JobActor.Props(jobs, scrubs.Of(storageId, store).Job)));
         service.Serve(new StoreHandle(storageId, store, actor), system);
     }
 

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Predastore.Actors.Client;
+using Predastore.Actors.Hosting;
 using Predastore.Actors.Metadata;
 
 namespace Predastore.Actors.Nodes;
@@ -54,33 +55,30 @@ public sealed class NodeLevels
     /// soon as all configured nodes have come. All of them do, so that the death of one does not matter. A node that runs an older program
     /// ends that for good, for then somebody upgrades, and decides himself when there is no way back.
     /// </summary>
-    internal async Task RaiseNewClusterAsync(CancellationToken cancel)
+    internal Job RaiseNewCluster()
     {
-        for (TimeSpan pause = RaisePauseMin; ; pause = pause * 1.5 < RaisePauseMax ? pause * 1.5 : RaisePauseMax)
+        TimeSpan pause = RaisePauseMin;
+        return new Job("raise of the feature level", pause, TryAsync)
         {
-            try
+            FirstPause = TimeSpan.Zero,
+            Tolerates = error => error is StoreException,
+        };
+
+        async Task TryAsync(JobRound round)
+        {
+            (round.Pause, pause) = (pause, pause * 1.5 < RaisePauseMax ? pause * 1.5 : RaisePauseMax);
+            UpgradeCheck check = await CheckUpgradeAsync(round.Cancel).ConfigureAwait(false);
+            if (check.Level < FeatureLevels.Max)
             {
-                UpgradeCheck check = await CheckUpgradeAsync(cancel).ConfigureAwait(false);
-                if (check.Level >= FeatureLevels.Max)
-                    return;
                 if (check.Nodes.FirstOrDefault(node => node.Answers && node.Hindrance.Length > 0) is { } old)
-                {
                     Log.NotRaised(_log, check.Level, old.Node, old.Hindrance);
+                else if (check.IsReady)
+                    await RaiseLevelAsync(check, round.Cancel).ConfigureAwait(false);
+                else
                     return;
-                }
-
-                if (check.IsReady)
-                {
-                    await RaiseLevelAsync(check, cancel).ConfigureAwait(false);
-                    return;
-                }
-            }
-            catch (StoreException)
-            {
-                // No majority at the moment.
             }
 
-            await Task.Delay(pause, cancel).ConfigureAwait(false);
+            round.IsLast = true;
         }
     }
 }

@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Hosting;
 using Microsoft.Extensions.Logging;
 using Predastore.Actors.Client;
+using Predastore.Actors.Hosting;
 using Predastore.Actors.Hosting.Partitions;
 using Predastore.Actors.Lifecycle;
 using Predastore.Actors.Maintenance;
@@ -52,19 +53,19 @@ public sealed class NodeMaintenance
     }
 
     /// <summary>Adds the actors of a storage node to an actor system that is being built.</summary>
-    internal void Compose(AkkaConfigurationBuilder builder, TimeSpan lifecycleDay)
+    internal void Compose(AkkaConfigurationBuilder builder, BackgroundJobs jobs, TimeSpan lifecycleDay)
     {
-        builder.AddPartitionKeepers((_, _) => new PartitionWork(Parts, _objects.MakeRewrite(_log), _log));
-        builder.AddClusterSingleton<UploadReaper>(
-            "upload-reaper", (_, _) => Props.Create(() => new UploadReaper(
-                Parts, new ClockGuard(TimeProvider.System, OtherClocksAsync, _log), _log)));
-        builder.AddClusterSingleton<LifecycleActor>(
-            "lifecycle", (_, _) => Props.Create(() => new LifecycleActor(
-                Parts, new ClockGuard(TimeProvider.System, OtherClocksAsync, _log), new LifecycleClock((long)lifecycleDay.TotalMilliseconds), _log)));
+        builder.AddPartitionKeepers((_, _) => new PartitionWork(Parts, _objects.MakeRewrite(_log), _log), jobs);
+        var days = new LifecycleClock((long)lifecycleDay.TotalMilliseconds);
+        AddSingleton<UploadRow>("upload-reaper", guard => UploadReaper.JobOf(Parts, guard, _log));
+        AddSingleton<LifecycleRules>("lifecycle", new LifecycleWork(Parts, days, _log).JobOf);
         builder.WithActors((system, _) => system.ActorOf(
             Props.Create(() => new LoadWatch(_clusterLoad, OthersServeAsync)), "load-watch"));
         builder.WithActors((system, _) => system.ActorOf(
             SessionActor.Props(_objects.SessionOf(SessionKind.SessionMaintenance)), "maintenance-session"));
+
+        void AddSingleton<TKey>(string name, Func<ClockGuard, Job> job) => builder.AddClusterSingleton<TKey>(
+            name, (_, _) => JobActor.Props(jobs, job(new ClockGuard(TimeProvider.System, OtherClocksAsync, _log))));
     }
 
     internal MaintenanceReport Report()

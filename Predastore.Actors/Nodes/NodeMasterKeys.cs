@@ -23,13 +23,13 @@ public sealed class NodeMasterKeys
     private readonly NodeReplica? _replica;
     private readonly ILogger _log;
     private volatile MarkedAccounts? _accountsMark;
+    private bool _lacksKey;
 
     internal NodeMasterKeys(MasterKeys masters, ObjectLayer objects, NodeReplica? replica, NodePeers peers, ILogger log)
     {
         (_masters, _objects, _replica, _log) = (masters, objects, replica, log);
         _rewrapping = new MasterKeyWork(objects.Metadata, masters, objects.Maintenance.Settings.SecretsPerSecond, TimeProvider.System)
         {
-            IsMine = LeadsMetadata,
             HaveAllFollowed = async cancel => (await peers.OtherReportsAsync(cancel).ConfigureAwait(false))
                 .All(report => report.MasterKeys.FirstOrDefault() == masters.Current.Id),
         };
@@ -57,9 +57,12 @@ public sealed class NodeMasterKeys
     }
 
     /// <summary>Follows the cluster's choice, and wraps secrets anew while this node leads.</summary>
-    internal Task RunAsync(BackgroundJobs jobs, CancellationToken cancel) => Task.WhenAll(
-        jobs.KeepAsync("watch of the cluster's master key", () => FollowMasterKeysAsync(cancel), cancel),
-        jobs.KeepAsync("wrapping of secrets under a new master key", () => WrapAnewAsync(cancel), cancel));
+    internal IEnumerable<Job> Jobs()
+    {
+        yield return new Job("watch of the cluster's master key", MasterKeyPause, FollowAsync);
+        if (_replica is not null)
+            yield return new Job("wrapping of secrets under a new master key", MasterKeyPause, WrapAnewAsync) { Place = JobPlace.Leader };
+    }
 
     /// <summary>Adds the keys to a report, and a mark of the accounts in this node's file.</summary>
     internal void Describe(NodeReport report, byte[] accounts)
@@ -95,45 +98,40 @@ public sealed class NodeMasterKeys
     private bool FollowMasterKey(Guid clusterId, ReadOnlySpan<byte> current, IEnumerable<MasterKeyRow> rows) => _masters.Follow(
         clusterId, current, rows.Where(key => key.State != MasterKeyState.MasterKeyRetired).Select(key => key.Id).ToHashSet());
 
-    private bool LeadsMetadata() => _replica is { Leads: true };
-
-    private async Task FollowMasterKeysAsync(CancellationToken cancel)
+    private Task FollowAsync(JobRound round)
     {
-        bool lacked = false;
-        while (true)
-        {
-            await Task.Delay(MasterKeyPause, cancel).ConfigureAwait(false);
-            if (_objects.Cluster.Current is not { } cluster)
-                continue;
-            bool lacks = !FollowMasterKey(cluster.ClusterId, cluster.MasterKey.Span, cluster.MasterKeys);
-            if (lacks && !lacked)
-                Log.LacksMasterKey(_log);
-            lacked = lacks;
-        }
+        if (_replica is not { Leads: true })
+            _rewrapping.Rest();
+        if (_objects.Cluster.Current is not { } cluster)
+            return Task.CompletedTask;
+        bool lacks = !FollowMasterKey(cluster.ClusterId, cluster.MasterKey.Span, cluster.MasterKeys);
+        if (lacks && !_lacksKey)
+            Log.LacksMasterKey(_log);
+        _lacksKey = lacks;
+        return Task.CompletedTask;
     }
 
-    private async Task WrapAnewAsync(CancellationToken cancel)
+    private async Task WrapAnewAsync(JobRound round)
     {
-        while (true)
+        if (_objects.Cluster.Current?.MasterKeys.Any(key => key.State == MasterKeyState.MasterKeyFormer) != true)
         {
-            bool waits = _rewrapping.Report is { Trouble.Length: > 0 };
-            await Task.Delay(waits ? MasterKeyTroublePause : MasterKeyPause, cancel).ConfigureAwait(false);
-            if (!LeadsMetadata() || _objects.Cluster.Current is not { } cluster || cluster.MasterKeys.All(key => key.State != MasterKeyState.MasterKeyFormer))
-            {
-                _rewrapping.Rest();
-                continue;
-            }
-
-            try
-            {
-                if (await _rewrapping.RunAsync(cancel).ConfigureAwait(false))
-                    Log.Retired(_log);
-            }
-            catch (StoreException error)
-            {
-                Log.NotWrapped(_log, error.Message);
-            }
+            _rewrapping.Rest();
+            round.Progress = null;
+            return;
         }
+
+        try
+        {
+            if (await _rewrapping.RunAsync(round).ConfigureAwait(false))
+                Log.Retired(_log);
+        }
+        catch (StoreException error)
+        {
+            Log.NotWrapped(_log, round.Fault = error.Message);
+        }
+
+        if (_rewrapping.Report is { Trouble: { Length: > 0 } trouble })
+            (round.Fault, round.Pause) = (trouble, MasterKeyTroublePause);
     }
 
     // A node is asked all the time, and its keys seldom change.

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Google.Protobuf;
 using Predastore.Actors.Client;
+using Predastore.Actors.Hosting;
 using Predastore.Actors.Metadata;
 
 namespace Predastore.Actors.Nodes;
@@ -60,4 +61,16 @@ public sealed class NodeReports
     public Task<TrafficReport?> TrafficOfAsync(uint node, CancellationToken cancel) => _objects.Store.FeatureLevel >= Feature.Traffic
         ? _peers.AskAsync(node, QuestionKinds.Traffic, [], TrafficReport.Parser, cancel)
         : Task.FromResult<TrafficReport?>(null);
+
+    internal static JobReport Of(JobState job) => new()
+    {
+        Name = job.Name,
+        Place = job.Place switch { JobPlace.Leader => "leader", JobPlace.OneNode => "one node", _ => "each node" },
+        State = job.State,
+        Progress = job.Progress?.Text ?? "",
+        Rounds = job.Rounds,
+        Faults = job.Faults,
+        LastFault = job.LastFault,
+        LastFaultMs = job.LastFaultMs,
+    };
 }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Predastore.Actors.Hosting;
 using Predastore.Host.Terminal;
 using Predastore.Http.Admin;
 using Spectre.Console;
@@ -28,6 +29,8 @@ internal static class StatusTable
         console.Write(Storages(status));
         if (status.Maintenance.Nodes.Count > 0)
             console.Write(Maintenance(status));
+        if (status.Nodes.Any(node => node.Jobs is not null))
+            console.Write(Jobs(status));
         foreach (StorageProgress work in status.Maintenance.Storages)
         {
             string how = work.Percent is int percent ? $"{percent} % done" : $"{work.DataRows:N0} objects to move";
@@ -94,6 +97,22 @@ internal static class StatusTable
                 (of.RateMax is long bound ? Bytes(bound) + "/s" : "none") + (of.Yields ? ", yields" : ""));
         return table;
     }
+
+    // Nodes on which a job stands alike share a row.
+    private static Table Jobs(ClusterStatus status)
+    {
+        Table table = Tables.New("Job", "Nodes", "State", "Progress").AddColumn("Last fault");
+        var rows = from node in status.Nodes
+                   from job in node.Jobs ?? []
+                   where job.State != JobState.Standby || job.LastFault is not null
+                   group node.Node by (job.Name, job.State, job.Progress, Fault: LastFault(job));
+        foreach (var row in rows.OrderBy(row => row.Key.Name, StringComparer.Ordinal))
+            Tables.Row(table, row.Key.Name, string.Join(' ', row), row.Key.State, row.Key.Progress ?? "", row.Key.Fault);
+        return table;
+    }
+
+    private static string LastFault(JobStatus job) => job.LastFault is null ? ""
+        : string.Create(CultureInfo.InvariantCulture, $"{job.LastFaultAt:yyyy-MM-dd HH:mm}: {job.LastFault}");
 
     private static string Scrub(ScrubStatus? scrub) => scrub switch
     {

@@ -8,7 +8,7 @@ namespace Predastore.Host.Files;
 /// <summary>
 /// Takes new certificates from their files while the node runs. A node that was given wrong ones says so and goes on with those it has.
 /// </summary>
-internal sealed partial class CertificateWatch : IAsyncDisposable
+internal sealed partial class CertificateWatch
 {
     private readonly TlsFiles _files;
     private readonly ClusterTrust _trust;
@@ -18,16 +18,14 @@ internal sealed partial class CertificateWatch : IAsyncDisposable
     /// <param name="files">What to look at.</param>
     /// <param name="trust">What was read from them, and gets what is new.</param>
     /// <param name="log">Hears of every change.</param>
-    /// <param name="jobs">Runs the looks.</param>
     /// <param name="often">True on a machine for development.</param>
-    public CertificateWatch(TlsFiles files, ClusterTrust trust, ILogger log, BackgroundJobs jobs, bool often = false)
+    public CertificateWatch(TlsFiles files, ClusterTrust trust, ILogger log, bool often = false)
     {
         (_files, _trust, _log) = (files, trust, log);
-        _watch = new FileWatch("the certificate files", [files.CaFile, files.CertFile, files.KeyFile], Renew, jobs, often);
+        _watch = new FileWatch("the certificate files", [files.CaFile, files.CertFile, files.KeyFile], Renew, often);
     }
 
-    /// <inheritdoc/>
-    public ValueTask DisposeAsync() => _watch.DisposeAsync();
+    public Job Job => _watch.Job;
 
     /// <summary>Looks once at the files.</summary>
     internal void Look() => _watch.Look();

@@ -10,7 +10,7 @@ namespace Predastore.Host.Files;
 /// The cluster file of a running node. The node reads it again when it changes, and takes from it where the other nodes are, and which disks may be
 /// added. Everything else stays as it was when the node started.
 /// </summary>
-internal sealed partial class CurrentFile : IAsyncDisposable
+internal sealed partial class CurrentFile
 {
     private readonly ClusterNode _node;
     private readonly NodeOptions _options;
@@ -21,7 +21,7 @@ internal sealed partial class CurrentFile : IAsyncDisposable
     public CurrentFile(NodeOptions options, ClusterNode node, ILogger log)
     {
         (_options, _node, _log, _now) = (options, node, log, options.Cluster);
-        _watch = new FileWatch("the cluster file", [options.Cluster.Source], Read, node.Jobs, options.IsDevelopment);
+        _watch = new FileWatch("the cluster file", [options.Cluster.Source], Read, options.IsDevelopment);
     }
 
     /// <summary>As it was last read.</summary>
@@ -34,8 +34,7 @@ internal sealed partial class CurrentFile : IAsyncDisposable
         file.Nodes.ToDictionary(node => node, node => new Peer(node, file.DataOf(node).Host, file.DataOf(node).Port)),
         file.SharedDigest(), file.SharedKeys());
 
-    /// <inheritdoc/>
-    public ValueTask DisposeAsync() => _watch.DisposeAsync();
+    public Job Job => _watch.Job;
 
     private void Read()
     {

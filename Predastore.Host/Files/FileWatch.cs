@@ -7,37 +7,28 @@ namespace Predastore.Host.Files;
 /// Tells when files have changed. It reads them: where they are links, as in Kubernetes, their times say nothing. Several files are replaced one
 /// after the other, and a copy takes a moment, so a change counts once nothing has changed since the look before.
 /// </summary>
-internal sealed class FileWatch : IAsyncDisposable
+internal sealed class FileWatch
 {
     // Between two looks at the files.
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(10), DevelopmentInterval = TimeSpan.FromSeconds(1);
 
     private readonly IReadOnlyList<string> _files;
     private readonly Action _changed;
-    private readonly CancellationTokenSource _stopping = new();
-    private readonly Task _running;
     private string _known;
     private string _seen;
 
     /// <param name="what">What the files are, for the operator.</param>
     /// <param name="files">What to look at.</param>
     /// <param name="changed">Called after each change, and again at the next look if it throws.</param>
-    /// <param name="jobs">Runs the looks.</param>
     /// <param name="often">True on a machine for development.</param>
-    public FileWatch(string what, IReadOnlyList<string> files, Action changed, BackgroundJobs jobs, bool often = false)
+    public FileWatch(string what, IReadOnlyList<string> files, Action changed, bool often = false)
     {
         (_files, _changed) = (files, changed);
         _known = _seen = Read();
-        _running = jobs.RepeatAsync($"watch of {what}", often ? DevelopmentInterval : Interval, LookAsync, _stopping.Token);
+        Job = new Job($"watch of {what}", often ? DevelopmentInterval : Interval, LookAsync);
     }
 
-    /// <inheritdoc/>
-    public async ValueTask DisposeAsync()
-    {
-        await _stopping.CancelAsync();
-        await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        _stopping.Dispose();
-    }
+    public Job Job { get; }
 
     /// <summary>Looks once.</summary>
     internal void Look()
@@ -53,7 +44,7 @@ internal sealed class FileWatch : IAsyncDisposable
         _known = now;
     }
 
-    private Task LookAsync()
+    private Task LookAsync(JobRound round)
     {
         Look();
         return Task.CompletedTask;

@@ -9,7 +9,7 @@ namespace Predastore.Host.Nodes;
 /// Takes master keys from their files while the node runs, so that the key of a cluster can be changed without a restart. A node that would lose a
 /// key that is still needed says so and keeps it until it ends.
 /// </summary>
-internal sealed partial class MasterKeyWatch : IAsyncDisposable
+internal sealed partial class MasterKeyWatch
 {
     private readonly IReadOnlyList<string> _files;
     private readonly MasterKeys _keys;
@@ -19,16 +19,14 @@ internal sealed partial class MasterKeyWatch : IAsyncDisposable
     /// <param name="files">What to look at.</param>
     /// <param name="keys">What was read from them, and gets what is new.</param>
     /// <param name="log">Hears of every change.</param>
-    /// <param name="jobs">Runs the looks.</param>
     /// <param name="often">True on a machine for development.</param>
-    public MasterKeyWatch(IReadOnlyList<string> files, MasterKeys keys, ILogger log, BackgroundJobs jobs, bool often = false)
+    public MasterKeyWatch(IReadOnlyList<string> files, MasterKeys keys, ILogger log, bool often = false)
     {
         (_files, _keys, _log) = (files, keys, log);
-        _watch = new FileWatch("the master key file", files, Renew, jobs, often);
+        _watch = new FileWatch("the master key file", files, Renew, often);
     }
 
-    /// <inheritdoc/>
-    public ValueTask DisposeAsync() => _watch.DisposeAsync();
+    public Job Job => _watch.Job;
 
     /// <summary>Looks once at the files.</summary>
     internal void Look() => _watch.Look();

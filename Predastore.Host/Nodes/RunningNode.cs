@@ -2,7 +2,6 @@ using System.Net;
 using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
 using Predastore.Actors.Hosting;
-using Predastore.Actors.Metadata;
 using Predastore.Actors.Nodes;
 using Predastore.Host.Config;
 using Predastore.Host.Files;
@@ -30,8 +29,6 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
     /// <summary>Time that requests and shards under way get to end when the node stops.</summary>
     public static readonly TimeSpan ServeOnMax = TimeSpan.FromSeconds(15);
 
-    private static readonly TimeSpan BucketRetry = TimeSpan.FromSeconds(5);
-
     // A node that is not ready by then waits for something that clients should not wait for.
     private static readonly TimeSpan StartMax = TimeSpan.FromSeconds(30);
 
@@ -50,10 +47,8 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
     private AuditLog? _auditLog;
     private SlowRequests? _slow;
     private NodeTelemetry? _telemetry;
-    private CertificateWatch? _certificates;
-    private MasterKeyWatch? _masterKeys;
-    private Task _buckets = Task.CompletedTask;
-    private Task _leading = Task.CompletedTask;
+    private LeaderMetrics? _leaderMetrics;
+    private Task _jobs = Task.CompletedTask;
 
     private RunningNode(NodeOptions options, ClusterNode node, ClusterTrust trust, ILoggerFactory loggers)
     {
@@ -134,14 +129,10 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
                 cancel);
             node.Reports.AddWarnings(() => running._door.VaultTrouble is { } trouble ? [trouble] : []);
             running._telemetry = await OpenMetricsAsync(options, meters, loggers, running._door, cancel);
-            running._certificates = new CertificateWatch(options.Tls, trust, running._log, node.Jobs, options.IsDevelopment);
-            running._masterKeys = new MasterKeyWatch(
-                options.MasterKeyFiles, node.Masters.Keys, running._log, node.Jobs, options.IsDevelopment);
-            CancellationToken stopping = running._stopping.Token;
-            running._buckets = node.Jobs.KeepAsync(
-                "creation of the cluster file's buckets", () => running.MakeBucketsAsync(stopping), stopping);
-            running._leading = node.Jobs.KeepAsync(
-                "work of the leader", () => LeaderWork.RunAsync(options, node, meters, loggers, stopping), stopping);
+            if (node.LeaderRows is { } rows)
+                running._leaderMetrics = new LeaderMetrics(meters, rows, options.Cluster.Metrics?.Buckets ?? 0, TimeProvider.System);
+            running._jobs = node.Jobs.RunAsync(
+                NodeJobs.Of(options, node, running._file, trust, () => running.IsReady, loggers), running._stopping.Token);
             return running;
         }
         catch (IOException error)
@@ -213,12 +204,8 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
     public async ValueTask DisposeAsync()
     {
         await _stopping.CancelAsync();
-        await _file.DisposeAsync();
-        if (_certificates is not null)
-            await _certificates.DisposeAsync();
-        if (_masterKeys is not null)
-            await _masterKeys.DisposeAsync();
-        await Task.WhenAll(_buckets, _leading).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _jobs;
+        _leaderMetrics?.Dispose();
         _stopping.Dispose();
         if (_door is not null)
         {
@@ -255,44 +242,6 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
         if (shards + connections > 0)
             LogCut(_log, ServeOnMax.TotalSeconds, connections, shards);
     }
-
-    // Buckets of the cluster file; one that exists already stays as it is.
-    private async Task MakeBucketsAsync(CancellationToken cancel)
-    {
-        while (!IsReady)
-            await Task.Delay(TimeSpan.FromMilliseconds(200), cancel);
-        foreach (Config.BucketEntry bucket in Options.Cluster.Buckets)
-            while (!await TryMakeBucketAsync(bucket, cancel))
-                await Task.Delay(BucketRetry, cancel);
-    }
-
-    private async Task<bool> TryMakeBucketAsync(Config.BucketEntry bucket, CancellationToken cancel)
-    {
-        try
-        {
-            await _node.Store.ExecuteAsync(
-                new Command
-                {
-                    CreateBucket = new CreateBucket
-                    {
-                        Name = bucket.Name,
-                        Owner = bucket.AccountId,
-                        Region = bucket.Region,
-                        Acl = bucket.Public ? "public-read" : "",
-                    },
-                },
-                cancel);
-            return true;
-        }
-        catch (StoreException e)
-        {
-            LogBucketNotMade(_log, bucket.Name, e.Message, BucketRetry.TotalSeconds);
-            return false;
-        }
-    }
-
-    [LoggerMessage(Level = LogLevel.Warning, Message = "Could not create bucket {Bucket} of the cluster file: {Reason}; trying again in {Seconds} s")]
-    private static partial void LogBucketNotMade(ILogger log, string bucket, string reason, double seconds);
 
     [LoggerMessage(Level = LogLevel.Information, Message = "This node is stopping; it still serves requests for {Seconds} s, so that load balancers can choose other nodes")]
     private static partial void LogGrace(ILogger log, double seconds);

@@ -81,8 +81,13 @@ internal static class ClusterStatusOf
             Stopping = report?.Stopping == true,
             ClockAheadMs = inputs.ClocksAheadMs.TryGetValue(number, out long ahead) ? ahead : null,
             CertificateEnds = report?.CertificateEndsMs is > 0 and var ends ? DateTimeOffset.FromUnixTimeMilliseconds(ends) : null,
+            Jobs = report?.Jobs is { Count: > 0 } jobs ? [.. jobs.Select(Job)] : null,
         };
     }
+
+    private static JobStatus Job(JobReport job) => new(
+        job.Name, job.Place, job.State, job.Progress.Length > 0 ? job.Progress : null, job.Rounds, job.Faults,
+        job.Faults > 0 ? job.LastFault : null, job.Faults > 0 ? DateTimeOffset.FromUnixTimeMilliseconds(job.LastFaultMs) : null);
 
     // A disk that another node's newer file has is a disk of the cluster, too.
     private static IEnumerable<uint> StorageIds(ClusterFile file, StatusInputs inputs) => file.Storages.Select(storage => storage.Id)

@@ -88,6 +88,9 @@ public sealed record NodeStatus(uint Node, string Host, IReadOnlyList<string> Ro
 
     /// <summary>When its certificate ends.</summary>
     public DateTimeOffset? CertificateEnds { get; init; }
+
+    /// <summary>Its background jobs, by name; null when it cannot be asked, or is too old to say.</summary>
+    public IReadOnlyList<JobStatus>? Jobs { get; init; }
 }
 
 /// <summary>The words of <see cref="NodeStatus.State"/>.</summary>
@@ -97,6 +100,16 @@ public static class NodeStates
     public const string Unreachable = "unreachable";
     public const string Down = "down";
 }
+
+/// <summary>One background job on one node. Counts are since the job started there.</summary>
+/// <param name="Place"><c>each node</c>, <c>leader</c> or <c>one node</c>.</param>
+/// <param name="State"><c>idle</c>, <c>running</c>, <c>standby</c> (another node leads), <c>done</c> or <c>failing</c>.</param>
+/// <param name="Progress">How far it is, for people; null if it does not say.</param>
+/// <param name="Rounds">Rounds without a fault.</param>
+/// <param name="LastFault">Stays when the job works again; null if it had none.</param>
+public sealed record JobStatus(
+    string Name, string Place, string State, string? Progress, long Rounds, long Faults, string? LastFault,
+    DateTimeOffset? LastFaultAt);
 
 /// <summary>One metadata replica. <paramref name="Role"/> is <c>leader</c>, <c>follower</c>, <c>candidate</c>, <c>learner</c> or <c>halted</c>.</summary>
 public sealed record ReplicaStatus(string Role, ulong Term, ulong CommitIndex, ulong AppliedIndex);

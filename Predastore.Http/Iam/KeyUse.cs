@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Microsoft.Extensions.Hosting;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Auth;
@@ -13,7 +12,7 @@ namespace Predastore.Http.Iam;
 /// Remembers which access keys sign requests, so that people find those that nobody uses. Written once an hour: a row for each request would cost
 /// more than the request.
 /// </summary>
-internal sealed class KeyUse(Gate gate, BackgroundJobs jobs) : BackgroundService
+internal sealed class KeyUse(Gate gate)
 {
     private const int KeysMax = 100_000;
 
@@ -23,6 +22,8 @@ internal sealed class KeyUse(Gate gate, BackgroundJobs jobs) : BackgroundService
     private static readonly TimeSpan Interval = TimeSpan.FromHours(1);
 
     private readonly ConcurrentDictionary<string, (string Account, long UsedMs)> _used = new(StringComparer.Ordinal);
+
+    public Job Job => new("record of the use of keys", Interval, round => WriteAsync(round.Cancel));
 
     /// <summary>Notes a key that signed a request. Keys of the cluster file have no row, and sessions end by themselves.</summary>
     public void Note(AccessKey key)
@@ -45,10 +46,6 @@ internal sealed class KeyUse(Gate gate, BackgroundJobs jobs) : BackgroundService
                 _used.TryRemove(id, out _);
         }
     }
-
-    /// <inheritdoc/>
-    protected override Task ExecuteAsync(CancellationToken stoppingToken)
-        => jobs.RepeatAsync("record of the use of keys", Interval, () => WriteAsync(stoppingToken), stoppingToken);
 
     private static async Task<object?[]> NoteAsync(IamCall call, IEnumerable<KeyValuePair<string, (string Account, long UsedMs)>> used)
     {

@@ -52,6 +52,8 @@ public sealed class S3Endpoint : IAsyncDisposable
 
     private VaultWatch? Vault { get; init; }
 
+    private Task Jobs { get; init; } = Task.CompletedTask;
+
     /// <summary>Builds the gate and opens it.</summary>
     /// <exception cref="IOException">A port cannot be bound.</exception>
     /// <exception cref="NotSupportedException">The runtime's web server has known holes.</exception>
@@ -76,13 +78,10 @@ public sealed class S3Endpoint : IAsyncDisposable
         BackgroundJobs jobs = options.Jobs ?? new BackgroundJobs(options.Loggers.CreateLogger<BackgroundJobs>(), options.Time);
         VaultClient? vault = options.Vault is { } settings ? new VaultClient(settings) : null;
         VaultWatch? watch = vault is null ? null : new(vault, options.Time, options.Loggers.CreateLogger<VaultWatch>());
-        if (watch is not null)
-            builder.Services.AddHostedService(_ => watch);
         VaultKeyring? vaultKeys = vault is null ? null : new VaultKeyring(vault, options.Time);
         var gate = new Gate(options, () => options.Health.ServingNodes, options.Loggers.CreateLogger<RequestPipeline>(),
             self => new Keyrings(new StoredKeyring(self), vaultKeys));
-        var keys = new KeyUse(gate, jobs);
-        builder.Services.AddHostedService(_ => keys);
+        var keys = new KeyUse(gate);
         WebApplication app = builder.Build();
         var logs = new BucketLogs(
             new LogDelivery(gate).WriteAsync, options.LogsDeliverAfter, options.Loggers.CreateLogger<BucketLogs>(), jobs);
@@ -94,7 +93,8 @@ public sealed class S3Endpoint : IAsyncDisposable
             .Before(http => ConsoleDoor.IsFor(http) ? console.HandleAsync(http) : pipeline.HandleAsync(http));
         app.Run(http => closing.ServeAsync(http, counted => idle.ServeAsync(counted, serve)));
         await app.StartAsync(cancel);
-        return new S3Endpoint(app, sockets, closing, metrics, logs, vaultKeys) { Gate = gate, Vault = watch };
+        Task running = jobs.RunAsync(watch is null ? [keys.Job] : [keys.Job, watch.Job], app.Lifetime.ApplicationStopping);
+        return new S3Endpoint(app, sockets, closing, metrics, logs, vaultKeys) { Gate = gate, Vault = watch, Jobs = running };
     }
 
     /// <summary>
@@ -121,6 +121,7 @@ public sealed class S3Endpoint : IAsyncDisposable
     {
         using var limit = new CancellationTokenSource(_closed ? CutTimeout : StopTimeout);
         await _app.StopAsync(limit.Token);
+        await Jobs;
         await _app.DisposeAsync();
         await _logs.DisposeAsync();
         _vaultKeys?.Dispose();

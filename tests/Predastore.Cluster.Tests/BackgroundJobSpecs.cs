@@ -1,5 +1,6 @@
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Host.Config;
+using Predastore.Http.Admin;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests;
@@ -31,6 +32,10 @@ public sealed class BackgroundJobSpecs(ITestOutputHelper output)
             Directory.Delete(obstacle);
             await S3Cluster.WaitUntilAsync(async () => !await WarnsAsync(), Limit, "the end of the warning");
             Assert.Matches($"predastore_job_faults_total{{.*{Job}.*}} [1-9]", await MetricsAsync());
+            IReadOnlyList<JobStatus> jobs = (await cluster.StatusAsync()).Nodes[0].Jobs ?? [];
+            Assert.Contains(".new", jobs.Single(job => job.Name == Job).LastFault, StringComparison.Ordinal);
+            Assert.Contains(jobs, job => job is { Name: "sender of events", Place: "leader" });
+            Assert.Contains(jobs, job => job.Name == "upkeep of partitions");
         });
 
         async Task<bool> WarnsAsync()

@@ -18,16 +18,19 @@ public static class PartitionHosting
     /// </summary>
     /// <param name="builder">The node.</param>
     /// <param name="work">Called once per actor system, when its actors start.</param>
+    /// <param name="jobs">Shows how the keepers stand.</param>
     public static AkkaConfigurationBuilder AddPartitionKeepers(
-        this AkkaConfigurationBuilder builder, Func<ActorSystem, IActorRegistry, IPartitionWork> work)
+        this AkkaConfigurationBuilder builder, Func<ActorSystem, IActorRegistry, IPartitionWork> work, BackgroundJobs? jobs = null)
     {
+        var states = new PartitionStates(TimeProvider.System);
+        jobs?.Show(states.State);
         builder.WithShardRegion<PartitionRegion>(
             PartitionProtocol.RegionName,
             (system, registry) =>
             {
                 IPartitionWork rounds = work(system, registry);
                 PartitionTimes times = PartitionTimes.From(system.Settings.Config);
-                return id => PartitionKeeper.Props(int.Parse(id, NumberStyles.None, CultureInfo.InvariantCulture), rounds, times);
+                return id => PartitionKeeper.Props(int.Parse(id, NumberStyles.None, CultureInfo.InvariantCulture), rounds, times, states);
             },
             new PartitionProtocol.Extractor(),
             // Role, store and the rest stand in hocon/predastore.conf, under akka.cluster.sharding.

@@ -43,26 +43,32 @@ internal sealed class PartitionKeeper : UntypedActor, IWithTimers
     private readonly int _partition;
     private readonly IPartitionWork _work;
     private readonly PartitionTimes _times;
+    private readonly PartitionStates? _states;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly CancellationTokenSource _stopped = new();
     private bool _running;
     private int _failures;
 
-    public PartitionKeeper(int partition, IPartitionWork work, PartitionTimes times)
+    public PartitionKeeper(int partition, IPartitionWork work, PartitionTimes times, PartitionStates? states)
     {
         _partition = partition;
         _work = work;
         _times = times;
+        _states = states;
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    public static Props Props(int partition, IPartitionWork work, PartitionTimes times) =>
-        Akka.Actor.Props.Create(() => new PartitionKeeper(partition, work, times));
+    public static Props Props(int partition, IPartitionWork work, PartitionTimes times, PartitionStates? states = null) =>
+        Akka.Actor.Props.Create(() => new PartitionKeeper(partition, work, times, states));
 
     protected override void PreStart() => Self.Tell(Tick.Instance);
 
-    protected override void PostStop() => _stopped.Cancel();
+    protected override void PostStop()
+    {
+        _stopped.Cancel();
+        _states?.Stopped(this);
+    }
 
     protected override void OnReceive(object message)
     {
@@ -72,6 +78,7 @@ internal sealed class PartitionKeeper : UntypedActor, IWithTimers
                 break;
             case Tick when !_running:
                 _running = true;
+                _states?.Began(this);
                 RunAsync(_work, _partition, _times.Deadline, _stopped.Token).PipeTo(Self);
                 break;
             case Tick:
@@ -88,6 +95,7 @@ internal sealed class PartitionKeeper : UntypedActor, IWithTimers
 
     private void Ended(Exception? error)
     {
+        _states?.Ended(this, _partition, error);
         _failures = error is null ? 0 : _failures + 1;
         if (error is not null)
             _log.Warning(error, "Maintenance of partition {0} failed {1} times in a row: {2}", _partition, _failures, error.Message);

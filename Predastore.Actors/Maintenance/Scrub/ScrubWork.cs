@@ -52,6 +52,17 @@ internal sealed class ScrubWork(MaintenanceParts parts, uint storageId, SegmentS
         }
     }
 
+    /// <summary>One step after the other while there is something to check, else a look now and then.</summary>
+    public Job Job => new($"scrub of storage {storageId}", TimeSpan.FromSeconds(5), async round =>
+    {
+        if (await StepAsync(round.Cancel).ConfigureAwait(false))
+            round.Pause = TimeSpan.Zero;
+        ScrubState state = State;
+        double share = state.Running ? (double)state.Partition / PartitionProtocol.Partitions : state.EndedMs == 0 ? 0 : 1;
+        round.Progress = new(state.Running ? $"{(int)(share * 100)} % done" : "", share);
+    })
+    { Tolerates = error => error is StoreException or OperationCanceledException };
+
     /// <summary>Begins a pass now, at the highest rate: what is under way begins anew.</summary>
     public void BeginNow()
     {

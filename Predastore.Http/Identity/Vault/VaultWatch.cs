@@ -1,12 +1,12 @@
 using System.Net;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Predastore.Actors.Hosting;
 using Predastore.Actors.Metadata;
 
 namespace Predastore.Http.Identity.Vault;
 
 /// <summary>Renews the token of Vault when half of its time is over, and says when the token has ended or soon will.</summary>
-internal sealed partial class VaultWatch(VaultClient vault, TimeProvider time, ILogger log) : BackgroundService
+internal sealed partial class VaultWatch(VaultClient vault, TimeProvider time, ILogger log)
 {
     private static readonly TimeSpan PauseMin = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan PauseMax = TimeSpan.FromMinutes(1);
@@ -17,6 +17,13 @@ internal sealed partial class VaultWatch(VaultClient vault, TimeProvider time, I
 
     /// <summary>What an operator must mend; null for nothing.</summary>
     public string? Trouble => _trouble ?? (vault.RefusesToken ? Refused : null);
+
+    public Job Job => new("renewal of the token for Vault", PauseInTrouble, async round =>
+    {
+        round.Pause = await LookAsync().WaitAsync(round.Cancel);
+        round.Fault = Trouble;
+    })
+    { FirstPause = TimeSpan.Zero };
 
     private string Refused => vault.Unavailable(vault.TokenRefusal).Message;
 
@@ -41,13 +48,6 @@ internal sealed partial class VaultWatch(VaultClient vault, TimeProvider time, I
             LogMended(log);
         _trouble = trouble;
         return pause;
-    }
-
-    /// <inheritdoc/>
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
-    {
-        while (!stoppingToken.IsCancellationRequested)
-            await Task.Delay(await LookAsync().WaitAsync(stoppingToken), time, stoppingToken);
     }
 
     private async Task<(string? Trouble, TimeSpan Pause)> RenewAsync()

@@ -12,8 +12,11 @@ public sealed class BackgroundJobsSpecs : IDisposable
     private readonly FakeTimeProvider _time = new();
     private readonly CancellationTokenSource _stop = new();
     private readonly BackgroundJobs _jobs;
+    private volatile bool _leads;
 
-    public BackgroundJobsSpecs() => _jobs = new BackgroundJobs(NullLogger.Instance, _time);
+    public BackgroundJobsSpecs() => _jobs = new BackgroundJobs(NullLogger.Instance, _time) { Leads = () => _leads };
+
+    private JobState State => Assert.Single(_jobs.States);
 
     public void Dispose() => _stop.Dispose();
 
@@ -21,12 +24,13 @@ public sealed class BackgroundJobsSpecs : IDisposable
     public async Task Job_should_be_a_trouble_from_a_round_that_throws_until_one_succeeds()
     {
         Exception? fault = new InvalidOperationException("It is\nbroken.");
-        Task job = _jobs.RepeatAsync("sweep", Second, () => fault is { } now ? throw now : Task.CompletedTask, _stop.Token);
+        Task job = _jobs.RunAsync(new Job("sweep", Second, _ => fault is { } now ? throw now : Task.CompletedTask), _stop.Token);
 
         await PassTimeUntilAsync(() => _jobs.Troubles.Any());
         Assert.Equal(["the sweep fails, and is tried again: It is broken"], _jobs.Troubles);
         fault = null;
         await PassTimeUntilAsync(() => !_jobs.Troubles.Any());
+        Assert.Equal("It is broken", State.LastFault);
 
         await _stop.CancelAsync();
         await job;
@@ -36,7 +40,7 @@ public sealed class BackgroundJobsSpecs : IDisposable
     public async Task Loop_should_start_again_after_a_cancellation_that_is_not_its_own_and_prove_itself_by_running()
     {
         int starts = 0;
-        Task job = _jobs.KeepAsync("watch", LoopAsync, _stop.Token);
+        Task job = _jobs.RunAsync(Job.Loop("watch", _ => LoopAsync()), _stop.Token);
 
         await PassTimeUntilAsync(() => starts == 2);
         Assert.Single(_jobs.Troubles);
@@ -50,6 +54,53 @@ public sealed class BackgroundJobsSpecs : IDisposable
 
         Task LoopAsync()
             => Interlocked.Increment(ref starts) == 1 ? throw new TaskCanceledException() : Task.Delay(-1, _stop.Token);
+    }
+
+    [Fact]
+    public async Task Job_of_the_leader_should_run_only_while_this_node_leads()
+    {
+        int starts = 0;
+        Task job = _jobs.RunAsync(new Job("walk", Second, WalkAsync) { Place = JobPlace.Leader }, _stop.Token);
+        await PassTimeUntilAsync(() => State.State == JobState.Standby);
+        Assert.Equal(0, starts);
+
+        _leads = true;
+        await PassTimeUntilAsync(() => State.Progress is not null);
+        Assert.Equal((JobState.Running, "half"), (State.State, State.Progress?.Text));
+
+        _leads = false;
+        await PassTimeUntilAsync(() => State.State == JobState.Standby);
+        Assert.Equal((1, 0L, null), (starts, State.Faults, State.Progress));
+
+        await _stop.CancelAsync();
+        await job;
+        Assert.Empty(_jobs.States);
+
+        Task WalkAsync(JobRound round)
+        {
+            starts++;
+            round.Progress = new("half");
+            return Task.Delay(-1, round.Cancel);
+        }
+    }
+
+    [Fact]
+    public async Task Tolerated_fault_should_be_shown_without_a_trouble_and_a_last_round_should_end_the_job()
+    {
+        int rounds = 0;
+        string[] troubles = ["not seen"];
+        var job = new Job("count", TimeSpan.FromDays(1), CountAsync) { FirstPause = TimeSpan.Zero, Tolerates = _ => true };
+
+        await _jobs.RunAsync(job, _stop.Token).WaitAsync(TimeSpan.FromSeconds(60));
+
+        Assert.Empty(troubles);
+        Assert.Equal((JobState.Done, 1L, 1L, "no quorum"), (State.State, State.Rounds, State.Faults, State.LastFault));
+
+        Task CountAsync(JobRound round)
+        {
+            (round.Pause, round.IsLast, troubles) = (TimeSpan.Zero, ++rounds == 2, [.. _jobs.Troubles]);
+            return round.IsLast ? Task.CompletedTask : throw new IOException("no quorum");
+        }
     }
 
     private Task PassTimeUntilAsync(Func<bool> holds) => ScriptedMetadata.UntilAsync(() =>

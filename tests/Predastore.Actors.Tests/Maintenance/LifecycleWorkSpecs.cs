@@ -69,7 +69,7 @@ public sealed class LifecycleWorkSpecs
     private static async Task<string[]> WalkAsync(MaintenanceFixture fixture)
     {
         fixture.Time.Advance(TimeSpan.FromDays(3));
-        await new LifecycleWork(fixture.Parts, LifecycleClock.Real, NullLogger.Instance).RunAsync(CancellationToken.None).WaitAsync(TimeSpan.FromSeconds(60));
+        await new LifecycleWork(fixture.Parts, LifecycleClock.Real, NullLogger.Instance).RunAsync(new(default)).WaitAsync(TimeSpan.FromSeconds(60));
         var all = new ListVersions { Bucket = fixture.Bucket.Name, AllVersions = true, Limit = 1000 };
         return [.. fixture.Metadata.Ask(new Query { ListVersions = all }).Entries.Select(entry => entry.Version.Etag)];
     }

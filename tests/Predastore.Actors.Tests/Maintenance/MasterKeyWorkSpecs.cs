@@ -49,7 +49,7 @@ public sealed class MasterKeyWorkSpecs : IDisposable
         var work = new MasterKeyWork(_metadata, _both, 10, _time) { HaveAllFollowed = _ => Task.FromResult(followed) };
 
         // The first 64 are wrapped, and then it rests for 6.4 s.
-        Task<bool> pass = work.RunAsync(CancellationToken.None);
+        Task<bool> pass = work.RunAsync(new(default));
         Assert.Equal((64UL, 36UL), (work.Report!.Done, work.Report.Left));
         _time.Advance(TimeSpan.FromSeconds(6.3));
         Assert.False(pass.IsCompleted);
@@ -61,9 +61,9 @@ public sealed class MasterKeyWorkSpecs : IDisposable
 
         Assert.False(await pass);
         Assert.Equal((100UL, 0UL), (work.Report.Done, work.Report.Left));
-        Assert.False(await work.RunAsync(CancellationToken.None));
+        Assert.False(await work.RunAsync(new(default)));
         followed = true;
-        Assert.True(await work.RunAsync(CancellationToken.None));
+        Assert.True(await work.RunAsync(new(default)));
         using var after = new MasterKeys(Key(2));
         foreach (BucketRow bucket in _metadata.Ask(new Query { ListBuckets = new ListBuckets() }).Buckets)
             after.UnwrapBucketKey(bucket.Keys[0].Blob.Span, 1).Dispose();
@@ -74,8 +74,8 @@ public sealed class MasterKeyWorkSpecs : IDisposable
     {
         using var lacking = new MasterKeys(Key(2));
         var work = new MasterKeyWork(_metadata, lacking, int.MaxValue, _time);
-        Assert.False(await work.RunAsync(CancellationToken.None));
-        Assert.False(await work.RunAsync(CancellationToken.None));
+        Assert.False(await work.RunAsync(new(default)));
+        Assert.False(await work.RunAsync(new(default)));
         Assert.Equal(100UL, work.Report!.Left);
         Assert.Contains("--encryption-key-file", work.Report.Trouble);
     }

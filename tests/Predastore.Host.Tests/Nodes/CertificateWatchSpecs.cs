@@ -6,7 +6,7 @@ using Xunit;
 
 namespace Predastore.Host.Tests.Nodes;
 
-public sealed class CertificateWatchSpecs : IAsyncDisposable
+public sealed class CertificateWatchSpecs : IDisposable
 {
     private readonly TempFolder _folder = new();
     private readonly DevelopmentCa _ca = DevelopmentCa.Create("first");
@@ -20,12 +20,11 @@ public sealed class CertificateWatchSpecs : IAsyncDisposable
         File.WriteAllText(_files.CaFile, _ca.CertificatePem);
         Write(_ca.IssueNode(1, ["127.0.0.1"]));
         _trust = ClusterTrust.LoadFiles(_files.CaFile, _files.CertFile, _files.KeyFile);
-        _watch = new CertificateWatch(_files, _trust, NullLogger.Instance, new(NullLogger.Instance, TimeProvider.System));
+        _watch = new CertificateWatch(_files, _trust, NullLogger.Instance);
     }
 
-    public async ValueTask DisposeAsync()
+    public void Dispose()
     {
-        await _watch.DisposeAsync();
         _trust.Dispose();
         _ca.Dispose();
         _folder.Dispose();

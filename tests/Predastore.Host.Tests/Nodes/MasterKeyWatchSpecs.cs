@@ -12,7 +12,7 @@ public sealed class MasterKeyWatchSpecs : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public async Task Key_that_is_added_to_the_file_should_be_taken_and_one_that_is_needed_kept()
+    public void Key_that_is_added_to_the_file_should_be_taken_and_one_that_is_needed_kept()
     {
         string file = _folder["master.key"], next = _folder["new.key"];
         MasterKeyFile.Create(file);
@@ -21,8 +21,7 @@ public sealed class MasterKeyWatchSpecs : IDisposable
         using MasterKeys keys = MasterKeys.Load(file);
         ulong old = keys.Current.Id;
         Assert.True(keys.Follow(Guid.Empty, keys.Current.Fingerprint(Guid.Empty), new HashSet<ulong>()));
-        await using var watch = new MasterKeyWatch(
-            [file], keys, NullLogger.Instance, new(NullLogger.Instance, TimeProvider.System));
+        var watch = new MasterKeyWatch([file], keys, NullLogger.Instance);
 
         Put(file, [.. second, .. first]);
         watch.Look();

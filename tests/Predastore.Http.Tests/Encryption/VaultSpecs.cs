@@ -104,7 +104,7 @@ public sealed class VaultSpecs : IAsyncLifetime, IDisposable
     {
         using var client = new VaultClient(Settings);
         var log = new FakeLogger();
-        using var watch = new VaultWatch(client, _time, log);
+        var watch = new VaultWatch(client, _time, log);
         Assert.Equal((600, null), await LookAsync(600));
         Assert.Equal((1000, null), await LookAsync(500));
         _vault.SecondsMax = 50;

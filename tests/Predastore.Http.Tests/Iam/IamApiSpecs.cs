@@ -122,7 +122,7 @@ public sealed class IamApiSpecs(IamDoor door) : IClassFixture<IamDoor>
         AccessKey key = await door.UserAsync("greta");
         await door.DoneAsync("AttachUserPolicy", ("UserName", "greta"), ("PolicyArn", "arn:aws:iam::aws:policy/AmazonS3ReadOnlyAccess"));
         Assert.Equal("N/A", (await door.DoneAsync("GetAccessKeyLastUsed", ("AccessKeyId", key.Id)))["ServiceName"]);
-        using var use = new KeyUse(door.Door.Gate, new(NullLogger.Instance, TimeProvider.System));
+        var use = new KeyUse(door.Door.Gate);
         use.Note(key with { ReadAt = 1 });
         await use.WriteAsync(CancellationToken.None);
         IamReply used = await door.DoneAsync("GetAccessKeyLastUsed", ("AccessKeyId", key.Id));

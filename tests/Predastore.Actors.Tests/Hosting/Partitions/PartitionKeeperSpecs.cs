@@ -33,9 +33,13 @@ public sealed class PartitionKeeperSpecs() : TestKit(StrictMessages.Setup("akka.
     public async Task Failing_round_should_be_tried_again()
     {
         var work = new Work((round, _) => round < 3 ? throw new InvalidOperationException("no") : Task.CompletedTask);
-        Sys.ActorOf(PartitionKeeper.Props(1, work, Quick));
+        var states = new PartitionStates(TimeProvider.System);
+        Sys.ActorOf(PartitionKeeper.Props(1, work, Quick, states));
 
         await work.RoundsAsync(6);
+
+        var state = states.State();
+        Assert.Equal((false, "partition 1: no", "keeps 1 of 64"), (state.IsFailing, state.LastFault, state.Progress?.Text));
     }
 
     [Fact]

@@ -1,0 +1,67 @@
+namespace Predastore.Actors.Hosting;
+
+/// <summary>Where the rounds of a job run.</summary>
+public enum JobPlace
+{
+    /// <summary>On each node that starts the job.</summary>
+    EachNode,
+
+    /// <summary>On the leader of the metadata group. For a moment two nodes may both believe that they lead.</summary>
+    Leader,
+
+    /// <summary>On one node of the cluster, in the <see cref="JobActor"/> of a singleton.</summary>
+    OneNode,
+}
+
+/// <summary>Work that a node does in the background, round after round. <see cref="BackgroundJobs"/> runs it.</summary>
+/// <param name="Name">Reads like "check of the clocks". Status, log and metrics show it.</param>
+/// <param name="Pause">Between two rounds, also after a fault.</param>
+/// <param name="Round">Does the work once. If it throws, the job counts as failing until a round succeeds.</param>
+public sealed record Job(string Name, TimeSpan Pause, Func<JobRound, Task> Round)
+{
+    /// <inheritdoc cref="JobPlace"/>
+    public JobPlace Place { get; init; }
+
+    /// <summary>Before the first round.</summary>
+    public TimeSpan FirstPause { get; init; } = Pause;
+
+    /// <summary>Faults that pass by themselves, such as a lost quorum. They are shown, but the job does not fail.</summary>
+    public Func<Exception, bool> Tolerates { get; init; } = static _ => false;
+
+    internal bool IsLoop { get; private init; }
+
+    /// <summary>A job whose one round serves a queue. It starts again after a fault, and ends when the loop returns.</summary>
+    public static Job Loop(string name, Func<CancellationToken, Task> loop)
+    {
+        return new Job(name, TimeSpan.FromSeconds(1), RunAsync) { FirstPause = TimeSpan.Zero, IsLoop = true };
+
+        async Task RunAsync(JobRound round)
+        {
+            await loop(round.Cancel).ConfigureAwait(false);
+            round.IsLast = true;
+        }
+    }
+}
+
+/// <summary>What one round gets from its host, and tells it.</summary>
+/// <param name="cancel">Ends when the job stops, or moves to another node.</param>
+public sealed class JobRound(CancellationToken cancel)
+{
+    /// <summary>Ends when the job stops, or moves to another node.</summary>
+    public CancellationToken Cancel => cancel;
+
+    /// <summary>The pause after this round, if it is not that of the job.</summary>
+    public TimeSpan? Pause { get; set; }
+
+    /// <summary>True if the job is done for good.</summary>
+    public bool IsLast { get; set; }
+
+    /// <summary>How far the job is. It stays until a round changes it.</summary>
+    public JobProgress? Progress { get; set; }
+
+    /// <summary>A fault that the round has dealt with itself. It is shown, but the job does not fail.</summary>
+    public string? Fault { get; set; }
+}
+
+/// <summary>How far a job is: in words, and from 0 to 1 where the job knows that.</summary>
+public sealed record JobProgress(string Text, double? Share = null);

@@ -1,0 +1,111 @@
+using Microsoft.Extensions.Logging;
+
+namespace Predastore.Actors.Hosting;
+
+/// <summary>Runs the rounds of one job, and keeps its state.</summary>
+internal sealed partial class JobRun(Job job, Func<bool> leads, ILogger log, TimeProvider time)
+{
+    private static readonly TimeSpan LogAgainAfter = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan LookAfter = TimeSpan.FromSeconds(1);
+
+    // A loop has no rounds that could succeed. It works again once it has run this long.
+    private static readonly TimeSpan ProvenAfter = TimeSpan.FromMinutes(2);
+
+    private volatile JobState _state = new(job.Name, job.Place);
+    private long _loggedAt;
+
+    public JobState State => _state;
+
+    private bool IsMine => job.Place != JobPlace.Leader || leads();
+
+    /// <summary>Runs until the job is done or cancelled. A job without a first pause always gets its first round.</summary>
+    public async Task RunAsync(CancellationToken cancel)
+    {
+        bool goesOn = job.FirstPause == TimeSpan.Zero || await PauseAsync(job.FirstPause, cancel).ConfigureAwait(false);
+        while (goesOn)
+        {
+            TimeSpan? pause = IsMine ? await RoundAsync(cancel).ConfigureAwait(false) : StandBy();
+            goesOn = pause is not null && await PauseAsync(pause.Value, cancel).ConfigureAwait(false);
+        }
+    }
+
+    private TimeSpan StandBy()
+    {
+        _state = _state with { Phase = JobState.Standby, IsFailing = false, Round = null };
+        return LookAfter;
+    }
+
+    // Returns the pause before the next round; null if there is none.
+    private async Task<TimeSpan?> RoundAsync(CancellationToken cancel)
+    {
+        using var mine = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        var round = new JobRound(mine.Token) { Progress = _state.Progress };
+        _state = _state with { Phase = JobState.Running, Round = round };
+        try
+        {
+            await WatchAsync(round, mine).ConfigureAwait(false);
+            Succeed();
+            _state = _state.After(round.Fault, time);
+        }
+        catch (Exception) when (mine.IsCancellationRequested)
+        {
+            // Whatever a cancelled round throws is no fault of the job.
+        }
+        catch (Exception error)
+        {
+            _state = _state.After(error.Message, time);
+            if (!job.Tolerates(error))
+                Fail(error);
+        }
+
+        _state = _state with { Phase = round.IsLast ? JobState.Done : JobState.Idle };
+        return round.IsLast ? null : round.Pause ?? job.Pause;
+    }
+
+    private async Task WatchAsync(JobRound round, CancellationTokenSource mine)
+    {
+        long began = time.GetTimestamp();
+        bool needsLooks = job.Place == JobPlace.Leader || (job.IsLoop && _state.IsFailing);
+        await using ITimer? looks = needsLooks ? time.CreateTimer(_ => Look(), null, LookAfter, LookAfter) : null;
+        await Task.Run(() => job.Round(round), CancellationToken.None).ConfigureAwait(false);
+
+        void Look()
+        {
+            if (!IsMine)
+                _ = mine.CancelAsync();
+            else if (job.IsLoop && time.GetElapsedTime(began) >= ProvenAfter)
+                Succeed();
+        }
+    }
+
+    private void Succeed()
+    {
+        if (!_state.IsFailing)
+            return;
+        _state = _state with { IsFailing = false };
+        LogWorks(log, job.Name);
+    }
+
+    private void Fail(Exception error)
+    {
+        if (!_state.IsFailing || time.GetElapsedTime(_loggedAt) >= LogAgainAfter)
+        {
+            _loggedAt = time.GetTimestamp();
+            LogFails(log, error, job.Name, _state.LastFault);
+        }
+
+        _state = _state with { IsFailing = true };
+    }
+
+    private async Task<bool> PauseAsync(TimeSpan pause, CancellationToken cancel)
+    {
+        await Task.Delay(pause, time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return !cancel.IsCancellationRequested;
+    }
+
+    [LoggerMessage(40, LogLevel.Error, "The {Job} failed, and is tried again: {Reason}")]
+    private static partial void LogFails(ILogger log, Exception error, string job, string reason);
+
+    [LoggerMessage(41, LogLevel.Information, "The {Job} works again")]
+    private static partial void LogWorks(ILogger log, string job);
+}
