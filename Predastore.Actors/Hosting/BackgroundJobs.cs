@@ -12,6 +12,9 @@ public sealed class BackgroundJobs(ILogger log, TimeProvider time)
     /// <summary>True while this node leads the metadata group.</summary>
     public Func<bool> Leads { get; init; } = static () => false;
 
+    /// <summary>Stores the cursors of jobs that walk; null if every walk starts at the beginning.</summary>
+    public IJobCursors? Cursors { get; set; }
+
     /// <summary>All jobs of this node, by name.</summary>
     public IEnumerable<JobState> States => _jobs.Select(job => job.Value()).OrderBy(job => job.Name, StringComparer.Ordinal);
 
@@ -25,7 +28,7 @@ public sealed class BackgroundJobs(ILogger log, TimeProvider time)
     /// <summary>Runs a job until it is done or cancelled. A cancelled job leaves the list. Never throws.</summary>
     public async Task RunAsync(Job job, CancellationToken cancel)
     {
-        var run = new JobRun(job, Leads, log, time);
+        var run = new JobRun(job, this, log, time);
         Func<JobState> state = _jobs[job.Name] = () => run.State;
         await run.RunAsync(cancel).ConfigureAwait(false);
         if (cancel.IsCancellationRequested)

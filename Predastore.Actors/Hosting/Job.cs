@@ -28,6 +28,12 @@ public sealed record Job(string Name, TimeSpan Pause, Func<JobRound, Task> Round
     /// <summary>Faults that pass by themselves, such as a lost quorum. They are shown, but the job does not fail.</summary>
     public Func<Exception, bool> Tolerates { get; init; } = static _ => false;
 
+    /// <summary>
+    /// For a job that walks on one node at a time: the name under which the cluster stores its cursor. It never changes.
+    /// A round walks from <see cref="JobRound.Cursor"/> to the end, and the next one starts at the beginning.
+    /// </summary>
+    public string? CursorName { get; init; }
+
     internal bool IsLoop { get; private init; }
 
     /// <summary>A job whose one round serves a queue. It starts again after a fault, and ends when the loop returns.</summary>
@@ -61,6 +67,14 @@ public sealed class JobRound(CancellationToken cancel)
 
     /// <summary>A fault that the round has dealt with itself. It is shown, but the job does not fail.</summary>
     public string? Fault { get; set; }
+
+    /// <summary>Where a walk that was cut short goes on, also on another node; empty for the beginning.</summary>
+    public string Cursor { get; internal set; } = "";
+
+    internal JobWalk? Walk { get; set; }
+
+    /// <summary>Says that all up to this cursor is done. Call it often: the host stores one now and then.</summary>
+    public Task ReachAsync(string cursor) => Walk?.ReachAsync(cursor, cancel) ?? Task.CompletedTask;
 }
 
 /// <summary>How far a job is: in words, and from 0 to 1 where the job knows that.</summary>

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 namespace Predastore.Actors.Hosting;
 
 /// <summary>Runs the rounds of one job, and keeps its state.</summary>
-internal sealed partial class JobRun(Job job, Func<bool> leads, ILogger log, TimeProvider time)
+internal sealed partial class JobRun(Job job, BackgroundJobs host, ILogger log, TimeProvider time)
 {
     private static readonly TimeSpan LogAgainAfter = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan LookAfter = TimeSpan.FromSeconds(1);
@@ -16,7 +16,7 @@ internal sealed partial class JobRun(Job job, Func<bool> leads, ILogger log, Tim
 
     public JobState State => _state;
 
-    private bool IsMine => job.Place != JobPlace.Leader || leads();
+    private bool IsMine => job.Place != JobPlace.Leader || host.Leads();
 
     /// <summary>Runs until the job is done or cancelled. A job without a first pause always gets its first round.</summary>
     public async Task RunAsync(CancellationToken cancel)
@@ -67,7 +67,11 @@ internal sealed partial class JobRun(Job job, Func<bool> leads, ILogger log, Tim
         long began = time.GetTimestamp();
         bool needsLooks = job.Place == JobPlace.Leader || (job.IsLoop && _state.IsFailing);
         await using ITimer? looks = needsLooks ? time.CreateTimer(_ => Look(), null, LookAfter, LookAfter) : null;
-        await Task.Run(() => job.Round(round), CancellationToken.None).ConfigureAwait(false);
+        await Task.Run(RunRoundAsync, CancellationToken.None).ConfigureAwait(false);
+
+        Task RunRoundAsync() => job.CursorName is { } name && host.Cursors is { } cursors
+            ? new JobWalk(name, cursors, time).RunAsync(job.Round, round)
+            : job.Round(round);
 
         void Look()
         {

@@ -25,18 +25,19 @@ internal sealed partial class LifecycleWork(MaintenanceParts parts, LifecycleClo
         if (await guard.MayActAsync(round.Cancel).ConfigureAwait(false))
             await RunAsync(round).ConfigureAwait(false);
     })
-    { Place = JobPlace.OneNode, Tolerates = error => error is StoreException };
+    { Place = JobPlace.OneNode, CursorName = "lifecycle", Tolerates = error => error is StoreException };
 
-    /// <summary>One walk over all buckets.</summary>
+    /// <summary>One walk over all buckets. Its cursor is "bucket/key": the last key whose versions are all done.</summary>
     public async Task RunAsync(JobRound round)
     {
         CancellationToken cancel = round.Cancel;
+        (string fromBucket, string fromKey) = round.Cursor.Split('/', 2) is [var name, var key] ? (name, key) : ("", "");
         string after = "";
         QueryResult page;
         do
         {
             page = await parts.QueryAsync(new Query { ListBuckets = new ListBuckets { After = after, Limit = PageRows } }, cancel).ConfigureAwait(false);
-            foreach (BucketRow bucket in page.Buckets)
+            foreach (BucketRow bucket in page.Buckets.Where(bucket => string.CompareOrdinal(bucket.Name, fromBucket) >= 0))
             {
                 LifecycleRules? rules = LifecycleOf.Rules(bucket, out IReadOnlyList<int> unclear);
                 if (unclear.Count > 0)
@@ -44,7 +45,8 @@ internal sealed partial class LifecycleWork(MaintenanceParts parts, LifecycleClo
                 if (rules is null || !rules.Rules.Any(rule => rule.Enabled))
                     continue;
                 round.Progress = new($"at bucket {bucket.Name}");
-                await new BucketWalk(parts, clock, bucket, rules, log).RunAsync(cancel).ConfigureAwait(false);
+                await new BucketWalk(parts, clock, bucket, rules, round, log)
+                    .RunAsync(bucket.Name == fromBucket ? fromKey : "", cancel).ConfigureAwait(false);
             }
 
             after = page.NextAfter;
@@ -62,7 +64,8 @@ internal sealed partial class LifecycleWork(MaintenanceParts parts, LifecycleClo
     private static partial void Unclear(ILogger log, string bucket, IReadOnlyList<int> rules);
 
     /// <summary>One walk over one bucket.</summary>
-    private sealed class BucketWalk(MaintenanceParts parts, LifecycleClock clock, BucketRow bucket, LifecycleRules rules, ILogger log)
+    private sealed class BucketWalk(
+        MaintenanceParts parts, LifecycleClock clock, BucketRow bucket, LifecycleRules rules, JobRound round, ILogger log)
     {
         private readonly List<DeleteItem> _deletes = [];
         private readonly long _nowMs = parts.Time.GetUtcNow().ToUnixTimeMilliseconds();
@@ -71,18 +74,18 @@ internal sealed partial class LifecycleWork(MaintenanceParts parts, LifecycleClo
         private int _aborted;
         private bool _isStale;
 
-        public async Task RunAsync(CancellationToken cancel)
+        public async Task RunAsync(string after, CancellationToken cancel)
         {
-            await VersionsAsync(cancel).ConfigureAwait(false);
+            await VersionsAsync(after, cancel).ConfigureAwait(false);
             if (!_isStale && rules.Rules.Any(rule => rule is { Enabled: true, AbortDays: > 0 }))
                 await UploadsAsync(cancel).ConfigureAwait(false);
             if (_deleted + _moved + _aborted > 0)
                 Done(log, bucket.Name, _deleted, _moved, _aborted);
         }
 
-        private async Task VersionsAsync(CancellationToken cancel)
+        private async Task VersionsAsync(string done, CancellationToken cancel)
         {
-            var query = new ListVersions { Bucket = bucket.Name, Prefix = Prefix(), AllVersions = true, Limit = PageRows };
+            var query = new ListVersions { Bucket = bucket.Name, Prefix = Prefix(), After = done, AllVersions = true, Limit = PageRows };
             VersionRow? waiting = null;
             int newer = 0;
             long newerMs = 0;
@@ -97,13 +100,14 @@ internal sealed partial class LifecycleWork(MaintenanceParts parts, LifecycleClo
                     if (waiting is not null)
                         await DecideAsync(new FoundVersion(waiting, newer, newerMs, isSame), cancel).ConfigureAwait(false);
                     (newer, newerMs) = isSame ? (newer + 1, waiting!.ModifiedMs) : (0, 0);
-                    waiting = row;
+                    (done, waiting) = (isSame || waiting is null ? done : waiting.Key, row);
                     if (_isStale)
                         return;
                 }
 
                 // Do not let decisions grow old while a batch fills slowly.
                 await DeleteAsync(cancel).ConfigureAwait(false);
+                await round.ReachAsync($"{bucket.Name}/{done}").ConfigureAwait(false);
                 (query.After, query.AfterVersion) = (page.NextAfter, page.NextAfterVersion);
             }
             while (page.Truncated);

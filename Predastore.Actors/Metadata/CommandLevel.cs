@@ -19,6 +19,7 @@ public static class CommandLevel
         Op.UseMasterKey or Op.WrapAnew or Op.RetireMasterKeys => Feature.MasterKeys,
         Op.CountUsage or Op.SetAccountQuota => Feature.Quotas,
         Op.PutTarget or Op.RemoveTarget or Op.SettleEvents or Op.MoveOutbox => Feature.Events,
+        Op.SetJobCursor => Feature.JobCursors,
         Op.RaiseLevel => command.RaiseLevel.Level,
         Op.CreateBucket => Of(command.CreateBucket),
         Op.UpdateBucket => Of(command.UpdateBucket),

@@ -87,6 +87,9 @@ public static class Feature
     /// <summary>Websites that redirect to a host name with a path.</summary>
     public const uint RedirectPaths = 3;
 
+    /// <summary>The stored cursors of background jobs.</summary>
+    public const uint JobCursors = 3;
+
     /// <summary>Rules of notifications whose events have the names and the form of MinIO.</summary>
     public const uint MinioEvents = 3;
 }

@@ -96,6 +96,7 @@ public sealed class ClusterNode : IAsyncDisposable
             ReplicaLevel = () => _replica?.Machine.ClusterFeatureLevel ?? 0,
         });
 
+        Jobs.Cursors = new JobCursors(metadata, () => Store.FeatureLevel, TimeProvider.System);
         Maintenance = new NodeMaintenance(_objects, peers, _log);
         Scrubs = new NodeScrubs(settings.StorageFolders, _disk, _objects.Maintenance, peers, _log);
         _diskMetrics = new DiskMetrics(settings.Meters);

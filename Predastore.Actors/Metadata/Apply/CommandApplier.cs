@@ -127,6 +127,7 @@ internal sealed partial class CommandApplier
             Command.OpOneofCase.RemoveTarget => Remove(_command.RemoveTarget),
             Command.OpOneofCase.SettleEvents => Settle(_command.SettleEvents),
             Command.OpOneofCase.MoveOutbox => Move(_command.MoveOutbox),
+            Command.OpOneofCase.SetJobCursor => Set(_command.SetJobCursor),
             _ => throw Unknown(_index, $"command {_command.OpCase} is unknown here"),
         };
         if (_command.Audit is not null && result.Code == ResultCode.ResultOk) NoteChange(new IdentityTables(_rows.Now).Newest().Index, _command.Audit);

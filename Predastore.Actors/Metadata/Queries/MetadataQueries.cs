@@ -54,6 +54,7 @@ public sealed partial class MetadataQueries(IKvView view)
             Query.OpOneofCase.CheckQuota => Answer(query.CheckQuota),
             Query.OpOneofCase.ListEvents => Answer(query.ListEvents),
             Query.OpOneofCase.ListOutboxes => AllOutboxes(),
+            Query.OpOneofCase.GetJobCursor => Answer(query.GetJobCursor),
             _ => Refuse(ResultCode.ResultUnsupported, "this replica does not know the query"),
         };
         result.ReadIndex = _rows.Applied().Index;
@@ -64,6 +65,9 @@ public sealed partial class MetadataQueries(IKvView view)
     private static QueryResult Refuse(ResultCode code, string message = "") => new() { Code = code, Message = message };
 
     private static int Limit(uint wanted, int max) => wanted == 0 ? max : (int)Math.Min(wanted, (uint)max);
+
+    private QueryResult Answer(GetJobCursor query)
+        => new() { NextAfter = System.Text.Encoding.UTF8.GetString(_rows.View.Get(KeySchema.JobCursor(query.Name)) ?? []) };
 
     private QueryResult Answer(GetBucket query) =>
         (query.Id != 0 ? _rows.Bucket(query.Id) : _rows.Bucket(query.Name)) is { } row

@@ -14,6 +14,7 @@ namespace Predastore.Actors.Metadata.Storage;
 /// 00 03                                             counters         -> Counters
 /// 00 04                                             cluster          -> ClusterRow
 /// 00 05                                             identities       -> log index of their last change 8, audit rows ever written 8
+/// 00 06 name                                        cursor of a job  -> text, UTF-8
 /// 10 name                                           bucket           -> BucketRow
 /// 11 bucket 8                                       bucket by id     -> name, UTF-8
 /// 12 bucket 8                                       bucket usage     -> UsageRow
@@ -90,6 +91,9 @@ public static partial class KeySchema
 
     /// <summary>The row of the cluster.</summary>
     public static byte[] Cluster { get; } = [MetaTable, 4];
+
+    /// <summary>Key of the cursor of a background job.</summary>
+    public static byte[] JobCursor(string name) => [MetaTable, 6, .. Encoding.UTF8.GetBytes(name)];
 
     /// <summary>Key of a bucket.</summary>
     public static byte[] Bucket(string name) => [BucketTable, .. Encoding.UTF8.GetBytes(name)];

@@ -21,6 +21,7 @@ public sealed class LevelThreeGoldenLogWriter
         Run(bench, new Command { RaiseLevel = new RaiseLevel { Level = 3 }, Audit = By(AuditRow.Administrator("key")) });
         Buckets(bench);
         Identities(bench);
+        Cursors(bench);
 
         // The disk that EveryCommand has replaced comes back.
         Command disk = Bench.Register(1, "disk 1", empty: false);
@@ -74,6 +75,19 @@ public sealed class LevelThreeGoldenLogWriter
         ];
         var change = new ChangeIdentities { Account = Account, Puts = { rows }, Audit = By(User) };
         Run(bench, new Command { ChangeIdentities = change });
+    }
+
+    private static void Cursors(Bench bench)
+    {
+        foreach ((string name, string cursor) in new[] { ("kept", "old"), ("kept", "third/clé"), ("gone", "x"), ("gone", "") })
+        {
+            Run(bench, new Command { SetJobCursor = new SetJobCursor { Name = name, Cursor = cursor } });
+            Assert.Equal(cursor, bench.Ask(new Query { GetJobCursor = new GetJobCursor { Name = name } }).NextAfter);
+        }
+
+        var tooLong = new SetJobCursor { Name = "kept", Cursor = new string('x', 4097) };
+        Run(bench, new Command { SetJobCursor = tooLong }, ResultCode.ResultRefused);
+        Run(bench, new Command { SetJobCursor = new SetJobCursor { Cursor = "no name" } }, ResultCode.ResultRefused);
     }
 
     private static AuditRow By(string who) => new() { Who = who, Action = "Change" };

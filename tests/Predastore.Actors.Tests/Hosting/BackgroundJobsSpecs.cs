@@ -103,6 +103,38 @@ public sealed class BackgroundJobsSpecs : IDisposable
         }
     }
 
+    [Fact]
+    public async Task Walk_should_go_on_after_a_restart_and_start_anew_if_its_cursor_leads_to_a_fault()
+    {
+        var cursors = new ListedCursors();
+        List<string> starts = [];
+        var job = new Job("walk", TimeSpan.Zero, WalkAsync) { CursorName = "walk" };
+
+        _jobs.Cursors = cursors;
+        await _jobs.RunAsync(job, _stop.Token).WaitAsync(TimeSpan.FromSeconds(60));
+        await new BackgroundJobs(NullLogger.Instance, _time) { Cursors = cursors }.RunAsync(job, default)
+            .WaitAsync(TimeSpan.FromSeconds(60));
+
+        Assert.Equal(["", "b", ""], starts);
+        Assert.Equal(["b", ""], cursors.Written);
+
+        async Task WalkAsync(JobRound round)
+        {
+            starts.Add(round.Cursor);
+            round.IsLast = starts.Count == 3;
+            if (starts.Count == 1)
+            {
+                await round.ReachAsync("a");
+                _time.Advance(TimeSpan.FromSeconds(10));
+                await round.ReachAsync("b");
+                await _stop.CancelAsync();
+            }
+
+            if (!round.IsLast)
+                throw new IOException("cut short");
+        }
+    }
+
     private Task PassTimeUntilAsync(Func<bool> holds) => ScriptedMetadata.UntilAsync(() =>
     {
         if (holds())

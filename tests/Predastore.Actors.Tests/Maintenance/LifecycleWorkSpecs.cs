@@ -1,7 +1,11 @@
 using Google.Protobuf;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
+using Predastore.Actors.Client;
+using Predastore.Actors.Hosting;
 using Predastore.Actors.Lifecycle;
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Tests.Hosting;
 using Xunit;
 
 namespace Predastore.Actors.Tests.Maintenance;
@@ -56,6 +60,35 @@ public sealed class LifecycleWorkSpecs
         Assert.Equal(["", "held"], await WalkAsync(fixture));
     }
 
+    [Theory]
+    [InlineData(2u, "")]
+    [InlineData(3u, "a b")]
+    public async Task Walk_should_go_on_at_its_stored_cursor_and_start_anew_after_its_end(uint level, string spared)
+    {
+        await using MaintenanceFixture fixture = WithRule();
+        Apply(fixture, new Command { RaiseLevel = new RaiseLevel { Level = level } });
+        foreach (string key in (string[])["a", "b", "c"])
+            Put(fixture, key, key);
+        var cursors = new JobCursors(fixture.Metadata, () => level, fixture.Time);
+        await cursors.WriteAsync("lifecycle", $"{fixture.Bucket.Name}/b", default);
+
+        Assert.Equal(spared, string.Join(' ', await WalkAsync(fixture, cursors)));
+        Assert.Empty(await WalkAsync(fixture, cursors));
+    }
+
+    [Fact]
+    public async Task Long_walk_should_store_only_keys_that_are_done()
+    {
+        await using MaintenanceFixture fixture = WithRule();
+        foreach (string key in (string[])["a", "b", "c"])
+            Put(fixture, key, key);
+        var cursors = new ListedCursors();
+
+        await WalkAsync(fixture, cursors, new FakeTimeProvider { AutoAdvanceAmount = TimeSpan.FromMinutes(1) });
+
+        Assert.Equal([$"{fixture.Bucket.Name}/b", ""], cursors.Written);
+    }
+
     private static MaintenanceFixture WithRule()
     {
         var fixture = new MaintenanceFixture(2, 1, 3);
@@ -66,10 +99,12 @@ public sealed class LifecycleWorkSpecs
     }
 
     // Returns the ETags of the versions that are left three days later.
-    private static async Task<string[]> WalkAsync(MaintenanceFixture fixture)
+    private static async Task<string[]> WalkAsync(MaintenanceFixture fixture, IJobCursors? cursors = null, TimeProvider? time = null)
     {
         fixture.Time.Advance(TimeSpan.FromDays(3));
-        await new LifecycleWork(fixture.Parts, LifecycleClock.Real, NullLogger.Instance).RunAsync(new(default)).WaitAsync(TimeSpan.FromSeconds(60));
+        var work = new LifecycleWork(fixture.Parts, LifecycleClock.Real, NullLogger.Instance);
+        await new JobWalk("lifecycle", cursors ?? new ListedCursors(), time ?? fixture.Time)
+            .RunAsync(work.RunAsync, new(default)).WaitAsync(TimeSpan.FromSeconds(60));
         var all = new ListVersions { Bucket = fixture.Bucket.Name, AllVersions = true, Limit = 1000 };
         return [.. fixture.Metadata.Ask(new Query { ListVersions = all }).Entries.Select(entry => entry.Version.Etag)];
     }

@@ -44,6 +44,8 @@ internal sealed partial class ClusterSimulation
         CommandResult answer = CommandResult.Parser.ParseFrom(result);
         if (command.UpdateBucket is { HasIfGeneration: true })
             CheckBucketGeneration(command, answer);
+        if (command.SetJobCursor is { } cursor)
+            CheckCursor(cursor, answer);
         if (command.RegisterStorage is { } disk)
             CheckRegistered(disk, answer, entry.Position.Index);
         if (answer.Code != ResultCode.ResultOk)
