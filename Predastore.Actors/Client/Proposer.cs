@@ -18,6 +18,9 @@ public sealed class Proposer(IMetadata metadata, SessionHolder sessions, TimePro
     /// <summary>How long a caller waits for the definite outcome before it is told that it is unknown.</summary>
     public TimeSpan AnswerTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
+    /// <summary>The feature levels of the documents of bucket settings, by name. Null if the node has no gate.</summary>
+    public IReadOnlyDictionary<string, uint>? SettingLevels { get; init; }
+
     /// <summary>The session that write ids come from.</summary>
     public SessionHolder Sessions => sessions;
 
@@ -25,7 +28,7 @@ public sealed class Proposer(IMetadata metadata, SessionHolder sessions, TimePro
     public Task<CommandResult> RunAsync(Command command, CancellationToken cancel)
     {
         // A command without a level throws here, before it takes a write id that nobody would decide.
-        command.FeatureLevel = CommandLevel.Of(command);
+        command.FeatureLevel = CommandLevel.Of(command, SettingLevels);
         WriteSession session = sessions.Require();
         return AwaitOutcomeAsync(command, session, session.Allocate(), cancel);
     }
@@ -38,7 +41,7 @@ public sealed class Proposer(IMetadata metadata, SessionHolder sessions, TimePro
     /// </exception>
     public Task<CommandResult> RunAsync(Command command, WriteSession session, ulong writeId, CancellationToken cancel)
     {
-        command.FeatureLevel = CommandLevel.Of(command);
+        command.FeatureLevel = CommandLevel.Of(command, SettingLevels);
         return AwaitOutcomeAsync(command, session, writeId, cancel);
     }
 

@@ -10,8 +10,13 @@ namespace Predastore.Actors.Metadata;
 public static class CommandLevel
 {
     /// <summary>The level to write into <see cref="Command.FeatureLevel"/>.</summary>
+    /// <param name="command">The command.</param>
+    /// <param name="settings">The levels of the documents that only the gate reads, by name.</param>
     /// <exception cref="ArgumentException">The command, or a document that it stores, has no level yet.</exception>
-    public static uint Of(Command command) => Highest(From(Feature.Audit, command.Audit is not null), command.OpCase switch
+    public static uint Of(Command command, IReadOnlyDictionary<string, uint>? settings = null)
+        => Highest(From(Feature.Audit, command.Audit is not null), OfOperation(command, settings));
+
+    private static uint OfOperation(Command command, IReadOnlyDictionary<string, uint>? settings) => command.OpCase switch
     {
         Op.InitCluster or Op.SetRing or Op.RegisterStorage or Op.RegisterReplica or Op.RemoveStorage => 1,
         Op.OpenSession or Op.ReportSession or Op.CloseSession or Op.DeleteBucket or Op.AbortUpload => 1,
@@ -21,8 +26,8 @@ public static class CommandLevel
         Op.PutTarget or Op.RemoveTarget or Op.SettleEvents or Op.MoveOutbox => Feature.Events,
         Op.SetJobCursor => Feature.JobCursors,
         Op.RaiseLevel => command.RaiseLevel.Level,
-        Op.CreateBucket => Of(command.CreateBucket),
-        Op.UpdateBucket => Of(command.UpdateBucket),
+        Op.CreateBucket => Of(command.CreateBucket, settings),
+        Op.UpdateBucket => Of(command.UpdateBucket, settings),
         Op.PutVersion => Of(command.PutVersion),
         Op.DeleteVersions => Of(command.DeleteVersions),
         Op.UpdateVersion => Of(command.UpdateVersion),
@@ -31,22 +36,25 @@ public static class CommandLevel
         Op.CompleteUpload => Of(command.CompleteUpload),
         Op.ChangeIdentities => Highest([Feature.Identities, .. command.ChangeIdentities.Puts.Select(Of)]),
         _ => throw new ArgumentException($"The command {command.OpCase} has no feature level: add it to {nameof(CommandLevel)}."),
-    });
+    };
 
-    private static uint Of(CreateBucket create) => Highest(
+    private static uint Of(CreateBucket create, IReadOnlyDictionary<string, uint>? settings) => Highest(
     [
         From(Feature.CreateWithSettings, create.Tags.Count > 0),
-        .. create.Documents.Keys.Select(DocumentLevels.OfBucket),
+        OfDocuments(create.Documents.Keys, settings),
     ]);
 
-    private static uint Of(UpdateBucket update) => Highest(
+    private static uint Of(UpdateBucket update, IReadOnlyDictionary<string, uint>? settings) => Highest(
     [
         From(Feature.Quotas, update.Quota is not null),
         From(Feature.Events, update is not { Notifications: null, TestOrigin: null }),
         From(Feature.BucketGeneration, update.HasIfGeneration),
         From(Feature.MinioEvents, update.Notifications?.Rules.Any(rule => rule.MinioForm) == true),
-        .. update.PutDocuments.Keys.Select(DocumentLevels.OfBucket),
+        OfDocuments(update.PutDocuments.Keys, settings),
     ]);
+
+    private static uint OfDocuments(IEnumerable<string> names, IReadOnlyDictionary<string, uint>? settings)
+        => Highest([.. names.Select(name => DocumentLevels.OfBucket(name, settings))]);
 
     private static uint Of(PutVersion put) => Highest(
         From(Feature.Events, put.Origin is not null), From(Feature.QuickWrites, put.DecidedOn is not null), Of(put.Version));

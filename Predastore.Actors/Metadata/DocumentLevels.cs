@@ -8,22 +8,15 @@ namespace Predastore.Actors.Metadata;
 /// </summary>
 public static class DocumentLevels
 {
-    /// <summary>Documents of buckets, by name.</summary>
+    /// <summary>Documents of buckets, by name. The gate's table of settings names the others.</summary>
     public static FrozenDictionary<string, uint> Buckets { get; } = new Dictionary<string, uint>
     {
-        ["cors"] = Feature.BucketSettings,
-        ["encryption"] = Feature.BucketSettings,
         ["lifecycle"] = Feature.Lifecycle,
         ["lifecycleRules"] = Feature.Lifecycle,
-        ["logging"] = Feature.BucketSettings,
         ["mfaDeleteOff"] = Feature.MfaDeleteOff,
-        ["ownershipControls"] = Feature.BucketSettings,
-        ["policy"] = Feature.BucketSettings,
         ["policyLocksOutRoot"] = Feature.BucketSettings,
         ["policyPrincipals"] = Feature.BucketSettings,
-        ["publicAccessBlock"] = Feature.BucketSettings,
         ["requestLimits"] = Feature.BucketSettings,
-        ["website"] = Feature.BucketSettings,
     }.ToFrozenDictionary();
 
     /// <summary>Documents of users and of the settings of accounts, by name.</summary>
@@ -34,7 +27,8 @@ public static class DocumentLevels
     }.ToFrozenDictionary();
 
     /// <exception cref="ArgumentException">The name has no level yet.</exception>
-    public static uint OfBucket(string name) => Of(Buckets, name);
+    public static uint OfBucket(string name, IReadOnlyDictionary<string, uint>? settings)
+        => settings is not null && settings.TryGetValue(name, out uint level) ? level : Of(Buckets, name);
 
     /// <exception cref="ArgumentException">The name has no level yet.</exception>
     public static uint OfIdentity(string name) => Of(Identities, name);

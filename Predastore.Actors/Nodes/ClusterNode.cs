@@ -92,6 +92,7 @@ public sealed class ClusterNode : IAsyncDisposable
         {
             Streams = Materializer,
             Fault = OnFault,
+            SettingLevels = settings.SettingLevels,
             IsServing = () => Maintenance is { ClusterServes: true },
             ReplicaLevel = () => _replica?.Machine.ClusterFeatureLevel ?? 0,
         });

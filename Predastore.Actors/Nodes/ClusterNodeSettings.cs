@@ -24,6 +24,9 @@ public sealed record ClusterNodeSettings
     /// <summary>QUIC, TLS, or whichever is there.</summary>
     public required TransportPreference Transport { get; init; }
 
+    /// <summary>The feature levels of the documents of bucket settings, by name. Null if the node has no gate.</summary>
+    public IReadOnlyDictionary<string, uint>? SettingLevels { get; init; }
+
     /// <summary>Joins the nodes of one process; null where there is one node.</summary>
     public InProcessHub? Hub { get; init; }
 

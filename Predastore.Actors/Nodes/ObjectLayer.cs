@@ -23,6 +23,9 @@ internal sealed record ObjectLayerBase(
     /// <summary>True while any gate of the cluster serves requests. Maintenance then yields.</summary>
     public Func<bool> IsServing { get; init; } = static () => false;
 
+    /// <inheritdoc cref="Proposer.SettingLevels"/>
+    public IReadOnlyDictionary<string, uint>? SettingLevels { get; init; }
+
     /// <summary>The feature level that the local replica has applied; 0 without one.</summary>
     public Func<uint> ReplicaLevel { get; init; } = static () => 0;
 }
@@ -40,7 +43,7 @@ internal sealed class ObjectLayer : IDisposable
     {
         (_below, _hedge) = (below, new HedgeDelay(below.Time));
         Keys = new KeyCache(below.Masters);
-        Proposer = new Proposer(below.Metadata, Sessions, below.Time);
+        Proposer = new Proposer(below.Metadata, Sessions, below.Time) { SettingLevels = below.SettingLevels };
         Reads = MakeReads();
         Store = new ObjectStore(new ObjectStoreParts(below.Metadata, Proposer, Sessions, Cluster, Keys, Uploader(Sessions, IsWorthWriting), Reads)
         {

@@ -5,6 +5,7 @@ using Predastore.Actors.Hosting;
 using Predastore.Actors.Nodes;
 using Predastore.Host.Config;
 using Predastore.Host.Files;
+using Predastore.Http.Settings;
 using Predastore.Shards;
 using Predastore.Shards.Metrics;
 using Predastore.Shards.Placement;
@@ -75,6 +76,7 @@ internal sealed class NodeLauncher : INodeLauncher, IDisposable
         ClusterAddresses all = CurrentFile.AddressesOf(file);
         return new ClusterNodeSettings
         {
+            SettingLevels = BucketSettings.Levels,
             System = new NodeSettings
             {
                 Node = options.Node,

@@ -10,6 +10,7 @@ using Predastore.Http.Policies;
 using Predastore.Http.Protocol;
 using Predastore.Http.Requests;
 using Predastore.Http.Requests.Rights;
+using Predastore.Http.Settings;
 
 namespace Predastore.Http.Console;
 
@@ -75,10 +76,11 @@ internal sealed class ConsoleQuestions(Gate gate)
         {
             var document = PolicyDocument.Parse(Encoding.UTF8.GetBytes(asked.Text), asked.Bucket is null ? PolicyKind.Identity : PolicyKind.Bucket);
             if (asked.Bucket is not null)
-                PolicyRules.CheckBucketPolicy(document, asked.Bucket);
+                PolicyRules.CheckBucketPolicy(document, asked.Bucket, BucketSettings.Actions);
             else
                 PolicyRules.CheckIdentityPolicy(document);
-            return [.. PolicyRules.FindIdle(document).Select(remark => new PolicyProblem(remark.Place.Line, remark.Place.Column, remark.Text, IsError: false))];
+            return [.. PolicyRules.FindIdle(document, BucketSettings.Actions)
+                .Select(remark => new PolicyProblem(remark.Place.Line, remark.Place.Column, remark.Text, IsError: false))];
         }
         catch (PolicyException error)
         {

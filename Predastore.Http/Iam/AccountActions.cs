@@ -6,6 +6,7 @@ using Predastore.Actors.Metadata;
 using Predastore.Http.Auth;
 using Predastore.Http.Identity;
 using Predastore.Http.Policies;
+using Predastore.Http.PolicyRows;
 using Predastore.Http.Settings;
 
 namespace Predastore.Http.Iam;
@@ -89,7 +90,7 @@ internal static class AccountActions
             _ => throw IamError.Invalid("Public access is blocked for all buckets or for none: write all or none."),
         };
         IdentityRow settings = await SettingsAsync(call, id);
-        settings.Documents[BucketRules.PublicAccessDocument] = ByteString.CopyFrom(RightsDocuments.BytesOf(blocked));
+        settings.Documents[BucketSettings.PublicAccessBlock.Document] = ByteString.CopyFrom(RightsDocuments.BytesOf(blocked));
         call.Put(settings);
         return [];
     }

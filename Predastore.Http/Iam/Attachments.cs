@@ -1,9 +1,9 @@
 using System.Xml.Linq;
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
-using Predastore.Http.Auth;
 using Predastore.Http.Identity;
 using Predastore.Http.Policies;
+using Predastore.Http.PolicyRows;
 
 namespace Predastore.Http.Iam;
 

@@ -1,8 +1,8 @@
 using System.Xml.Linq;
 using Predastore.Actors.Metadata;
-using Predastore.Http.Auth;
 using Predastore.Http.Identity;
 using Predastore.Http.Policies;
+using Predastore.Http.PolicyRows;
 
 namespace Predastore.Http.Iam;
 

@@ -6,6 +6,7 @@ using Predastore.Actors.Metadata;
 using Predastore.Http.Auth;
 using Predastore.Http.Identity;
 using Predastore.Http.Policies;
+using Predastore.Http.PolicyRows;
 using Predastore.Http.Requests;
 
 namespace Predastore.Http.Iam;

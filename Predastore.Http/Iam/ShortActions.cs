@@ -2,9 +2,10 @@ using System.Text.Json;
 using System.Xml.Linq;
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
-using Predastore.Http.Auth;
 using Predastore.Http.Identity;
 using Predastore.Http.Policies;
+using Predastore.Http.PolicyRows;
+using Predastore.Http.Settings;
 
 namespace Predastore.Http.Iam;
 
@@ -165,7 +166,8 @@ internal static class ShortActions
     private static XElement Remarks(params IEnumerable<IdentityRow> policies) => IamXml.List(
         "Remarks",
         policies.SelectMany(
-            policy => PolicyRules.FindIdle(PolicyTexts.Read(PolicyTexts.Default(policy).Text.Span, PolicyKind.Identity))
+            policy => PolicyRules.FindIdle(
+                PolicyTexts.Read(PolicyTexts.Default(policy).Text.Span, PolicyKind.Identity), BucketSettings.Actions)
             .Select(remark => $"{remark.Text} ({policy.Name}, line {remark.Place.Line}, column {remark.Place.Column})")),
         remark => remark);
 

@@ -1,7 +1,7 @@
 using System.Collections.Frozen;
 using System.Text;
-using Predastore.Http.Auth;
 using Predastore.Http.Policies;
+using Predastore.Http.PolicyRows;
 
 namespace Predastore.Http.Identity;
 

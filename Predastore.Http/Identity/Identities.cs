@@ -313,7 +313,7 @@ public sealed class Identities(FixedAccounts file, IObjectStore store, MasterKey
         var limits = new Dictionary<string, RequestLimits>(StringComparer.Ordinal);
         await foreach (IdentityRow row in store.ListIdentitiesAsync(new ListIdentities { Kind = IdentityType.IdentitySettings }, CancellationToken.None))
         {
-            if (row.Documents.TryGetValue(BucketRules.PublicAccessDocument, out ByteString? document))
+            if (row.Documents.TryGetValue(BucketSettings.PublicAccessBlock.Document, out ByteString? document))
                 blocked[row.Id] = RightsDocuments.ReadPublicAccess(document.ToByteArray());
             if (Settings.LimitsOf.Find(row.Documents) is { } found)
                 limits[row.Id] = found;

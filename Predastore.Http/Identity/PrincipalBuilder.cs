@@ -2,6 +2,7 @@ using System.Text;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Auth;
 using Predastore.Http.Policies;
+using Predastore.Http.PolicyRows;
 
 namespace Predastore.Http.Identity;
 

@@ -7,6 +7,7 @@ using Predastore.Actors.Objects;
 using Predastore.Http.Auth;
 using Predastore.Http.Identity.Providers;
 using Predastore.Http.Policies;
+using Predastore.Http.PolicyRows;
 using Predastore.Http.Protocol;
 using Predastore.Shards.Caching;
 

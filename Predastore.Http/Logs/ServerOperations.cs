@@ -1,6 +1,7 @@
 using System.Collections.Frozen;
 using System.Text;
 using Predastore.Http.Protocol;
+using Predastore.Http.Routing;
 
 namespace Predastore.Http.Logs;
 

@@ -23,7 +23,7 @@ internal sealed record ArchiveKind(string Flag, string Command, IReadOnlyList<st
         ["policies.json", "users.json", "groups.json", "svcaccts.json", "user_mappings.json", "group_mappings.json", "stsuser_mappings.json"]);
 
     public static readonly ArchiveKind Buckets = new("--buckets", "mc admin cluster bucket export ALIAS",
-        ["policy.json", "versioning.xml", "object-lock.xml", "tagging.xml", "bucket-encryption.xml", "notification.xml", "lifecycle.xml", "replication.xml", "quota.json", "cors.xml", "bucket-targets.json"]);
+        ["policy.json", .. MinioBuckets.Documents.Keys, "quota.json"]);
 
     public bool Has(string[] path) => Names.Contains(path[^1]);
 }

@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using Predastore.Http.Admin.Users;
 using Predastore.Http.Protocol;
+using Predastore.Http.Settings;
 using Predastore.Shards;
 
 namespace Predastore.Http.Minio;
@@ -9,19 +10,13 @@ namespace Predastore.Http.Minio;
 /// <summary>Buckets of MinIO with their settings. Which of them this store has is for the cluster to say.</summary>
 internal static class MinioBuckets
 {
-    // Documents of S3, with their sub-resource and root.
-    private static readonly Dictionary<string, (string Setting, string Root)> Documents = new()
-    {
-        ["versioning.xml"] = ("versioning", "VersioningConfiguration"),
-        ["object-lock.xml"] = ("object-lock", "ObjectLockConfiguration"),
-        ["tagging.xml"] = ("tagging", "Tagging"),
-        ["bucket-encryption.xml"] = ("encryption", "ServerSideEncryptionConfiguration"),
-        ["lifecycle.xml"] = ("lifecycle", "LifecycleConfiguration"),
-        ["cors.xml"] = ("cors", "CORSConfiguration"),
-        ["notification.xml"] = ("notification", "NotificationConfiguration"),
-        ["replication.xml"] = ("replication", "ReplicationConfiguration"),
-        ["bucket-targets.json"] = ("replication targets", "BucketTargets"),
-    };
+    /// <summary>Files with a document of S3, and its sub-resource and root.</summary>
+    public static readonly IReadOnlyDictionary<string, (string Setting, string Root)> Documents = BucketSettings.All
+        .Where(setting => setting.MinioFile is not null)
+        .Select(setting => (File: setting.MinioFile!, (setting.Subresource, setting.Shape!.Name)))
+        .Append((File: "replication.xml", ("replication", "ReplicationConfiguration")))
+        .Append((File: "bucket-targets.json", ("replication targets", "BucketTargets")))
+        .DistinctBy(document => document.File).ToDictionary();
 
     public static void Read(MinioImport import, string archive)
     {

@@ -47,7 +47,7 @@ internal static class BucketDocuments
         await request.WriteAsync(xml => xml.Declaration().Root(root).Element("IsTruncated", false).Close());
     }
 
-    // Only of what it is.
+    // Accepts only the default value.
     private static async Task PutDefaultAsync(S3Request request)
     {
         string name = request.Route.Subresource;

@@ -1,4 +1,3 @@
-using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
 using Predastore.Actors.Lifecycle;
 using Predastore.Actors.Metadata;
@@ -8,76 +7,31 @@ using Predastore.Http.Settings;
 
 namespace Predastore.Http.Operations;
 
-/// <summary>GET, PUT and DELETE bucket?lifecycle. The nodes carry the rules out: see <see cref="LifecycleRules"/>.</summary>
+/// <summary>GET and PUT bucket?lifecycle. The nodes carry the rules out: see <see cref="LifecycleRules"/>.</summary>
 internal static class BucketLifecycle
 {
-    /// <summary>Name of the bucket's document.</summary>
-    public const string Document = LifecycleOf.ClientDocument;
-
-    private const string MinimumHeader = "x-amz-transition-default-minimum-object-size";
     private const string DefaultMinimum = "all_storage_classes_128K";
-
-    // The document and the rules that are made of it go into one entry of the log, which has at most 256 KiB.
-    private const int StoredBytesMax = 252 << 10;
 
     public static async Task GetAsync(S3Request request)
     {
         BucketRow bucket = await request.BucketAsync();
-        ShowMinimum(request, request.Gate.Rules.Of(bucket).Lifecycle);
-        await BucketRights.WriteAsync(request, bucket, Document, "application/xml", S3Error.NoSuchLifecycleConfiguration);
+        if (request.Gate.Rules.Of(bucket).Lifecycle is { } rules)
+            ShowMinimum(request, rules.TransitionMinimum);
+        await SettingOperations.ShowAsync(request, bucket, BucketSettings.Lifecycle);
     }
 
     public static async Task PutAsync(S3Request request)
     {
         BucketRow bucket = await request.BucketAsync();
-        BucketRights.RequireLevel(request);
-        byte[] document = await request.ReadDocumentAsync(S3Request.DocumentBytesMax, mustHaveDigest: true);
-        if (document.Length == 0)
-            throw new S3Exception(S3Error.MissingRequestBody);
-        LifecycleRules rules = LifecycleDocument.Read(document);
-        byte[] kept = LifecycleDocument.WithIds(document, rules);
-        rules.TransitionMinimum = request.Header(MinimumHeader) switch
-        {
-            null => "",
-            { } known when known is "all_storage_classes_128K" or "varies_by_storage_class" => known,
-            _ => throw S3Error.InvalidArgument.With("ArgumentName", MinimumHeader, $"{MinimumHeader} must be all_storage_classes_128K or varies_by_storage_class"),
-        };
-        if (kept.Length + rules.CalculateSize() is > StoredBytesMax and int bytes)
-        {
-            throw S3Error.EntityTooLarge.Because(
-                $"The lifecycle rules of a bucket may take {StoredBytesMax} bytes, and these take {bytes}. IDs, prefixes and tags count "
-                + "twice. Use fewer rules, shorter IDs, or less white space.");
-        }
-
-        await BucketRights.ExecuteAsync(request, new UpdateBucket
-        {
-            Name = bucket.Name, BucketId = bucket.Id,
-            PutDocuments = { [Document] = ByteString.CopyFrom(kept), [LifecycleOf.RulesDocument] = rules.ToByteString() },
-        });
-        ShowMinimum(request, rules);
+        UpdateBucket update = await SettingOperations.ReadAsync(request, BucketSettings.Lifecycle);
+        await SettingOperations.ExecuteAsync(request, bucket, update);
+        ShowMinimum(request, request.Header(LifecycleChange.MinimumHeader));
         await request.Empty(StatusCodes.Status200OK);
     }
 
-    public static async Task DeleteAsync(S3Request request)
-    {
-        BucketRow bucket = await request.BucketAsync();
-        if (bucket.Documents.ContainsKey(Document))
-        {
-            await BucketRights.ExecuteAsync(
-                request, new UpdateBucket { Name = bucket.Name, BucketId = bucket.Id, DeleteDocuments = { Document, LifecycleOf.RulesDocument } });
-        }
-
-        await request.Empty(StatusCodes.Status204NoContent);
-    }
-
     // Terraform waits until the store shows what it has set.
-    private static void ShowMinimum(S3Request request, LifecycleRules? rules)
-    {
-        if (rules is not null)
-            request.Response.Headers[MinimumHeader] = rules.TransitionMinimum.Length > 0
-                ? rules.TransitionMinimum
-                : DefaultMinimum;
-    }
+    private static void ShowMinimum(S3Request request, string? minimum)
+        => request.Response.Headers[LifecycleChange.MinimumHeader] = string.IsNullOrEmpty(minimum) ? DefaultMinimum : minimum;
 
     /// <summary>Says when an upload will be aborted.</summary>
     public static void WriteAbort(S3Request request, BucketRow bucket, UploadRow upload)

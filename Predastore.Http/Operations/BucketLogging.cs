@@ -7,20 +7,9 @@ using Predastore.Http.Settings;
 
 namespace Predastore.Http.Operations;
 
-/// <summary>GET and PUT bucket?logging. Each node writes the log of the requests that it serves.</summary>
+/// <summary>PUT bucket?logging. Each node writes the log of the requests that it serves.</summary>
 internal static class BucketLogging
 {
-    private const string Root = "BucketLoggingStatus";
-
-    public static async Task GetAsync(S3Request request)
-    {
-        BucketRow bucket = await request.BucketAsync();
-        if (bucket.Documents.ContainsKey(BucketRules.LoggingSettings))
-            await BucketRights.WriteAsync(request, bucket, BucketRules.LoggingSettings, "application/xml", S3Error.NoSuchConfiguration);
-        else
-            await request.WriteAsync(xml => xml.Declaration().Root(Root).Close());
-    }
-
     public static async Task PutAsync(S3Request request)
     {
         BucketRow bucket = await request.BucketAsync();
@@ -30,18 +19,17 @@ internal static class BucketLogging
             throw new S3Exception(S3Error.AccessDenied);
         }
 
-        byte[] document = await request.ReadDocumentAsync(S3Request.DocumentBytesMax);
-        if (document.Length == 0)
-            throw new S3Exception(S3Error.MissingRequestBody);
-        if (LogTarget.Of(XmlNode.Parse(document, Root)) is { } target)
+        var change = new SettingChange(await request.ReadDocumentAsync(S3Request.DocumentBytesMax), request.Store.FeatureLevel);
+        if (LogTarget.Of(XmlNode.Parse(change.Body, LogTarget.Shape)) is { } target)
         {
-            BucketRights.RequireLevel(request);
+            BucketSettings.Logging.RequireLevel(change.Level);
             await RequireTargetAsync(request, bucket, target);
-            await BucketRights.PutAsync(request, bucket, BucketRules.LoggingSettings, document);
+            BucketSettings.Logging.Apply(change);
+            await SettingOperations.ExecuteAsync(request, bucket, change.Update);
         }
         else
         {
-            await BucketRights.DeleteAsync(request, bucket, BucketRules.LoggingSettings);
+            await SettingOperations.DeleteAsync(request, bucket, BucketSettings.Logging);
         }
 
         await request.Empty(StatusCodes.Status200OK);

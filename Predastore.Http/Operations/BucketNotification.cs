@@ -6,15 +6,9 @@ using Predastore.Http.Settings;
 
 namespace Predastore.Http.Operations;
 
-/// <summary>GET and PUT bucket?notification. New rules hold for every write that is ordered after them, on every gate.</summary>
+/// <summary>PUT bucket?notification. New rules hold for every write that is ordered after them, on every gate.</summary>
 internal static class BucketNotification
 {
-    public static async Task GetAsync(S3Request request)
-    {
-        BucketRow bucket = await request.BucketAsync();
-        await request.WriteAsync(xml => NotificationDocument.Write(xml, bucket.Notifications));
-    }
-
     public static async Task PutAsync(S3Request request)
     {
         BucketRow bucket = await request.BucketAsync();
@@ -23,11 +17,11 @@ internal static class BucketNotification
             ? NotificationDocument.Read(document, WantsMinioForm) : throw new S3Exception(S3Error.MissingRequestBody);
         if (wanted.Rules.Count > 0 || bucket.Notifications is not null)
         {
-            BucketRights.RequireLevel(request);
+            BucketSettings.Notification.RequireLevel(request.Store.FeatureLevel);
             bool skipsTest = string.Equals(request.Header("x-amz-skip-destination-validation"), "true", StringComparison.OrdinalIgnoreCase);
-            await BucketRights.ExecuteAsync(request, new UpdateBucket
+            await SettingOperations.ExecuteAsync(request, bucket, new UpdateBucket
             {
-                Name = bucket.Name, BucketId = bucket.Id, Notifications = wanted, TestOrigin = skipsTest ? null : EventOrigins.Of(request),
+                Notifications = wanted, TestOrigin = skipsTest ? null : EventOrigins.Of(request),
             });
         }
 

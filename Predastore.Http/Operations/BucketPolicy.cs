@@ -15,20 +15,18 @@ internal static class BucketPolicy
     {
         BucketRow bucket = await FindAsync(request);
         byte[] policy = await BucketPolicies.ShowAsync(request.Store, bucket, request.Cancel)
-            ?? throw S3Error.NoSuchBucketPolicy.With("BucketName", bucket.Name);
-        request.Response.ContentType = "application/json";
-        request.Response.ContentLength = policy.Length;
-        await request.Response.BodyWriter.WriteAsync(policy, request.Cancel);
+            ?? throw BucketSettings.Policy.Missing!.With("BucketName", bucket.Name);
+        await request.WriteAsync(policy, "application/json");
     }
 
     public static async Task PutAsync(S3Request request)
     {
         BucketRow bucket = await FindAsync(request);
-        BucketRights.RequireLevel(request);
+        BucketSettings.Policy.RequireLevel(request.Store.FeatureLevel);
         byte[] document = await request.ReadDocumentAsync(S3Request.DocumentBytesMax);
         bool locksOutRoot = string.Equals(request.Header("x-amz-confirm-remove-self-bucket-access"), "true", StringComparison.OrdinalIgnoreCase);
         UpdateBucket update = await BucketPolicies.PutAsync(request.Gate.Identities, request.Store, request.Gate.Rules, bucket, document, locksOutRoot, request.Cancel);
-        await BucketRights.ExecuteAsync(request, update);
+        await SettingOperations.ExecuteAsync(request, bucket, update);
         await request.Empty(StatusCodes.Status204NoContent);
     }
 
@@ -36,14 +34,15 @@ internal static class BucketPolicy
     {
         BucketRow bucket = await FindAsync(request);
         if (bucket.Documents.ContainsKey(BucketRules.PolicyDocument))
-            await BucketRights.ExecuteAsync(request, BucketPolicies.Remove(bucket));
+            await SettingOperations.ExecuteAsync(request, bucket, BucketPolicies.Remove(bucket));
         await request.Empty(StatusCodes.Status204NoContent);
     }
 
     public static async Task GetStatusAsync(S3Request request)
     {
         BucketRow bucket = await request.BucketAsync();
-        Policy policy = request.Gate.Rules.Of(bucket).Policy ?? throw S3Error.NoSuchBucketPolicy.With("BucketName", bucket.Name);
+        Policy policy = request.Gate.Rules.Of(bucket).Policy
+            ?? throw BucketSettings.Policy.Missing!.With("BucketName", bucket.Name);
         await request.WriteAsync(xml => xml.Declaration().Root("PolicyStatus").Element("IsPublic", policy.IsPublic).Close());
     }
 

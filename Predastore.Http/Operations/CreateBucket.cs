@@ -43,14 +43,14 @@ internal static class CreateBucket
         if (atOnce)
             create.Tags.AddRange(tags);
         if (atOnce && ownership != ObjectOwnership.None)
-            create.Documents.Add(BucketRules.OwnershipDocument, ByteString.CopyFrom(RightsDocuments.BytesOf(ownership)));
+            create.Documents.Add(BucketSettings.Ownership.Document, ByteString.CopyFrom(RightsDocuments.BytesOf(ownership)));
         CommandResult result = await request.Store.ExecuteAsync(new Command { CreateBucket = create }, request.Cancel);
         if (result.Code != ResultCode.ResultBucketOwnedByYou || request.Gate.Region != ForgivingRegion)
             StoreResults.Require(result.Code);
         else
             RequireSame(request, result.Bucket, access, tags, atOnce ? ownership : ObjectOwnership.None);
         if (result.Code == ResultCode.ResultOk && tags.Count > 0 && !atOnce)
-            await BucketTagging.SetAsync(request, result.Bucket, tags);
+            await SettingOperations.ExecuteAsync(request, result.Bucket, new UpdateBucket { SetTags = true, Tags = { tags } });
         request.Response.Headers.Location = "/" + request.Bucket;
         await request.Empty(StatusCodes.Status200OK);
     }

@@ -3,6 +3,8 @@ using Predastore.Actors.Metadata;
 using Predastore.Http.Protocol;
 using Predastore.Http.Protocol.Forms;
 using Predastore.Http.Requests;
+using Predastore.Http.Routing;
+using Predastore.Http.Settings;
 
 namespace Predastore.Http.Operations;
 
@@ -69,7 +71,7 @@ internal static class FormHeaders
     private static string Tags(string document)
     {
         XmlNode root = XmlNode.Parse(System.Text.Encoding.UTF8.GetBytes(document), "Tagging");
-        List<Pair> tags = Tagging.Read(root["TagSet"] ?? throw new S3Exception(S3Error.MalformedXml), Tagging.ObjectTagsMax);
+        List<Pair> tags = Tagging.ReadDocument(root, Tagging.ObjectTagsMax);
         return string.Join('&', tags.Select(tag => $"{PercentCoding.Encode(tag.Name, keepSlash: false)}={PercentCoding.Encode(tag.Value, keepSlash: false)}"));
     }
 }

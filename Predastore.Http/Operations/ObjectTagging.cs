@@ -2,6 +2,7 @@ using Microsoft.AspNetCore.Http;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Requests;
 using Predastore.Http.Requests.Rights;
+using Predastore.Http.Settings;
 
 namespace Predastore.Http.Operations;
 
@@ -18,7 +19,8 @@ internal static class ObjectTagging
     public static async Task PutAsync(S3Request request)
     {
         (QueryResult found, List<Pair> tags) = await NamedVersion.FindAsync(
-            request, () => Tagging.ReadAsync(request, Tagging.ObjectTagsMax), tags => new Written(tags));
+            request, async () => Tagging.ReadDocument(await request.ReadXmlAsync("Tagging"), Tagging.ObjectTagsMax),
+            tags => new Written(tags));
         await SetAsync(request, found, tags);
         await request.Empty(StatusCodes.Status200OK);
     }

@@ -2,21 +2,12 @@ using System.Collections.Frozen;
 using Predastore.Http.Protocol;
 using Predastore.Http.Requests;
 using Predastore.Http.Requests.Rights;
-using Predastore.Http.Settings;
 
 namespace Predastore.Http.Operations;
 
 /// <summary>What carries each action out. An action without a row answers what its route says.</summary>
 internal static class OperationTable
 {
-    private static readonly BucketDocument Encryption = new(
-        BucketRules.EncryptionSettings, S3Error.NoSuchEncryptionConfiguration,
-        static (_, document) => DefaultEncryption.Check(document));
-
-    private static readonly BucketDocument Website = new(
-        BucketRules.WebsiteSettings, S3Error.NoSuchWebsiteConfiguration,
-        static (request, document) => WebsiteDocument.Check(document, request.Store.FeatureLevel));
-
     private static readonly FrozenDictionary<S3Operation, Func<S3Request, Task>> Table =
         new Dictionary<S3Operation, Func<S3Request, Task>>
         {
@@ -30,43 +21,12 @@ internal static class OperationTable
             [S3Operation.ListObjectVersions] = ListObjectVersions.RunAsync,
             [S3Operation.ListMultipartUploads] = ListMultipartUploads.RunAsync,
             [S3Operation.DeleteObjects] = DeleteObjects.RunAsync,
-            [S3Operation.GetBucketVersioning] = BucketVersioning.GetAsync,
-            [S3Operation.PutBucketVersioning] = BucketVersioning.PutAsync,
-            [S3Operation.GetBucketTagging] = BucketTagging.GetAsync,
-            [S3Operation.PutBucketTagging] = BucketTagging.PutAsync,
-            [S3Operation.DeleteBucketTagging] = BucketTagging.DeleteAsync,
+            [S3Operation.BucketSetting] = SettingOperations.RunAsync,
             [S3Operation.GetBucketAcl] = BucketAcl.GetAsync,
             [S3Operation.PutBucketAcl] = BucketAcl.PutAsync,
-            [S3Operation.GetObjectLockConfiguration] = ObjectLockConfiguration.GetAsync,
-            [S3Operation.PutObjectLockConfiguration] = ObjectLockConfiguration.PutAsync,
             [S3Operation.GetBucketAccelerateConfiguration] = BucketDocuments.AccelerateAsync,
-            [S3Operation.GetBucketLogging] = BucketLogging.GetAsync,
-            [S3Operation.PutBucketLogging] = BucketLogging.PutAsync,
-            [S3Operation.GetBucketNotification] = BucketNotification.GetAsync,
-            [S3Operation.PutBucketNotification] = BucketNotification.PutAsync,
             [S3Operation.GetBucketRequestPayment] = BucketDocuments.RequestPaymentAsync,
-            [S3Operation.GetBucketPolicy] = BucketPolicy.GetAsync,
-            [S3Operation.PutBucketPolicy] = BucketPolicy.PutAsync,
-            [S3Operation.DeleteBucketPolicy] = BucketPolicy.DeleteAsync,
             [S3Operation.GetBucketPolicyStatus] = BucketPolicy.GetStatusAsync,
-            [S3Operation.GetPublicAccessBlock] = PublicAccessBlock.GetAsync,
-            [S3Operation.PutPublicAccessBlock] = PublicAccessBlock.PutAsync,
-            [S3Operation.DeletePublicAccessBlock] = PublicAccessBlock.DeleteAsync,
-            [S3Operation.GetBucketOwnershipControls] = OwnershipControls.GetAsync,
-            [S3Operation.PutBucketOwnershipControls] = OwnershipControls.PutAsync,
-            [S3Operation.DeleteBucketOwnershipControls] = OwnershipControls.DeleteAsync,
-            [S3Operation.GetBucketEncryption] = Encryption.GetAsync,
-            [S3Operation.PutBucketEncryption] = Encryption.PutAsync,
-            [S3Operation.DeleteBucketEncryption] = Encryption.DeleteAsync,
-            [S3Operation.GetBucketLifecycleConfiguration] = BucketLifecycle.GetAsync,
-            [S3Operation.PutBucketLifecycleConfiguration] = BucketLifecycle.PutAsync,
-            [S3Operation.DeleteBucketLifecycle] = BucketLifecycle.DeleteAsync,
-            [S3Operation.GetBucketCors] = BucketCors.GetAsync,
-            [S3Operation.PutBucketCors] = BucketCors.PutAsync,
-            [S3Operation.DeleteBucketCors] = BucketCors.DeleteAsync,
-            [S3Operation.GetBucketWebsite] = Website.GetAsync,
-            [S3Operation.PutBucketWebsite] = Website.PutAsync,
-            [S3Operation.DeleteBucketWebsite] = Website.DeleteAsync,
             [S3Operation.GetObject] = GetObject.RunAsync,
             [S3Operation.HeadObject] = GetObject.RunAsync,
             [S3Operation.PutObject] = PutObject.RunAsync,

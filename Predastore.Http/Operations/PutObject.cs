@@ -7,6 +7,7 @@ using Predastore.Http.Protocol;
 using Predastore.Http.Requests;
 using Predastore.Http.Requests.Encryption;
 using Predastore.Http.Requests.Rights;
+using Predastore.Http.Settings;
 
 namespace Predastore.Http.Operations;
 
@@ -99,7 +100,7 @@ internal static class PutObject
             LegalHold = hold == true,
             LegalHoldKnown = hold is not null,
         };
-        version.Tags.AddRange(Tagging.OfHeader(request));
+        version.Tags.AddRange(Tagging.OfHeader(request.Header(Tagging.Header)));
         return version;
     }
 

@@ -4,6 +4,7 @@ using Predastore.Http.Policies;
 using Predastore.Http.Protocol;
 using Predastore.Http.Requests;
 using Predastore.Http.Requests.Rights;
+using Predastore.Http.Settings;
 
 namespace Predastore.Http.Operations;
 

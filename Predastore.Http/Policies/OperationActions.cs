@@ -56,7 +56,10 @@ public sealed record S3Right(string Action, RightOn On, RightWhen When = RightWh
     public string ActionFor(bool hasVersionId) => hasVersionId && VersionAction is not null ? VersionAction : Action;
 }
 
-/// <summary>Which rights each S3 operation needs: all of them whose occasion arises. Operations have the names that AWS's API gives them.</summary>
+/// <summary>
+/// Which rights each S3 operation needs: all of them whose occasion arises. Operations have the names that AWS's API gives them.
+/// A bucket setting names its actions in its own row.
+/// </summary>
 public static class OperationActions
 {
     private static readonly S3Right[] Put =
@@ -119,34 +122,11 @@ public static class OperationActions
         ["UntagResource"] = Bucket("UntagResource"),
         ["GetBucketLocation"] = Bucket("GetBucketLocation"),
         ["GetBucketPolicyStatus"] = Bucket("GetBucketPolicyStatus"),
-        ["GetBucketPolicy"] = Bucket("GetBucketPolicy"),
-        ["PutBucketPolicy"] = Bucket("PutBucketPolicy"),
-        ["DeleteBucketPolicy"] = Bucket("DeleteBucketPolicy"),
-        ["GetBucketWebsite"] = Bucket("GetBucketWebsite"),
-        ["PutBucketWebsite"] = Bucket("PutBucketWebsite"),
-        ["DeleteBucketWebsite"] = Bucket("DeleteBucketWebsite"),
-    }
-    .Concat(GetAndPut("BucketAcl", "BucketAcl"))
-    .Concat(GetAndPut("BucketVersioning", "BucketVersioning"))
-    .Concat(GetAndPut("BucketTagging", "BucketTagging"))
-    .Concat(GetAndPut("BucketLogging", "BucketLogging"))
-    .Concat(GetAndPut("BucketNotification", "BucketNotification"))
-    .Concat(GetAndPut("BucketNotificationConfiguration", "BucketNotification"))
-    .Concat(GetAndPut("BucketRequestPayment", "BucketRequestPayment"))
-    .Concat(GetAndPut("BucketAccelerateConfiguration", "AccelerateConfiguration"))
-    .Concat(GetAndPut("ObjectLockConfiguration", "BucketObjectLockConfiguration"))
-    .Concat(GetAndPut("BucketCors", "BucketCORS"))
-    .Concat(GetAndPut("BucketEncryption", "EncryptionConfiguration"))
-    .Concat(GetAndPut("BucketLifecycle", "LifecycleConfiguration"))
-    .Concat(GetAndPut("BucketLifecycleConfiguration", "LifecycleConfiguration"))
-    .Concat(GetAndPut("BucketReplication", "ReplicationConfiguration"))
-    .Concat(GetAndPut("BucketOwnershipControls", "BucketOwnershipControls"))
-    .Concat(GetAndPut("PublicAccessBlock", "BucketPublicAccessBlock"))
-    .Concat(GetAndPut("BucketAnalyticsConfiguration", "AnalyticsConfiguration"))
-    .Concat(GetAndPut("BucketIntelligentTieringConfiguration", "IntelligentTieringConfiguration"))
-    .Concat(GetAndPut("BucketInventoryConfiguration", "InventoryConfiguration"))
-    .Concat(GetAndPut("BucketMetricsConfiguration", "MetricsConfiguration"))
-    .ToFrozenDictionary();
+        ["GetBucketAcl"] = Bucket("GetBucketAcl"),
+        ["PutBucketAcl"] = Bucket("PutBucketAcl"),
+        ["GetBucketRequestPayment"] = Bucket("GetBucketRequestPayment"),
+        ["GetBucketAccelerateConfiguration"] = Bucket("GetAccelerateConfiguration"),
+    }.ToFrozenDictionary();
 
     /// <summary>Names of all operations.</summary>
     public static IEnumerable<string> All => Table.Keys;
@@ -161,12 +141,4 @@ public static class OperationActions
 
     private static S3Right Object(string action, string? version = null, RightWhen when = RightWhen.Always)
         => new("s3:" + action, RightOn.Object, when, version is null ? null : "s3:" + version);
-
-    // A setting of a bucket. Who may write it may also delete it.
-    private static Dictionary<string, S3Right[]> GetAndPut(string setting, string action) => new()
-    {
-        ["Get" + setting] = Bucket("Get" + action),
-        ["Put" + setting] = Bucket("Put" + action),
-        ["Delete" + setting] = Bucket("Put" + action),
-    };
 }

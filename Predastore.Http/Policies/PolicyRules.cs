@@ -6,14 +6,15 @@ namespace Predastore.Http.Policies;
 /// </summary>
 public static class PolicyRules
 {
-    /// <summary>Checks a policy that is to be attached to a bucket.</summary>
+    /// <summary>Checks the policy of a bucket. It may name <c>all</c> actions; by default those of AWS.</summary>
     /// <exception cref="PolicyException">It would not do what it says.</exception>
-    public static void CheckBucketPolicy(PolicyDocument document, string bucket)
+    public static void CheckBucketPolicy(PolicyDocument document, string bucket, IReadOnlyList<S3Action>? all = null)
     {
         foreach (PolicyStatement statement in document.Statements)
         {
             S3ResourceType[] types = [.. statement.Resources!.Items.SelectMany(item => TypesOf(document, item, bucket)).Distinct()];
-            (string Action, S3KeyGroups Keys)[] actions = [.. statement.Actions.Items.Select(item => (item.Text, KeysOf(document, item, statement, types)))];
+            (string Action, S3KeyGroups Keys)[] actions = [.. statement.Actions.Items
+                .Select(item => (item.Text, KeysOf(document, item, statement, types, all ?? S3Actions.All)))];
             foreach (ConditionAt condition in statement.Conditions)
             {
                 S3KeyGroups group = S3ConditionKeys.GroupOf(condition.Key) ?? throw document.Text.Error(
@@ -52,7 +53,7 @@ public static class PolicyRules
     /// actions that do not exist, and actions on a bucket where only its objects are named. Other stores let <c>BUCKET/*</c> mean
     /// the bucket as well, and their policies come here.
     /// </summary>
-    public static IReadOnlyList<PolicyRemark> FindIdle(PolicyDocument document)
+    public static IReadOnlyList<PolicyRemark> FindIdle(PolicyDocument document, IReadOnlyList<S3Action>? all = null)
     {
         var remarks = new List<PolicyRemark>();
         foreach (PolicyStatement statement in document.Statements)
@@ -68,7 +69,8 @@ public static class PolicyRules
             {
                 if (!item.Text.StartsWith("s3:", StringComparison.OrdinalIgnoreCase))
                     continue;
-                S3ResourceType[] types = [.. S3Actions.All.Where(action => item.Pattern.Matches(action.InLowerCase, null)).Select(action => action.Resource).Distinct()];
+                S3ResourceType[] types = [.. (all ?? S3Actions.All)
+                    .Where(action => item.Pattern.Matches(action.InLowerCase, null)).Select(action => action.Resource).Distinct()];
                 string? reason = types switch
                 {
                     [] => $"there is no such action on a bucket or its objects{(Nearest(item.Text) is { } near ? $"; did you mean {near}?" : "")}",
@@ -142,10 +144,12 @@ public static class PolicyRules
     }
 
     // The condition keys that requests for an action can have. A pattern may also fit actions without a key: it then counts as missing for them.
-    private static S3KeyGroups KeysOf(PolicyDocument document, PatternAt item, PolicyStatement statement, S3ResourceType[] types)
+    private static S3KeyGroups KeysOf(
+        PolicyDocument document, PatternAt item, PolicyStatement statement, S3ResourceType[] types, IReadOnlyList<S3Action> all)
     {
         string name = item.Text;
-        List<S3Action> known = [.. S3Actions.All.Where(action => action.Resource != S3ResourceType.Service && item.Pattern.Matches(action.InLowerCase, null))];
+        List<S3Action> known = [.. all
+            .Where(action => action.Resource != S3ResourceType.Service && item.Pattern.Matches(action.InLowerCase, null))];
         if (known.Count == 0)
         {
             string right = Nearest(name) is { } near ? $"did you mean {near}?" : "write one such as s3:GetObject";

@@ -11,6 +11,14 @@ public sealed class S3XmlWriter(IBufferWriter<byte> output, bool begun = false)
 {
     private readonly Stack<string> _open = new();
 
+    /// <summary>A whole document, to store it.</summary>
+    public static byte[] BytesOf(Action<S3XmlWriter> write)
+    {
+        var bytes = new ArrayBufferWriter<byte>();
+        write(new S3XmlWriter(bytes));
+        return bytes.WrittenSpan.ToArray();
+    }
+
     /// <summary>The declaration; first of all, and only once.</summary>
     public S3XmlWriter Declaration()
     {

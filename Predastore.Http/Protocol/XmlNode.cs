@@ -55,10 +55,14 @@ public sealed class XmlNode
 
     /// <summary>Reads the document of a request. It may only have the elements that <see cref="DocumentShapes"/> lists.</summary>
     /// <exception cref="S3Exception">MalformedXML, NotImplemented.</exception>
-    public static XmlNode Parse(ReadOnlyMemory<byte> document, string root)
+    public static XmlNode Parse(ReadOnlyMemory<byte> document, string root) => Parse(document, DocumentShapes.All[root]);
+
+    /// <summary>Reads the document of a request. It may only have the elements of this shape.</summary>
+    /// <exception cref="S3Exception">MalformedXML, NotImplemented.</exception>
+    internal static XmlNode Parse(ReadOnlyMemory<byte> document, XmlShape shape)
     {
-        XmlNode node = ParseLoose(document, root);
-        DocumentShapes.All[root].Check(node);
+        XmlNode node = ParseLoose(document, shape.Name);
+        shape.Check(node);
         return node;
     }
 

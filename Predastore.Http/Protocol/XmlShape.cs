@@ -19,6 +19,18 @@ internal sealed record XmlShape(string Name, IReadOnlyList<XmlShape>? Children =
     /// <summary>An element with text.</summary>
     public static implicit operator XmlShape(string name) => new(name);
 
+    /// <summary>An element that its parent has at most once.</summary>
+    public static XmlShape One(string name, params XmlShape[] children) => new(name, children);
+
+    /// <summary>An element that may repeat.</summary>
+    public static XmlShape Many(string name, params XmlShape[] children) => new(name, children) { Repeats = true };
+
+    /// <summary>An element with text that may repeat.</summary>
+    public static XmlShape Texts(string name) => new(name) { Repeats = true };
+
+    /// <summary>See <see cref="Advice"/>.</summary>
+    public static XmlShape Foreign(string name, string advice) => new(name) { Advice = advice };
+
     /// <summary>Throws unless the element has this shape.</summary>
     /// <exception cref="S3Exception">MalformedXML, or NotImplemented for a setting of another store.</exception>
     public void Check(XmlNode node)

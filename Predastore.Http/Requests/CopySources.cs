@@ -2,6 +2,7 @@ using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
 using Predastore.Http.Protocol;
 using Predastore.Http.Requests.Rights;
+using Predastore.Http.Routing;
 
 namespace Predastore.Http.Requests;
 

@@ -6,6 +6,7 @@ using Predastore.Http.Auth;
 using Predastore.Http.Identity;
 using Predastore.Http.Protocol;
 using Predastore.Http.Requests.Rights;
+using Predastore.Http.Settings;
 
 namespace Predastore.Http.Requests;
 
@@ -191,7 +192,7 @@ public sealed class S3Request
         };
         if (expected.Length > bytesMax)
         {
-            throw (Route.Operation == S3Operation.PutBucketPolicy ? S3Error.MalformedPolicy : S3Error.MalformedXml)
+            throw (Route.Subresource == BucketSettings.Policy.Subresource ? S3Error.MalformedPolicy : S3Error.MalformedXml)
                 .Because($"The document has {expected.Length} bytes, and this request takes at most {bytesMax}. Make it smaller.");
         }
 
@@ -209,6 +210,13 @@ public sealed class S3Request
             Response.ContentType = ErrorDocument.ContentType;
         write(new S3XmlWriter(Response.BodyWriter, begun));
         await Response.BodyWriter.FlushAsync(Cancel);
+    }
+
+    /// <summary>Answers with a stored document.</summary>
+    public async Task WriteAsync(ReadOnlyMemory<byte> document, string type)
+    {
+        (Response.ContentType, Response.ContentLength) = (type, document.Length);
+        await Response.BodyWriter.WriteAsync(document, Cancel);
     }
 
     /// <summary>Answers without a body.</summary>

@@ -24,7 +24,7 @@ internal static class SettingAudit
             Who = request.Auth.Key?.Principal.Arn ?? Anonymous,
             From = GeneralFacts.AddressOf(request.Http) ?? "",
             RequestId = request.RequestId,
-            Action = request.Route.Operation.ToString(),
+            Action = request.Route.Name,
             Target = $"arn:aws:s3:::{request.Bucket}{(isAcl ? $"/{request.Key}{version}" : "")}",
         };
     }

@@ -17,6 +17,7 @@ using Predastore.Http.Operations;
 using Predastore.Http.Protocol;
 using Predastore.Http.Requests;
 using Predastore.Http.Requests.Rights;
+using Predastore.Http.Routing;
 
 namespace Predastore.Http.Server;
 
@@ -136,7 +137,7 @@ internal sealed class RequestPipeline
             _keys.Note(signer);
         PresignedHeaders.Apply(auth, target, headers);
         S3Request request = Open(http, target, name, auth);
-        record?.Operation = request.Route.Operation.ToString();
+        record?.Operation = request.Route.Name;
         await RequireReadyAsync(http.RequestAborted);
         await OperationTable.RunAsync(request);
     }

@@ -1,8 +1,8 @@
 using Google.Protobuf;
 using Predastore.Actors.Lifecycle;
 using Predastore.Actors.Metadata;
-using Predastore.Http.Auth;
 using Predastore.Http.Policies;
+using Predastore.Http.PolicyRows;
 using Predastore.Http.Protocol;
 
 namespace Predastore.Http.Settings;
@@ -34,7 +34,7 @@ public readonly record struct PublicAccess(bool BlocksAcls, bool IgnoresAcls, bo
         BlocksAcls || other.BlocksAcls, IgnoresAcls || other.IgnoresAcls, BlocksPolicy || other.BlocksPolicy, RestrictsBuckets || other.RestrictsBuckets);
 }
 
-/// <summary>Everything that a bucket's documents say about access, ready to decide.</summary>
+/// <summary>Everything that a bucket's documents say, ready to decide.</summary>
 public sealed class BucketRules
 {
     /// <summary>Name of the document that holds the bucket's policy.</summary>
@@ -46,28 +46,11 @@ public sealed class BucketRules
     /// <summary>Name of the document that holds the ids of users and roles in the policy.</summary>
     public const string PrincipalsDocument = "policyPrincipals";
 
-    /// <summary>Name of the document that holds the public access block.</summary>
-    public const string PublicAccessDocument = "publicAccessBlock";
-
-    /// <summary>Name of the document that holds the ownership controls.</summary>
-    public const string OwnershipDocument = "ownershipControls";
-
-    /// <summary>Name of the document that holds the CORS settings.</summary>
-    public const string CorsSettings = "cors";
-
-    /// <summary>Name of the document that holds the settings of the website.</summary>
-    public const string WebsiteSettings = "website";
-
-    /// <summary>Name of the document that says where the access log goes.</summary>
-    public const string LoggingSettings = "logging";
-
-    /// <summary>Name of the document that holds the encryption settings.</summary>
-    public const string EncryptionSettings = "encryption";
-
     /// <summary>Of a bucket without documents.</summary>
     public static readonly BucketRules None = new();
 
-    private PublicAccess _publicAccess;
+    // By the index of the setting.
+    private object?[] _values = new object?[BucketSettings.All.Count];
 
     private BucketRules()
     {
@@ -80,31 +63,27 @@ public sealed class BucketRules
     public bool LocksOutRoot { get; private init; }
 
     /// <summary>Which public access the bucket or its account rules out.</summary>
-    public PublicAccess PublicAccess
-    {
-        get => _publicAccess;
-        private init => _publicAccess = value;
-    }
+    public PublicAccess PublicAccess => Of(BucketSettings.PublicAccessBlock);
 
-    public ObjectOwnership Ownership { get; private init; }
+    public ObjectOwnership Ownership => Of(BucketSettings.Ownership);
 
     /// <summary>When objects expire; null if they never do.</summary>
     public LifecycleRules? Lifecycle { get; private init; }
 
     /// <summary>How new objects are encrypted; null if the bucket has no such settings.</summary>
-    public DefaultEncryption? Encryption { get; private init; }
+    public DefaultEncryption? Encryption => Of(BucketSettings.Encryption);
 
     /// <summary>Which pages of other origins may read answers; none if the bucket has no CORS settings.</summary>
-    public IReadOnlyList<CorsRule> Cors { get; private init; } = [];
+    public IReadOnlyList<CorsRule> Cors => Of(BucketSettings.Cors) ?? [];
 
     /// <summary>How the bucket is served as a website; null if it is none.</summary>
-    internal Website? Website { get; private init; }
+    internal Website? Website => Of(BucketSettings.Website);
 
     /// <summary>How much all requests to the bucket may use together; null for no limit.</summary>
     public RequestLimits? Limits { get; private init; }
 
     /// <summary>Where the access log of the bucket goes; null if it has none.</summary>
-    internal LogTarget? Logging { get; private init; }
+    internal LogTarget? Logging => Of(BucketSettings.Logging);
 
     /// <summary>True if access control lists count for nothing.</summary>
     public bool HasNoLists => Ownership == ObjectOwnership.BucketOwnerEnforced;
@@ -118,14 +97,9 @@ public sealed class BucketRules
             Policy = policy is null ? null : Policy.Compile(policy, $"the policy of {bucket.Name}", bucket.Owner, PolicyPrincipals.ToMap(
                 bucket.Documents.TryGetValue(PrincipalsDocument, out ByteString? ids) ? PrincipalIds.Parser.ParseFrom(ids) : null)),
             Lifecycle = LifecycleOf.Rules(bucket),
-            Encryption = Read(bucket, EncryptionSettings, DefaultEncryption.Read, new DefaultEncryption(null, false, BlocksCustomerKeys: true)),
             LocksOutRoot = bucket.Documents.ContainsKey(LockOutDocument),
-            PublicAccess = Read(bucket, PublicAccessDocument, RightsDocuments.ReadPublicAccess, PublicAccess.Blocked),
-            Ownership = Read(bucket, OwnershipDocument, RightsDocuments.ReadOwnership, ObjectOwnership.BucketOwnerEnforced),
             Limits = LimitsOf.Find(bucket.Documents),
-            Logging = Read<LogTarget?>(bucket, LoggingSettings, LogTarget.Read, null),
-            Website = Read<Website?>(bucket, WebsiteSettings, WebsiteDocument.Read, null),
-            Cors = Read<IReadOnlyList<CorsRule>>(bucket, CorsSettings, CorsDocument.Read, []) ?? [],
+            _values = [.. BucketSettings.All.Select(setting => setting.ValueOf(bucket))],
         };
     }
 
@@ -133,7 +107,8 @@ public sealed class BucketRules
     public BucketRules With(PublicAccess blocked)
     {
         var rules = (BucketRules)MemberwiseClone();
-        rules._publicAccess = PublicAccess.Or(blocked);
+        rules._values = [.. _values];
+        rules._values[BucketSettings.PublicAccessBlock.Index] = PublicAccess.Or(blocked);
         return rules;
     }
 
@@ -141,17 +116,6 @@ public sealed class BucketRules
     public string OwnerOf(BucketRow bucket, VersionRow version)
         => HasNoLists || version.Owner.Length == 0 ? bucket.Owner : version.Owner;
 
-    private static T? Read<T>(BucketRow bucket, string name, Func<byte[], T> read, T strictest)
-    {
-        if (!bucket.Documents.TryGetValue(name, out ByteString? document))
-            return default;
-        try
-        {
-            return read(document.ToByteArray());
-        }
-        catch (S3Exception)
-        {
-            return strictest;
-        }
-    }
+    /// <summary>The value of a setting; the default of its type while it is not set.</summary>
+    internal T? Of<T>(StoredSetting<T> setting) => _values[setting.Index] is T value ? value : default;
 }

@@ -1,6 +1,6 @@
-using System.Buffers;
 using System.Globalization;
 using Predastore.Http.Protocol;
+using static Predastore.Http.Protocol.XmlShape;
 
 namespace Predastore.Http.Settings;
 
@@ -15,11 +15,15 @@ internal static class CorsDocument
 
     private static readonly string[] KnownMethods = ["GET", "PUT", "POST", "DELETE", "HEAD"];
 
+    public static readonly XmlShape Shape = One("CORSConfiguration", Many(
+        "CORSRule", "ID", Texts("AllowedMethod"), Texts("AllowedOrigin"), Texts("AllowedHeader"), Texts("ExposeHeader"),
+        "MaxAgeSeconds"));
+
     /// <summary>Reads the rules in their order.</summary>
     /// <exception cref="S3Exception">MalformedXML, InvalidRequest.</exception>
     public static IReadOnlyList<CorsRule> Read(byte[] document)
     {
-        XmlNode root = XmlNode.Parse(document, "CORSConfiguration");
+        XmlNode root = XmlNode.Parse(document, Shape);
         CorsRule[] rules = [.. root.All("CORSRule").Select(ReadRule)];
         return rules.Length switch
         {
@@ -27,14 +31,6 @@ internal static class CorsDocument
             > RulesMax => throw S3Error.InvalidRequest.Because($"CORS settings have at most {RulesMax} rules."),
             _ => rules,
         };
-    }
-
-    /// <summary>The document as it is stored.</summary>
-    public static byte[] BytesOf(IReadOnlyList<CorsRule> rules)
-    {
-        var bytes = new ArrayBufferWriter<byte>();
-        Write(new S3XmlWriter(bytes), rules);
-        return bytes.WrittenSpan.ToArray();
     }
 
     public static void Write(S3XmlWriter xml, IReadOnlyList<CorsRule> rules)

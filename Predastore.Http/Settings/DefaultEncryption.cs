@@ -1,4 +1,5 @@
 using Predastore.Http.Protocol;
+using static Predastore.Http.Protocol.XmlShape;
 
 namespace Predastore.Http.Settings;
 
@@ -8,15 +9,13 @@ namespace Predastore.Http.Settings;
 /// <param name="BlocksCustomerKeys">True to refuse new objects under keys of clients.</param>
 public sealed record DefaultEncryption(string? KeyId, bool HasBucketKey, bool BlocksCustomerKeys)
 {
-    private const string Root = "ServerSideEncryptionConfiguration";
-
-    /// <summary>Throws unless the document of a request can be stored.</summary>
-    /// <exception cref="S3Exception">MalformedXML, InvalidArgument, NotImplemented.</exception>
-    public static void Check(byte[] document) => Read(XmlNode.Parse(document, Root));
+    internal static readonly XmlShape Shape = One("ServerSideEncryptionConfiguration", One(
+        "Rule", One("ApplyServerSideEncryptionByDefault", "SSEAlgorithm", "KMSMasterKeyID"), "BucketKeyEnabled",
+        One("BlockedEncryptionTypes", "EncryptionType")));
 
     /// <summary>Reads a stored document.</summary>
     /// <exception cref="S3Exception">MalformedXML, InvalidArgument, NotImplemented.</exception>
-    public static DefaultEncryption Read(byte[] document) => Read(XmlNode.ParseLoose(document, Root));
+    public static DefaultEncryption Read(byte[] document) => Read(XmlNode.ParseLoose(document, Shape.Name));
 
     private static DefaultEncryption Read(XmlNode root)
     {

@@ -4,6 +4,7 @@ using System.Text;
 using System.Xml.Linq;
 using Predastore.Actors.Lifecycle;
 using Predastore.Http.Protocol;
+using static Predastore.Http.Protocol.XmlShape;
 
 namespace Predastore.Http.Settings;
 
@@ -14,11 +15,27 @@ internal static class LifecycleDocument
     private const int IdMax = 255;
     private static readonly string[] Classes = ["STANDARD_IA", "ONEZONE_IA", "INTELLIGENT_TIERING", "GLACIER", "GLACIER_IR", "DEEP_ARCHIVE", "STANDARD"];
 
+    private static readonly XmlShape[] Conditions =
+        ["Prefix", DocumentShapes.Tags, "ObjectSizeGreaterThan", "ObjectSizeLessThan"];
+
+    private static readonly XmlShape RuleShape = Many(
+        "Rule", "ID", "Status", "Prefix", One("Filter", [.. Conditions, One("And", Conditions)]),
+        One("Expiration", "Days", "Date", "ExpiredObjectDeleteMarker",
+            Foreign("ExpiredObjectAllVersions", "Leave it out, and add NoncurrentVersionExpiration to delete older versions.")),
+        Many("Transition", "Days", "Date", "StorageClass"),
+        One("NoncurrentVersionExpiration", "NoncurrentDays", "NewerNoncurrentVersions"),
+        Many("NoncurrentVersionTransition", "NoncurrentDays", "NewerNoncurrentVersions", "StorageClass"),
+        One("AbortIncompleteMultipartUpload", "DaysAfterInitiation"),
+        Foreign("DelMarkerExpiration", "Use NoncurrentVersionExpiration and ExpiredObjectDeleteMarker."),
+        Foreign("AllVersionsExpiration", "Use Expiration and NoncurrentVersionExpiration."));
+
+    public static readonly XmlShape Shape = One("LifecycleConfiguration", RuleShape);
+
     /// <summary>The rules.</summary>
     /// <exception cref="S3Exception">MalformedXML, InvalidArgument, InvalidRequest, NotImplemented.</exception>
     public static LifecycleRules Read(byte[] document)
     {
-        XmlNode root = XmlNode.Parse(document, "LifecycleConfiguration");
+        XmlNode root = XmlNode.Parse(document, Shape);
         var rules = new LifecycleRules();
         rules.Rules.AddRange(root.All("Rule").Select((rule, index) => ReadRule(rule, index)));
         if (rules.Rules.Count is 0 or > RulesMax)

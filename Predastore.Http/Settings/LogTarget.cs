@@ -1,5 +1,6 @@
 using System.Text;
 using Predastore.Http.Protocol;
+using static Predastore.Http.Protocol.XmlShape;
 
 namespace Predastore.Http.Settings;
 
@@ -28,9 +29,13 @@ internal sealed record LogTarget(string Bucket, string Prefix, LogKeys Keys, IRe
 
     private const int GrantsMax = 100;
 
+    public static readonly XmlShape Shape = One("BucketLoggingStatus", One(
+        "LoggingEnabled", "TargetBucket", "TargetPrefix", One("TargetGrants", DocumentShapes.Grants),
+        One("TargetObjectKeyFormat", One("SimplePrefix"), One("PartitionedPrefix", "PartitionDateSource"))));
+
     /// <summary>Reads a stored BucketLoggingStatus document.</summary>
     /// <exception cref="S3Exception">MalformedXML, InvalidArgument.</exception>
-    public static LogTarget? Read(byte[] document) => Of(XmlNode.ParseLoose(document, "BucketLoggingStatus"));
+    public static LogTarget? Read(byte[] document) => Of(XmlNode.ParseLoose(document, Shape.Name));
 
     /// <summary>What a BucketLoggingStatus element says.</summary>
     /// <returns>Null if it switches the log off.</returns>

@@ -3,6 +3,7 @@ using System.Text;
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Protocol;
+using static Predastore.Http.Protocol.XmlShape;
 
 namespace Predastore.Http.Settings;
 
@@ -18,13 +19,26 @@ internal static class NotificationDocument
     // Every request to the bucket reads its rules.
     private const int StoredBytesMax = 64 << 10;
 
+    private static readonly XmlShape[] RuleParts =
+        ["Id", Texts("Event"), One("Filter", One("S3Key", Many("FilterRule", "Name", "Value")))];
+
+    public static readonly XmlShape Shape = One(Root,
+        Many("QueueConfiguration", ["Queue", .. RuleParts]), Many("TopicConfiguration", ["Topic", .. RuleParts]),
+        Many("CloudFunctionConfiguration", ["CloudFunction", "InvocationRole", .. RuleParts]),
+        One("EventBridgeConfiguration"));
+
+    /// <exception cref="S3Exception">Always.</exception>
+    public static void RefuseImport(SettingChange change) => throw S3Error.NotImplemented.Because(
+        "The export does not say where the targets are. Add them with 's3d admin events set', and set the notifications of the "
+        + "bucket again.");
+
     /// <summary>The rules of a document. Whether their targets exist is for the metadata to say.</summary>
     /// <param name="document">The XML.</param>
     /// <param name="wantsMinioForm">Says for an ARN of MinIO whether its rules get MinIO's form. Without it none does.</param>
     /// <exception cref="S3Exception">MalformedXML, InvalidArgument, or NotImplemented for EventBridge.</exception>
     public static Notifications Read(ReadOnlyMemory<byte> document, Func<string, bool>? wantsMinioForm = null)
     {
-        XmlNode root = XmlNode.Parse(document, Root);
+        XmlNode root = XmlNode.Parse(document, Shape);
         if (root.Children.Count > RulesMax)
             throw S3Error.InvalidArgument.Because($"A bucket has at most {RulesMax} configurations of notifications.");
         var read = new Notifications();

@@ -1,16 +1,22 @@
-using System.Buffers;
 using Predastore.Http.Protocol;
+using static Predastore.Http.Protocol.XmlShape;
 
 namespace Predastore.Http.Settings;
 
 /// <summary>The documents of public access blocks and ownership controls.</summary>
 internal static class RightsDocuments
 {
+    public static readonly XmlShape PublicAccessShape = One(
+        "PublicAccessBlockConfiguration", "BlockPublicAcls", "IgnorePublicAcls", "BlockPublicPolicy",
+        "RestrictPublicBuckets");
+
+    public static readonly XmlShape OwnershipShape = One("OwnershipControls", One("Rule", "ObjectOwnership"));
+
     /// <summary>Reads a PublicAccessBlockConfiguration. What it does not name is off.</summary>
     /// <exception cref="S3Exception">MalformedXML.</exception>
     public static PublicAccess ReadPublicAccess(byte[] document)
     {
-        XmlNode root = XmlNode.Parse(document, "PublicAccessBlockConfiguration");
+        XmlNode root = XmlNode.Parse(document, PublicAccessShape);
         return new PublicAccess(Is("BlockPublicAcls"), Is("IgnorePublicAcls"), Is("BlockPublicPolicy"), Is("RestrictPublicBuckets"));
 
         bool Is(string name) => root.TextOf(name) is { } text
@@ -21,7 +27,7 @@ internal static class RightsDocuments
     /// <exception cref="S3Exception">MalformedXML.</exception>
     public static ObjectOwnership ReadOwnership(byte[] document)
     {
-        XmlNode root = XmlNode.Parse(document, "OwnershipControls");
+        XmlNode root = XmlNode.Parse(document, OwnershipShape);
         return root.All("Rule").ToArray() is [XmlNode rule] && ParseOwnership(rule.TextOf("ObjectOwnership")) is { } ownership
             ? ownership
             : throw S3Error.MalformedXml.Because("OwnershipControls must have one Rule with an ObjectOwnership of BucketOwnerEnforced, BucketOwnerPreferred or ObjectWriter.");
@@ -45,15 +51,8 @@ internal static class RightsDocuments
         => xml.Declaration().Root("OwnershipControls").Open("Rule").Element("ObjectOwnership", ownership.ToString()).Close().Close();
 
     /// <summary>The document as it is stored.</summary>
-    public static byte[] BytesOf(PublicAccess access) => BytesOf(xml => Write(xml, access));
+    public static byte[] BytesOf(PublicAccess access) => S3XmlWriter.BytesOf(xml => Write(xml, access));
 
     /// <summary>The document as it is stored.</summary>
-    public static byte[] BytesOf(ObjectOwnership ownership) => BytesOf(xml => Write(xml, ownership));
-
-    private static byte[] BytesOf(Action<S3XmlWriter> write)
-    {
-        var bytes = new ArrayBufferWriter<byte>();
-        write(new S3XmlWriter(bytes));
-        return bytes.WrittenSpan.ToArray();
-    }
+    public static byte[] BytesOf(ObjectOwnership ownership) => S3XmlWriter.BytesOf(xml => Write(xml, ownership));
 }

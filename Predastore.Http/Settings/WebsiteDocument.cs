@@ -1,6 +1,7 @@
 using System.Globalization;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Protocol;
+using static Predastore.Http.Protocol.XmlShape;
 
 namespace Predastore.Http.Settings;
 
@@ -8,13 +9,18 @@ namespace Predastore.Http.Settings;
 internal static class WebsiteDocument
 {
     private const int RulesMax = 50;
-    private const string Root = "WebsiteConfiguration";
+
+    public static readonly XmlShape Shape = One("WebsiteConfiguration",
+        One("IndexDocument", "Suffix"), One("ErrorDocument", "Key"), One("RedirectAllRequestsTo", "HostName", "Protocol"),
+        One("RoutingRules", Many(
+            "RoutingRule", One("Condition", "KeyPrefixEquals", "HttpErrorCodeReturnedEquals"),
+            One("Redirect", "Protocol", "HostName", "ReplaceKeyPrefixWith", "ReplaceKeyWith", "HttpRedirectCode"))));
 
     /// <summary>Throws unless the document of a request can be stored.</summary>
     /// <exception cref="S3Exception">MalformedXML, InvalidArgument, InvalidRequest, NotImplemented.</exception>
     public static void Check(byte[] document, uint featureLevel)
     {
-        XmlNode root = XmlNode.Parse(document, Root);
+        XmlNode root = XmlNode.Parse(document, Shape);
         Website site = Read(root);
         if (root["RoutingRules"]?.Children is { } rules
             && (rules.Count == 0 || rules.Any(rule => rule["Redirect"]!.Children is [])))
@@ -38,7 +44,7 @@ internal static class WebsiteDocument
 
     /// <summary>Reads a stored document.</summary>
     /// <exception cref="S3Exception">MalformedXML, InvalidArgument, InvalidRequest.</exception>
-    public static Website Read(byte[] document) => Read(XmlNode.ParseLoose(document, Root));
+    public static Website Read(byte[] document) => Read(XmlNode.ParseLoose(document, Shape.Name));
 
     private static Website Read(XmlNode root)
     {

@@ -6,6 +6,7 @@ using Predastore.Http.Auth;
 using Predastore.Http.Identity;
 using Predastore.Http.Identity.Vault;
 using Predastore.Http.Policies;
+using Predastore.Http.PolicyRows;
 using Predastore.Http.Protocol;
 using Predastore.Http.Requests;
 using Predastore.Http.Requests.Rights;
@@ -58,13 +59,9 @@ internal sealed class BucketImport(Gate gate, string account, bool dryRun, bool 
         if (item.Policy is not null)
             await TryAsync("policy", () => PolicyAsync(item.Policy));
         foreach ((string name, string document) in item.Settings)
-        {
-            await TryAsync(name, () => BucketSettings.All.TryGetValue(name, out BucketSetting? put)
-                ? Task.FromResult(put(bucket, Encoding.UTF8.GetBytes(document), update))
-                : throw S3Error.NotImplemented.Because("This store has no such setting."));
-        }
+            await TryAsync(name, () => Task.FromResult(Take(name, document, bucket, update)));
 
-        if (update.PutDocuments.TryGetValue(BucketRules.EncryptionSettings, out ByteString? encryption)
+        if (update.PutDocuments.TryGetValue(BucketSettings.Encryption.Document, out ByteString? encryption)
             && await KeyFaultAsync(DefaultEncryption.Read(encryption.ToByteArray()).KeyId, cancel) is { } fault)
             losses.Add(ImportResult.Of(item, ImportOutcome.Lost, fault));
         if (item.QuotaBytes > 0 && item.QuotaBytes != bucket.Quota?.Bytes)
@@ -94,6 +91,22 @@ internal sealed class BucketImport(Gate gate, string account, bool dryRun, bool 
             update = await BucketPolicies.PutAsync(gate.Identities, gate.Store, gate.Rules, bucket, text, locksOutRoot: false, cancel);
             return bucket.Documents.TryGetValue(BucketRules.PolicyDocument, out ByteString? old) && PolicyTexts.AreSame(text, old.Span);
         }
+    }
+
+    // Adds a setting to the change, and says whether the bucket has it already.
+    private bool Take(string name, string document, BucketRow bucket, UpdateBucket all)
+    {
+        if (BucketSettings.Find(name) is not { MinioFile: not null } setting)
+            throw S3Error.NotImplemented.Because("This store has no such setting.");
+        var change = new SettingChange(Encoding.UTF8.GetBytes(document), gate.Store.FeatureLevel) { IsImport = true };
+        setting.RequireLevel(change.Level);
+        setting.Apply(change);
+        UpdateBucket update = change.Update;
+        all.MergeFrom(update);
+        return (!update.HasVersioning || update.Versioning == bucket.Versioning)
+            && (!update.SetTags || update.Tags.ToHashSet().SetEquals(bucket.Tags))
+            && (!update.ObjectLock || (bucket.ObjectLock && Equals(update.DefaultRetention, bucket.DefaultRetention)))
+            && update.PutDocuments.GetValueOrDefault(setting.Document) == bucket.Documents.GetValueOrDefault(setting.Document);
     }
 
     // The setting carries over all the same: without it, objects would be stored with less protection than their owner chose.

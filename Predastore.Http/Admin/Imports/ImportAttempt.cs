@@ -3,10 +3,10 @@ using System.Text;
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Admin.Users;
-using Predastore.Http.Auth;
 using Predastore.Http.Iam;
 using Predastore.Http.Identity;
 using Predastore.Http.Policies;
+using Predastore.Http.PolicyRows;
 using Predastore.Shards.Crypto;
 
 namespace Predastore.Http.Admin.Imports;

@@ -3,6 +3,7 @@ using Predastore.Http.Auth;
 using Predastore.Http.Iam;
 using Predastore.Http.Identity;
 using Predastore.Http.Policies;
+using Predastore.Http.PolicyRows;
 using Predastore.Http.Protocol;
 using Predastore.Http.Requests;
 using Predastore.Http.Requests.Rights;
@@ -55,7 +56,8 @@ internal sealed class AccessExplainer(Gate gate, string firstAccount)
             yield return $"This answer is for a request without a signature, not for {who}.";
         else if (asked is { Key: { } id, User: { } user })
             yield return $"This answer is for the key {id}, not for the user {user}.";
-        if (asked.Action.StartsWith("s3:", StringComparison.OrdinalIgnoreCase) && S3Actions.Find(asked.Action) is null)
+        if (asked.Action.StartsWith("s3:", StringComparison.OrdinalIgnoreCase)
+            && !BucketSettings.Actions.Any(known => known.Name.Equals(asked.Action, StringComparison.OrdinalIgnoreCase)))
             yield return $"{asked.Action} is no action of this store. Check its spelling.";
         if (asked.Resource is not ("" or "*") && !asked.Resource.StartsWith("arn:", StringComparison.Ordinal))
             yield return $"{asked.Resource} is no ARN. For a bucket or object, write {S3Arn.Prefix}{asked.Resource}.";

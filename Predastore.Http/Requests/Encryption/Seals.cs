@@ -30,7 +30,8 @@ internal static class Seals
             throw new S3Exception(S3Error.AccessDenied);
         }
 
-        BucketRights.RequireLevel(request, "could not read the object");
+        if (request.Store.FeatureLevel < Feature.InnerSeals)
+            throw Upgrading.Refusal("could not read the object");
         InnerSealKind kind = customer is null ? InnerSealKind.InnerSealKms : InnerSealKind.InnerSealCustomer;
         bool keeps = source?.Row.Kind == kind;
         InnerKey key = keeps ? source!.Key.Copy() : InnerKey.Generate();

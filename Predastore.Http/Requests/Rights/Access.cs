@@ -2,6 +2,7 @@ using Predastore.Actors.Metadata;
 using Predastore.Http.Auth;
 using Predastore.Http.Policies;
 using Predastore.Http.Protocol;
+using Predastore.Http.Routing;
 
 namespace Predastore.Http.Requests.Rights;
 

@@ -1,9 +1,9 @@
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
-using Predastore.Http.Auth;
 using Predastore.Http.Identity;
 using Predastore.Http.Policies;
+using Predastore.Http.PolicyRows;
 using Predastore.Http.Protocol;
 using Predastore.Http.Settings;
 
@@ -71,7 +71,7 @@ internal static class BucketPolicies
         try
         {
             PolicyDocument document = PolicyDocument.Parse(text, PolicyKind.Bucket);
-            PolicyRules.CheckBucketPolicy(document, bucket);
+            PolicyRules.CheckBucketPolicy(document, bucket, BucketSettings.Actions);
             return document;
         }
         catch (PolicyException error)

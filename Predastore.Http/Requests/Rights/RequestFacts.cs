@@ -5,6 +5,8 @@ using Predastore.Actors.Metadata;
 using Predastore.Http.Auth;
 using Predastore.Http.Policies;
 using Predastore.Http.Protocol;
+using Predastore.Http.Routing;
+using Predastore.Http.Settings;
 
 namespace Predastore.Http.Requests.Rights;
 
@@ -92,7 +94,7 @@ internal sealed class RequestFacts(S3Request request, Subject on, string action)
             : "1000";
     }
 
-    private IReadOnlyCollection<Pair> ObjectTags() => On.Written?.Tags ?? (DescribesObject ? Tagging.OfHeader(request) : []);
+    private IReadOnlyCollection<Pair> ObjectTags() => On.Written?.Tags ?? Tagging.OfHeader(Described(Tagging.Header));
 
     private long? UntilMs()
     {

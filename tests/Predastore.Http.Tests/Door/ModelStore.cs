@@ -4,6 +4,7 @@ using System.Security.Cryptography;
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
+using Predastore.Http.Settings;
 using Predastore.Shards.Crypto;
 using Predastore.Shards.Disk;
 using Predastore.Testing.Disk;
@@ -89,7 +90,7 @@ public sealed class ModelStore : IObjectStore, IDisposable
         BeforeCommand = null;
         if (before is not null)
             await before();
-        Assert.InRange(CommandLevel.Of(command), FeatureLevels.Min, FeatureLevel);
+        Assert.InRange(CommandLevel.Of(command, BucketSettings.Levels), FeatureLevels.Min, FeatureLevel);
         if (command.CreateBucket is { Key: null } create)
             create.Key = new WrappedKey { KeyVersion = 1, Blob = Hash(create.Name) };
         return Apply(command);

@@ -1,6 +1,7 @@
 using System.Text;
 using CsCheck;
 using Predastore.Http.Operations;
+using Predastore.Http.Protocol;
 using Predastore.Http.Protocol.Forms;
 using Predastore.Http.Settings;
 
@@ -56,9 +57,10 @@ public sealed partial class FuzzSpecs
         input => (input.Item1.Length * 2) + input.Item2.Length,
         input =>
         {
-            byte[] stored = CorsDocument.BytesOf(CorsDocument.Read(Encoding.UTF8.GetBytes(input.Item1)));
+            byte[] stored = S3XmlWriter.BytesOf(
+                xml => CorsDocument.Write(xml, CorsDocument.Read(Encoding.UTF8.GetBytes(input.Item1))));
             IReadOnlyList<CorsRule> rules = CorsDocument.Read(stored);
-            if (!CorsDocument.BytesOf(rules).AsSpan().SequenceEqual(stored))
+            if (!S3XmlWriter.BytesOf(xml => CorsDocument.Write(xml, rules)).AsSpan().SequenceEqual(stored))
                 throw new InvalidOperationException("other settings");
             foreach (CorsRule rule in rules)
             {

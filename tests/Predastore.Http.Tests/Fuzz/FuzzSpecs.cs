@@ -7,6 +7,7 @@ using Microsoft.AspNetCore.Http;
 using Predastore.Http.Auth;
 using Predastore.Http.Protocol;
 using Predastore.Http.Requests;
+using Predastore.Http.Routing;
 using Predastore.Http.Tests.Wire;
 using Predastore.Testing;
 using Xunit.Abstractions;

@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Auth;
 using Predastore.Http.Policies;
+using Predastore.Http.PolicyRows;
 using Predastore.Http.Tests.Wire;
 using static Predastore.Http.Tests.Iam.IamCast;
 

@@ -4,6 +4,7 @@ using CsCheck;
 using Predastore.Http.Logs;
 using Predastore.Http.Protocol;
 using Predastore.Http.Requests;
+using Predastore.Http.Routing;
 using Predastore.Testing;
 
 namespace Predastore.Http.Tests.Logs;

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Protocol;
+using Predastore.Http.Routing;
 using Predastore.Http.Tests.Wire;
 using static Predastore.Http.Protocol.S3Operation;
 
@@ -22,62 +23,62 @@ public sealed class SettingAuditSpecs
         BucketSubresource, ObjectSubresource,
     ];
 
-    private static readonly (S3Operation Operation, string Body)[] Changes =
+    private static readonly (string Operation, string Body)[] Changes =
     [
-        (S3Operation.CreateBucket, ""),
-        (PutBucketAcl, ""),
-        (PutObjectAcl, ""),
-        (PutBucketTagging, "<Tagging><TagSet><Tag><Key>a</Key><Value>b</Value></Tag></TagSet></Tagging>"),
-        (TagResource, "<TagResourceRequest><Tags><Tag><Key>c</Key><Value>d</Value></Tag></Tags></TagResourceRequest>"),
-        (UntagResource, ""),
-        (DeleteBucketTagging, ""),
-        (PutBucketPolicy, """
+        ("CreateBucket", ""),
+        ("PutBucketAcl", ""),
+        ("PutObjectAcl", ""),
+        ("PutBucketTagging", "<Tagging><TagSet><Tag><Key>a</Key><Value>b</Value></Tag></TagSet></Tagging>"),
+        ("TagResource", "<TagResourceRequest><Tags><Tag><Key>c</Key><Value>d</Value></Tag></Tags></TagResourceRequest>"),
+        ("UntagResource", ""),
+        ("DeleteBucketTagging", ""),
+        ("PutBucketPolicy", """
             {"Statement": [{"Effect": "Allow", "Principal": "*", "Action": "s3:GetObject", "Resource": "arn:aws:s3:::audited/*"}]}
             """),
-        (DeleteBucketPolicy, ""),
-        (PutPublicAccessBlock,
+        ("DeleteBucketPolicy", ""),
+        ("PutPublicAccessBlock",
             "<PublicAccessBlockConfiguration><BlockPublicAcls>true</BlockPublicAcls></PublicAccessBlockConfiguration>"),
-        (DeletePublicAccessBlock, ""),
-        (PutBucketOwnershipControls,
+        ("DeletePublicAccessBlock", ""),
+        ("PutBucketOwnershipControls",
             "<OwnershipControls><Rule><ObjectOwnership>ObjectWriter</ObjectOwnership></Rule></OwnershipControls>"),
-        (DeleteBucketOwnershipControls, ""),
-        (PutBucketEncryption, """
+        ("DeleteBucketOwnershipControls", ""),
+        ("PutBucketEncryption", """
             <ServerSideEncryptionConfiguration><Rule><ApplyServerSideEncryptionByDefault><SSEAlgorithm>AES256</SSEAlgorithm>
             </ApplyServerSideEncryptionByDefault></Rule></ServerSideEncryptionConfiguration>
             """),
-        (DeleteBucketEncryption, ""),
-        (PutBucketLifecycleConfiguration, """
+        ("DeleteBucketEncryption", ""),
+        ("PutBucketLifecycleConfiguration", """
             <LifecycleConfiguration><Rule><Filter/><Status>Enabled</Status><Expiration><Days>9</Days></Expiration></Rule>
             </LifecycleConfiguration>
             """),
-        (DeleteBucketLifecycle, ""),
-        (PutBucketCors, """
+        ("DeleteBucketLifecycle", ""),
+        ("PutBucketCors", """
             <CORSConfiguration><CORSRule><AllowedMethod>GET</AllowedMethod><AllowedOrigin>*</AllowedOrigin></CORSRule>
             </CORSConfiguration>
             """),
-        (DeleteBucketCors, ""),
-        (PutBucketWebsite,
+        ("DeleteBucketCors", ""),
+        ("PutBucketWebsite",
             "<WebsiteConfiguration><IndexDocument><Suffix>index.html</Suffix></IndexDocument></WebsiteConfiguration>"),
-        (DeleteBucketWebsite, ""),
-        (PutBucketLogging, """
+        ("DeleteBucketWebsite", ""),
+        ("PutBucketLogging", """
             <BucketLoggingStatus><LoggingEnabled><TargetBucket>logs</TargetBucket><TargetPrefix/></LoggingEnabled>
             </BucketLoggingStatus>
             """),
-        (PutBucketNotification, """
+        ("PutBucketNotification", """
             <NotificationConfiguration><QueueConfiguration><Queue>arn:aws:sqs:::hook</Queue><Event>s3:ObjectCreated:*</Event>
             </QueueConfiguration></NotificationConfiguration>
             """),
-        (PutBucketVersioning, "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>"),
-        (PutObjectLockConfiguration,
+        ("PutBucketVersioning", "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>"),
+        ("PutObjectLockConfiguration",
             "<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled></ObjectLockConfiguration>"),
-        (S3Operation.DeleteBucket, ""),
+        ("DeleteBucket", ""),
     ];
 
     [Fact]
     public void Every_route_that_is_no_read_should_be_known_here()
         => Assert.Empty(
-            Routes.All.Where(route => route.Method is not ("GET" or "HEAD" or "OPTIONS")).Select(route => route.Operation)
-                .Except(Others).Except(Changes.Select(change => change.Operation)));
+            Routes.All.Where(route => route.Method is not ("GET" or "HEAD" or "OPTIONS")).Select(route => route.Name)
+                .Except(Others.Select(other => $"{other}")).Except(Changes.Select(change => change.Operation)));
 
     [Fact]
     public async Task Every_change_of_a_bucket_or_an_acl_should_write_one_row()
@@ -85,19 +86,19 @@ public sealed class SettingAuditSpecs
         await using WireDoor door = await WireDoor.StartAsync();
         await door.Store.ExecuteAsync(new Command { PutTarget = new TargetRow { Name = "hook" } }, default);
         await (door.Call("PUT", "/logs") with { Headers = [("x-amz-acl", "log-delivery-write")] }).SendAsync();
-        foreach ((S3Operation operation, string body) in Changes)
+        foreach ((string operation, string body) in Changes)
         {
             int before = (await RowsAsync(door)).Count;
-            if (operation == PutObjectAcl)
+            if (operation == "PutObjectAcl")
                 await door.Call("PUT", $"/{Bucket}/{Key}").SendAsync();
             RawAnswer answer = await Call(door, operation, body).SendAsync();
-            if (operation == PutObjectAcl)
+            if (operation == "PutObjectAcl")
                 await door.Call("DELETE", $"/{Bucket}/{Key}").SendAsync();
 
             Assert.True(answer.Status < 300, $"{operation}: {answer.Body}");
             AuditRow row = Assert.Single((await RowsAsync(door)).SkipLast(before));
             Assert.Equal(
-                ($"{operation}", operation == PutObjectAcl ? "arn:aws:s3:::audited/key" : "arn:aws:s3:::audited", "111111111111"),
+                (operation, operation == "PutObjectAcl" ? "arn:aws:s3:::audited/key" : "arn:aws:s3:::audited", "111111111111"),
                 (row.Action, row.Target, row.Account));
             Assert.Equal(("arn:aws:iam::111111111111:root", "127.0.0.1"), (row.Who, row.From));
             Assert.NotEmpty(row.RequestId);
@@ -110,19 +111,19 @@ public sealed class SettingAuditSpecs
         await using WireDoor door = await WireDoor.StartAsync();
         door.Store.FeatureLevel = 1;
 
-        Assert.Equal(200, (await Call(door, S3Operation.CreateBucket, "").SendAsync()).Status);
+        Assert.Equal(200, (await Call(door, "CreateBucket", "").SendAsync()).Status);
         Assert.Empty(await RowsAsync(door));
     }
 
-    private static S3Call Call(WireDoor door, S3Operation operation, string text)
+    private static S3Call Call(WireDoor door, string operation, string text)
     {
-        Route route = Routes.All.Single(route => route.Operation == operation);
+        Route route = Routes.All.Single(route => route.Name == operation);
         byte[] body = Encoding.UTF8.GetBytes(text);
         if (route.Scope == RouteScope.Control)
         {
             return door.Call(route.Method, ControlCalls.TagsPath + Uri.EscapeDataString($"arn:aws:s3:::{Bucket}"), body) with
             {
-                Query = operation == UntagResource ? ["tagKeys=a"] : [],
+                Query = operation == "UntagResource" ? ["tagKeys=a"] : [],
                 Headers = [(ControlCalls.AccountHeader, WireDoor.Main.Account.Id)],
             };
         }

@@ -2,6 +2,7 @@ using System.Reflection;
 using System.Xml.Linq;
 using Predastore.Http.Operations;
 using Predastore.Http.Protocol;
+using Predastore.Http.Routing;
 using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Members;
@@ -13,15 +14,15 @@ namespace Predastore.Http.Tests.Members;
 public sealed class MemberSpecs(MemberCalls calls) : IClassFixture<MemberCalls>
 {
     // Preflight requests, forms and S3 Control are none of S3's model, and two operations have older sisters with their routes.
-    private static readonly Dictionary<S3Operation, string?> Renamed = new()
+    private static readonly Dictionary<string, string?> Renamed = new()
     {
-        [S3Operation.Preflight] = null,
-        [S3Operation.PostObject] = null,
-        [S3Operation.ListTagsForResource] = null,
-        [S3Operation.TagResource] = null,
-        [S3Operation.UntagResource] = null,
-        [S3Operation.GetBucketNotification] = "GetBucketNotificationConfiguration",
-        [S3Operation.PutBucketNotification] = "PutBucketNotificationConfiguration",
+        ["Preflight"] = null,
+        ["PostObject"] = null,
+        ["ListTagsForResource"] = null,
+        ["TagResource"] = null,
+        ["UntagResource"] = null,
+        ["GetBucketNotification"] = "GetBucketNotificationConfiguration",
+        ["PutBucketNotification"] = "PutBucketNotificationConfiguration",
     };
 
     private static readonly Dictionary<string, int> Statuses = typeof(S3Error).GetFields(BindingFlags.Public | BindingFlags.Static)
@@ -35,7 +36,8 @@ public sealed class MemberSpecs(MemberCalls calls) : IClassFixture<MemberCalls>
     [Fact]
     public void Every_operation_that_is_carried_out_should_be_in_the_model()
         => Assert.Equal(
-            OperationTable.Served.Select(served => Renamed.TryGetValue(served, out string? name) ? name : served.ToString()).OfType<string>().Order(),
+            Routes.All.Where(route => OperationTable.Served.Contains(route.Operation)).Select(route => route.Name).Distinct()
+                .Select(served => Renamed.TryGetValue(served, out string? name) ? name : served).OfType<string>().Order(),
             MemberTable.Operations.Select(operation => operation.Name).Order());
 
     [Fact]

@@ -1,5 +1,6 @@
 using Predastore.Http.Policies;
 using Predastore.Http.Protocol;
+using Predastore.Http.Routing;
 
 namespace Predastore.Http.Tests.Policies;
 
@@ -7,7 +8,11 @@ namespace Predastore.Http.Tests.Policies;
 public sealed class OperationActionsSpecs
 {
     // They stand for several settings, whose own names are in the table, or need no right.
-    private static readonly S3Operation[] WithoutRow = [S3Operation.None, S3Operation.BucketSubresource, S3Operation.ObjectSubresource, S3Operation.Preflight];
+    private static readonly S3Operation[] WithoutRow =
+    [
+        S3Operation.None, S3Operation.BucketSetting, S3Operation.BucketSubresource, S3Operation.ObjectSubresource,
+        S3Operation.Preflight,
+    ];
 
     [Fact]
     public void Every_operation_should_need_a_right()
@@ -36,5 +41,6 @@ public sealed class OperationActionsSpecs
     [InlineData("DeleteBucketPolicy", false, "s3:DeleteBucketPolicy")]
     [InlineData("HeadBucket", false, "s3:ListBucket")]
     public void Operation_should_need_what_AWS_says(string operation, bool version, string expected)
-        => Assert.Equal(expected, string.Join(' ', OperationActions.Of(operation).Where(right => right.When == RightWhen.Always).Select(right => right.ActionFor(version))));
+        => Assert.Equal(expected, string.Join(' ', RouteRights.Of(Routes.All.Single(route => route.Name == operation))
+            .Where(right => right.When == RightWhen.Always).Select(right => right.ActionFor(version))));
 }

@@ -14,7 +14,10 @@ namespace Predastore.Http.Tests.Protocol;
 public sealed class DocumentShapeSpecs(MemberCalls calls, DoorFixture fixture) : IClassFixture<MemberCalls>,
     IClassFixture<DoorFixture>
 {
-    public static TheoryData<string> Roots => [.. DocumentShapes.All.Keys];
+    private static readonly Dictionary<string, XmlShape> Shapes = DocumentShapes.All.Values
+        .Union(BucketSettings.All.Select(setting => setting.Shape).OfType<XmlShape>()).ToDictionary(shape => shape.Name);
+
+    public static TheoryData<string> Roots => [.. Shapes.Keys];
 
     public static TheoryData<string> OperationsWithDocuments
         => [.. MemberTable.Operations.Where(operation => operation.Asks.Any(IsElement)).Select(operation => operation.Name)];
@@ -24,7 +27,7 @@ public sealed class DocumentShapeSpecs(MemberCalls calls, DoorFixture fixture) :
     public void Every_element_should_refuse_what_it_does_not_know(string root)
     {
         var places = new List<(XmlShape Shape, XElement Element)>();
-        XElement whole = Build(DocumentShapes.All[root]);
+        XElement whole = Build(Shapes[root]);
         Assert.Equal(root, Parse().Name);
         foreach ((XmlShape shape, XElement element) in places)
         {
@@ -45,7 +48,7 @@ public sealed class DocumentShapeSpecs(MemberCalls calls, DoorFixture fixture) :
             }
         }
 
-        XmlNode Parse() => XmlNode.Parse(Encoding.UTF8.GetBytes(whole.ToString()), root);
+        XmlNode Parse() => XmlNode.Parse(Encoding.UTF8.GetBytes(whole.ToString()), Shapes[root]);
 
         XElement Build(XmlShape shape)
         {
@@ -68,7 +71,7 @@ public sealed class DocumentShapeSpecs(MemberCalls calls, DoorFixture fixture) :
         ];
         string root = paths[0][0];
         Assert.All(paths, path => Assert.NotNull(path.Skip(1).Aggregate<string, XmlShape?>(
-            DocumentShapes.All[root], (shape, child) => shape?.Children?.SingleOrDefault(known => known.Name == child))));
+            Shapes[root], (shape, child) => shape?.Children?.SingleOrDefault(known => known.Name == child))));
 
         S3Call call = (await calls.MakeAsync(name)).Call;
         (string, string)[] headers = [.. call.Headers.Where(
@@ -104,11 +107,11 @@ public sealed class DocumentShapeSpecs(MemberCalls calls, DoorFixture fixture) :
     public void Stored_settings_with_unknown_elements_should_still_hold()
     {
         var bucket = new BucketRow();
-        Store(BucketRules.WebsiteSettings, "WebsiteConfiguration",
+        Store(BucketSettings.Website.Document, "WebsiteConfiguration",
             "<IndexDocument><Suffix>i</Suffix></IndexDocument><RoutingRules/>");
-        Store(BucketRules.LoggingSettings, "BucketLoggingStatus",
+        Store(BucketSettings.Logging.Document, "BucketLoggingStatus",
             "<LoggingEnabled><TargetBucket>logs</TargetBucket><TargetPrefix/></LoggingEnabled>");
-        Store(BucketRules.EncryptionSettings, "ServerSideEncryptionConfiguration",
+        Store(BucketSettings.Encryption.Document, "ServerSideEncryptionConfiguration",
             "<Rule><ApplyServerSideEncryptionByDefault><SSEAlgorithm>aws:kms</SSEAlgorithm></ApplyServerSideEncryptionByDefault></Rule>");
 
         var rules = BucketRules.Read(bucket);

@@ -1,30 +1,31 @@
 using Microsoft.AspNetCore.Http;
 using Predastore.Http.Protocol;
+using Predastore.Http.Routing;
 
 namespace Predastore.Http.Tests.Protocol;
 
 public sealed class RoutesSpecs
 {
     [Theory]
-    [InlineData("GET", "/", S3Operation.ListBuckets)]
-    [InlineData("PUT", "/b/k", S3Operation.PutObject)]
-    [InlineData("PUT", "/b/k?acl", S3Operation.PutObjectAcl)]
-    [InlineData("PUT", "/b/k?tagging", S3Operation.PutObjectTagging)]
-    [InlineData("DELETE", "/b/k?tagging", S3Operation.DeleteObjectTagging)]
-    [InlineData("DELETE", "/b?cors", S3Operation.DeleteBucketCors)]
-    [InlineData("DELETE", "/b?analytics&id=x", S3Operation.BucketSubresource)]
-    [InlineData("PUT", "/b?replication", S3Operation.BucketSubresource)]
-    [InlineData("PUT", "/b/k?x-id=PutObject&X-Amz-Expires=1&x-user=me", S3Operation.PutObject)]
-    [InlineData("GET", "/b/k?download", S3Operation.GetObject)]
-    [InlineData("GET", "/b/k?annotation&annotationName=a", S3Operation.ObjectSubresource)]
-    [InlineData("OPTIONS", "/b/k?partNumber=1&uploadId=x", S3Operation.Preflight)]
-    [InlineData("PUT", "/b/k?retention", S3Operation.PutObjectRetention)]
-    [InlineData("GET", "/b?list-type=2", S3Operation.ListObjectsV2)]
-    [InlineData("GET", "/b?uploads", S3Operation.ListMultipartUploads)]
-    [InlineData("PUT", "/b/k?partNumber=1&uploadId=x", S3Operation.UploadPart)]
-    [InlineData("GET", "/b/k?x-id=GetObject&versionId=1", S3Operation.GetObject)]
-    public void Target_should_find_its_own_operation(string method, string target, S3Operation operation)
-        => Assert.Equal(operation, Find(method, target, []).Operation);
+    [InlineData("GET", "/", "ListBuckets")]
+    [InlineData("PUT", "/b/k", "PutObject")]
+    [InlineData("PUT", "/b/k?acl", "PutObjectAcl")]
+    [InlineData("PUT", "/b/k?tagging", "PutObjectTagging")]
+    [InlineData("DELETE", "/b/k?tagging", "DeleteObjectTagging")]
+    [InlineData("DELETE", "/b?cors", "DeleteBucketCors")]
+    [InlineData("DELETE", "/b?analytics&id=x", "BucketSubresource")]
+    [InlineData("PUT", "/b?replication", "BucketSubresource")]
+    [InlineData("PUT", "/b/k?x-id=PutObject&X-Amz-Expires=1&x-user=me", "PutObject")]
+    [InlineData("GET", "/b/k?download", "GetObject")]
+    [InlineData("GET", "/b/k?annotation&annotationName=a", "ObjectSubresource")]
+    [InlineData("OPTIONS", "/b/k?partNumber=1&uploadId=x", "Preflight")]
+    [InlineData("PUT", "/b/k?retention", "PutObjectRetention")]
+    [InlineData("GET", "/b?list-type=2", "ListObjectsV2")]
+    [InlineData("GET", "/b?uploads", "ListMultipartUploads")]
+    [InlineData("PUT", "/b/k?partNumber=1&uploadId=x", "UploadPart")]
+    [InlineData("GET", "/b/k?x-id=GetObject&versionId=1", "GetObject")]
+    public void Target_should_find_its_own_operation(string method, string target, string operation)
+        => Assert.Equal(operation, Find(method, target, []).Name);
 
     [Fact]
     public void Copy_source_should_make_a_copy()

@@ -27,7 +27,7 @@ public sealed class DrawnRightsSpecs(ITestOutputHelper output)
         Outcome[] wrong = [.. outcomes.Where(outcome => outcome.Disagreement is not null)];
         int allowed = outcomes.Count(outcome => outcome.IsAllowed);
         output.WriteLine($"{outcomes.Count} draws from seed {first}: {allowed} allowed, {wrong.Length} wrong");
-        foreach (IGrouping<string, Outcome> kind in wrong.GroupBy(outcome => $"{outcome.Caller} {outcome.Route?.Operation}"))
+        foreach (IGrouping<string, Outcome> kind in wrong.GroupBy(outcome => $"{outcome.Caller} {outcome.Route?.Name}"))
             output.WriteLine($"{kind.Count()} of this kind: {kind.First().Disagreement!.Split('\n')[0]}");
         Assert.True(wrong.Length == 0, string.Join("\n", wrong.Take(DisagreementsShown).Select(outcome => outcome.Disagreement)));
 

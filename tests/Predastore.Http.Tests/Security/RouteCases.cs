@@ -1,5 +1,6 @@
 using System.Text;
 using Predastore.Http.Protocol;
+using Predastore.Http.Routing;
 using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Security;

@@ -1,5 +1,6 @@
 using Predastore.Http.Protocol;
 using Predastore.Http.Requests.Rights;
+using Predastore.Http.Routing;
 using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Rights.Draws;

@@ -4,6 +4,7 @@ using System.Text.Json.Nodes;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Users;
 using Predastore.Http.Protocol;
+using Predastore.Http.Routing;
 using Predastore.Http.Tests.Iam;
 using Predastore.Http.Tests.Wire;
 
@@ -20,8 +21,16 @@ internal sealed class Drawing
     public const int Draws = 500;
     private const int DrawsOfCaller = 10;
 
+    // A seed draws routes by their place, so the order of the table of settings must not decide it.
+    private static readonly string[] Order =
+    [
+        "versioning", "tagging", "acl", "object-lock", "accelerate", "logging", "notification", "requestPayment", "policy",
+        "policyStatus", "publicAccessBlock", "ownershipControls", "encryption", "lifecycle", "cors", "website",
+    ];
+
     /// <summary>A browser's preflight request needs no right.</summary>
-    public static readonly Route[] AllRoutes = [.. Routes.All.Where(route => route.Operation != S3Operation.Preflight)];
+    public static readonly Route[] AllRoutes =
+        [.. Routes.All.Where(route => route.Operation != S3Operation.Preflight).OrderBy(PlaceOf)];
 
     // These have most conditions, so they are drawn more often.
     private static readonly Route[] OfObjects =
@@ -75,6 +84,14 @@ internal sealed class Drawing
         }
     }
 
+    private static int PlaceOf(Route route) => route switch
+    {
+        { Scope: RouteScope.Object } => int.MaxValue,
+        { Operation: S3Operation.BucketSubresource } => Order.Length,
+        { Scope: RouteScope.Bucket } => Array.IndexOf(Order, route.Subresource),
+        _ => int.MinValue,
+    };
+
     private static bool IsOfObjects(Route route)
         => route.Scope == RouteScope.Object || route.Operation is S3Operation.DeleteObjects or S3Operation.PostObject;
 
@@ -87,7 +104,7 @@ internal sealed class Drawing
         Attempt attempt = route is null ? await _identities.MakeAsync(caller)
             : IsOfObjects(route) ? await new ObjectAttempts(_scene, caller, _draw).MakeAsync(route)
             : await new BucketAttempts(_scene, caller, _draw).MakeAsync(route);
-        bool needsPolicy = route?.Operation == S3Operation.DeleteBucketPolicy;
+        bool needsPolicy = route?.Name == "DeleteBucketPolicy";
         await _scene.SetPolicyAsync(
             needsPolicy || _draw.Sometimes(55) ? _draw.OfBucket(_scene.Bucket, PrincipalsFor(caller)) : null);
         bool presigns = route is not null && attempt.Form is null && caller.Key is not null && _draw.Sometimes(20);
@@ -129,7 +146,7 @@ internal sealed class Drawing
         _isSpoilt = changed.Length > 0 || _scene.Objects.Count == 0 || _scene.IsPrepared;
         return new Outcome(caller.Kind, route, due[0], wrong.Count == 0 ? null : string.Join("\n    ",
         [
-            $"{caller.Kind} {route?.Operation} ({name}): {string.Join("; ", wrong)}",
+            $"{caller.Kind} {route?.Name} ({name}): {string.Join("; ", wrong)}",
             $"{call.Method} {call.Path}?{string.Join('&', attempt.Call.Query)} {string.Join(' ', attempt.Form ?? attempt.Call.Headers)}",
             Encoding.UTF8.GetString(attempt.Call.Body), $"{caller.Principal.Arn}: {string.Join(' ', caller.Identity)}",
             $"boundary: {caller.Boundary}", $"key or session: {caller.Session?[0]}", $"bucket: {_scene.Policy}",

@@ -1,6 +1,7 @@
 using System.Collections.Frozen;
+using Predastore.Http.Protocol;
 
-namespace Predastore.Http.Protocol;
+namespace Predastore.Http.Routing;
 
 /// <summary>
 /// The names that may stand in a query besides the sub-resource. S3 gets new sub-resources all the time: a request with a name that is not known

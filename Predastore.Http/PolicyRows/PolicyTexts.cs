@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Policies;
 
-namespace Predastore.Http.Auth;
+namespace Predastore.Http.PolicyRows;
 
 /// <summary>Reads policies that were saved.</summary>
 internal static class PolicyTexts

@@ -1,11 +1,12 @@
 using Predastore.Actors.Metadata;
 using Predastore.Http.Protocol;
 
-namespace Predastore.Http.Requests;
+namespace Predastore.Http.Settings;
 
 /// <summary>Rules of tag sets, and their document.</summary>
 internal static class Tagging
 {
+    public const string Header = "x-amz-tagging";
     public const int ObjectTagsMax = 10;
     public const int BucketTagsMax = 50;
     private const string Reserved = "aws:";
@@ -36,10 +37,14 @@ internal static class Tagging
     }
 
     /// <summary>Reads a Tagging document.</summary>
-    public static async Task<List<Pair>> ReadAsync(S3Request request, int tagsMax)
+    public static List<Pair> ReadDocument(XmlNode root, int tagsMax)
+        => Read(root["TagSet"] ?? throw new S3Exception(S3Error.MalformedXml), tagsMax);
+
+    /// <summary>Gives a bucket the tags of a Tagging document, and no others.</summary>
+    public static void ChangeBucket(SettingChange change)
     {
-        XmlNode root = await request.ReadXmlAsync("Tagging");
-        return Read(root["TagSet"] ?? throw new S3Exception(S3Error.MalformedXml), tagsMax);
+        change.Update.SetTags = true;
+        change.Update.Tags.AddRange(ReadDocument(XmlNode.Parse(change.Body, "Tagging"), BucketTagsMax));
     }
 
     /// <summary>Reads the tags in an element.</summary>
@@ -65,9 +70,9 @@ internal static class Tagging
     }
 
     /// <summary>Tags of the <c>x-amz-tagging</c> header.</summary>
-    public static IReadOnlyCollection<Pair> OfHeader(S3Request request)
+    public static IReadOnlyCollection<Pair> OfHeader(string? header)
     {
-        if (request.Header("x-amz-tagging") is not { } header)
+        if (header is null)
             return [];
         var tags = new List<Pair>();
         foreach (string item in header.Split('&', StringSplitOptions.RemoveEmptyEntries))
@@ -77,7 +82,7 @@ internal static class Tagging
             string value = at < 0 ? "" : item[(at + 1)..];
             if (!PercentCoding.TryDecode(name, plusIsSpace: true, out string tag)
                 || !PercentCoding.TryDecode(value, plusIsSpace: true, out string text))
-                throw S3Error.InvalidArgument.With("ArgumentName", "x-amz-tagging");
+                throw S3Error.InvalidArgument.With("ArgumentName", Header);
             tags.Add(new Pair { Name = tag, Value = text });
         }
 

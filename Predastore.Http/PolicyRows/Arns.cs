@@ -1,6 +1,6 @@
 using Predastore.Actors.Metadata;
 
-namespace Predastore.Http.Auth;
+namespace Predastore.Http.PolicyRows;
 
 /// <summary>ARNs of identities. They are made from rows when somebody asks, and stored nowhere but in the text of policies.</summary>
 internal static class Arns

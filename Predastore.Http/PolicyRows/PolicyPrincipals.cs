@@ -5,7 +5,7 @@ using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
 using Predastore.Http.Policies;
 
-namespace Predastore.Http.Auth;
+namespace Predastore.Http.PolicyRows;
 
 /// <summary>Users and roles that a policy names.</summary>
 internal static class PolicyPrincipals

@@ -1,27 +1,9 @@
 using System.Collections.Frozen;
 using Microsoft.AspNetCore.Http;
+using Predastore.Http.Protocol;
+using Predastore.Http.Settings;
 
-namespace Predastore.Http.Protocol;
-
-/// <summary>What a route hangs on.</summary>
-public enum RouteScope
-{
-    Service,
-    Bucket,
-    Object,
-
-    /// <summary>The tags of a bucket, in S3 Control: see <see cref="ControlCalls"/>.</summary>
-    Control,
-}
-
-/// <summary>One row of the route table.</summary>
-/// <param name="Subresource">The query parameter that selects it; "" for none.</param>
-/// <param name="Header">A header that selects it; null for none.</param>
-/// <param name="Missing">
-/// For what is not implemented: the answer once the caller is allowed. Null for a sub-resource of a bucket that may be asked for as if it were.
-/// </param>
-public sealed record Route(
-    RouteScope Scope, string Method, string Subresource, S3Operation Operation, string? Header = null, S3Error? Missing = null);
+namespace Predastore.Http.Routing;
 
 /// <summary>
 /// The only route table: it maps method, sub-resource and header to an operation. A known sub-resource is never ignored, because a <c>PUT ?acl</c>
@@ -36,31 +18,17 @@ public static class Routes
     private const string PartNumber = "partNumber";
     private const string ListType = "list-type";
 
-    private static readonly (string Name, S3Error Missing)[] BucketSubresources =
+    // Sub-resources of buckets whose other methods answer 501, with the end of the names of their actions where AWS has some.
+    private static readonly (string Name, string? Action)[] BucketSubresources =
     [
-        ("abac", S3Error.NotImplemented),
-        ("accelerate", S3Error.NotImplemented),
-        ("analytics", S3Error.NotImplemented),
-        ("cors", S3Error.NoSuchCorsConfiguration),
-        ("encryption", S3Error.NoSuchEncryptionConfiguration),
-        ("intelligent-tiering", S3Error.NotImplemented),
-        ("inventory", S3Error.NotImplemented),
-        ("lifecycle", S3Error.NoSuchLifecycleConfiguration),
-        ("logging", S3Error.NotImplemented),
-        ("metadataConfiguration", S3Error.NotImplemented),
-        ("metadataInventoryTable", S3Error.NotImplemented),
-        ("metadataJournalTable", S3Error.NotImplemented),
-        ("metadataTable", S3Error.NotImplemented),
-        ("metrics", S3Error.NotImplemented),
-        ("notification", S3Error.NotImplemented),
-        ("ownershipControls", S3Error.NoSuchOwnershipControls),
-        ("policy", S3Error.NoSuchBucketPolicy),
-        ("policyStatus", S3Error.NoSuchBucketPolicy),
-        ("publicAccessBlock", S3Error.NoSuchPublicAccessBlock),
-        ("replication", S3Error.NoSuchReplicationConfiguration),
-        ("requestPayment", S3Error.NotImplemented),
-        ("session", S3Error.NotImplemented),
-        ("website", S3Error.NoSuchWebsiteConfiguration),
+        ("abac", null), ("accelerate", "AccelerateConfiguration"), ("analytics", "AnalyticsConfiguration"),
+        ("cors", "BucketCORS"), ("encryption", "EncryptionConfiguration"),
+        ("intelligent-tiering", "IntelligentTieringConfiguration"), ("inventory", "InventoryConfiguration"),
+        ("lifecycle", "LifecycleConfiguration"), ("logging", "BucketLogging"), ("metadataConfiguration", null),
+        ("metadataInventoryTable", null), ("metadataJournalTable", null), ("metadataTable", null),
+        ("metrics", "MetricsConfiguration"), ("notification", "BucketNotification"), ("ownershipControls", null),
+        ("policy", null), ("policyStatus", null), ("publicAccessBlock", null), ("replication", "ReplicationConfiguration"),
+        ("requestPayment", "BucketRequestPayment"), ("session", null), ("website", "BucketWebsite"),
     ];
 
     // Whoever deletes one of these that nobody has set has what he wants: scripts do it before they set their own.
@@ -154,6 +122,7 @@ public static class Routes
             new(RouteScope.Control, "POST", "", S3Operation.TagResource),
             new(RouteScope.Control, "DELETE", "", S3Operation.UntagResource),
         };
+        all.AddRange(BucketSettings.All.SelectMany(setting => setting.Routes()));
         Bucket("GET", "", S3Operation.ListObjects);
         Bucket("GET", ListType, S3Operation.ListObjectsV2);
         Bucket("GET", "versions", S3Operation.ListObjectVersions);
@@ -164,56 +133,23 @@ public static class Routes
         Bucket("DELETE", "", S3Operation.DeleteBucket);
         Bucket("POST", "delete", S3Operation.DeleteObjects);
         Bucket("POST", "", S3Operation.PostObject);
-        Bucket("GET", "versioning", S3Operation.GetBucketVersioning);
-        Bucket("PUT", "versioning", S3Operation.PutBucketVersioning);
-        Bucket("GET", "tagging", S3Operation.GetBucketTagging);
-        Bucket("PUT", "tagging", S3Operation.PutBucketTagging);
-        Bucket("DELETE", "tagging", S3Operation.DeleteBucketTagging);
         Bucket("GET", "acl", S3Operation.GetBucketAcl);
         Bucket("PUT", "acl", S3Operation.PutBucketAcl);
-        Bucket("GET", "object-lock", S3Operation.GetObjectLockConfiguration);
-        Bucket("PUT", "object-lock", S3Operation.PutObjectLockConfiguration);
         Bucket("GET", "accelerate", S3Operation.GetBucketAccelerateConfiguration);
-        Bucket("GET", "logging", S3Operation.GetBucketLogging);
-        Bucket("PUT", "logging", S3Operation.PutBucketLogging);
-        Bucket("GET", "notification", S3Operation.GetBucketNotification);
-        Bucket("PUT", "notification", S3Operation.PutBucketNotification);
         Bucket("GET", "requestPayment", S3Operation.GetBucketRequestPayment);
-        Bucket("GET", "policy", S3Operation.GetBucketPolicy);
-        Bucket("PUT", "policy", S3Operation.PutBucketPolicy);
-        Bucket("DELETE", "policy", S3Operation.DeleteBucketPolicy);
         Bucket("GET", "policyStatus", S3Operation.GetBucketPolicyStatus);
-        Bucket("GET", "publicAccessBlock", S3Operation.GetPublicAccessBlock);
-        Bucket("PUT", "publicAccessBlock", S3Operation.PutPublicAccessBlock);
-        Bucket("DELETE", "publicAccessBlock", S3Operation.DeletePublicAccessBlock);
-        Bucket("GET", "ownershipControls", S3Operation.GetBucketOwnershipControls);
-        Bucket("PUT", "ownershipControls", S3Operation.PutBucketOwnershipControls);
-        Bucket("DELETE", "ownershipControls", S3Operation.DeleteBucketOwnershipControls);
-        Bucket("GET", "encryption", S3Operation.GetBucketEncryption);
-        Bucket("PUT", "encryption", S3Operation.PutBucketEncryption);
-        Bucket("DELETE", "encryption", S3Operation.DeleteBucketEncryption);
-        Bucket("GET", "lifecycle", S3Operation.GetBucketLifecycleConfiguration);
-        Bucket("PUT", "lifecycle", S3Operation.PutBucketLifecycleConfiguration);
-        Bucket("DELETE", "lifecycle", S3Operation.DeleteBucketLifecycle);
-        Bucket("GET", "cors", S3Operation.GetBucketCors);
-        Bucket("PUT", "cors", S3Operation.PutBucketCors);
-        Bucket("DELETE", "cors", S3Operation.DeleteBucketCors);
-        Bucket("GET", "website", S3Operation.GetBucketWebsite);
-        Bucket("PUT", "website", S3Operation.PutBucketWebsite);
-        Bucket("DELETE", "website", S3Operation.DeleteBucketWebsite);
         foreach (string name in Deletable)
-            Bucket("DELETE", name, S3Operation.BucketSubresource);
+            Unset("DELETE", name);
         foreach (string name in (string[])["analytics", "intelligent-tiering", "inventory", "metrics"])
-            Bucket("GET", name, S3Operation.BucketSubresource);
+            Unset("GET", name);
         foreach (string name in (string[])["accelerate", "requestPayment"])
-            Bucket("PUT", name, S3Operation.BucketSubresource);
-        foreach ((string name, S3Error missing) in BucketSubresources)
+            Unset("PUT", name);
+        foreach ((string name, _) in BucketSubresources)
         {
             foreach (string method in (string[])["GET", "PUT", "POST", "DELETE"])
             {
-                if (!all.Exists(route => route.Scope == RouteScope.Bucket && route.Method == method && route.Subresource == name))
-                    all.Add(new Route(RouteScope.Bucket, method, name, S3Operation.BucketSubresource,
-                        Missing: method == "GET" ? missing : S3Error.NotImplemented));
+                bool isReplication = (method, name) is ("GET", "replication");
+                Unset(method, name, isReplication ? S3Error.NoSuchReplicationConfiguration : S3Error.NotImplemented);
             }
         }
 
@@ -251,8 +187,25 @@ public static class Routes
         all.Add(new Route(RouteScope.Object, "OPTIONS", "", S3Operation.Preflight));
         return all;
 
+        // The first route counts, so a row in the table of settings replaces what stands here for its sub-resource.
+        void Add(Route route)
+        {
+            if (!all.Exists(known => known.Scope == route.Scope && known.Method == route.Method
+                && known.Subresource == route.Subresource))
+                all.Add(route);
+        }
+
         void Bucket(string method, string subresource, S3Operation operation)
-            => all.Add(new Route(RouteScope.Bucket, method, subresource, operation));
+            => Add(new Route(RouteScope.Bucket, method, subresource, operation));
+
+        // Where AWS has no action, only policies for all actions reach the route.
+        void Unset(string method, string name, S3Error? missing = null)
+            => Add(new Route(RouteScope.Bucket, method, name, S3Operation.BucketSubresource, Missing: missing)
+            {
+                Action = Array.Find(BucketSubresources, known => known.Name == name).Action is { } action
+                    ? $"s3:{(method == "GET" ? "Get" : "Put")}{action}"
+                    : $"s3:{method switch { "GET" => "Get", "DELETE" => "Delete", _ => "Put" }}Bucket:{name}",
+            });
 
         void Object(string method, string subresource, S3Operation operation, string? header = null)
             => all.Add(new Route(RouteScope.Object, method, subresource, operation, header));
