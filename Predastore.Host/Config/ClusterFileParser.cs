@@ -1,6 +1,4 @@
 using System.Net;
-using System.Security.Cryptography;
-using System.Text;
 using Predastore.Actors.Raft.Core;
 using Predastore.Http.Auth;
 using Predastore.Http.Protocol;

@@ -5,7 +5,6 @@ using Predastore.Actors.Nodes;
 using Predastore.Host.Status;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.MasterKeys;
-using Predastore.Http.Identity;
 using Predastore.Shards.Crypto;
 
 namespace Predastore.Host.Operate;

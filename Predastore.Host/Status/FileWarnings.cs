@@ -1,6 +1,5 @@
 using Google.Protobuf;
 using Predastore.Actors.Client;
-using Predastore.Actors.Metadata;
 using Predastore.Actors.Nodes;
 using Predastore.Host.Config;
 using Predastore.Shards.Crypto;

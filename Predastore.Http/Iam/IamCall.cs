@@ -1,7 +1,5 @@
 using System.Globalization;
 using System.Security.Cryptography;
-using Google.Protobuf;
-using Predastore.Actors.Client;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Auth;
 using Predastore.Http.Identity;

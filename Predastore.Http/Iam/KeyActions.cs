@@ -5,7 +5,6 @@ using Google.Protobuf;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Auth;
 using Predastore.Http.Identity;
-using Predastore.Http.Policies;
 using Predastore.Http.PolicyRows;
 
 namespace Predastore.Http.Iam;

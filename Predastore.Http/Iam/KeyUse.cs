@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Auth;
-using Predastore.Http.Identity;
 using Predastore.Http.Policies;
 using Predastore.Http.Requests;
 

@@ -1,7 +1,6 @@
 using System.Xml.Linq;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Identity;
-using Predastore.Http.Policies;
 using Predastore.Http.PolicyRows;
 
 namespace Predastore.Http.Iam;

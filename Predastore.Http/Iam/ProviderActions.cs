@@ -2,7 +2,6 @@ using System.Xml.Linq;
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Identity;
-using Predastore.Http.Policies;
 using Predastore.Http.PolicyRows;
 using Predastore.Http.Protocol;
 using Predastore.Shards.Transport;

@@ -1,6 +1,5 @@
 using System.Xml.Linq;
 using Predastore.Actors.Metadata;
-using Predastore.Http.Auth;
 using Predastore.Http.Identity;
 using Predastore.Http.Policies;
 using Predastore.Http.PolicyRows;

@@ -4,7 +4,6 @@ using Microsoft.IdentityModel.JsonWebTokens;
 using Microsoft.IdentityModel.Tokens;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
-using Predastore.Http.Auth;
 using Predastore.Http.Identity.Providers;
 using Predastore.Http.Policies;
 using Predastore.Http.PolicyRows;

@@ -4,7 +4,6 @@ using System.Text;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
 using Predastore.Http.Auth;
-using Predastore.Http.Identity;
 using Predastore.Http.Protocol;
 using Predastore.Http.Requests;
 using Predastore.Http.Requests.Encryption;

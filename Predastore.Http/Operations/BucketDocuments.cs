@@ -1,5 +1,4 @@
 using Microsoft.AspNetCore.Http;
-using Predastore.Actors.Metadata;
 using Predastore.Http.Protocol;
 using Predastore.Http.Requests;
 

@@ -2,7 +2,6 @@ using System.Buffers;
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
-using Predastore.Http.Protocol;
 using Predastore.Http.Requests;
 using Predastore.Shards.Crypto;
 

@@ -2,7 +2,6 @@ using Microsoft.AspNetCore.Http;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Protocol;
 using Predastore.Http.Protocol.Forms;
-using Predastore.Http.Requests;
 using Predastore.Http.Routing;
 using Predastore.Http.Settings;
 

@@ -2,7 +2,6 @@ using Microsoft.AspNetCore.Http;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
 using Predastore.Http.Auth;
-using Predastore.Http.Identity;
 using Predastore.Http.Protocol;
 using Predastore.Http.Requests;
 using Predastore.Http.Requests.Encryption;

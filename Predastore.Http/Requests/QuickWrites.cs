@@ -1,7 +1,6 @@
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Predastore.Actors.Metadata;
-using Predastore.Http.Identity;
 using Predastore.Http.Protocol;
 using Predastore.Http.Requests.Rights;
 using Predastore.Shards.Caching;

@@ -3,7 +3,6 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
 using Predastore.Http.Auth;
-using Predastore.Http.Identity;
 using Predastore.Http.Protocol;
 using Predastore.Http.Requests.Rights;
 using Predastore.Http.Settings;

@@ -12,7 +12,6 @@ using Predastore.Http.Admin;
 using Predastore.Http.Auth;
 using Predastore.Http.Console;
 using Predastore.Http.Iam;
-using Predastore.Http.Identity;
 using Predastore.Http.Operations;
 using Predastore.Http.Protocol;
 using Predastore.Http.Requests;

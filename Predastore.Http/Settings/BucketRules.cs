@@ -3,7 +3,6 @@ using Predastore.Actors.Lifecycle;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Policies;
 using Predastore.Http.PolicyRows;
-using Predastore.Http.Protocol;
 
 namespace Predastore.Http.Settings;
 

@@ -1,6 +1,5 @@
 using Google.Protobuf;
 using Predastore.Actors.Lifecycle;
-using Predastore.Actors.Metadata;
 using Predastore.Http.Protocol;
 
 namespace Predastore.Http.Settings;

@@ -1,7 +1,6 @@
 using Predastore.Actors.Events;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Metadata.Queries;
-using Predastore.Http.Identity;
 using Predastore.Http.Requests;
 using Predastore.Http.Settings;
 

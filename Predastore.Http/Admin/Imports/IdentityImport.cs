@@ -1,4 +1,3 @@
-using Predastore.Actors.Metadata;
 using Predastore.Http.Admin.Users;
 using Predastore.Http.Iam;
 using Predastore.Http.Identity;

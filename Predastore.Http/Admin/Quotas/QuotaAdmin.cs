@@ -1,5 +1,4 @@
 using Predastore.Actors.Metadata;
-using Predastore.Http.Identity;
 using Predastore.Http.Requests;
 
 namespace Predastore.Http.Admin.Quotas;

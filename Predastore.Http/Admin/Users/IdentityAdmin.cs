@@ -5,9 +5,7 @@ using Predastore.Actors.Metadata;
 using Predastore.Actors.Metadata.Queries;
 using Predastore.Http.Admin.Imports;
 using Predastore.Http.Iam;
-using Predastore.Http.Identity;
 using Predastore.Http.Policies;
-using Predastore.Http.Protocol;
 using Predastore.Http.Requests;
 using Predastore.Http.Requests.Rights;
 
