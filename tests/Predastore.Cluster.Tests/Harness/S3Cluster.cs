@@ -182,11 +182,24 @@ public sealed class S3Cluster : IAsyncDisposable
     public static async Task WaitUntilAsync(Func<Task<bool>> condition, TimeSpan timeout, string what)
     {
         long started = Stopwatch.GetTimestamp();
-        while (!await condition())
+        while (!await HoldsAsync())
         {
             if (Stopwatch.GetElapsedTime(started) > timeout)
                 throw new TimeoutException($"not within {timeout.TotalSeconds} s: {what}");
             await Task.Delay(Poll);
+        }
+
+        async Task<bool> HoldsAsync()
+        {
+            try
+            {
+                return await condition();
+            }
+            catch (StartupException silent) when (silent.ExitCode == ExitCode.Unreachable && Stopwatch.GetElapsedTime(started) < timeout)
+            {
+                // On a busy machine a node may miss the few seconds that the command line gives it.
+                return false;
+            }
         }
     }
 
