@@ -82,6 +82,11 @@ public sealed class RewriteWorkSpecs
         {
             BytesPerSecondIdle = long.MaxValue / 4, BytesPerSecondBusy = slow,
         });
+
+        // The bucket starts with the burst of a tenth of a second.
+        fixture.Busy = true;
+        await fixture.Parts.Pace.TakeAsync(slow / 10, CancellationToken.None);
+        fixture.Busy = false;
         fixture.Stores.Down[2] = fixture.Stores.Down[4] = true;
         await fixture.PutAsync("key", size);
         fixture.Stores.Down.Clear();
