@@ -44,6 +44,9 @@ public sealed class NodeLevels
             };
             command.FeatureLevel = CommandLevel.Of(command);
             CommandResult result = await _metadata.ProposeAsync(command, RaiseTimeout, cancel).ConfigureAwait(false);
+            // The level never falls, so another node has gone further meanwhile.
+            if (result.Code == ResultCode.ResultConflict)
+                continue;
             if (result.Code != ResultCode.ResultOk)
                 throw new StoreException(StoreFailure.Unavailable, $"feature level {level} was refused: {result.Message}");
             Log.Raised(_log, level);
