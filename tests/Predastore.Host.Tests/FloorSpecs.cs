@@ -23,7 +23,8 @@ public sealed partial class FloorSpecs
             from line in File.ReadLines(file)
             where project.LeadsUp(folder, line)
             select $"{Path.GetRelativePath(project.Root, file)}: {line}";
-        Assert.False(upward.Any(), $"These lines use a floor above their own:\n{string.Join('\n', upward)}");
+        Assert.False(upward.Any(), $"These lines use a higher floor of Predastore.{name}/README.md. Move the shared part down, "
+            + $"or pass it in.\n{string.Join('\n', upward)}");
     }
 
     // Every folder sees the types beside the project file without naming a folder.
