@@ -131,12 +131,18 @@ public sealed class ListenerNegativeSpecs
     [Fact]
     public async Task Idle_connection_should_be_closed_and_replaced_unnoticed()
     {
-        await using TransportHarness harness = Start(TransportKind.Tls, new TransportOptions { ConnectionIdle = TimeSpan.FromMilliseconds(100) });
-        for (int i = 0; i < 3; i++)
-        {
-            await StillServesAsync(harness);
-            await Task.Delay(200);
-        }
+        // An upload is not repeated, so the limit must not strike between the ping and the upload of one check.
+        var options = new TransportOptions { ConnectionIdle = TimeSpan.FromSeconds(3) };
+        await using TransportHarness harness = Start(TransportKind.Tls, options);
+        await StillServesAsync(harness);
+
+        // When the listener closes this connection, the one in the pool has been idle for longer.
+        using Socket socket = await ConnectAsync(harness);
+        await using var later = new SslStream(new NetworkStream(socket));
+        await later.AuthenticateAsClientAsync(harness.ClientTrust.ClientOptions(1)).WaitAsync(Patience);
+        Assert.Equal(0, await later.ReadAsync(new byte[1]).AsTask().WaitAsync(Patience));
+        Assert.Empty(_refused);
+        await StillServesAsync(harness);
     }
 
     [Fact]
