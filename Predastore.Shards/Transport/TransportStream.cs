@@ -43,7 +43,7 @@ internal abstract class TransportStream : ITransportStream
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancel)
     {
-        Enter();
+        Enter(cancel);
         Volatile.Write(ref _readSince, _watch.Time.GetTimestamp());
         try
         {
@@ -53,7 +53,7 @@ internal abstract class TransportStream : ITransportStream
         }
         catch (Exception e) when (!IsCallers(e, cancel))
         {
-            throw Broken("reading", e);
+            throw Broken("reading", e, cancel);
         }
         finally
         {
@@ -66,7 +66,7 @@ internal abstract class TransportStream : ITransportStream
     public async ValueTask WriteAsync(ReadOnlyMemory<byte> bytes, bool last, CancellationToken cancel)
     {
         if (WritesCompleted) throw new InvalidOperationException("the writing side has been ended");
-        Enter();
+        Enter(cancel);
         Volatile.Write(ref _writeSince, _watch.Time.GetTimestamp());
         try
         {
@@ -76,7 +76,7 @@ internal abstract class TransportStream : ITransportStream
         }
         catch (Exception e) when (!IsCallers(e, cancel))
         {
-            throw Broken("writing", e);
+            throw Broken("writing", e, cancel);
         }
         finally
         {
@@ -142,10 +142,10 @@ internal abstract class TransportStream : ITransportStream
     }
 
     // Closing a stream recycles its buffers. So it closes only after its last operation has returned, whoever disposed it.
-    private void Enter()
+    private void Enter(CancellationToken cancel)
     {
         ObjectDisposedException.ThrowIf(Volatile.Read(ref _disposed) != 0, this);
-        if (Aborted) throw Broken("using", null);
+        if (Aborted) throw Broken("using", null, cancel);
         int pins = Volatile.Read(ref _pins);
         while (true)
         {
@@ -168,13 +168,15 @@ internal abstract class TransportStream : ITransportStream
         }
     }
 
-    private TransportException Broken(string doing, Exception? inner)
+    private Exception Broken(string doing, Exception? inner, CancellationToken cancel)
     {
         // Read this before the abort below, which this side causes itself.
         bool aborted = Aborted;
         Abort();
         if (_stalled)
             return new TransportException($"the peer made no progress for {_watch.Limit.TotalSeconds:0.#} s", inner) { Stalled = true };
+        // The cancellation reached the other direction first, which aborted the stream. That is no fault of the peer.
+        if (aborted && cancel.IsCancellationRequested) return new OperationCanceledException(null, inner, cancel);
         return aborted
             ? new TransportException("the exchange was aborted", inner)
             : new TransportException($"the connection broke while {doing}: {inner?.Message}", inner);

@@ -274,6 +274,17 @@ public sealed class ShardClientSpecs
         await cluster.Client.PingAsync(cluster.Peer);
     }
 
+    [Fact]
+    public async Task Read_beside_a_cancelled_write_should_count_as_cancelled_too()
+    {
+        await using var harness = new TransportHarness(TransportKind.Tls, new ShardServer(new MemoryShardService()).HandleAsync);
+        await using ITransportStream stream = await harness.Transport.OpenAsync(harness.Peer, default);
+        var cancelled = new CancellationToken(canceled: true);
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => stream.WriteAsync(new byte[1], last: false, cancelled).AsTask());
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => stream.ReadAsync(new byte[1], cancelled).AsTask());
+        await Assert.ThrowsAsync<TransportException>(() => stream.ReadAsync(new byte[1], default).AsTask());
+    }
+
     [SkippableTheory]
     [MemberData(nameof(Kinds))]
     public async Task Many_exchanges_should_run_at_once(TransportKind kind)
