@@ -20,7 +20,7 @@ internal sealed class PartitionWork : IPartitionWork
     private readonly HealNews _news;
     private readonly ILogger _log;
     private readonly Dictionary<int, long> _orphansSeen = [];
-    private readonly HashSet<int> _moved = [];
+    private readonly Dictionary<int, long> _moved = [];
     private readonly ConcurrentDictionary<int, IReadOnlyList<uint>> _missed = [];
 
     public PartitionWork(MaintenanceParts parts, RewriteWork rewrite, ILogger log)
@@ -65,10 +65,13 @@ internal sealed class PartitionWork : IPartitionWork
         }
     }
 
+    /// <summary>Counts as a move, because only the node before knows whether it has just moved shards.</summary>
+    public void TakeOver(int partition) => NoteMoved(partition);
+
     private void NoteMoved(int partition)
     {
         lock (_orphansSeen)
-            _moved.Add(partition);
+            _moved[partition] = _parts.Time.GetTimestamp();
     }
 
     private bool OrphansAreDue(int partition)
@@ -76,11 +79,15 @@ internal sealed class PartitionWork : IPartitionWork
         long now = _parts.Time.GetTimestamp();
         lock (_orphansSeen)
         {
-            TimeSpan interval = _moved.Contains(partition) ? _parts.Settings.OrphanIntervalMoved : _parts.Settings.OrphanInterval;
+            bool hasMoved = _moved.TryGetValue(partition, out long moved);
+            TimeSpan interval = hasMoved ? _parts.Settings.OrphanIntervalMoved : _parts.Settings.OrphanInterval;
             if (_orphansSeen.TryGetValue(partition, out long last) && _parts.Time.GetElapsedTime(last, now) < interval)
                 return false;
             _orphansSeen[partition] = now;
-            _moved.Remove(partition);
+
+            // A search just after a move leaves the old extents to running reads, so another one must follow.
+            if (hasMoved && _parts.Time.GetElapsedTime(moved, now) >= interval)
+                _moved.Remove(partition);
             return true;
         }
     }

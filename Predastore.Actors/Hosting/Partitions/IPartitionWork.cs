@@ -11,4 +11,9 @@ public interface IPartitionWork
     /// <param name="cancellation">Ends when the partition moves away or the round has reached its deadline; obey it soon, because
     /// no further round starts before this one has returned.</param>
     Task RunAsync(int partition, CancellationToken cancellation);
+
+    /// <summary>Says that the partition has come to this node. Another node may have worked on it until now.</summary>
+    void TakeOver(int partition)
+    {
+    }
 }

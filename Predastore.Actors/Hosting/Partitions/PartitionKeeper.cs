@@ -62,7 +62,11 @@ internal sealed class PartitionKeeper : UntypedActor, IWithTimers
     public static Props Props(int partition, IPartitionWork work, PartitionTimes times, PartitionStates? states = null) =>
         Akka.Actor.Props.Create(() => new PartitionKeeper(partition, work, times, states));
 
-    protected override void PreStart() => Self.Tell(Tick.Instance);
+    protected override void PreStart()
+    {
+        _work.TakeOver(_partition);
+        Self.Tell(Tick.Instance);
+    }
 
     protected override void PostStop()
     {

@@ -217,6 +217,17 @@ internal sealed class MaintenanceFixture : IAsyncDisposable
         await _work.RunAsync(partition, CancellationToken.None);
     }
 
+    /// <summary>Another node keeps all partitions for one round, and hands them back.</summary>
+    public async Task RoundElsewhereAsync()
+    {
+        PartitionWork own = _work;
+        _work = NewWork();
+        await RoundAsync();
+        _work = own;
+        for (int partition = 0; partition < 64; partition++)
+            own.TakeOver(partition);
+    }
+
     /// <summary>The partition with the most data rows.</summary>
     public int FullestPartition(out int rows)
     {

@@ -31,6 +31,28 @@ public sealed class RebalanceWorkSpecs
         Assert.True(written < before);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Old_places_of_moved_shards_should_be_freed_soon(bool movedByAnotherNode)
+    {
+        await using MaintenanceFixture fixture = await FilledAsync(2, 1, 5, inRing: 3);
+        TimeSpan soon = fixture.Parts.Settings.OrphanIntervalMoved;
+        await fixture.RoundAsync();
+        fixture.Time.Advance(soon);
+
+        // The search in the round of the move finds the old places still held for reads.
+        fixture.SetRing(1, 2, 3, 4, 5);
+        await (movedByAnotherNode ? fixture.RoundElsewhereAsync() : fixture.RoundAsync());
+        Assert.True(fixture.Parts.Progress.MovedShards > 0);
+        Assert.Equal(0, fixture.Parts.Progress.Orphans);
+
+        fixture.Report();
+        fixture.Time.Advance(soon);
+        await fixture.RoundAsync();
+        fixture.AssertCensus();
+    }
+
     [Fact]
     public async Task Drained_storage_id_should_be_emptied_and_then_removed()
     {
