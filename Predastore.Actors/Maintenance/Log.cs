@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Predastore.Actors.Metadata;
 
 namespace Predastore.Actors.Maintenance;
 
@@ -78,4 +79,7 @@ internal static partial class Log
 
     [LoggerMessage(24, LogLevel.Information, "Found {Shards} shards on storage {StorageId} that were moved there after the backup was taken")]
     public static partial void FoundMoved(ILogger log, int shards, uint storageId);
+
+    [LoggerMessage(25, LogLevel.Information, "Write session {Session} of node {Node} was silent for {Time}: close answered {Code}")]
+    public static partial void SessionSilent(ILogger log, uint session, uint node, TimeSpan time, ResultCode code);
 }

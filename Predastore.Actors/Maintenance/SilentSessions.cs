@@ -1,17 +1,25 @@
+using Microsoft.Extensions.Logging;
+using Predastore.Actors.Hosting;
 using Predastore.Actors.Metadata;
 
 namespace Predastore.Actors.Maintenance;
 
 /// <summary>
-/// Finds silent sessions on the leader. If the renewal count of a session does not change for <see cref="SessionReaper.SilenceMax"/> on this leader's
-/// clock, the session is closed. One call at a time.
+/// Finds silent sessions on the leader. If the renewal count of a session does not change for a minute on this leader's clock,
+/// the session is closed. A second leader does no harm, because a close names the count that it saw. One call at a time.
 /// </summary>
-internal sealed class SilentSessions(
-    IMetadata metadata, Func<bool> isLeader, TimeProvider time, Action<SessionRow, ResultCode> closed)
+internal sealed class SilentSessions(IMetadata metadata, Func<bool> isLeader, TimeProvider time, ILogger log)
 {
+    private static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(4);
 
     private readonly Dictionary<uint, (ulong Renewals, long Since)> _seen = [];
+
+    /// <summary>It runs on every replica, because a follower must forget what it counted as the leader.</summary>
+    public Job Job => new("search for silent write sessions", TimeSpan.FromSeconds(5), _ => LookAsync())
+    {
+        Tolerates = error => error is StoreException,
+    };
 
     /// <summary>Counts, and closes those that were silent for too long.</summary>
     /// <exception cref="StoreException">The metadata group does not answer.</exception>
@@ -42,7 +50,7 @@ internal sealed class SilentSessions(
             return;
         }
 
-        if (time.GetElapsedTime(seen.Since, now) < SessionReaper.SilenceMax)
+        if (time.GetElapsedTime(seen.Since, now) < SilenceMax)
             return;
         CommandResult result = await metadata.ProposeAsync(
             new Command
@@ -52,6 +60,6 @@ internal sealed class SilentSessions(
             },
             RequestTimeout,
             CancellationToken.None).ConfigureAwait(false);
-        closed(session, result.Code);
+        Log.SessionSilent(log, session.Id, session.Node, SilenceMax, result.Code);
     }
 }

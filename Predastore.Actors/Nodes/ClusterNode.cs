@@ -323,7 +323,7 @@ public sealed class ClusterNode : IAsyncDisposable
     // Called for every actor system: for the first one, and for each that follows after the cluster has removed this node.
     private void Compose(AkkaConfigurationBuilder builder)
     {
-        _replica?.Compose(builder, _objects.Metadata);
+        _replica?.Compose(builder, _objects.Metadata, Jobs, _log);
         builder.WithActors((system, _) =>
         {
             Disks.StartActors(system);

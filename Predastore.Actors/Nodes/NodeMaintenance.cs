@@ -1,4 +1,3 @@
-using Akka.Actor;
 using Akka.Hosting;
 using Microsoft.Extensions.Logging;
 using Predastore.Actors.Client;
@@ -59,8 +58,7 @@ public sealed class NodeMaintenance
         var days = new LifecycleClock((long)lifecycleDay.TotalMilliseconds);
         AddSingleton<UploadRow>("upload-reaper", guard => UploadReaper.JobOf(Parts, guard, _log));
         AddSingleton<LifecycleRules>("lifecycle", new LifecycleWork(Parts, days, _log).JobOf);
-        builder.WithActors((system, _) => system.ActorOf(
-            Props.Create(() => new LoadWatch(_clusterLoad, OthersServeAsync)), "load-watch"));
+        builder.WithActors((system, _) => system.ActorOf(JobActor.Props(jobs, _clusterLoad.JobOf(OthersServeAsync)), "load-watch"));
         builder.WithActors((system, _) => system.ActorOf(
             SessionActor.Props(_objects.SessionOf(SessionKind.SessionMaintenance)), "maintenance-session"));
 

@@ -43,7 +43,7 @@ internal sealed class NodePeers(uint self, IReadOnlyDictionary<uint, Peer> peers
     public async Task<IEnumerable<NodeReport>> OtherReportsAsync(CancellationToken cancel)
         => (await Task.WhenAll(Others.Select(node => ReportOfAsync(node, cancel))).ConfigureAwait(false)).OfType<NodeReport>();
 
-    /// <summary>Asks another node; returns null if it does not answer within <see cref="Timeout"/>. It may be asked twice.</summary>
+    /// <summary>Asks another node; returns null if it does not answer within <see cref="Timeout"/>. It may get the question several times.</summary>
     public async Task<T?> AskAsync<T>(uint node, uint kind, byte[] question, MessageParser<T> parser, CancellationToken cancel)
         where T : class, IMessage<T>
     {

@@ -1,5 +1,6 @@
 using Akka.Hosting;
 using Google.Protobuf;
+using Microsoft.Extensions.Logging;
 using Predastore.Actors.Client;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Maintenance;
@@ -79,13 +80,14 @@ internal sealed class NodeReplica : IDisposable
     public bool MadeClusterNow => Raft.Identity is { Boots: 1 } identity && identity.Initial.IsVoter(identity.Id);
 
     /// <summary>Adds the replica's actors to an actor system that is being built.</summary>
-    public void Compose(AkkaConfigurationBuilder builder, IMetadata metadata)
+    public void Compose(AkkaConfigurationBuilder builder, IMetadata metadata, BackgroundJobs jobs, ILogger log)
     {
+        var sessions = new SilentSessions(metadata, () => Leads, TimeProvider.System, log);
         builder.WithRaft(Raft);
         builder.WithActors((system, _) =>
         {
             system.ActorOf(MetadataEndpointActor.Props(_endpoint), MetadataEndpointActor.Name);
-            system.ActorOf(SessionReaper.Props(metadata, () => Leads, TimeProvider.System), "session-reaper");
+            system.ActorOf(JobActor.Props(jobs, sessions.Job), "session-reaper");
         });
     }
 

@@ -36,6 +36,8 @@ public sealed class BackgroundJobSpecs(ITestOutputHelper output)
             Assert.Contains(".new", jobs.Single(job => job.Name == Job).LastFault, StringComparison.Ordinal);
             Assert.Contains(jobs, job => job is { Name: "sender of events", Place: "leader" });
             Assert.Contains(jobs, job => job.Name == "upkeep of partitions");
+            Assert.Contains(jobs, job => job.Name == "search for silent write sessions");
+            Assert.Contains(jobs, job => job.Name == "watch of the load of other nodes");
         });
 
         async Task<bool> WarnsAsync()

@@ -1,39 +1,34 @@
-using Akka.Actor;
-using Akka.TestKit.Xunit2;
 using Google.Protobuf;
+using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
+using Predastore.Actors.Hosting;
 using Predastore.Actors.Maintenance;
 using Predastore.Actors.Metadata;
 
 namespace Predastore.Actors.Tests.Maintenance;
 
-public sealed class SessionReaperSpecs : TestKit
+public sealed class SessionReaperSpecs : IDisposable
 {
     private readonly DirectMetadata _metadata = new();
     private readonly FakeTimeProvider _time = new();
-    private readonly IActorRef _reaper;
+    private readonly Job _job;
     private bool _leads = true;
-    private int _looks;
 
     public SessionReaperSpecs()
-        : base("akka.scheduler.implementation = \"Akka.TestKit.TestScheduler, Akka.TestKit\"")
     {
         _metadata.Apply(Metadata.Bench.Init());
-        _reaper = Sys.ActorOf(SessionReaper.Props(_metadata, Leads, _time));
-
-        // Its timer runs once it answers: time that passes before would be lost.
-        AwaitAnswer();
+        _job = new SilentSessions(_metadata, () => _leads, _time, NullLogger.Instance).Job;
     }
 
     [Fact]
-    public void Session_that_is_silent_for_a_minute_should_be_closed_and_a_reporting_one_kept()
+    public async Task Session_that_is_silent_for_a_minute_should_be_closed_and_a_reporting_one_kept()
     {
         uint silent = Open(1);
         uint alive = Open(2);
         for (int seconds = 0; seconds <= 75; seconds += 5)
         {
             Report(alive);
-            Look();
+            await LookAsync();
             if (seconds < 60)
                 Assert.False(IsClosed(silent));
         }
@@ -43,24 +38,24 @@ public sealed class SessionReaperSpecs : TestKit
     }
 
     [Fact]
-    public void New_leader_should_count_a_full_minute_again()
+    public async Task New_leader_should_count_a_full_minute_again()
     {
         uint silent = Open(1);
         for (int i = 0; i < 11; i++)
-            Look();
+            await LookAsync();
         _leads = false;
-        Look();
+        await LookAsync();
         _leads = true;
         for (int i = 0; i < 11; i++)
-            Look();
+            await LookAsync();
         Assert.False(IsClosed(silent));
-        Look();
-        Look();
+        await LookAsync();
+        await LookAsync();
         Assert.True(IsClosed(silent));
     }
 
     [Fact]
-    public void Session_that_reports_while_it_is_being_closed_should_stay_open()
+    public async Task Session_that_reports_while_it_is_being_closed_should_stay_open()
     {
         uint late = Open(1);
         _metadata.Before = command =>
@@ -69,47 +64,27 @@ public sealed class SessionReaperSpecs : TestKit
                 Report(late);
         };
         for (int i = 0; i < 14; i++)
-            Look();
+            await LookAsync();
         Assert.False(IsClosed(late));
         Assert.Contains(_metadata.Applied, command => command.CloseSession is not null);
     }
 
     [Fact]
-    public void Follower_should_close_nothing()
+    public async Task Follower_should_close_nothing()
     {
         uint silent = Open(1);
         _leads = false;
         for (int i = 0; i < 20; i++)
-            Look();
+            await LookAsync();
         Assert.False(IsClosed(silent));
     }
 
-    protected override void AfterAll()
-    {
-        base.AfterAll();
-        _metadata.Dispose();
-    }
+    public void Dispose() => _metadata.Dispose();
 
-    private bool Leads()
+    private Task LookAsync()
     {
-        Interlocked.Increment(ref _looks);
-        return _leads;
-    }
-
-    // Five seconds pass, and the reaper has looked before this returns: it answers nothing while it looks.
-    private void Look()
-    {
-        int before = _looks;
-        _time.Advance(TimeSpan.FromSeconds(5));
-        ((Akka.TestKit.TestScheduler)Sys.Scheduler).Advance(TimeSpan.FromSeconds(5));
-        AwaitAnswer();
-        Assert.True(Volatile.Read(ref _looks) > before);
-    }
-
-    private void AwaitAnswer()
-    {
-        _reaper.Tell(new Identify(null), TestActor);
-        ExpectMsg<ActorIdentity>(TimeSpan.FromSeconds(10));
+        _time.Advance(_job.Pause);
+        return _job.Round(new JobRound(CancellationToken.None));
     }
 
     private uint Open(uint node) => _metadata.Apply(new Command

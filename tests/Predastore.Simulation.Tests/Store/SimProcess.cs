@@ -73,7 +73,7 @@ internal sealed class SimProcess
         Orphans = new OrphanWork(Maintenance, NullLogger.Instance);
         if (Replica is not null)
         {
-            var silent = new SilentSessions(Metadata, () => Replica.Node.Role == Predastore.Actors.Raft.Core.RaftRole.Leader, Time, static (_, _) => { });
+            var silent = new SilentSessions(Metadata, () => Replica.Node.Role == Predastore.Actors.Raft.Core.RaftRole.Leader, Time, NullLogger.Instance);
             Every(5_000, silent.LookAsync);
         }
 
