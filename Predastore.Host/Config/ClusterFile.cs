@@ -8,7 +8,7 @@ namespace Predastore.Host.Config;
 /// </summary>
 public sealed record ClusterFile
 {
-    /// <summary>Where it was read from, as the operator named it; <see cref="BuiltIn"/> for the file inside the program.</summary>
+    /// <summary>Where it was read from, as the operator named it.</summary>
     public required string Source { get; init; }
 
     /// <summary>The S3 region that requests are signed for.</summary>
@@ -39,9 +39,6 @@ public sealed record ClusterFile
     public VaultTable? Vault { get; init; }
 
     public required TransportChoice Transport { get; init; }
-
-    /// <summary><see cref="Source"/> of the file that is compiled in.</summary>
-    public const string BuiltIn = "(built-in cluster file)";
 
     /// <summary>The node numbers the file names, ascending.</summary>
     public IReadOnlyList<uint> Nodes =>

@@ -12,9 +12,6 @@ public sealed partial class ShardServer(IShardService service, ShardServerOption
     private readonly ShardServerOptions _options = options ?? new ShardServerOptions();
     private int _exchanges;
 
-    /// <summary>Exchanges under way.</summary>
-    public int Exchanges => Volatile.Read(ref _exchanges);
-
     /// <summary>Serves one exchange.</summary>
     public async Task HandleAsync(ITransportStream stream, PeerIdentity peer, CancellationToken cancel)
     {
