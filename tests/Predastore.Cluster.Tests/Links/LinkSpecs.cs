@@ -111,14 +111,18 @@ public sealed class LinkSpecs(ITestOutputHelper output)
         await gates[0].PutBucketAsync(ObjectSet.Bucket);
         await objects.PutAllAsync(gates);
         await PaceAsync(chaos, gates, objects);
-        (double healthy, double before) = await PaceAsync(chaos, gates, objects);
+        Pace before = await PaceAsync(chaos, gates, objects);
         var slow = new Link(DelayMs: 50, LossPercent: 10);
         links.SetAll(victim, slow, slow);
-        (double during, double after) = await PaceAsync(chaos, gates, objects);
+        Pace after = await PaceAsync(chaos, gates, objects);
         links.Heal();
-        Assert.True(during > 0, "nothing was acknowledged while one node was slow");
-        Assert.True(after <= SlowerMax * before, $"p99 was {before:0} ms, and {after:0} ms with node {victim} behind slow links");
-        return $"slow: p99 {before:0} ms and {healthy:0} writes/s before, {after:0} ms over the other gates and {during:0} writes/s while a follower is 50 ms away and loses 10 %";
+        string figures = $"slow: {before} before, and {after} while node {victim} is 50 ms away and loses 10 %";
+        Assert.True(after.Writes > 0, figures);
+
+        // A GET reads parity instead of a late shard. A PUT waits for every shard: two round trips, and each packet that is sent again.
+        Assert.True(after.ReadP99 <= SlowerMax * before.ReadP99, figures);
+        Assert.True(after.WriteMedian <= SlowerMax * (before.WriteMedian + (4 * slow.DelayMs)), figures);
+        return figures;
     });
 
     [SkippableFact]
@@ -135,14 +139,18 @@ public sealed class LinkSpecs(ITestOutputHelper output)
         return $"slow leader: another leads after {handedOver.TotalSeconds:0.0} s, healed after {healed.TotalSeconds:0.0} s";
     });
 
-    // Writes a second of the load, and p99 of requests beside it, over a while.
-    private static async Task<(double Writes, double Percentile)> PaceAsync(ChaosCluster chaos, AmazonS3Client[] gates, ObjectSet objects)
+    // Writes a second of the load, and milliseconds of the requests beside it.
+    private sealed record Pace(int Writes, int ReadP99, int WriteMedian, int WriteP99);
+
+    private static async Task<Pace> PaceAsync(ChaosCluster chaos, AmazonS3Client[] gates, ObjectSet objects)
     {
         (long acked, long started) = (chaos.Workload.Acked, Stopwatch.GetTimestamp());
         await using var foreground = new Foreground(gates, objects, 2, SlowPause);
         await Task.Delay(PaceTime);
         Assert.Empty(foreground.Failures);
-        return ((chaos.Workload.Acked - acked) / Stopwatch.GetElapsedTime(started).TotalSeconds, foreground.Percentile(0.99));
+        return new Pace(
+            (int)Math.Ceiling((chaos.Workload.Acked - acked) / Stopwatch.GetElapsedTime(started).TotalSeconds),
+            (int)foreground.ReadPercentile(0.99), (int)foreground.WritePercentile(0.5), (int)foreground.WritePercentile(0.99));
     }
 
     private Task RunAsync(bool leader, ulong termsMax, Func<ChaosCluster, LinkTable, int, Task<string>> body)

@@ -68,6 +68,7 @@ internal sealed class ObjectSet(int count, long meanBytes)
 internal sealed class Foreground : IAsyncDisposable
 {
     private readonly CancellationTokenSource _stopping = new();
+    private readonly ConcurrentQueue<double> _reads = new(), _writes = new();
     private readonly Task[] _running;
 
     public Foreground(AmazonS3Client[] clients, ObjectSet objects, int clientsAtOnce, TimeSpan pause)
@@ -77,9 +78,15 @@ internal sealed class Foreground : IAsyncDisposable
 
     public ConcurrentQueue<string> Failures { get; } = new();
 
-    public double Percentile(double share)
+    public double Percentile(double share) => Percentile(Milliseconds, share);
+
+    public double ReadPercentile(double share) => Percentile(_reads, share);
+
+    public double WritePercentile(double share) => Percentile(_writes, share);
+
+    private static double Percentile(IEnumerable<double> times, double share)
     {
-        double[] sorted = [.. Milliseconds.Order()];
+        double[] sorted = [.. times.Order()];
         return sorted.Length == 0 ? 0 : sorted[(int)Math.Min(sorted.Length - 1, sorted.Length * share)];
     }
 
@@ -107,7 +114,9 @@ internal sealed class Foreground : IAsyncDisposable
                     });
                 else
                     await objects.ReadAsync(s3, number);
-                Milliseconds.Enqueue(Stopwatch.GetElapsedTime(started).TotalMilliseconds);
+                double took = Stopwatch.GetElapsedTime(started).TotalMilliseconds;
+                Milliseconds.Enqueue(took);
+                (turn % 5 == 4 ? _writes : _reads).Enqueue(took);
             }
             catch (Exception error)
             {
