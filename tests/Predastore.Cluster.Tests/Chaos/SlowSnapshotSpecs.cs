@@ -43,7 +43,8 @@ public sealed class SlowSnapshotSpecs(ITestOutputHelper output)
 
             Assert.False(cluster.Files.HasLogged(Away, "by a received snapshot"), "the transfer was not slow");
             await S3Cluster.WaitUntilAsync(
-                () => Task.FromResult(Folders() is not ["state-0", "state-1"]), Limit, "the end of the transfer");
+                () => Task.FromResult(Folders() is not ["state-0" or "state-0.deleting", "state-1"]),
+                Limit, "the end of the transfer");
             Assert.Equal(["state-1"], Folders());
             await cluster.WaitReadyAsync();
 
