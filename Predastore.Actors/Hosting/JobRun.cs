@@ -47,9 +47,9 @@ internal sealed partial class JobRun(Job job, BackgroundJobs host, ILogger log, 
             Succeed();
             _state = _state.After(round.Fault, time);
         }
-        catch (Exception) when (mine.IsCancellationRequested)
+        catch (Exception) when (mine.IsCancellationRequested || cancel.IsCancellationRequested)
         {
-            // Whatever a cancelled round throws is no fault of the job.
+            // Whatever a cancelled round throws is no fault of the job. It may have seen the outer token before its own.
         }
         catch (Exception error)
         {

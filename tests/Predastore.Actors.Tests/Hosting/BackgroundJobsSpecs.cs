@@ -21,6 +21,33 @@ public sealed class BackgroundJobsSpecs : IDisposable
     public void Dispose() => _stop.Dispose();
 
     [Fact]
+    public async Task Loop_that_hears_of_the_stop_before_its_round_should_not_fail()
+    {
+        using var stop = new CancellationTokenSource();
+        var ended = new TaskCompletionSource();
+        var began = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var job = Job.Loop("loop", _ =>
+        {
+            began.SetResult();
+            return ended.Task;
+        });
+        var host = new BackgroundJobs(NullLogger.Instance, TimeProvider.System);
+        var run = new JobRun(job, host, NullLogger.Instance, TimeProvider.System);
+        Task running = run.RunAsync(stop.Token);
+        await began.Task.WaitAsync(TimeSpan.FromSeconds(20));
+
+        // The newest registration is called first. This one keeps the round from hearing of the stop until the job has ended.
+        using CancellationTokenRegistration first = stop.Token.Register(() =>
+        {
+            ended.SetCanceled(stop.Token);
+            Assert.True(SpinWait.SpinUntil(() => run.State.Faults > 0 || running.IsCompleted, TimeSpan.FromSeconds(20)));
+        });
+        await stop.CancelAsync();
+
+        Assert.Equal((false, 0), (run.State.IsFailing, (int)run.State.Faults));
+    }
+
+    [Fact]
     public async Task Job_should_be_a_trouble_from_a_round_that_throws_until_one_succeeds()
     {
         Exception? fault = new InvalidOperationException("It is\nbroken.");
