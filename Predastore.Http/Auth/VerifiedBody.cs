@@ -28,7 +28,7 @@ public sealed record BodyExpectations(
 /// </summary>
 public sealed class VerifiedBody(Stream decoded, BodyExpectations expected, AwsChunkedBody? chunked) : ForwardStream
 {
-    private readonly BodyDigest _digest = new(expected.Algorithm, expected.Sha256 is not null);
+    private readonly BodyDigest _digest = new(expected.Algorithm, expected.Sha256 is not null, expected.Length);
     private bool _ended;
 
     /// <summary>The digests; complete once the end was read.</summary>

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
+using Predastore.Shards.Codec;
 
 namespace Predastore.Http.Protocol;
 
@@ -10,14 +11,18 @@ namespace Predastore.Http.Protocol;
 /// </summary>
 public sealed class BodyDigest : IDisposable
 {
-    private readonly IncrementalHash _md5 = IncrementalHash.CreateHash(HashAlgorithmName.MD5);
+    private static readonly Md5Lockstep Lockstep = new();
+
+    private readonly Md5Lockstep.Message _md5;
     private readonly IncrementalHash? _sha256;
     private readonly ChecksumHash? _checksum;
 
     /// <param name="algorithm">The checksum wanted.</param>
     /// <param name="withSha256">True if the payload's SHA-256 is to be checked.</param>
-    public BodyDigest(ChecksumAlgorithm algorithm, bool withSha256)
+    /// <param name="sizeHint">Expected bytes, or -1.</param>
+    public BodyDigest(ChecksumAlgorithm algorithm, bool withSha256, long sizeHint = 0)
     {
+        _md5 = Lockstep.Begin(sizeHint);
         Algorithm = algorithm;
         if (withSha256 || algorithm == ChecksumAlgorithm.ChecksumSha256)
             _sha256 = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
@@ -33,8 +38,8 @@ public sealed class BodyDigest : IDisposable
     /// <summary>Bytes fed so far.</summary>
     public long Length { get; private set; }
 
-    /// <summary>MD5, 16 B; after <see cref="Finish"/>.</summary>
-    public byte[] Md5 { get; private set; } = [];
+    /// <summary>MD5, 16 B; after <see cref="Finish"/>. It is computed when it is first read, so that other uploads can join in until then.</summary>
+    public byte[] Md5 => _md5.Finish();
 
     /// <summary>SHA-256, 32 B, if it was wanted; after <see cref="Finish"/>.</summary>
     public byte[]? Sha256 { get; private set; }
@@ -46,7 +51,7 @@ public sealed class BodyDigest : IDisposable
     public void Append(ReadOnlySpan<byte> bytes)
     {
         Length += bytes.Length;
-        _md5.AppendData(bytes);
+        _md5.Append(bytes);
         _checksum?.Append(bytes);
         _sha256?.AppendData(bytes);
     }
@@ -54,7 +59,6 @@ public sealed class BodyDigest : IDisposable
     /// <summary>Takes the results; once, at the end.</summary>
     public void Finish()
     {
-        Md5 = _md5.GetHashAndReset();
         Sha256 = _sha256?.GetHashAndReset();
         byte[] value = _checksum?.Finish() ?? (Algorithm == ChecksumAlgorithm.ChecksumMd5 ? Md5 : Sha256!);
         Checksum = new Checksum { Algorithm = Algorithm, Type = ChecksumType.ChecksumFullObject, Value = ByteString.CopyFrom(value) };
