@@ -12,6 +12,8 @@ internal static class NodeLogging
         // These two loggers print request lines, and the query of a presigned URL is as valuable as a key.
         .AddFilter("Microsoft.AspNetCore.Hosting", LogLevel.Warning)
         .AddFilter("Microsoft.AspNetCore.Server.Kestrel.BadRequests", LogLevel.Warning)
+        // While this logger is on at any level, the web server makes an activity and a scope for every request.
+        .AddFilter("Microsoft.AspNetCore.Hosting.Diagnostics", LogLevel.None)
         .AddConsoleFormatter<NodeLogFormatter, NodeLogFormatterOptions>(format => format.Node = options.AllInProcess ? options.Node : null)
         .AddConsole(console => console.FormatterName = NodeLogFormatter.FormatterName));
 }

@@ -69,7 +69,13 @@ public sealed class S3Endpoint : IAsyncDisposable
         // Kestrel has registered its own pools, and the last ones count.
         builder.Services.AddSingleton<IMemoryPoolFactory<byte>, BlockPools>();
         var sockets = new DoorSockets();
-        builder.Services.Configure<SocketTransportOptions>(transport => transport.CreateBoundListenSocket = sockets.Listen);
+        builder.Services.Configure<SocketTransportOptions>(transport =>
+        {
+            transport.CreateBoundListenSocket = sockets.Listen;
+
+            // A request goes on in the thread that received its bytes. That is a thread of the pool, so it holds up no other connection.
+            transport.UnsafePreferInlineScheduling = true;
+        });
         var idle = new IdleConnections(options.Limits.IdleConnectionsMax);
         var closing = new PoliteClosing(options.Time);
         builder.WebHost.ConfigureKestrel(kestrel => Configure(kestrel, options, idle, closing));
@@ -160,6 +166,7 @@ public sealed class S3Endpoint : IAsyncDisposable
     private static void UseHttps(ListenOptions listen, S3EndpointOptions options)
     {
         SslStreamCertificateContext first = SslStreamCertificateContext.Create(options.Certificate, additionalCertificates: null, offline: true);
+        listen.Use(RecordWriter.Before);
         listen.UseHttps(new TlsHandshakeCallbackOptions
         {
             HandshakeTimeout = options.Limits.Handshake,

@@ -33,6 +33,14 @@ internal sealed class FrameWriter(ITransportStream stream) : IDisposable
         if (_pending + FrameHeader.Size > _bufferBytes) await FlushAsync(cancel).ConfigureAwait(false);
         NextHeader(type, body.Length, last).Write(buffer.AsSpan(_pending), stream.Version);
         _pending += FrameHeader.Size;
+        if (stream.Kind == TransportKind.Tls && body.Length >= 2 * _bufferBytes)
+        {
+            // TLS gathers the header with the body, so nothing of the body needs a copy.
+            int head = Interlocked.Exchange(ref _pending, 0);
+            await WatchAsync(stream.WriteHeadAsync(buffer.AsMemory(0, head), cancel)).ConfigureAwait(false);
+            await SendAsync(body, last, cancel).ConfigureAwait(false);
+            return;
+        }
         while (body.Length > 0)
         {
             // Copy as much as fits into the buffer behind the header, and send a long rest without copying.
@@ -96,11 +104,14 @@ internal sealed class FrameWriter(ITransportStream stream) : IDisposable
         await SendAsync(Buffer().AsMemory(0, length), last, cancel).ConfigureAwait(false);
     }
 
-    private async ValueTask SendAsync(ReadOnlyMemory<byte> bytes, bool last, CancellationToken cancel)
+    private ValueTask SendAsync(ReadOnlyMemory<byte> bytes, bool last, CancellationToken cancel)
+        => WatchAsync(stream.WriteAsync(bytes, last, cancel));
+
+    private async ValueTask WatchAsync(ValueTask writing)
     {
         try
         {
-            await stream.WriteAsync(bytes, last, cancel).ConfigureAwait(false);
+            await writing.ConfigureAwait(false);
         }
         catch
         {

@@ -6,7 +6,7 @@ public static class ProtocolLimits
     /// <summary>Largest body of any frame.</summary>
     public const int FrameBodyBytesMax = 1 << 20;
 
-    /// <summary>Body of a full Data frame that we send: what one stream pins at the receiver. The last one of a download may be a little longer.</summary>
+    /// <summary>Body of a full Data frame that we send: what one stream pins at the receiver. The last one of a run may be a little longer.</summary>
     public const int DataFrameBytes = 256 << 10;
 
     /// <summary>Largest body of a control frame that carries no batch.</summary>
@@ -30,6 +30,14 @@ public static class ProtocolLimits
     /// </summary>
     public static readonly TimeSpan UploadSilenceMax = TimeSpan.FromMinutes(10);
 
+    /// <summary>The most that <see cref="FrameBytesOf"/> returns.</summary>
+    internal const int LastDataFrameBytes = DataFrameBytes + (16 << 10);
+
     /// <summary>Most bytes a server reads and drops after it has refused a request, so that the refusal arrives.</summary>
     public const int DrainBytesMax = 8 << 20;
+
+    /// <summary>
+    /// Body of the next Data frame. The tags of its fragments make a run a little longer than a frame, and that rest is not worth one of its own.
+    /// </summary>
+    internal static int FrameBytesOf(long left) => left <= LastDataFrameBytes ? (int)left : DataFrameBytes;
 }

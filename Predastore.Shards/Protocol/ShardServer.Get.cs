@@ -23,12 +23,10 @@ public sealed partial class ShardServer
 
     private static async Task SendAsync(ServerExchange exchange, IShardSource source, long offset, long left, CancellationToken cancel)
     {
-        // The tags of its fragments make a piece of a download a little longer than a frame. That rest is not worth a read and a write of its own.
-        const int lastFrameBytes = ProtocolLimits.DataFrameBytes + (16 << 10);
-        byte[] buffer = ArrayPool<byte>.Shared.Rent(FrameWriter.InPlaceRoom + (int)Math.Min(left, lastFrameBytes));
+        byte[] buffer = ArrayPool<byte>.Shared.Rent(FrameWriter.InPlaceRoom + (int)Math.Min(left, ProtocolLimits.LastDataFrameBytes));
         while (left > 0)
         {
-            int part = left <= lastFrameBytes ? (int)left : ProtocolLimits.DataFrameBytes;
+            int part = ProtocolLimits.FrameBytesOf(left);
             Memory<byte> body = buffer.AsMemory(FrameWriter.InPlaceRoom, part);
             for (int filled = 0; filled < part;)
             {

@@ -40,7 +40,7 @@ public sealed class ShardUpload : IAsyncDisposable
     {
         while (sealedBytes.Length > 0)
         {
-            int part = Math.Min(sealedBytes.Length, ProtocolLimits.DataFrameBytes);
+            int part = ProtocolLimits.FrameBytesOf(sealedBytes.Length);
             await WriteFrameAsync(FrameType.Data, sealedBytes[..part], last: false, cancel).ConfigureAwait(false);
             Written += part;
             sealedBytes = sealedBytes[part..];

@@ -69,6 +69,9 @@ public interface ITransportStream : IAsyncDisposable
     /// </summary>
     ValueTask WriteAsync(ReadOnlyMemory<byte> bytes, bool last, CancellationToken cancel);
 
+    /// <summary>Writes a few bytes that the next write follows at once, so they may wait for it.</summary>
+    ValueTask WriteHeadAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancel) => WriteAsync(bytes, last: false, cancel);
+
     /// <summary>Says that the protocol has read the other side's last byte.</summary>
     void CompleteReads();
 

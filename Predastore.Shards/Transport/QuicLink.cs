@@ -71,7 +71,9 @@ internal sealed class QuicLink
             LocallyInitiatedBidirectionalStream = 1 << 20,
             RemotelyInitiatedBidirectionalStream = 1 << 20,
             UnidirectionalStream = 64 << 10,
-            Connection = 16 << 20,
+
+            // The streams of downloads wait with full windows while their clients read. Other exchanges need room beside them.
+            Connection = 128 << 20,
         };
     }
 

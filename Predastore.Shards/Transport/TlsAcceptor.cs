@@ -32,7 +32,7 @@ internal sealed class TlsAcceptor : IAsyncDisposable
         _options = options;
         _refused = refused;
         Endpoint = (IPEndPoint)socket.LocalEndPoint!;
-        _accepting = Task.Run(AcceptAsync);
+        _accepting = Task.Run(() => TcpPorts.AcceptAsync(socket, Admit, options.Time, _stopping.Token));
     }
 
     /// <summary>Where it listens.</summary>
@@ -50,22 +50,7 @@ internal sealed class TlsAcceptor : IAsyncDisposable
     public static TlsAcceptor Start(
         IPEndPoint endpoint, ClusterTrust trust, AlpnVersions protocol, Func<TlsConnection, Task> serve, TransportOptions options,
         Action<EndPoint?, string>? refused)
-    {
-        var socket = new Socket(endpoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
-        try
-        {
-            // The IPv6 wildcard should accept IPv4 as well, and a socket does that only in dual mode.
-            if (endpoint.Address.Equals(IPAddress.IPv6Any)) socket.DualMode = true;
-            socket.Bind(endpoint);
-            socket.Listen(512);
-            return new TlsAcceptor(socket, trust, protocol, serve, options, refused);
-        }
-        catch
-        {
-            socket.Dispose();
-            throw;
-        }
-    }
+        => new(TcpPorts.Listen(endpoint), trust, protocol, serve, options, refused);
 
     /// <summary>Accepts no more; handshakes under way are cut. Connections that were handed out stay with those who have them.</summary>
     public async ValueTask DisposeAsync()
@@ -76,36 +61,15 @@ internal sealed class TlsAcceptor : IAsyncDisposable
         await _accepting.ConfigureAwait(false);
     }
 
-    private async Task AcceptAsync()
+    private bool Admit(Socket accepted)
     {
-        while (Volatile.Read(ref _disposed) == 0)
-        {
-            Socket accepted;
-            try
-            {
-                accepted = await _socket.AcceptAsync(_stopping.Token).ConfigureAwait(false);
-            }
-            catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException)
-            {
-                return;
-            }
-            catch (SocketException)
-            {
-                if (Volatile.Read(ref _disposed) != 0) return;
-                // The process has probably run out of file descriptors. Pause, or this loop would use a whole core.
-                await Task.Delay(TimeSpan.FromMilliseconds(50), _options.Time).ConfigureAwait(false);
-                continue;
-            }
-            if (Volatile.Read(ref _connections) >= _options.ConnectionsPerListenerMax
-                || Volatile.Read(ref _handshakes) >= _options.HandshakesPerListenerMax)
-            {
-                accepted.Dispose();
-                continue;
-            }
-            Interlocked.Increment(ref _connections);
-            Interlocked.Increment(ref _handshakes);
-            _ = Task.Run(() => ServeAsync(accepted));
-        }
+        if (Volatile.Read(ref _connections) >= _options.ConnectionsPerListenerMax
+            || Volatile.Read(ref _handshakes) >= _options.HandshakesPerListenerMax)
+            return false;
+        Interlocked.Increment(ref _connections);
+        Interlocked.Increment(ref _handshakes);
+        _ = Task.Run(() => ServeAsync(accepted));
+        return true;
     }
 
     private async Task ServeAsync(Socket socket)

@@ -12,17 +12,22 @@ internal sealed class TlsConnection : IDisposable
     private const int KeepAliveProbes = 3;
 
     private readonly Socket _socket;
+    private readonly Stream _below;
 
-    private TlsConnection(Socket socket, SslStream stream, uint node, byte version)
+    private TlsConnection(Socket socket, TlsLayers stream, uint node, byte version)
     {
         Version = version;
         _socket = socket;
         Stream = stream;
+        _below = stream.Below;
         Node = node;
         Remote = socket.RemoteEndPoint;
     }
 
     public SslStream Stream { get; }
+
+    /// <summary>The socket below <see cref="Stream"/>, if threads block on it.</summary>
+    public BlockingSocketStream? Blocking => _below as BlockingSocketStream;
 
     /// <summary>Who the certificate at the other end is bound to.</summary>
     public uint Node { get; }
@@ -63,7 +68,7 @@ internal sealed class TlsConnection : IDisposable
         limit.CancelAfter(options.DialTimeout);
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         KeepAlive(socket);
-        SslStream? stream = null;
+        TlsLayers? stream = null;
         try
         {
             if (options.Blocking)
@@ -92,7 +97,7 @@ internal sealed class TlsConnection : IDisposable
         string? distrust = null;
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         limit.CancelAfter(options.HandshakeTimeout);
-        SslStream? stream = null;
+        TlsLayers? stream = null;
         try
         {
             socket.NoDelay = true;
@@ -110,6 +115,17 @@ internal sealed class TlsConnection : IDisposable
         }
     }
 
+    /// <summary>Writes bytes with few system calls, however many records they make. One write at a time.</summary>
+    public async ValueTask WriteAsync(ReadOnlyMemory<byte> bytes, bool flush, CancellationToken cancel)
+    {
+        var bulk = _below as BulkSocketStream;
+        bulk?.Gathers = true;
+        await Stream.WriteAsync(bytes, cancel).ConfigureAwait(false);
+        if (!flush) return;
+        await _below.FlushAsync(cancel).ConfigureAwait(false);
+        bulk?.Gathers = false;
+    }
+
     /// <summary>Closes the socket from any thread; pending operations fail.</summary>
     public void Cut() => _socket.Dispose();
 
@@ -120,8 +136,8 @@ internal sealed class TlsConnection : IDisposable
         _socket.Dispose();
     }
 
-    private static SslStream StreamOf(Socket socket, TransportOptions options)
-        => new(options.Blocking ? new BlockingSocketStream(socket) : new NetworkStream(socket, ownsSocket: true));
+    private static TlsLayers StreamOf(Socket socket, TransportOptions options)
+        => new(options.Blocking ? new BlockingSocketStream(socket) : new BulkSocketStream(socket));
 
     // A host that is gone sends nothing. Keep-alive detects it, so that an exchange that may pause for minutes does not wait that long.
     private static void KeepAlive(Socket socket)
@@ -132,7 +148,7 @@ internal sealed class TlsConnection : IDisposable
         socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, KeepAliveProbes);
     }
 
-    private static TlsConnection Checked(Socket socket, SslStream stream, AlpnVersions protocol)
+    private static TlsConnection Checked(Socket socket, TlsLayers stream, AlpnVersions protocol)
     {
         // A peer that offers no ALPN protocol passes the negotiation, so refuse it here.
         byte version = protocol.Of(stream.NegotiatedApplicationProtocol);
@@ -150,4 +166,9 @@ internal sealed class TlsConnection : IDisposable
     // need this connection.
     private static Task HandshakeAsync(Socket socket, SslStream stream, SslClientAuthenticationOptions options, CancellationToken cancel)
         => BlockingSocketStream.OnThreadAsync(socket, () => stream.AuthenticateAsClient(options), cancel);
+
+    private sealed class TlsLayers(Stream below) : SslStream(below)
+    {
+        public Stream Below => InnerStream;
+    }
 }

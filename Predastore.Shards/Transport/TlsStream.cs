@@ -11,6 +11,7 @@ internal sealed class TlsStream : TransportStream
     private readonly TlsConnection _connection;
     private readonly Action<TlsConnection, bool> _release;
     private ReadOnlyMemory<byte> _ahead;
+    private bool _isHead;
 
     /// <param name="watch">Watches for stalls.</param>
     /// <param name="connection">The connection, owned until released.</param>
@@ -32,6 +33,13 @@ internal sealed class TlsStream : TransportStream
 
     private SslStream Stream => _connection.Stream;
 
+    public override async ValueTask WriteHeadAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancel)
+    {
+        _isHead = true;
+        await WriteAsync(bytes, last: false, cancel).ConfigureAwait(false);
+        _isHead = false;
+    }
+
     protected override ValueTask<int> ReadCoreAsync(Memory<byte> buffer, CancellationToken cancel)
     {
         if (_ahead.IsEmpty) return Stream.ReadAsync(buffer, cancel);
@@ -42,7 +50,7 @@ internal sealed class TlsStream : TransportStream
     }
 
     protected override ValueTask WriteCoreAsync(ReadOnlyMemory<byte> bytes, bool last, CancellationToken cancel) =>
-        Stream.WriteAsync(bytes, cancel);
+        _connection.WriteAsync(bytes, flush: !_isHead, cancel);
 
     protected override void AbortCore() => _connection.Cut();
 

@@ -85,6 +85,8 @@ internal abstract class TransportStream : ITransportStream
         }
     }
 
+    public virtual ValueTask WriteHeadAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancel) => WriteAsync(bytes, last: false, cancel);
+
     public void CompleteReads() => ReadsCompleted = true;
 
     public void AllowSilence(TimeSpan? limit) => Volatile.Write(ref _readLimitTicks, (limit ?? _watch.Limit).Ticks);

@@ -130,7 +130,7 @@ public sealed class ConnectionSpecs : IAsyncLifetime
             // Each has a request under way, so that none ends meanwhile.
             Door.Store.BeforeBody = cancel => Task.Delay(Patience, cancel);
             for (int i = 0; i < Limits.ConnectionsMax; i++)
-                clients.Add(await SendAsync(Encoding.Latin1.GetBytes((Put with { Length = 10_000 }).Head)));
+                clients.Add(await SendAsync(Encoding.Latin1.GetBytes((Put with { Length = 2 << 20 }).Head)));
             await Waiting.UntilAsync(() => Door.Store.Bodies > Limits.ConnectionsMax, "all connections are in use");
             using var one = new TcpClient();
             await one.ConnectAsync(Door.Plain);
@@ -219,7 +219,7 @@ public sealed class ConnectionSpecs : IAsyncLifetime
         int before = Door.Store.Bodies;
         for (int i = 0; i < 8; i++)
         {
-            using TcpClient client = await SendAsync([.. Encoding.Latin1.GetBytes((Put with { Length = 1 << 20 }).Head), .. new byte[1000]]);
+            using TcpClient client = await SendAsync([.. Encoding.Latin1.GetBytes((Put with { Length = 2 << 20 }).Head), .. new byte[1000]]);
             await Waiting.UntilAsync(() => Door.Store.Bodies == before + i + 1, "the upload has begun");
             client.LingerState = new LingerOption(true, 0);
         }

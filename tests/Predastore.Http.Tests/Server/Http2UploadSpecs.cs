@@ -48,7 +48,7 @@ public sealed class Http2UploadSpecs : IAsyncLifetime
         {
             int before = door.Store.Bodies;
             RawHttp2 http2 = await RawHttp2.ConnectAsync(door);
-            await http2.BeginAsync(put with { Body = new byte[1000] }, declared: 1 << 20);
+            await http2.BeginAsync(put with { Body = new byte[1000] }, declared: 2 << 20);
             await Waiting.UntilAsync(() => door.Store.Bodies > before, "the upload has begun");
             if (reset)
                 await http2.Stream.WriteAsync(RawHttp2.Frame(3, 0, 1, [0, 0, 0, 8]));

@@ -1,0 +1,60 @@
+using System.Buffers;
+using System.Net.Sockets;
+
+namespace Predastore.Shards.Transport;
+
+/// <summary>
+/// Gathers the records of TLS, and sends them with one system call when they are flushed. TLS hands them over one by one, and
+/// each call may wake the receiver. It holds a buffer only between a write and its flush. One caller at a time.
+/// </summary>
+public sealed class SocketGatherer(Socket socket)
+{
+    private const int BufferBytesMin = 8 << 10;
+    private const int BufferBytesMax = 512 << 10;
+
+    private byte[]? _buffer;
+    private int _used;
+
+    // Bytes of the last flush and of the next one. They size the buffer, so that a slow receiver holds a small one.
+    private long _flushed;
+    private long _gathered;
+
+    /// <summary>Takes bytes, and sends those before them if the buffer is full.</summary>
+    public ValueTask WriteAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancel)
+    {
+        if (_buffer is not null && _used + bytes.Length > _buffer.Length)
+            return SendAndWriteAsync(bytes, cancel);
+        _gathered += bytes.Length;
+        int size = (int)Math.Clamp(Math.Max(_flushed, 2 * _gathered), BufferBytesMin, BufferBytesMax);
+        _buffer ??= ArrayPool<byte>.Shared.Rent(Math.Max(size, bytes.Length));
+        bytes.Span.CopyTo(_buffer.AsSpan(_used));
+        _used += bytes.Length;
+        return default;
+    }
+
+    /// <summary>Returns once the system has taken everything.</summary>
+    public ValueTask FlushAsync(CancellationToken cancel)
+    {
+        (_flushed, _gathered) = (_gathered, 0);
+        return SendAsync(cancel);
+    }
+
+    private async ValueTask SendAndWriteAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancel)
+    {
+        await SendAsync(cancel).ConfigureAwait(false);
+        await WriteAsync(bytes, cancel).ConfigureAwait(false);
+    }
+
+    private async ValueTask SendAsync(CancellationToken cancel)
+    {
+        if (_buffer is not { } buffer)
+            return;
+        ReadOnlyMemory<byte> rest = buffer.AsMemory(0, _used);
+        (_buffer, _used) = (null, 0);
+        while (!rest.IsEmpty)
+            rest = rest[await socket.SendAsync(rest, cancel).ConfigureAwait(false)..];
+
+        // Do not do this in a finally block: after a failed send the buffer may still be in use.
+        ArrayPool<byte>.Shared.Return(buffer);
+    }
+}
