@@ -5,7 +5,10 @@ using Predastore.Actors.Topology;
 
 namespace Predastore.Actors.Client;
 
-/// <summary>Reads the cluster's rows every few seconds and publishes ring and storage ids to this process.</summary>
+/// <summary>
+/// Publishes ring and storage ids to this process. It reads them again within seconds after the node's replica has applied a change. A node
+/// without one has to ask each time.
+/// </summary>
 public sealed class ClusterWatch : ReceiveActor, IWithTimers
 {
     private static readonly TimeSpan ReadInterval = TimeSpan.FromSeconds(3);
@@ -14,6 +17,7 @@ public sealed class ClusterWatch : ReceiveActor, IWithTimers
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private ulong _epoch;
+    private MetadataNews? _followed;
 
     // A new cluster gets its feature level as soon as all nodes have come: a gate without a replica hears of it here.
     private int _earlyReads = 30;
@@ -23,6 +27,13 @@ public sealed class ClusterWatch : ReceiveActor, IWithTimers
     {
         ReceiveAsync<Read>(async _ =>
         {
+            MetadataNews? news = metadata.News;
+            if (news is not null && news == _followed)
+            {
+                Timers!.StartSingleTimer(Read.Instance, Read.Instance, ReadInterval);
+                return;
+            }
+
             TimeSpan next = RetryInterval;
             try
             {
@@ -32,7 +43,7 @@ public sealed class ClusterWatch : ReceiveActor, IWithTimers
                 {
                     Publish(view, holder, topology);
                     if (view.FeatureLevel == FeatureLevels.Max || --_earlyReads <= 0)
-                        next = ReadInterval;
+                        (next, _followed) = (ReadInterval, news);
                 }
             }
             catch (StoreException error)

@@ -5,7 +5,7 @@ using Predastore.Actors.Metadata;
 namespace Predastore.Actors.Client;
 
 /// <summary>
-/// Opens the write session of one process through Raft, reports it every two seconds and opens a new one when it was closed.
+/// Opens the write session of one process through Raft, reports it every two seconds while anything happens, and opens a new one when it was closed.
 /// Publishes the open session in a <see cref="SessionHolder"/>.
 /// </summary>
 public sealed class SessionActor : ReceiveActor, IWithTimers
@@ -45,7 +45,7 @@ public sealed class SessionActor : ReceiveActor, IWithTimers
 
     private void OnTick()
     {
-        if (_busy)
+        if (_busy || !_reports.IsDue())
             return;
         _busy = true;
         (Command command, WriteSession? session) = _reports.Next();
@@ -61,6 +61,7 @@ public sealed class SessionActor : ReceiveActor, IWithTimers
         _busy = false;
         if (answer.Result is not { } result)
         {
+            _reports.Fail();
             _log.Debug("Could not renew the write session: {0}", answer.Error);
             Timers.StartSingleTimer("retry", Tick.Instance, OpenRetryInterval);
             return;

@@ -23,13 +23,42 @@ internal enum SessionStep
 /// <summary>Decides which command a process's write session needs next, and what its answer means. Not thread-safe.</summary>
 internal sealed class SessionReports(SessionSettings settings)
 {
+    // A session learns a log index from one report, and passes it on in the next.
+    private const int ReportsAfterChange = 2;
+
+    // A quarter of the time after which a silent session is closed.
+    private const int QuietTurnsMax = 8;
+
     // A nonce names one session for ever, so each session gets a new one. A delayed copy of the opening command then returns the same session and
     // opens no other.
     private byte[] _nonce = Entropy.NewGuid().ToByteArray();
+    private (ulong Changes, uint Low, ulong Epoch) _seen;
+    private int _quietTurns;
+
+    /// <summary>
+    /// False if a report can be left out, because nobody waits for it. Each report is an entry of the log, and so a sync on every replica. The
+    /// caller asks at every <see cref="SessionActor.ReportInterval"/>.
+    /// </summary>
+    public bool IsDue()
+    {
+        if (settings.Holder.Current is not { Closed: false, Spent: false, OpenReads: 0 } session
+            || settings.Metadata.News is not { HasGarbage: false } news)
+        {
+            _quietTurns = 0;
+            return true;
+        }
+
+        (ulong, uint, ulong) now = (news.Changes, session.Low, settings.Epoch());
+        (_seen, _quietTurns) = (now, now == _seen ? _quietTurns + 1 : 0);
+        return _quietTurns < ReportsAfterChange || _quietTurns % QuietTurnsMax == 0;
+    }
 
     /// <summary>The next command, and the session it reports; null if it opens one.</summary>
     public (Command Command, WriteSession? Session) Next()
         => settings.Holder.Current is { Closed: false, Spent: false } open ? (Report(open), open) : (Open(), null);
+
+    /// <summary>Says that the command given last got no definite answer, so that it is sent again.</summary>
+    public void Fail() => _seen = default;
 
     /// <summary>Takes a definite answer to the command given last.</summary>
     public SessionStep Take(WriteSession? session, CommandResult result)

@@ -103,6 +103,9 @@ internal sealed partial class JobRun(Job job, BackgroundJobs host, ILogger log, 
 
     private async Task<bool> PauseAsync(TimeSpan pause, CancellationToken cancel)
     {
+        // Short pauses end on whole seconds, so that the jobs of an idle node share one wake-up.
+        if (pause.TotalSeconds is >= 1 and <= 10)
+            pause -= TimeSpan.FromMilliseconds((time.GetUtcNow().Add(pause).Millisecond + 500) % 1000 - 500);
         await Task.Delay(pause, time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return !cancel.IsCancellationRequested;
     }

@@ -6,29 +6,40 @@ namespace Predastore.Actors.Hosting;
 /// A queue that lets the threads that read it sleep as soon as it is empty. The queues of the library try for a while first. On an idle
 /// node that cost more than the messages themselves. Thread-safe.
 /// </summary>
-[SuppressMessage("Reliability", "CA1001", Justification = "Readers may wake after the end, so the collector frees the semaphore")]
 internal sealed class ParkingQueue<T>
 {
     private readonly Lock _lock = new();
-    private readonly Semaphore _wake = new(0, int.MaxValue);
+    private readonly Wakeups _wake = new();
     private readonly Queue<T> _items = new();
     private int _sleeping;
     private bool _ended;
 
     /// <summary>Adds an item; false after the end.</summary>
-    public bool TryAdd(T item)
+    /// <param name="item">The item.</param>
+    /// <param name="wake">False if the caller takes the item itself, or calls <see cref="Wake"/> later.</param>
+    public bool TryAdd(T item, bool wake = true)
     {
         lock (_lock)
         {
             if (_ended) return false;
             _items.Enqueue(item);
-            if (_sleeping == 0) return true;
+        }
+
+        if (wake) Wake();
+        return true;
+    }
+
+    /// <summary>Wakes a reader if there is an item.</summary>
+    public void Wake()
+    {
+        lock (_lock)
+        {
+            if (_sleeping == 0 || _items.Count == 0) return;
             _sleeping--;
         }
 
         // Wake the reader outside the lock. It often takes this thread's core, and would then spin on the lock.
         _wake.Release();
-        return true;
     }
 
     /// <summary>Takes no more items. What is there can still be read.</summary>
@@ -39,7 +50,7 @@ internal sealed class ParkingQueue<T>
         {
             if (_ended) return false;
             _ended = true;
-            if (_sleeping > 0) _wake.Release(_sleeping);
+            for (; _sleeping > 0; _sleeping--) _wake.Release();
             return true;
         }
     }
@@ -57,7 +68,7 @@ internal sealed class ParkingQueue<T>
                 _sleeping++;
             }
 
-            _wake.WaitOne();
+            _wake.Wait();
         }
     }
 

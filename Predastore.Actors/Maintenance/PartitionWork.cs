@@ -45,12 +45,14 @@ internal sealed class PartitionWork : IPartitionWork
         {
             await _parts.Away.AskAsync(_parts.Shards, cancellation).ConfigureAwait(false);
             _news.Look();
-            await _heal.RunAsync((uint)partition, cancellation).ConfigureAwait(false);
+            if (_parts.Metadata.News is not { HasHeals: false })
+                await _heal.RunAsync((uint)partition, cancellation).ConfigureAwait(false);
             await _disks.RunAsync((uint)partition, cancellation).ConfigureAwait(false);
             _news.Look();
             if (await _rebalance.RunAsync((uint)partition, cancellation).ConfigureAwait(false))
                 NoteMoved(partition);
-            await _garbage.RunAsync((uint)partition, cancellation).ConfigureAwait(false);
+            if (_parts.Metadata.News is not { HasGarbage: false })
+                await _garbage.RunAsync((uint)partition, cancellation).ConfigureAwait(false);
 
             // Search all disks now and then. If one was out of reach, search it when it is back, without searching the others again.
             if (OrphansAreDue(partition))

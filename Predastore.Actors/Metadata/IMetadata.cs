@@ -5,6 +5,9 @@ namespace Predastore.Actors.Metadata;
 /// </summary>
 public interface IMetadata
 {
+    /// <summary>What the replica of this process has applied; null if it has none that answers now.</summary>
+    MetadataNews? News => null;
+
     /// <summary>
     /// Proposes the command as it stands and waits until it is applied.
     /// </summary>

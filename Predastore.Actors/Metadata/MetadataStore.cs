@@ -30,6 +30,10 @@ public sealed class MetadataStore : IDisposable
         try
         {
             (AppliedIndex, AppliedTerm) = Begin(database, levelMax);
+
+            // Begin at the log index, so that the news differ from those of the rows that a snapshot replaces.
+            using IKvView view = database.View();
+            News = new MetadataNews(AppliedIndex, 0, false, false).After(0, 0, new MetadataReader(view).Counters());
         }
         catch
         {
@@ -40,6 +44,9 @@ public sealed class MetadataStore : IDisposable
 
     /// <summary>Called after a batch that changed an outbox, on the thread that applies.</summary>
     public Action? OutboxChanged { get; init; }
+
+    /// <summary>What was applied, in brief.</summary>
+    public MetadataNews News { get; private set; }
 
     /// <summary>Log index that the rows stand at.</summary>
     public ulong AppliedIndex { get; private set; }
@@ -76,6 +83,7 @@ public sealed class MetadataStore : IDisposable
         if (index == AppliedIndex) return results;
         _database.Write(rows.ToBatch(Planted.Has(PlantedBug.ReplayedTwice) ? index - 1 : index, term), sync: false);
         (AppliedIndex, AppliedTerm) = (index, term);
+        News = News.After(rows.Changes, rows.BootCounts, rows.Counters());
         if (rows.ChangedOutbox) OutboxChanged?.Invoke();
         return results;
     }

@@ -19,6 +19,9 @@ internal sealed class NodeMetadata(IMetadata? local, Func<bool> localAnswers, IM
     private IMetadata Nearest => IsLocalNearest ? local! : remote;
 
     /// <inheritdoc/>
+    public MetadataNews? News => Nearest.News;
+
+    /// <inheritdoc/>
     public Task<CommandResult> ProposeAsync(Command command, TimeSpan timeout, CancellationToken cancel)
         => ChangeScope.Current is { } change
             ? ProposeAsync(change, command, timeout, cancel)

@@ -28,6 +28,9 @@ internal sealed class ActorRaftPeers(ActorSystem system, Func<uint, Address?> co
     }
 
     /// <inheritdoc/>
+    public void Flush() => line?.Flush();
+
+    /// <inheritdoc/>
     public Task<bool> SendSnapshotAsync(uint node, RaftMessage message, ISnapshotSource snapshot, CancellationToken cancel)
         => bulk.SendSnapshotAsync(node, message, snapshot, cancel);
 

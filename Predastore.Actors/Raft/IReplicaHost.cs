@@ -14,6 +14,9 @@ internal interface IReplicaHost
     /// <summary>Gives a message to <see cref="ReplicaLoop.Receive"/>, behind those that wait now. Thread-safe.</summary>
     void Post(object message);
 
+    /// <summary>As <see cref="Post"/>, for a message from outside the loop. The host may let the loop take it at once, on this thread.</summary>
+    void Offer(object message) => Post(message);
+
     /// <summary>Runs work that must not hold up the loop.</summary>
     void RunAside(Func<Task> work);
 }

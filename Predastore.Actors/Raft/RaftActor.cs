@@ -10,7 +10,7 @@ namespace Predastore.Actors.Raft;
 /// Hosts the <see cref="ReplicaLoop"/> of a node with a mailbox, a timer and the journal. After a failed write the actor stops, and the next one
 /// recovers before it sends anything.
 /// </summary>
-public sealed class RaftActor : ReceivePersistentActor, IWithTimers, IReplicaHost
+public sealed class RaftActor : ReceivePersistentActor, IReplicaHost
 {
     /// <summary>Name under <c>/user</c>, the same on every node with a replica.</summary>
     public const string Name = "raft";
@@ -20,20 +20,23 @@ public sealed class RaftActor : ReceivePersistentActor, IWithTimers, IReplicaHos
 
     private readonly RaftGroup _group;
     private readonly IActorRef _self;
+    private readonly LoopTurns _turns;
     private ReplicaLoop? _loop;
+    private ICancelable? _ticks;
     private string _failure = "";
 
     /// <summary>Creates the actor; it attaches itself to the group.</summary>
     public RaftActor(RaftShellSettings settings, RaftGroup group)
     {
         (_group, _self) = (group, Self);
+        _turns = new LoopTurns(settings.Peers, ((IReplicaHost)this).Post);
         var journal = new JournalFold(settings.Initial);
         JournalPluginId = RaftJournal.PluginId;
         Recover<JournalEvent>(journal.Add);
         Recover<RecoveryCompleted>(_ => Start(settings, journal));
         Command<DeleteMessagesSuccess>(_ => { });
         Command<DeleteMessagesFailure>(failure => Log.Warning("Could not delete old events of the journal: {0}", failure.Cause.Message));
-        Command<object>(message => _loop!.Receive(message));
+        Command<object>(message => _turns.Receive(message));
     }
 
     /// <inheritdoc/>
@@ -42,24 +45,25 @@ public sealed class RaftActor : ReceivePersistentActor, IWithTimers, IReplicaHos
     /// <inheritdoc/>
     public override Recovery Recovery => new(SnapshotSelectionCriteria.None);
 
-    /// <inheritdoc/>
-    public ITimerScheduler Timers { get; set; } = null!;
-
     /// <summary>Props of the actor.</summary>
     public static Props Props(RaftShellSettings settings, RaftGroup group)
         => Akka.Actor.Props.Create(() => new RaftActor(settings, group));
 
-    void IReplicaHost.Persist(JournalEvent saved, Action durable) => PersistAsync(saved, _ => durable());
+    void IReplicaHost.Persist(JournalEvent saved, Action durable) => PersistAsync(saved, _ => _turns.Run(durable));
 
     void IReplicaHost.DeleteEarlierEvents() => DeleteMessages(LastSequenceNr - 1);
 
     void IReplicaHost.Post(object message) => _self.Tell(message, ActorRefs.NoSender);
+
+    void IReplicaHost.Offer(object message) => _turns.Offer(message);
 
     void IReplicaHost.RunAside(Func<Task> work) => _ = Task.Run(work);
 
     /// <inheritdoc/>
     protected override void PostStop()
     {
+        _ticks?.Cancel();
+        _turns.Serve(null);
         _loop?.Stop();
         _group.Publish(_group.Status with
         {
@@ -100,6 +104,10 @@ public sealed class RaftActor : ReceivePersistentActor, IWithTimers, IReplicaHos
             throw;
         }
 
-        Timers.StartPeriodicTimer(ReplicaLoop.Tick, ReplicaLoop.Tick, settings.TickInterval);
+        _turns.Serve(_loop.Receive);
+
+        // A timer of the actor would wake its thread for every tick.
+        _ticks = Context.System.Scheduler.Advanced.ScheduleRepeatedlyCancelable(
+            settings.TickInterval, settings.TickInterval, () => _turns.Offer(ReplicaLoop.Tick));
     }
 }

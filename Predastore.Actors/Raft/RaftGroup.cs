@@ -67,6 +67,9 @@ public sealed class RaftGroup(TimeProvider? time = null) : IRaftGroup
     /// <summary>Hands a snapshot that was admitted, received and verified to the replica.</summary>
     public void Received(RaftMessage message) => _post(new RaftRequests.Received(message));
 
+    /// <summary>Says that the connection to another node is lost, so that an idle replica does not wait longer for it than a busy one.</summary>
+    public void LoseConnection() => _post(new RaftRequests.Wake());
+
     /// <summary>The state was found damaged: the replica stops and opens it anew.</summary>
     public void Fail(string reason) => _post(new RaftRequests.Fail(reason));
 
@@ -150,6 +153,9 @@ internal static class RaftRequests
     {
         public TaskCompletionSource<ulong> Answer { get; } = new(AnswerOptions.Current);
     }
+
+    /// <summary>Ends the pause of an idle group.</summary>
+    public sealed record Wake : INoSerializationVerificationNeeded;
 
     /// <summary>The state cannot be used any more.</summary>
     public sealed record Fail(string Reason) : INoSerializationVerificationNeeded;

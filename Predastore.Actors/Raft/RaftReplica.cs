@@ -146,7 +146,7 @@ public sealed class RaftReplica : IAsyncDisposable
             if (_system != system || !_actor.IsNobody())
                 return;
             StraightLine? line = system.Settings.Setup.Get<ControlTransportSetup>() is { HasValue: true } setup ? setup.Value.Line : null;
-            line?.Receive(OnStraight);
+            line?.Receive(OnStraight, Group.LoseConnection);
             RaftShellSettings shell = Settings.Shell(new RaftShellSettings(
                 identity.Id,
                 ByteString.CopyFrom(identity.ClusterId.ToByteArray(bigEndian: true)),

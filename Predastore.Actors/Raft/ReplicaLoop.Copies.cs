@@ -1,4 +1,5 @@
 using Akka.Event;
+using Google.Protobuf;
 using Predastore.Actors.Raft.Core;
 
 namespace Predastore.Actors.Raft;
@@ -19,6 +20,20 @@ internal sealed partial class ReplicaLoop
             _node.Step(message);
     }
 
+    // The term in the request of a copy proves nothing, because the folder that was copied may have voted since.
+    private void OnReadRequest(ReadRequest request)
+    {
+        bool proves = !IsOfAnotherCopy(ReplicaId.From(request.From), new ReplicaStart(request.Boots, request.Process));
+        _book.OnForwarded(proves ? request : new ReadRequest { Id = request.Id, From = request.From });
+    }
+
+    private void SendOfBook(uint node, IMessage message)
+    {
+        if (message is ReadRequest read)
+            (read.Boots, read.Process) = _settings.Start();
+        _settings.Peers.Send(node, message);
+    }
+
     private RaftMessage Stamped(RaftMessage message)
     {
         (message.Boots, message.Process) = _settings.Start();
@@ -34,9 +49,10 @@ internal sealed partial class ReplicaLoop
         => _starts.TryGetValue(replica, out ReplicaStart known) ? known : _state.StartOf(replica);
 
     private bool IsOfAnotherCopy(RaftMessage message)
+        => IsOfAnotherCopy(ReplicaId.From(message.From), new ReplicaStart(message.Boots, message.Process));
+
+    private bool IsOfAnotherCopy(ReplicaId from, ReplicaStart start)
     {
-        var from = ReplicaId.From(message.From);
-        var start = new ReplicaStart(message.Boots, message.Process);
         if (start.Boots == 0)
             return false;
         ReplicaStart known = NewestStartOf(from);

@@ -44,8 +44,8 @@ internal sealed partial class ReplicaLoop
             _replayTo = entries.LastIndex;
         _windowFrom = Now;
         _node = new RaftNode(settings.Self, settings.ClusterId, recovered, Applied, settings.Core, settings.Seed);
-        _book = new RequestBook(_node, settings.Self, settings.Peers.Send, settings.PendingMax, () => Applied, settings.HasRoom);
-        group.Attach(host.Post, settings.PendingMax);
+        _book = new RequestBook(_node, settings.Self, SendOfBook, settings.PendingMax, () => Applied, settings.HasRoom);
+        group.Attach(host.Offer, settings.PendingMax);
         Publish();
         _log.Info("Replica {0} is at term {1}, log ({2}, {3}], applied {4}: {5}",
             settings.Self, recovered.Term, entries.BaseIndex, entries.LastIndex, Applied, entries.Membership);
@@ -78,7 +78,7 @@ internal sealed partial class ReplicaLoop
             case RaftRequests.Read read: _book.OnRead(read); break;
             case ProposeRequest request: _book.OnForwarded(request); break;
             case ProposeReply reply: _book.OnForwardReply(reply); break;
-            case ReadRequest request: _book.OnForwarded(request); break;
+            case ReadRequest request: OnReadRequest(request); break;
             case ReadReply reply: _book.OnForwardReply(reply); break;
             case RaftRequests.Change change: _book.OnChange(change); break;
             case ChangeRequest request: _book.OnForwarded(request); break;
@@ -92,11 +92,12 @@ internal sealed partial class ReplicaLoop
             case GroupReply reply: OnGroupReply(reply); break;
             case ReachPing ping: OnPing(ping); break;
             case ReachPong pong: OnPong(pong); break;
+            case RaftRequests.Wake: _node.Wake(); break;
             case RaftRequests.Fail fail: throw new IOException(fail.Reason);
             default: return false;
         }
 
-        Wake();
+        Wake(message is TickDue);
         return true;
     }
 
@@ -119,7 +120,7 @@ internal sealed partial class ReplicaLoop
     }
 
     // Queue one pump behind everything that waits now, so that all of it goes into one Ready.
-    private void Wake()
+    private void Wake(bool ticked = false)
     {
         if (HaltReason is not null)
             return;
@@ -131,8 +132,16 @@ internal sealed partial class ReplicaLoop
             _book.Confirm(signs.Reads);
         }
         while (AskGatheredReads(overdue: false));
-        if (_pumping || !_node.HasReady)
+        if (_pumping)
             return;
+        if (!_node.HasReady)
+        {
+            // Heartbeats need no Ready, and after a start the first one names the leader.
+            if (_unapplied is null && (ticked || _announced != (_node.Role, _node.Term, _node.Leader)))
+                Publish();
+            return;
+        }
+
         _pumping = true;
         _host.Post(new PumpDue());
     }

@@ -62,6 +62,7 @@ internal sealed partial class RequestBook(
         else
         {
             ulong id = NextForward();
+            node.Wake();
             _forwardedProposals[id] = message;
             send(node.Leader.Node, new ProposeRequest { Id = id, Data = message.Command, From = self.ToWire(), Grows = message.Grows });
         }
@@ -88,8 +89,9 @@ internal sealed partial class RequestBook(
         }
         else
         {
+            node.Wake();
             _forwardedReads[id] = message.Answer;
-            send(node.Leader.Node, new ReadRequest { Id = id, From = self.ToWire() });
+            send(node.Leader.Node, new ReadRequest { Id = id, From = self.ToWire(), Term = node.Term });
         }
     }
 
@@ -108,6 +110,13 @@ internal sealed partial class RequestBook(
     /// <summary>A read that another replica forwards.</summary>
     public void OnForwarded(ReadRequest request)
     {
+        node.Wake();
+        if (node.ReadIndexOfTwo(ReplicaId.From(request.From), request.Term) is { } index)
+        {
+            send(request.From.Node, new ReadReply { Id = request.Id, Accepted = true, Index = index });
+            return;
+        }
+
         ulong id = NextForward();
         if (_readsAsked.Count < pendingMax && node.Role == RaftRole.Leader)
         {

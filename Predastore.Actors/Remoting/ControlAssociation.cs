@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
 using System.Net.Sockets;
 using Akka.Actor;
@@ -14,7 +13,8 @@ namespace Predastore.Actors.Remoting;
 /// </summary>
 /// <remarks>
 /// It reads and writes on threads of its own: a heartbeat that waited for a place in the thread pool behind a burst of uploads would cost a
-/// busy node its leadership and its membership.
+/// busy node its leadership and its membership. Whoever flushes writes the frames itself as far as the socket takes them at once, so the
+/// sending thread wakes only if the peer is behind.
 /// </remarks>
 [SuppressMessage("Reliability", "CA1001", Justification = "Cancelled at the end, it holds nothing; the end may be asked for later than it comes")]
 internal sealed class ControlAssociation : AssociationHandle
@@ -37,6 +37,8 @@ internal sealed class ControlAssociation : AssociationHandle
     private readonly StraightLine _line;
     private readonly ParkingQueue<Frame> _frames = new();
     private readonly CancellationTokenSource _cut = new();
+    private readonly Lock _writing = new();
+    private readonly byte[] _outgoing;
     private int _queued;
 
     /// <param name="connection">Belongs to the association from now on.</param>
@@ -50,6 +52,7 @@ internal sealed class ControlAssociation : AssociationHandle
     {
         _connection = connection;
         _frameMax = frameMax;
+        _outgoing = new byte[HeaderBytes + frameMax];
         _line = line;
         _log = log;
         connection.Stream.WriteTimeout = (int)WriteStall.TotalMilliseconds;
@@ -69,16 +72,30 @@ internal sealed class ControlAssociation : AssociationHandle
     /// <summary>Queues a message.</summary>
     /// <returns>False if it was dropped, because too much waits or the association has ended.</returns>
     /// <exception cref="ArgumentException">It is larger than the largest frame, and would be refused for ever.</exception>
-    public override bool Write(ByteString payload) => Write(payload, straight: false);
+    public override bool Write(ByteString payload)
+    {
+        bool queued = Write(payload, straight: false);
+        Flush();
+        return queued;
+    }
 
-    /// <summary>Queues a message for the <see cref="StraightLine"/> of the other side; else as <see cref="Write(ByteString)"/>.</summary>
+    /// <summary>
+    /// Queues a message for the <see cref="StraightLine"/> of the other side, until the next <see cref="Flush"/>; else as <see cref="Write(ByteString)"/>.
+    /// </summary>
     public bool WriteStraight(ByteString payload) => Write(payload, straight: true);
+
+    /// <summary>Lets the queued messages leave. Never blocks.</summary>
+    public void Flush()
+    {
+        if (Volatile.Read(ref _queued) > 0 && !TrySendAll())
+            _frames.Wake();
+    }
 
     private bool Write(ByteString payload, bool straight)
     {
         if (payload.Length > _frameMax) throw new ArgumentException($"a message has {payload.Length} bytes; the limit is {_frameMax}");
         int size = HeaderBytes + payload.Length;
-        if (Interlocked.Add(ref _queued, size) <= QueueBytesMax && _frames.TryAdd(new Frame(payload, straight))) return true;
+        if (Interlocked.Add(ref _queued, size) <= QueueBytesMax && _frames.TryAdd(new Frame(payload, straight), wake: false)) return true;
         Interlocked.Add(ref _queued, -size);
         return false;
     }
@@ -139,34 +156,74 @@ internal sealed class ControlAssociation : AssociationHandle
 
     private void Send()
     {
-        byte[] buffer = ArrayPool<byte>.Shared.Rent(HeaderBytes + _frameMax);
         try
         {
             while (_frames.Wait())
             {
-                int used = Fill(buffer);
-                _connection.Stream.Write(buffer, 0, used);
-                Interlocked.Add(ref _queued, -used);
+                lock (_writing)
+                {
+                    _connection.Blocking?.SendUnsent();
+                    SendSome();
+                }
             }
 
-            _connection.Stream.ShutdownAsync().Wait(_cut.Token);
+            lock (_writing)
+                _connection.Stream.ShutdownAsync().Wait(_cut.Token);
         }
         catch (IOException e) when (e.InnerException is SocketException { SocketErrorCode: SocketError.TimedOut })
         {
             throw new IOException($"the peer accepted no data for {WriteStall.TotalSeconds} s", e);
         }
+    }
+
+    // False if the sending thread has work left.
+    private bool TrySendAll()
+    {
+        if (_connection.Blocking is not { } socket || !BlockingSocketStream.CanHurry || !_writing.TryEnter())
+            return false;
+        try
+        {
+            socket.Hurried = true;
+            while (!socket.HasUnsent)
+            {
+                if (!SendSome())
+                    return true;
+            }
+
+            // The sending thread wakes only for a frame. This one is not sent.
+            _frames.TryAdd(default, wake: false);
+        }
+        catch (Exception e) when (e is IOException or InvalidOperationException)
+        {
+            // The connection is broken or closed, and the receiving thread tells everybody.
+            _connection.Cut();
+        }
         finally
         {
-            ArrayPool<byte>.Shared.Return(buffer);
+            socket.Hurried = false;
+            _writing.Exit();
         }
+
+        return false;
+    }
+
+    private bool SendSome()
+    {
+        int used = Fill(_outgoing);
+        if (used > 0)
+            _connection.Stream.Write(_outgoing, 0, used);
+        Interlocked.Add(ref _queued, -used);
+        return used > 0;
     }
 
     // As many waiting frames as fit; the largest always does.
     private int Fill(byte[] buffer)
     {
         int used = 0;
-        while (_frames.TryTake(next => used + HeaderBytes + next.Payload.Length <= buffer.Length, out Frame frame))
+        while (_frames.TryTake(next => next.Payload is null || used + HeaderBytes + next.Payload.Length <= buffer.Length, out Frame frame))
         {
+            if (frame.Payload is null)
+                continue;
             ControlWire.WriteHeader(buffer.AsSpan(used), frame.Payload.Length, frame.Straight);
             frame.Payload.Span.CopyTo(buffer.AsSpan(used + HeaderBytes));
             used += HeaderBytes + frame.Payload.Length;
@@ -179,28 +236,42 @@ internal sealed class ControlAssociation : AssociationHandle
     {
         ReadHandlerSource.Task.Wait(_cut.Token);
         IHandleEventListener listener = ReadHandlerSource.Task.Result;
-        while (TryRead() is { } frame)
+        byte[] buffer = new byte[HeaderBytes + _frameMax];
+        int filled = 0;
+        while (_connection.Stream.Read(buffer.AsSpan(filled)) is > 0 and int read)
         {
-            if (frame.Straight)
-                _line.Deliver(Node, frame.Payload.Memory);
-            else
-                listener.Notify(new InboundPayload(frame.Payload));
+            int taken;
+            using (_line.Hold())
+                taken = Deliver(buffer.AsSpan(0, filled + read), listener);
+            filled += read - taken;
+            if (taken > 0)
+                buffer.AsSpan(taken, filled).CopyTo(buffer);
         }
+
+        if (filled > 0) throw new EndOfStreamException("the connection ended in the middle of a frame");
     }
 
-    // Null if the peer has ended in order.
-    private Frame? TryRead()
+    // Delivers the frames that are whole, and returns their bytes.
+    private int Deliver(ReadOnlySpan<byte> bytes, IHandleEventListener listener)
     {
-        Span<byte> header = stackalloc byte[HeaderBytes];
-        int got = _connection.Stream.ReadAtLeast(header, HeaderBytes, throwOnEndOfStream: false);
-        if (got == 0) return null;
-        if (got < HeaderBytes) throw new EndOfStreamException("the connection ended in the middle of a frame");
-        int length = ControlWire.ReadHeader(header, _connection.Version);
-        if (length < 0 || length > _frameMax) throw new InvalidDataException($"a frame has {length} bytes; the limit is {_frameMax}");
-        byte[] bytes = new byte[length];
-        _connection.Stream.ReadExactly(bytes);
-        return new Frame(UnsafeByteOperations.UnsafeWrap(bytes), ControlWire.IsStraight(header, _connection.Version));
+        int taken = 0;
+        while (bytes.Length - taken >= HeaderBytes)
+        {
+            ReadOnlySpan<byte> header = bytes.Slice(taken, HeaderBytes);
+            int length = ControlWire.ReadHeader(header, _connection.Version);
+            if (length < 0 || length > _frameMax) throw new InvalidDataException($"a frame has {length} bytes; the limit is {_frameMax}");
+            if (bytes.Length - taken < HeaderBytes + length)
+                break;
+            ByteString payload = ByteString.CopyFrom(bytes.Slice(taken + HeaderBytes, length));
+            if (ControlWire.IsStraight(header, _connection.Version))
+                _line.Deliver(Node, payload.Memory);
+            else
+                listener.Notify(new InboundPayload(payload));
+            taken += HeaderBytes + length;
+        }
+
+        return taken;
     }
 
-    private readonly record struct Frame(ByteString Payload, bool Straight);
+    private readonly record struct Frame(ByteString? Payload, bool Straight);
 }

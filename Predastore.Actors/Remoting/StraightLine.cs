@@ -10,23 +10,59 @@ namespace Predastore.Actors.Remoting;
 /// </summary>
 internal sealed class StraightLine
 {
+    [ThreadStatic]
+    private static bool s_holding;
+
     private readonly ConcurrentDictionary<uint, ControlAssociation> _lines = new();
     private volatile Action<uint, ReadOnlyMemory<byte>>? _receiver;
+    private volatile Action? _lost;
 
     /// <summary>Says who takes messages, with the node that sent them as its certificate proves. What comes before is lost.</summary>
-    public void Receive(Action<uint, ReadOnlyMemory<byte>> receiver) => _receiver = receiver;
+    /// <param name="receiver">Takes the messages.</param>
+    /// <param name="lost">Hears that the connection to a node has ended.</param>
+    public void Receive(Action<uint, ReadOnlyMemory<byte>> receiver, Action? lost = null) => (_receiver, _lost) = (receiver, lost);
 
-    /// <summary>Queues a message for a node; false if it must take another way.</summary>
+    /// <summary>Queues a message for a node until the next <see cref="Flush"/>; false if it must take another way.</summary>
     public bool TrySend(uint node, ByteString message) => _lines.TryGetValue(node, out ControlAssociation? line) && line.WriteStraight(message);
+
+    /// <summary>Lets the queued messages leave, those for one node together. Never blocks.</summary>
+    public void Flush()
+    {
+        if (s_holding) return;
+        foreach (KeyValuePair<uint, ControlAssociation> line in _lines)
+            line.Value.Flush();
+    }
+
+    /// <summary>Puts off the flushes of this thread until the result is disposed, so that messages that came together are answered together.</summary>
+    internal Holding Hold()
+    {
+        s_holding = true;
+        return new Holding(this);
+    }
 
     /// <summary>Uses a new association. If there is one already, the new one takes its place, because the older one may be half dead.</summary>
     internal void Open(ControlAssociation association)
     {
-        if (association.IsStraight) _lines[association.Node] = association;
+        if (!association.IsStraight) return;
+        _lines.TryGetValue(association.Node, out ControlAssociation? older);
+        _lines[association.Node] = association;
+        older?.Flush();
     }
 
     /// <summary>Uses an association no longer.</summary>
-    internal void Close(ControlAssociation association) => _lines.TryRemove(new KeyValuePair<uint, ControlAssociation>(association.Node, association));
+    internal void Close(ControlAssociation association)
+    {
+        if (_lines.TryRemove(new KeyValuePair<uint, ControlAssociation>(association.Node, association))) _lost?.Invoke();
+    }
 
     internal void Deliver(uint node, ReadOnlyMemory<byte> message) => _receiver?.Invoke(node, message);
+
+    internal readonly struct Holding(StraightLine line) : IDisposable
+    {
+        public void Dispose()
+        {
+            s_holding = false;
+            line.Flush();
+        }
+    }
 }

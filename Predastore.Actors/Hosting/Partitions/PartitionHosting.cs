@@ -38,7 +38,7 @@ public static class PartitionHosting
         return builder.WithActors((system, registry) =>
         {
             TimeSpan interval = system.Settings.Config.GetTimeSpan("predastore.partitions.touch-interval");
-            system.ActorOf(PartitionToucher.Props(registry.Get<PartitionRegion>(), interval), "partition-toucher");
+            system.ActorOf(PartitionToucher.Props(registry.Get<PartitionRegion>(), interval, () => states.Stops), "partition-toucher");
         });
     }
 

@@ -10,6 +10,9 @@ internal sealed class PartitionStates(TimeProvider time)
     private readonly Dictionary<object, (bool IsRunning, int Failures)> _keepers = [];
     private JobState _all = new("upkeep of partitions", JobPlace.EachNode);
 
+    /// <summary>Keepers that have stopped on this node.</summary>
+    public long Stops { get; private set; }
+
     public JobState State()
     {
         lock (_lock)
@@ -42,6 +45,9 @@ internal sealed class PartitionStates(TimeProvider time)
     public void Stopped(object keeper)
     {
         lock (_lock)
+        {
             _keepers.Remove(keeper);
+            Stops++;
+        }
     }
 }

@@ -46,7 +46,7 @@ internal sealed partial class CommandApplier
         Checksum? checksum = MultipartChecksum.Of(upload, parts, _rows.Cluster()!.FeatureLevel);
         if (complete.ExpectedChecksum is { } expected && !MultipartChecksum.Meets(checksum, expected))
             return Refuse(ResultCode.ResultBadDigest, "the checksum of the object differs from the one given");
-        VersionRow? newest = _rows.Newest(bucket.Id, upload.Key);
+        VersionRow? newest = _rows.Newest(bucket, upload.Key);
         ResultCode condition = Preconditioning.ForWrite(complete.Preconditions, newest);
         if (condition != ResultCode.ResultOk) return Refuse(condition);
 

@@ -28,7 +28,7 @@ internal sealed partial class CommandApplier
     private DeleteResult DeleteCurrent(BucketRow bucket, DeleteVersions delete, DeleteItem item)
     {
         if (!ValidKey(item.Key)) return new DeleteResult { Code = ResultCode.ResultInvalidArgument };
-        VersionRow? newest = _rows.Newest(bucket.Id, item.Key);
+        VersionRow? newest = _rows.Newest(bucket, item.Key);
         if (newest is null && Preconditioning.NamesExisting(item.Preconditions)) return new DeleteResult();
         if (newest is not null && Preconditioning.ForDelete(item.Preconditions, newest) is var code and not ResultCode.ResultOk)
             return new DeleteResult { Code = code };

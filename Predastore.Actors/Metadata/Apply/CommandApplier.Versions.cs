@@ -16,7 +16,7 @@ internal sealed partial class CommandApplier
         if (bucket is null) return Refuse(ResultCode.ResultNoSuchBucket);
         if (CheckBasis(bucket, put.DecidedOn) is { } changed) return changed;
         if (put.Version is not { } row || !ValidKey(row.Key)) return Refuse(ResultCode.ResultInvalidArgument, "key");
-        VersionRow? newest = _rows.Newest(bucket.Id, row.Key);
+        VersionRow? newest = _rows.Newest(bucket, row.Key);
         ResultCode condition = Preconditioning.ForWrite(put.Preconditions, newest);
         if (condition != ResultCode.ResultOk && !Planted.Has(PlantedBug.PreconditionsIgnored)) return Refuse(condition);
         if (CheckLock(bucket, row.Retention, row.LegalHold) is { } locked) return locked;
@@ -61,7 +61,7 @@ internal sealed partial class CommandApplier
         if (BucketFor(update.Bucket, update.BucketId) is not { } bucket) return Refuse(ResultCode.ResultNoSuchBucket);
         bool valid = true;
         VersionRow? row = update.VersionId.Length == 0
-            ? _rows.Newest(bucket.Id, update.Key)
+            ? _rows.Newest(bucket, update.Key)
             : _rows.VersionById(bucket.Id, update.Key, update.VersionId, out valid);
         if (!valid) return Refuse(ResultCode.ResultInvalidArgument, "version id");
         if (row is null)

@@ -60,6 +60,10 @@ internal sealed partial class CommandApplier
 
         if (command.OpCase == Command.OpOneofCase.None)
             throw Unknown(index, $"version {FeatureLevels.Version} of the program does not know its command");
+        if (command.OpCase is Command.OpOneofCase.RegisterStorage or Command.OpOneofCase.RegisterReplica)
+            rows.BootCounts++;
+        else if (command.OpCase != Command.OpOneofCase.ReportSession)
+            rows.Changes++;
         CommandResult result = new CommandApplier(rows, command, index).Run();
         result.Index = index;
         return result;

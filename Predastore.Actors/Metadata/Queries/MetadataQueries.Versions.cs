@@ -12,7 +12,7 @@ public sealed partial class MetadataQueries
         if (_rows.Bucket(query.Bucket) is not { } bucket) return Refuse(ResultCode.ResultNoSuchBucket);
         bool current = query.VersionId.Length == 0;
         bool valid = true;
-        VersionRow? newest = _rows.Newest(bucket.Id, query.Key);
+        VersionRow? newest = _rows.Newest(bucket, query.Key);
         VersionRow? row = current ? newest : _rows.VersionById(bucket.Id, query.Key, query.VersionId, out valid);
         var result = new QueryResult { Bucket = bucket };
         if (!valid)

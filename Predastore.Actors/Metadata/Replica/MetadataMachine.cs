@@ -42,6 +42,9 @@ public sealed class MetadataMachine : IStateMachine
     /// <inheritdoc/>
     public LogPosition Applied { get; private set; }
 
+    /// <summary>What was applied, in brief; null while the machine is closed.</summary>
+    public MetadataNews? News => Volatile.Read(ref _current)?.Store.News;
+
     /// <summary>True if the last <see cref="Open"/> found a damaged database and began an empty one.</summary>
     public bool WasDamaged { get; private set; }
 

@@ -14,6 +14,9 @@ public sealed class MetadataReplica(IRaftGroup group, MetadataMachine machine) :
     private const int EntryBytesMax = 256 << 10;
 
     /// <inheritdoc/>
+    public MetadataNews? News => group.Status is { Readable: true, Leader: not null } ? machine.News : null;
+
+    /// <inheritdoc/>
     public async Task<CommandResult> ProposeAsync(Command command, TimeSpan timeout, CancellationToken cancel)
     {
         // Refuse an unknown or empty command, because every replica would halt on it.

@@ -33,7 +33,14 @@ public class MetadataReader(IKvView view)
     public BucketRow? Bucket(ulong id) =>
         View.Get(KeySchema.BucketById(id)) is { } name ? Bucket(System.Text.Encoding.UTF8.GetString(name)) : null;
 
-    /// <summary>The newest version of a key, delete markers included.</summary>
+    /// <summary>
+    /// The newest version of a key, delete markers included. A bucket that never had versioning has only null versions. Point reads find those,
+    /// and ask the filters of the database, which a seek cannot.
+    /// </summary>
+    public VersionRow? Newest(BucketRow bucket, string key)
+        => bucket.Versioning == Versioning.Off ? NullVersion(bucket.Id, key) : Newest(bucket.Id, key);
+
+    /// <summary>As above, by a seek.</summary>
     public VersionRow? Newest(ulong bucketId, string key)
     {
         byte[] prefix = KeySchema.VersionsOf(bucketId, key);

@@ -31,6 +31,12 @@ internal sealed partial class MetadataWriter : MetadataReader
     /// <summary>True if an outbox was written.</summary>
     public bool ChangedOutbox { get; private set; }
 
+    /// <summary>Commands so far that count as <see cref="MetadataNews.Changes"/>.</summary>
+    public ulong Changes { get; set; }
+
+    /// <summary>Commands so far that count as <see cref="MetadataNews.BootCounts"/>.</summary>
+    public ulong BootCounts { get; set; }
+
     /// <summary>The counters as they stand; changed in place.</summary>
     public override Counters Counters() => _counters;
 

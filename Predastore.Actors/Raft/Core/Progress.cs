@@ -43,6 +43,9 @@ internal sealed class Progress
     /// <summary>Newest read round it has acknowledged.</summary>
     public ulong Round { get; set; }
 
+    /// <summary>True if its last answer to a heartbeat came from a program that would not wait longer for an idle leader.</summary>
+    public bool IsImpatient { get; set; }
+
     public bool CanSend(int inflightMax) => Mode switch
     {
         ProgressMode.Probe => !Waiting,

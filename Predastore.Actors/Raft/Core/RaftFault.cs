@@ -37,4 +37,7 @@ internal enum RaftFault
 
     /// <summary>A new leader changes the configuration before an entry of its own term is committed.</summary>
     MembershipBeforeOwnTerm,
+
+    /// <summary>The leader takes the read of a replica for its confirmation, although that replica is in another term.</summary>
+    ReadOfOtherTerm,
 }

@@ -60,7 +60,7 @@ public sealed partial class RaftNode
             throw new InvalidOperationException($"Two leaders in term {Term}: {Id} and {from}.");
         if (Role != RaftRole.Follower || Leader != from)
             BecomeFollower(Term, from);
-        _electionElapsed = 0;
+        _electionElapsed = -(int)Math.Min(message.PauseTicks, _settings.ElectionTicks);
         switch (message.Type)
         {
             case MessageType.MessageAppend:
@@ -69,11 +69,14 @@ public sealed partial class RaftNode
             case MessageType.MessageHeartbeat:
                 AdvanceCommitTo(Math.Min(message.Commit, Log.LastIndex));
                 GroupCommit = Math.Max(GroupCommit, message.LogIndex);
+                if (message.Quiet)
+                    break;
                 Reply(from, new RaftMessage
                 {
                     Type = MessageType.MessageHeartbeatReply,
                     Round = message.Round,
                     LogIndex = Log.LastIndex,
+                    KnowsPauses = true,
                 });
                 break;
         }

@@ -94,6 +94,7 @@ public sealed partial class RaftNode
     private ulong AppendOwn(EntryKind kind, ByteString data)
     {
         var entry = new Entry { Index = Log.LastIndex + 1, Term = Term, Kind = kind, Data = data };
+        Wake();
         Log.Append(entry);
         _uncommittedBytes += data.Length;
         if (_firstUnsaved == 0)
@@ -121,7 +122,7 @@ public sealed partial class RaftNode
             progress.SilentTicks++;
         if (_electionElapsed >= _settings.ElectionTicks)
         {
-            _electionElapsed = 0;
+            _electionElapsed = -_pauseTicks;
             if (!QuorumActive())
             {
                 // A leader that cannot reach a quorum steps down, because its clients would wait for entries that it cannot commit.
@@ -132,8 +133,7 @@ public sealed partial class RaftNode
 
         if (_transferTo != ReplicaId.None && ++_transferElapsed >= _settings.ElectionTicks)
             _transferTo = ReplicaId.None;
-        if (++_heartbeatElapsed >= _settings.HeartbeatTicks)
-            BroadcastHeartbeats();
+        TickHeartbeats();
     }
 
     private bool QuorumActive()
@@ -154,12 +154,14 @@ public sealed partial class RaftNode
         }
     }
 
-    private void SendHeartbeat(ReplicaId to, Progress progress) => _appends.Add(Address(to, new RaftMessage
+    private void SendHeartbeat(ReplicaId to, Progress progress, bool quiet = false) => _appends.Add(Address(to, new RaftMessage
     {
         Type = MessageType.MessageHeartbeat,
         Commit = Has(RaftFault.HeartbeatCommitUnbounded) ? Commit : Math.Min(progress.Match, Commit),
         LogIndex = Commit,
         Round = _round,
+        Quiet = quiet,
+        PauseTicks = (uint)_pauseTicks,
     }));
 
     private void BroadcastAppends()
@@ -221,6 +223,7 @@ public sealed partial class RaftNode
         if (message.Type == MessageType.MessageHeartbeatReply)
         {
             progress.Round = Math.Max(progress.Round, message.Round);
+            progress.IsImpatient = !message.KnowsPauses;
             ConfirmReads();
 
             // Send lost appends again, or a full window or a waiting probe would block for ever. Do so once a tick: reads multiply the heartbeats,
@@ -295,7 +298,7 @@ public sealed partial class RaftNode
         foreach (ReplicaId id in _progress.Keys)
         {
             if (id != Id && _progress[id].CanSend(_settings.InflightMax))
-                SendHeartbeat(id, _progress[id]);
+                SendHeartbeat(id, _progress[id], quiet: true);
         }
 
         if (!Members.IsVoter(Id) && Log.MembershipIndex <= Commit)

@@ -17,6 +17,7 @@ public sealed partial class RaftNode
     {
         if (Role != RaftRole.Leader)
             return false;
+        Wake();
         if (Has(RaftFault.LeaseRead) && HasCommittedInTerm)
         {
             _reads.Add(new ReadState(context, Commit));
@@ -27,6 +28,17 @@ public sealed partial class RaftNode
         ReleaseReads();
         return true;
     }
+
+    /// <summary>
+    /// The index for a read of another replica, if that replica and this leader are a quorum, as in a group of three. Its request then says what its
+    /// answer to a heartbeat would: it was still in this term after the read began. So no later leader was elected before the read.
+    /// </summary>
+    /// <param name="asker">The replica whose read it is.</param>
+    /// <param name="term">Its term at a moment after the read began.</param>
+    /// <returns>Null if the read needs <see cref="ReadIndex"/>.</returns>
+    public ulong? ReadIndexOfTwo(ReplicaId asker, ulong term)
+        => HasCommittedInTerm && (term == Term || Has(RaftFault.ReadOfOtherTerm))
+            && Members.Voters.Count(voter => voter == Id || voter == asker) >= Members.Quorum ? Commit : null;
 
     // Starts one round for all waiting reads, unless a round is under way. Reads that arrive during a round need the next one.
     private void ReleaseReads()

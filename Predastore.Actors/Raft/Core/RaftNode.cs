@@ -126,6 +126,8 @@ public sealed partial class RaftNode
         if (Ignored is not null)
             return;
         ReplicaId from = ReplicaId.From(message.From);
+        if (message.Type == MessageType.MessagePreVote)
+            Wake();
         if (message.Term > Term && !StepHigherTerm(message, from))
             return;
         if (message.Term < Term)
@@ -162,8 +164,8 @@ public sealed partial class RaftNode
         || _snapshotsWanted.Count > 0 || _install is not null || Term != _durableTerm || VotedFor != _durableVote
         || _firstUnsaved != 0 || Applicable > _handedOut);
 
-    /// <summary>True if <see cref="TakeSigns"/> has something: a Ready is out, and there is news that need not wait for its write.</summary>
-    public bool HasSigns => _readyOut && !_voteOut && Term == _durableTerm && _writeTicks <= _settings.WriteTicksMax
+    /// <summary>True if <see cref="TakeSigns"/> has something: news that need wait for no write.</summary>
+    public bool HasSigns => !(_readyOut && _voteOut) && Term == _durableTerm && _writeTicks <= _settings.WriteTicksMax
         && (_signs > 0 || _reads.Count > 0);
 
     // With many short writes one is under way at every tick. Only a write that lasts from one tick to the next is slow.
@@ -219,7 +221,7 @@ public sealed partial class RaftNode
     }
 
     /// <summary>
-    /// Takes heartbeats, answers to them and confirmed reads while a Ready is being persisted. They depend only on this term, which is already
+    /// Takes heartbeats, answers to them and confirmed reads without a Ready, also while one is being persisted. They depend only on this term, which is already
     /// durable.
     /// </summary>
     public LifeSigns TakeSigns()

@@ -9,6 +9,9 @@ public sealed record RaftSettings
     /// <summary>Ticks between heartbeats.</summary>
     public int HeartbeatTicks { get; init; } = 1;
 
+    /// <summary>Ticks by which the heartbeats of an idle group are further apart. Its followers wait that much longer for them.</summary>
+    public int IdlePauseTicks { get; init; } = 4;
+
     /// <summary>
     /// Ticks for which a replica still sends and answers heartbeats while one write is under way. So a disk that is busy for seconds does not cost
     /// the leader its place, and a disk that hangs does.

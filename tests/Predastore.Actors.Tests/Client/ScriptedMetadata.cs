@@ -13,6 +13,8 @@ internal sealed class ScriptedMetadata : IMetadata
 
     public Func<Query, Task<QueryResult>> OnQuery { get; set; } = _ => Task.FromResult(new QueryResult());
 
+    public MetadataNews? News { get; set; }
+
     public IReadOnlyList<Command> Commands
     {
         get { lock (_lock) return [.. _commands]; }

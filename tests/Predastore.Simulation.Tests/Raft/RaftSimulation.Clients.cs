@@ -29,7 +29,27 @@ internal sealed partial class RaftSimulation
             }
 
             Pump(replica);
+            if (_random.Next(2) == 0)
+                ReadOfOther(replica);
         }
+    }
+
+    // Any replica asks, also one that follows another leader by now. Its request may be late.
+    private void ReadOfOther(SimReplica leader)
+    {
+        SimReplica[] others = [.. _replicas.Values.Where(replica => replica != leader && replica.Node is not null)];
+        if (others.Length == 0)
+            return;
+        SimReplica asker = others[_random.Next(others.Length)];
+        (ulong term, ulong floor) = (asker.Node!.Term, _acknowledgedTo);
+        After(Exponential(DelayMs), () =>
+        {
+            if (leader.Node?.ReadIndexOfTwo(asker.Id, term) is not { } index)
+                return;
+            ReadsServed++;
+            Check(index >= floor, $"a read of {asker.Id} at {leader.Id} sees {index}, but {floor} was acknowledged before it");
+            _acknowledgedTo = Math.Max(_acknowledgedTo, index);
+        });
     }
 
     private void Apply(SimReplica replica, Entry entry)

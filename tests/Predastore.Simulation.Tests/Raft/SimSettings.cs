@@ -82,7 +82,7 @@ internal sealed record SimSettings
         RaftFault.MembershipBeforeOwnTerm => Changing(drawn, random) with { MembershipPerMille = 100, MembershipOnElection = true, TroubleMs = 300 + random.Next(1500) },
 
         // A leader that is cut off answers a read only until it notices. Meanwhile the others must elect and commit.
-        RaftFault.LeaseRead => drawn with
+        RaftFault.LeaseRead or RaftFault.ReadOfOtherTerm => drawn with
         {
             Voters = 3, LossPerMille = 0, DelayMs = 2, DiskMs = 2, ProposalMs = 20, TroubleMs = 300 + random.Next(1000),
         },

@@ -104,6 +104,8 @@ internal sealed partial class ClusterSimulation
 /// <summary>The metadata group as a process uses it; every answer has to know what anybody knew when it was asked for.</summary>
 internal sealed class ObservedMetadata(IMetadata inner, SimProcess process, ClusterSimulation simulation) : IMetadata
 {
+    public MetadataNews? News => inner.News;
+
     public async Task<CommandResult> ProposeAsync(Command command, TimeSpan timeout, CancellationToken cancel)
     {
         CommandResult result = await inner.ProposeAsync(command, timeout, cancel);

@@ -206,7 +206,8 @@ public sealed class RaftNodeSpecs
 
         group[3].Tick();
         group.Deliver();
-        group[1].Tick();
+        for (int i = 0; i <= new RaftSettings().IdlePauseTicks; i++)
+            group[1].Tick();
         group.Deliver();
         Assert.Equal((RaftRole.Leader, 2ul), (group[1].Role, group[1].Term));
         Assert.Equal(Group.Id(1), group[3].Leader);
