@@ -97,6 +97,9 @@ internal enum PlantedBug
 
     /// <summary>A replaced disk that returns counts as whole.</summary>
     ReturnedDiskNotHealed,
+
+    /// <summary>A store opens without the rows that it has not synced.</summary>
+    TailNotReplayed,
 }
 
 /// <summary>

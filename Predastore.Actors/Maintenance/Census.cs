@@ -74,7 +74,7 @@ internal sealed class Census(uint node, IMetadata metadata, IShardAccess shards,
             QueryResult page = await QueryAsync(
                 new Query { WalkData = new WalkData { Partition = partition, After = after, Limit = PageRows } }, cancel).ConfigureAwait(false);
             _rows += page.DataRows.Count;
-            _narrow += page.DataRows.Count(row => row.Placement.Count < cluster.Geometry.Total);
+            _narrow += page.DataRows.Count(row => !row.Copies && row.Placement.Count < cluster.Geometry.Total);
             _crowded += page.DataRows.Count(row => cluster.Spread.IsCrowded(row.Placement));
             var named = page.DataRows.SelectMany(row => row.Placement.Select((storageId, shard) => (Storage: storageId, Row: row, Shard: shard)));
             foreach (var disk in named.GroupBy(item => item.Storage))

@@ -54,7 +54,7 @@ internal sealed class RewriteWork(
             Data = source,
         };
         await using var reader = new ObjectReader(
-            reads with { Follows = !contradicts }, version, session, session.BeginRead());
+            reads with { Follows = !contradicts, PrefersNear = false }, version, session, session.BeginRead());
         await reader.StartAsync(0, (long)row.Size, cancel).ConfigureAwait(false);
         await using var copy = new CopyStream(reader, cancel);
         Geometry geometry = parts.Cluster.Require().Geometry;

@@ -20,11 +20,12 @@ public static class CommandLevel
     {
         Op.InitCluster or Op.SetRing or Op.RegisterStorage or Op.RegisterReplica or Op.RemoveStorage => 1,
         Op.OpenSession or Op.ReportSession or Op.CloseSession or Op.DeleteBucket or Op.AbortUpload => 1,
-        Op.PlaceShards or Op.ReplaceData or Op.QueueHeal or Op.CollectGarbage or Op.ExpandGarbage or Op.HealedPartition => 1,
+        Op.PlaceShards or Op.QueueHeal or Op.CollectGarbage or Op.ExpandGarbage or Op.HealedPartition => 1,
         Op.UseMasterKey or Op.WrapAnew or Op.RetireMasterKeys => Feature.MasterKeys,
         Op.CountUsage or Op.SetAccountQuota => Feature.Quotas,
         Op.PutTarget or Op.RemoveTarget or Op.SettleEvents or Op.MoveOutbox => Feature.Events,
         Op.SetJobCursor => Feature.JobCursors,
+        Op.ReplaceData => Of(command.ReplaceData.Data),
         Op.RaiseLevel => command.RaiseLevel.Level,
         Op.CreateBucket => Of(command.CreateBucket, settings),
         Op.UpdateBucket => Of(command.UpdateBucket, settings),
@@ -32,7 +33,7 @@ public static class CommandLevel
         Op.DeleteVersions => Of(command.DeleteVersions),
         Op.UpdateVersion => Of(command.UpdateVersion),
         Op.CreateUpload => Of(command.CreateUpload.Upload),
-        Op.PutPart => Of(command.PutPart.Part),
+        Op.PutPart => Highest(Of(command.PutPart.Part), Of(command.PutPart.Data)),
         Op.CompleteUpload => Of(command.CompleteUpload),
         Op.ChangeIdentities => Highest([Feature.Identities, .. command.ChangeIdentities.Puts.Select(Of)]),
         _ => throw new ArgumentException($"The command {command.OpCase} has no feature level: add it to {nameof(CommandLevel)}."),
@@ -57,7 +58,9 @@ public static class CommandLevel
         => Highest([.. names.Select(name => DocumentLevels.OfBucket(name, settings))]);
 
     private static uint Of(PutVersion put) => Highest(
-        From(Feature.Events, put.Origin is not null), From(Feature.QuickWrites, put.DecidedOn is not null), Of(put.Version));
+        From(Feature.Events, put.Origin is not null), From(Feature.QuickWrites, put.DecidedOn is not null), Of(put.Version), Of(put.Data));
+
+    private static uint Of(DataRow? data) => From(Feature.Copies, data is { Copies: true });
 
     private static uint Of(DeleteVersions delete)
         => Highest(From(Feature.Events, delete.Origin is not null), From(Feature.QuickWrites, delete.DecidedOn is not null));

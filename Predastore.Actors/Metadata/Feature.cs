@@ -92,4 +92,13 @@ public static class Feature
 
     /// <summary>Rules of notifications whose events have the names and the form of MinIO.</summary>
     public const uint MinioEvents = 3;
+
+    /// <summary>Small objects that are stored as copies.</summary>
+    public const uint Copies = 3;
+
+    /// <summary>Small shards whose index rows are not synced, but replayed from their segment after a power cut.</summary>
+    public const uint ReplayedRows = 3;
+
+    /// <summary>Questions to other nodes for sealed fragments on a plain connection.</summary>
+    public const uint PlainReads = 3;
 }

@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using System.Net;
 using Akka.Configuration;
 using Akka.Hosting;
 using Akka.Streams;
@@ -46,6 +47,7 @@ public sealed class ClusterNode : IAsyncDisposable
     private readonly Meter _meter;
     private readonly CancellationTokenSource _stopping = new();
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly PlainReads? _plain;
     private ClusterListener? _listener;
     private Task _running = Task.CompletedTask;
 
@@ -87,12 +89,18 @@ public sealed class ClusterNode : IAsyncDisposable
         _others = new RemoteMetadata(Topology, peers.SendAsync);
         _replica = settings.ReplicaFolder is { } folder ? new NodeReplica(_settings, folder, _disk, databases, client, service) : null;
         var metadata = new NodeMetadata(_replica?.Local, () => _replica is { Answers: true }, _others, TimeProvider.System);
-        var shards = new ShardAccess(Node, settings.StorageFolders.Count > 0 ? _guard : null, client, Topology, _addresses.Peers);
+        var shards = new ShardAccess(Node, settings.StorageFolders.Count > 0 ? _guard : null, client, Topology, _addresses.Peers)
+        {
+            Plain = () => Store.FeatureLevel >= Feature.PlainReads ? _plain?.Client : null,
+        };
+        if (settings is { PlainReadsPort: int port, Hub: null })
+            _plain = new PlainReads(new IPEndPoint(settings.DataEndpoint.Address, port), client, service, _log);
         _objects = new ObjectLayer(new ObjectLayerBase(Node, metadata, shards, Topology, masters, MaintenanceSettings.From(_hocon), TimeProvider.System)
         {
             Streams = Materializer,
             Fault = OnFault,
             SettingLevels = settings.SettingLevels,
+            CopiesBytesMax = settings.CopiesBytesMax,
             IsServing = () => Maintenance is { ClusterServes: true },
             ReplicaLevel = () => _replica?.Machine.ClusterFeatureLevel ?? 0,
         });
@@ -101,7 +109,10 @@ public sealed class ClusterNode : IAsyncDisposable
         Maintenance = new NodeMaintenance(_objects, peers, _log);
         Scrubs = new NodeScrubs(settings.StorageFolders, _disk, _objects.Maintenance, peers, _log);
         _diskMetrics = new DiskMetrics(settings.Meters);
-        var opener = new DiskOpener(_disk, databases, _diskMetrics, Scrubs.IndexRebuilt, _log, settings);
+        var opener = new DiskOpener(_disk, databases, _diskMetrics, Scrubs.IndexRebuilt, _log, settings)
+        {
+            MayReplayTail = () => Store.FeatureLevel >= Feature.ReplayedRows,
+        };
         Disks = new NodeDisks(settings.StorageFolders, opener, service, Scrubs, Jobs, () => _keeper.Current, _log, _stopping.Token);
         Masters = new NodeMasterKeys(masters, _objects, _replica, peers, _log);
         Backups = new NodeBackups(Node, _replica, _objects, masters);
@@ -251,6 +262,8 @@ public sealed class ClusterNode : IAsyncDisposable
             await _replica.Raft.DisposeAsync().ConfigureAwait(false);
         if (_listener is not null)
             await _listener.DisposeAsync().ConfigureAwait(false);
+        if (_plain is not null)
+            await _plain.DisposeAsync().ConfigureAwait(false);
         await _transport.DisposeAsync().ConfigureAwait(false);
         await Disks.CloseAsync().ConfigureAwait(false);
         _replica?.Dispose();
@@ -265,6 +278,7 @@ public sealed class ClusterNode : IAsyncDisposable
     {
         try
         {
+            _plain?.Listen(_guard);
             var server = new ShardServer(_guard, new ShardServerOptions { Failed = OnPeerFailed });
             _listener = await ClusterListener.StartAsync(
                 _settings.DataEndpoint, _settings.System.Trust, _settings.Transport, server.HandleAsync, _settings.Hub, _settings.DataHost,

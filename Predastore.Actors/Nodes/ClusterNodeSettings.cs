@@ -24,6 +24,9 @@ public sealed record ClusterNodeSettings
     /// <summary>QUIC, TLS, or whichever is there.</summary>
     public required TransportPreference Transport { get; init; }
 
+    /// <summary>The TCP port for sealed fragments without a second encryption; null if this node neither sends nor fetches any.</summary>
+    public int? PlainReadsPort { get; init; }
+
     /// <summary>The feature levels of the documents of bucket settings, by name. Null if the node has no gate.</summary>
     public IReadOnlyDictionary<string, uint>? SettingLevels { get; init; }
 
@@ -32,6 +35,9 @@ public sealed record ClusterNodeSettings
 
     /// <summary>How long a day of lifecycle rules is: shorter where somebody tries rules out.</summary>
     public TimeSpan LifecycleDay { get; init; } = TimeSpan.FromDays(1);
+
+    /// <inheritdoc cref="Objects.UploadLimits.CopiesBytesMax"/>
+    public int CopiesBytesMax { get; init; } = Objects.UploadLimits.CopiesBytesDefault;
 
     /// <summary>Master key files, the current one first.</summary>
     public required IReadOnlyList<string> MasterKeyFiles { get; init; }

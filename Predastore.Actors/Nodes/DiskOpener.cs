@@ -12,6 +12,9 @@ internal sealed class DiskOpener(
 {
     private readonly DiskPlaces _places = new(disk, settings.NodeFolder, MountTable.Read);
 
+    /// <inheritdoc cref="SegmentStoreOptions.MayReplayTail"/>
+    public Func<bool> MayReplayTail { get; init; } = static () => false;
+
     /// <summary>Why the folder of a storage id must not be opened, because its disk is not mounted; null if it may be.</summary>
     public async Task<string?> WhyUnmountedAsync(uint storageId, string folder, Registrar registrar, CancellationToken cancel)
     {
@@ -74,7 +77,14 @@ internal sealed class DiskOpener(
         SegmentStoreOptions options = Options(identity, storageId, folder);
         try
         {
-            return SegmentStore.Open(Measured(storageId), databases, options);
+            SegmentStore store = SegmentStore.Open(Measured(storageId), databases, options);
+            if (store.Opened.TailInDoubt)
+            {
+                Log.TailInDoubt(log, storageId);
+                rebuilt(storageId);
+            }
+
+            return store;
         }
         catch (IndexLostException lost)
         {
@@ -109,6 +119,8 @@ internal sealed class DiskOpener(
     private MeasuredDisk Measured(uint storageId) => new(disk, metrics.For(storageId));
 
     private SegmentStoreOptions Options(DiskIdentity identity, uint storageId, string folder)
-        => new SegmentStoreOptions(folder, identity.ClusterId, storageId, identity.DiskUuid) { WatchesFolder = true }
-            .SizedFor(disk.Space(folder).TotalBytes);
+        => new SegmentStoreOptions(folder, identity.ClusterId, storageId, identity.DiskUuid)
+        {
+            WatchesFolder = true, PunchesWait = true, MayReplayTail = MayReplayTail,
+        }.SizedFor(disk.Space(folder).TotalBytes);
 }

@@ -29,6 +29,9 @@ internal static partial class Log
     [LoggerMessage(8, LogLevel.Warning, "Rebuilt the index of storage {StorageId}: {Shards} shards, {Incomplete} incomplete, {DamagedSegments} segments with a damaged header; a scrub now verifies the whole disk")]
     public static partial void IndexRebuilt(ILogger log, uint storageId, long shards, long incomplete, int damagedSegments);
 
+    [LoggerMessage(32, LogLevel.Warning, "The disk of storage {StorageId} failed while its newest shards were looked for; a scrub now verifies the whole disk")]
+    public static partial void TailInDoubt(ILogger log, uint storageId);
+
     [LoggerMessage(9, LogLevel.Error, "Storage {StorageId} is out of service because it could not be reopened; trying again: {Why}")]
     public static partial void NotReopened(ILogger log, uint storageId, string why);
 

@@ -26,6 +26,9 @@ internal sealed record ObjectLayerBase(
     /// <inheritdoc cref="Proposer.SettingLevels"/>
     public IReadOnlyDictionary<string, uint>? SettingLevels { get; init; }
 
+    /// <inheritdoc cref="UploadLimits.CopiesBytesMax"/>
+    public int CopiesBytesMax { get; init; } = UploadLimits.CopiesBytesDefault;
+
     /// <summary>The feature level that the local replica has applied; 0 without one.</summary>
     public Func<uint> ReplicaLevel { get; init; } = static () => 0;
 }
@@ -104,7 +107,7 @@ internal sealed class ObjectLayer : IDisposable
     private ReadContext MakeReads() => new(_below.Shards, Metadata, Keys, _hedge, () => Cluster.Require().ClusterId, _below.Fault);
 
     private ObjectUploader Uploader(SessionHolder sessions, Func<uint, bool> usable)
-        => new(_below.Shards, sessions, Cluster, Keys, usable, _below.Streams, new UploadLimits { Time = _below.Time });
+        => new(_below.Shards, sessions, Cluster, Keys, usable, _below.Streams, new UploadLimits { Time = _below.Time, CopiesBytesMax = _below.CopiesBytesMax });
 
     // Avoid suspect and full disks only while enough others are left for a write. Otherwise use them too, because the suspicion
     // may come from a handshake that was slow while all nodes started. Disks of a node that stops come last: it takes shards

@@ -3,6 +3,7 @@ using Google.Protobuf;
 using Predastore.Actors.Metadata;
 using Predastore.Shards;
 using Predastore.Shards.Codec;
+using Predastore.Shards.Protocol;
 
 namespace Predastore.Actors.Objects;
 
@@ -12,7 +13,9 @@ public sealed class CopyStream : ForwardStream
     private const int WindowBytes = 1 << 20;
 
     private readonly CancellationTokenSource _ending;
-    private readonly Pipe _pipe = new(new PipeOptions(pauseWriterThreshold: WindowBytes, resumeWriterThreshold: WindowBytes / 2));
+    private readonly Pipe _pipe = new(new PipeOptions(
+        readerScheduler: AnswerOptions.Scheduler, writerScheduler: AnswerOptions.Scheduler,
+        pauseWriterThreshold: WindowBytes, resumeWriterThreshold: WindowBytes / 2));
     private readonly Stream _reader;
     private readonly Task _copying;
     private Crc _crc = Crc.Start(CrcKind.Crc64Nvme);

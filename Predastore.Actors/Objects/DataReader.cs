@@ -9,8 +9,8 @@ using Predastore.Shards.Striping;
 namespace Predastore.Actors.Objects;
 
 /// <summary>
-/// Reads ranges of one write from its shards: K data shards, and parity for those that are missing, damaged or late. Every byte
-/// it returns was authenticated. Thread-safe; owns the data key.
+/// Reads ranges of one write from its shards: the K nearest, and others for those that are missing, damaged or late. Every byte
+/// it returns was authenticated. Thread-safe unless it streams; owns the data key.
 /// </summary>
 internal sealed class DataReader : IDisposable
 {
@@ -29,6 +29,7 @@ internal sealed class DataReader : IDisposable
     private readonly Action<ShardFault> _onFault;
     private readonly ObjectHash _objectHash;
     private readonly StripeLayout _layout;
+    private ShardStreams? _streams;
     private volatile DataRow _row;
     private volatile bool _disposed;
 
@@ -45,6 +46,7 @@ internal sealed class DataReader : IDisposable
         (_shards, _row, _key, _hedge, _onFault, _reread) = (shards, row, key, hedge, onFault, reread);
         _objectHash = new ObjectHash(row.ObjectHash.Span);
         _layout = new StripeLayout((long)row.Size, new Geometry((int)row.DataShards, (int)row.ParityShards));
+        Choice = new ShardChoice(shards, _layout.Geometry.Total);
     }
 
     /// <summary>How the object is cut.</summary>
@@ -56,6 +58,23 @@ internal sealed class DataReader : IDisposable
     /// <summary>Plain bytes that one read should cover: whole stripes, about half a mebibyte.</summary>
     public int PieceBytes => new BatchShape(_layout.Geometry).PlainBytes;
 
+    /// <summary>If false, parity is read only in the place of a data shard that fails or is late.</summary>
+    public bool PrefersNear { get; set; } = true;
+
+    /// <summary>Which shards this reader prefers.</summary>
+    internal ShardChoice Choice { get; }
+
+    /// <summary>
+    /// Says that the following reads come one after the other and end at an offset of the object. Each shard is then asked once for all of them.
+    /// </summary>
+    /// <param name="end">The offset after the last byte.</param>
+    /// <param name="permits">Bounds the streams from other nodes. A shard that gets no permit is asked for each piece.</param>
+    public void StreamUntil(long end, Permits permits)
+    {
+        (long offset, long length) = FragmentLayout.SealedRange(_layout.ShardBytes, FragmentsOfStripes(end - 1, 1));
+        _streams = new ShardStreams(_shards, permits, offset + length);
+    }
+
     /// <summary>Reads a range of at most <see cref="PieceBytes"/>. Cut at their multiples, no fragment is read twice.</summary>
     /// <exception cref="StoreException">
     /// Fewer than K shards can be read or opened: <see cref="StoreFailure.Busy"/> if some only got no permit,
@@ -64,9 +83,11 @@ internal sealed class DataReader : IDisposable
     public async Task<PlainPiece> ReadAsync(long offset, int length, CancellationToken cancel)
     {
         CellSlice[] slices = [.. _layout.Cut(offset, length)];
-        Dictionary<int, IndexRange> wanted = slices.GroupBy(slice => slice.Cell).ToDictionary(
-            group => group.Key,
-            group => FragmentLayout.FragmentsOf(
+
+        // A stream cannot leave bytes out, so it reads whole stripes.
+        Dictionary<int, IndexRange> wanted = _streams is not null
+            ? Each(Enumerable.Range(0, _layout.Geometry.K), FragmentsOfStripes(offset, length))
+            : slices.GroupBy(slice => slice.Cell).ToDictionary(group => group.Key, group => FragmentLayout.FragmentsOf(
                 group.Min(slice => slice.ShardOffset),
                 group.Max(slice => slice.ShardOffset + slice.Length) - group.Min(slice => slice.ShardOffset)));
         long started = _hedge.Time.GetTimestamp();
@@ -74,7 +95,7 @@ internal sealed class DataReader : IDisposable
         {
             try
             {
-                return new PlainPiece(slices, await ReadShardsAsync(wanted, again, cancel).ConfigureAwait(false));
+                return new PlainPiece(slices, await ReadShardsAsync(wanted, PrefersNear, again, cancel).ConfigureAwait(false));
             }
             catch (StoreException error) when (error.Failure == StoreFailure.Unavailable && _hedge.Time.GetElapsedTime(started) < SilenceMax)
             {
@@ -87,16 +108,16 @@ internal sealed class DataReader : IDisposable
     /// Returns plain runs of shards for the given fragments, read or computed. Healing writes them again.
     /// </summary>
     public Task<Dictionary<int, ShardRun>> ReadShardsAsync(IReadOnlyDictionary<int, IndexRange> wanted, CancellationToken cancel)
-        => ReadShardsAsync(wanted, again: false, cancel);
+        => ReadShardsAsync(wanted, nearest: false, again: false, cancel);
 
     // Re-read the row only after the first timeout; otherwise every reader of a dead node would query the metadata group ten times a second.
     private async Task<Dictionary<int, ShardRun>> ReadShardsAsync(
-        IReadOnlyDictionary<int, IndexRange> wanted, bool again, CancellationToken cancel)
+        IReadOnlyDictionary<int, IndexRange> wanted, bool nearest, bool again, CancellationToken cancel)
     {
         DataRow row = _row;
         try
         {
-            return await new ShardRace(this, wanted, _hedge.Current, _hedge.Time).RunAsync(cancel).ConfigureAwait(false);
+            return await Race(wanted, nearest).RunAsync(cancel).ConfigureAwait(false);
         }
         catch (StoreException error) when (_reread is not null
             && (error.Failure == StoreFailure.Damaged || (error.Failure == StoreFailure.Unavailable && !again)))
@@ -105,13 +126,34 @@ internal sealed class DataReader : IDisposable
                 throw;
         }
 
-        return await new ShardRace(this, wanted, _hedge.Current, _hedge.Time).RunAsync(cancel).ConfigureAwait(false);
+        return await Race(wanted, nearest).RunAsync(cancel).ConfigureAwait(false);
+    }
+
+    private static Dictionary<int, IndexRange> Each(IEnumerable<int> shards, IndexRange fragments)
+        => shards.ToDictionary(shard => shard, _ => fragments);
+
+    private IndexRange FragmentsOfStripes(long offset, int length)
+    {
+        IndexRange stripes = _layout.StripesOf(offset, length);
+        long start = _layout.CellOffset(stripes.First);
+        return FragmentLayout.FragmentsOf(start, _layout.CellOffset(stripes.End - 1) + _layout.CellSize(stripes.End - 1) - start);
+    }
+
+    // Any K shards serve a read that wants the same fragments of all data shards. Other reads need fewer bytes from those that they want.
+    private ShardRace Race(IReadOnlyDictionary<int, IndexRange> wanted, bool nearest)
+    {
+        IReadOnlyDictionary<int, IndexRange> first = nearest && wanted.Count == _layout.Geometry.K && wanted.Values.All(wanted[0].Equals)
+            ? Each(Choice.Best(_row), wanted[0])
+            : wanted;
+        _streams?.Keep(first.Keys);
+        return new ShardRace(this, wanted, first, _hedge.Current, _hedge.Time);
     }
 
     /// <inheritdoc/>
     public void Dispose()
     {
         _disposed = true;
+        _streams?.Dispose();
         _key.Dispose();
     }
 
@@ -141,24 +183,32 @@ internal sealed class DataReader : IDisposable
 
     /// <summary>
     /// Reads and opens fragments of one shard; null if that shard cannot give them. <paramref name="onTrouble"/> is called if the shard itself may be
-    /// intact: the node is too busy (<see cref="StoreFailure.Busy"/>), or the disk does not answer.
+    /// intact: the node is too busy (<see cref="StoreFailure.Busy"/>), or the disk does not answer. Only a read that is <paramref name="chosen"/>
+    /// uses a stream, because the next piece will hardly need the others.
     /// </summary>
-    internal async Task<ShardRun?> ReadRunAsync(int shard, IndexRange fragments, Action<StoreFailure> onTrouble, CancellationToken cancel)
+    internal async Task<ShardRun?> ReadRunAsync(int shard, IndexRange fragments, bool chosen, Action<StoreFailure> onTrouble, CancellationToken cancel)
     {
         DataRow row = _row;
         uint storageId = row.Placement[shard];
         long shardBytes = _layout.ShardBytes;
         (long sealedOffset, long sealedLength) = FragmentLayout.SealedRange(shardBytes, fragments);
-        using Phase? phase = Trace?.TimeShard("shard read", storageId, new ShardKey(_objectHash, (uint)shard), sealedOffset);
+        var key = new ShardKey(_objectHash, (uint)shard);
+        ShardStream? stream = chosen ? _streams?.At(storageId, key, sealedOffset) : null;
+        bool asks = stream is not { HasBegun: true };
+        using Phase? phase = Trace?.TimeShard("shard read", storageId, key, sealedOffset);
         byte[] sealedBytes = TransferArrays.Pool.Rent((int)sealedLength);
         ShardRun? run = null;
         try
         {
             long started = _hedge.Time.GetTimestamp();
-            await _shards.ReadAsync(
-                storageId, new ShardKey(_objectHash, (uint)shard), sealedOffset,
-                sealedBytes.AsMemory(0, (int)sealedLength), cancel).ConfigureAwait(false);
-            _hedge.Observe(_hedge.Time.GetElapsedTime(started));
+            Memory<byte> room = sealedBytes.AsMemory(0, (int)sealedLength);
+            ValueTask<bool> reading = stream?.ReadAsync(room, cancel) ?? ReadOnceAsync(storageId, key, sealedOffset, room, cancel);
+
+            // Streams and the page cache of this node answer at once, and would make every request to another node look late.
+            bool counts = asks && !reading.IsCompleted;
+            bool plain = await reading.ConfigureAwait(false);
+            if (counts)
+                _hedge.Observe(_hedge.Time.GetElapsedTime(started));
             run = ShardRun.Rent(shard, fragments, shardBytes);
             using var opener = new FragmentOpener(_key, _objectHash, row.WriteId);
             FragmentRunResult result = opener.OpenShardRun(
@@ -169,6 +219,14 @@ internal sealed class DataReader : IDisposable
             run.Dispose();
             if (_disposed)
                 return null;
+
+            // The network may have changed these bytes, so blame no disk before they have come over TLS or QUIC.
+            if (plain)
+            {
+                stream!.DistrustPlain();
+                return await ReadRunAsync(shard, fragments, chosen: false, onTrouble, cancel).ConfigureAwait(false);
+            }
+
             _onFault(new ShardFault(row, shard, storageId, fragments.First + result.Opened, result.Fault));
             return null;
         }
@@ -196,5 +254,12 @@ internal sealed class DataReader : IDisposable
         {
             TransferArrays.Pool.Return(sealedBytes);
         }
+    }
+
+    // Answers as a stream does. Its bytes never come over a plain connection.
+    private async ValueTask<bool> ReadOnceAsync(uint storageId, ShardKey key, long offset, Memory<byte> room, CancellationToken cancel)
+    {
+        await _shards.ReadAsync(storageId, key, offset, room, cancel).ConfigureAwait(false);
+        return false;
     }
 }

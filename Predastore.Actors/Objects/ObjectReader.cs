@@ -6,15 +6,12 @@ using Predastore.Shards.Crypto;
 namespace Predastore.Actors.Objects;
 
 /// <summary>
-/// Writes a range of an open version to the response. For a fast client it reads large pieces ahead. For a slow client, or if the gate has no permit
+/// Writes a range of an open version to the response. For a fast client it reads large pieces from streams. For a slow client, or if the gate has no permit
 /// for large pieces, it reads one small piece after the other, so that many slow clients need little memory. Until it is disposed, the data of its
 /// rows is not deleted.
 /// </summary>
 internal sealed class ObjectReader(ReadContext context, QueryResult version, WriteSession session, ulong readToken) : IObjectReader
 {
-    /// <summary>Pieces read at once, the one being written included.</summary>
-    public const int ReadAhead = 3;
-
     /// <summary>Bytes of a small piece.</summary>
     public const int SmallPieceBytes = PacedOutput.SliceBytes;
 
@@ -26,6 +23,7 @@ internal sealed class ObjectReader(ReadContext context, QueryResult version, Wri
 
     private readonly CancellationTokenSource _age = new(AgeMax, context.Hedge.Time);
     private IDisposable? _permit;
+    private PieceList? _pieces;
     private IPiece? _first;
     private bool _started;
     private long _offset;
@@ -43,8 +41,8 @@ internal sealed class ObjectReader(ReadContext context, QueryResult version, Wri
     {
         (_started, _offset, _end) = (true, offset, offset + length);
         _permit = context.Beginnings.TryTake(1);
-        using PieceList pieces = List(offset, small: _permit is null);
-        PieceRead? read = await pieces.NextAsync(cancel).ConfigureAwait(false);
+        _pieces = List(offset, small: _permit is null);
+        PieceRead? read = await _pieces.NextAsync(cancel).ConfigureAwait(false);
         if (read is not null)
             _first = await read(cancel).ConfigureAwait(false);
     }
@@ -57,19 +55,25 @@ internal sealed class ObjectReader(ReadContext context, QueryResult version, Wri
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancel, _age.Token);
         if (Interlocked.Exchange(ref _first, null) is not { } first)
             return;
-        var paced = new PacedOutput(output, context.Hedge.Time, ending.Token);
+        var paced = new PacedOutput(output, context.Hedge.Time, context.LargeSlices, ending.Token);
         try
         {
             bool quick = await paced.WriteAsync(first).ConfigureAwait(false) && _permit is not null;
             Interlocked.Exchange(ref _permit, null)?.Dispose();
             while (true)
             {
+                // The list of the first piece goes on, with its streams. A slow client must not hold them.
+                using (PieceList pieces = Interlocked.Exchange(ref _pieces, null) ?? List(_offset + paced.Written, small: false))
+                {
+                    if (quick && _offset + paced.Written < _end)
+                        await StreamAsync(pieces, paced, ending.Token).ConfigureAwait(false);
+                }
+
                 await paced.SettleAsync().ConfigureAwait(false);
                 if (_offset + paced.Written == _end)
                     return;
-                using IDisposable? permits = quick ? context.Pieces.TryTake(ReadAhead) : null;
-                quick = permits is null;
-                await (quick ? TrickleAsync(paced, ending.Token) : StreamAsync(paced, ending.Token)).ConfigureAwait(false);
+                await TrickleAsync(paced, ending.Token).ConfigureAwait(false);
+                quick = true;
             }
         }
         finally
@@ -85,6 +89,7 @@ internal sealed class ObjectReader(ReadContext context, QueryResult version, Wri
         if (Interlocked.Exchange(ref _disposed, 1) != 0)
             return ValueTask.CompletedTask;
         Interlocked.Exchange(ref _first, null)?.Dispose();
+        Interlocked.Exchange(ref _pieces, null)?.Dispose();
         Interlocked.Exchange(ref _permit, null)?.Dispose();
         _age.Dispose();
         session.EndRead(readToken);
@@ -94,18 +99,20 @@ internal sealed class ObjectReader(ReadContext context, QueryResult version, Wri
     private PieceList List(long offset, bool small)
         => new(context, version, offset, _end - offset, small ? SmallPieceBytes : int.MaxValue, Key);
 
-    // Writes large pieces and reads ahead until the end, or until the client is slow.
-    private async Task StreamAsync(PacedOutput paced, CancellationToken cancel)
+    // Writes large pieces until the end, or until the client is slow. It writes none if the gate has no permits for them.
+    private async Task StreamAsync(PieceList pieces, PacedOutput paced, CancellationToken cancel)
     {
+        using IDisposable? permits = context.Pieces.TryTake(pieces.ReadAhead);
+        if (permits is null)
+            return;
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        using PieceList pieces = List(_offset + paced.Written, small: false);
-        var ahead = new Queue<Task<IPiece>>(ReadAhead);
+        var ahead = new Queue<Task<IPiece>>(pieces.ReadAhead);
         try
         {
             do
             {
                 cancel.ThrowIfCancellationRequested();
-                while (ahead.Count < ReadAhead && await pieces.NextAsync(cancel).ConfigureAwait(false) is { } read)
+                while (ahead.Count < pieces.ReadAhead && await pieces.NextAsync(cancel).ConfigureAwait(false) is { } read)
                     ahead.Enqueue(read(ending.Token));
             }
             while (ahead.TryDequeue(out Task<IPiece>? next) && await paced.WriteAsync(await next.ConfigureAwait(false)).ConfigureAwait(false));

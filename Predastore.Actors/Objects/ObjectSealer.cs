@@ -12,19 +12,20 @@ internal sealed class ObjectSealer : IDisposable
     /// <summary>Batches sealed at once; measured, two double the speed of one upload.</summary>
     public const int Parallel = 2;
 
-    private readonly FragmentSealer[] _sealers;
+    private readonly FragmentSealer?[] _sealers = new FragmentSealer?[Parallel];
+    private readonly Func<FragmentSealer> _make;
     private readonly Geometry _geometry;
 
     public ObjectSealer(DataKey key, ObjectHash objectHash, ulong writeId, Geometry geometry)
     {
         _geometry = geometry;
-        _sealers = [.. Enumerable.Range(0, Parallel).Select(_ => new FragmentSealer(key, objectHash, writeId))];
+        _make = () => new FragmentSealer(key, objectHash, writeId);
     }
 
     /// <summary>Computes parity and seals every shard's part of the batch.</summary>
     public void Seal(ShardBatch batch)
     {
-        FragmentSealer sealer = _sealers[batch.Number % Parallel];
+        FragmentSealer sealer = _sealers[batch.Number % Parallel] ??= _make();
         var data = new ReadOnlyMemory<byte>[_geometry.K];
         var parity = new Memory<byte>[_geometry.M];
         int fragments = (int)FragmentLayout.FragmentCount(batch.ShardBodyBytes);
@@ -52,7 +53,7 @@ internal sealed class ObjectSealer : IDisposable
     /// <inheritdoc/>
     public void Dispose()
     {
-        foreach (FragmentSealer sealer in _sealers)
-            sealer.Dispose();
+        foreach (FragmentSealer? sealer in _sealers)
+            sealer?.Dispose();
     }
 }

@@ -31,7 +31,7 @@ internal sealed class ObjectUploader(
         while (true)
         {
             tries.Begin();
-            using Write? write = Begin(bucket, tries);
+            using Write? write = Begin(bucket, tries, small: sizeHint > 0 && sizeHint <= limits.CopiesBytesMax);
             if (write is null)
             {
                 await tries.PauseAsync(cancel).ConfigureAwait(false);
@@ -58,11 +58,11 @@ internal sealed class ObjectUploader(
     }
 
     // Returns null if too few disks are usable now, and another attempt may follow.
-    private Write? Begin(BucketRow bucket, UploadTries tries)
+    private Write? Begin(BucketRow bucket, UploadTries tries, bool small)
     {
         try
         {
-            return new Write(bucket, sessions.Require(), cluster.Require(), keys, usable, tries);
+            return new Write(bucket, sessions.Require(), cluster.Require(), keys, usable, tries, small);
         }
         catch (StoreException error) when (error.Failure == StoreFailure.Unavailable && !tries.IsLast)
         {
@@ -73,7 +73,7 @@ internal sealed class ObjectUploader(
     private async Task<StagedShards> UploadAsync(Write write, Stream body, long sizeHint, UploadTries tries, CancellationToken cancel)
     {
         using var scope = new BatchScope();
-        var filler = new BatchFiller(body, new BatchShape(write.Plan.Geometry), scope);
+        var filler = new BatchFiller(body, new BatchShape(write.Plan.Geometry, sizeHint), scope);
 
         // Read the first batch before opening any shard, so that a slow client holds nothing on other nodes.
         ShardBatch first = await filler.NextAsync(cancel).ConfigureAwait(false)
@@ -90,7 +90,9 @@ internal sealed class ObjectUploader(
                     : write.Refusal(targets.Count);
             }
 
-            byte[]? buffered = first.IsLast && !tries.IsLast ? BufferedBody.Copy(first) : null;
+            // An object of one batch can be sent again, so keep that batch until the end.
+            if (first.IsLast)
+                first.Retain(1);
             using var sealer = new ObjectSealer(write.Key, write.ObjectHash, write.WriteId, write.Plan.Geometry);
             using var digests = new Digests(write.Plan.Geometry.Total);
             if (first.IsLast)
@@ -105,7 +107,7 @@ internal sealed class ObjectUploader(
             if (targets.Count(target => target.Committed) < write.Plan.Quorum)
             {
                 tries.Avoid(targets.Where(target => !target.Committed).Select(target => target.Request.StorageId));
-                throw Lost(targets, buffered, tries);
+                throw Lost(targets, first.IsLast && !tries.IsLast ? write.Unseal(first) : null, tries);
             }
 
             return write.Stage(shards, filler.PlainBytes, all, targets, limits.Time);
@@ -228,7 +230,7 @@ internal sealed class ObjectUploader(
         private readonly HashSet<StoreFailure> _failures = [];
         private string _lastError = "";
 
-        public Write(BucketRow bucket, WriteSession session, ClusterView cluster, KeyCache keys, Func<uint, bool> usable, UploadTries tries)
+        public Write(BucketRow bucket, WriteSession session, ClusterView cluster, KeyCache keys, Func<uint, bool> usable, UploadTries tries, bool small)
         {
             (_bucket, _session, _keys, _tries) = (bucket, session, keys, tries);
             WriteId = session.Allocate();
@@ -236,7 +238,7 @@ internal sealed class ObjectUploader(
             Key = DataKey.Generate();
             try
             {
-                Plan = UploadPlan.Make(cluster, ObjectHash, usable, tries.Avoided);
+                Plan = UploadPlan.Make(cluster, ObjectHash, usable, tries.Avoided, small);
             }
             catch
             {
@@ -301,6 +303,14 @@ internal sealed class ObjectUploader(
             _failures.Contains(StoreFailure.Busy) ? StoreFailure.Busy : HasFailures ? StoreFailure.Unavailable : StoreFailure.Full,
             $"Only {taken} of {Plan.Geometry.Total} disks accepted the upload: {_lastError}");
 
+        /// <summary>The plain bytes of the only batch, which nobody sends any more.</summary>
+        public byte[] Unseal(ShardBatch batch)
+        {
+            using var opener = new FragmentOpener(Key, ObjectHash, WriteId);
+            BufferedBody.Open(batch, opener);
+            return BufferedBody.Copy(batch);
+        }
+
         public void Undecide() => _session.Decide(WriteId);
 
         public StagedShards Stage(
@@ -315,6 +325,7 @@ internal sealed class ObjectUploader(
                 DataShards = (uint)Plan.Geometry.K,
                 ParityShards = (uint)Plan.Geometry.M,
                 Epoch = Plan.Epoch,
+                Copies = Plan.IsCopies,
             };
             row.Placement.AddRange(_placed);
             row.Digests.AddRange(digests.Select(digest => ByteString.CopyFrom(digest)));

@@ -9,16 +9,21 @@ namespace Predastore.Actors.Objects;
 /// </summary>
 /// <param name="output">The response.</param>
 /// <param name="time">Clock of <see cref="PieceTime"/>.</param>
+/// <param name="largeSlices">Bounds the responses that hold a large slice; null for small slices only.</param>
 /// <param name="cancel">Ends what waits for the client.</param>
-internal sealed class PacedOutput(PipeWriter output, TimeProvider time, CancellationToken cancel)
+internal sealed class PacedOutput(PipeWriter output, TimeProvider time, Permits? largeSlices, CancellationToken cancel)
 {
-    /// <summary>Bytes of a slice.</summary>
+    /// <summary>Bytes of a slice without a permit.</summary>
     public const int SliceBytes = 32 << 10;
+
+    /// <summary>Bytes of a slice with a permit. Each slice costs a system call and wakes the client, but a stalled client holds one.</summary>
+    public const int LargeSliceBytes = 256 << 10;
 
     /// <summary>How long a piece is held for its client.</summary>
     public static readonly TimeSpan PieceTime = TimeSpan.FromSeconds(1);
 
     private Task<FlushResult>? _flush;
+    private IDisposable? _large;
 
     /// <summary>Bytes written so far.</summary>
     public long Written { get; private set; }
@@ -36,7 +41,7 @@ internal sealed class PacedOutput(PipeWriter output, TimeProvider time, Cancella
         {
             foreach (ReadOnlyMemory<byte> slice in piece.Runs.SelectMany(Slices))
             {
-                if (waiting >= SliceBytes)
+                if (waiting >= SliceBytes && (waiting >= LargeSliceBytes || (_large ??= largeSlices?.TryTake(1)) is null))
                 {
                     if (!await FlushAsync(started).ConfigureAwait(false))
                         return false;
@@ -60,6 +65,7 @@ internal sealed class PacedOutput(PipeWriter output, TimeProvider time, Cancella
             return;
         FlushResult flushed = await flush.ConfigureAwait(false);
         _flush = null;
+        Interlocked.Exchange(ref _large, null)?.Dispose();
         if (flushed.IsCompleted || flushed.IsCanceled)
             throw new OperationCanceledException("The client went away.");
     }
@@ -69,6 +75,7 @@ internal sealed class PacedOutput(PipeWriter output, TimeProvider time, Cancella
     {
         if (_flush is { } flush)
             await ((Task)flush).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        Interlocked.Exchange(ref _large, null)?.Dispose();
     }
 
     private static IEnumerable<ReadOnlyMemory<byte>> Slices(ReadOnlyMemory<byte> run)

@@ -20,14 +20,32 @@ internal sealed record ReadContext(
     /// </summary>
     public const int BeginningsMax = 64;
 
+    /// <summary>
+    /// The most streams of shards that a gate has open on other nodes. With the shards of uploads they leave a quarter of the exchanges with a
+    /// node to short requests.
+    /// </summary>
+    public const int StreamsMax = 64;
+
+    /// <summary>The most responses of a gate that hold a large slice, which their clients have not taken yet.</summary>
+    public const int LargeSlicesMax = 32;
+
     /// <summary>If false, the row is not re-read when its shards have moved.</summary>
     public bool Follows { get; init; } = true;
+
+    /// <inheritdoc cref="DataReader.PrefersNear"/>
+    public bool PrefersNear { get; init; } = true;
 
     /// <summary>The bound on <see cref="PiecesMax"/>, shared by the downloads of a gate.</summary>
     public Permits Pieces { get; init; } = new(PiecesMax);
 
     /// <summary>The bound on <see cref="BeginningsMax"/>, shared likewise.</summary>
     public Permits Beginnings { get; init; } = new(BeginningsMax);
+
+    /// <summary>The bound on <see cref="StreamsMax"/>, shared likewise.</summary>
+    public Permits Streams { get; init; } = new(StreamsMax);
+
+    /// <summary>The bound on <see cref="LargeSlicesMax"/>, shared likewise.</summary>
+    public Permits LargeSlices { get; init; } = new(LargeSlicesMax);
 }
 
 /// <summary>Gives the cluster id once it is known.</summary>
@@ -45,6 +63,7 @@ internal sealed class PieceList : IDisposable
 {
     private static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(10);
     private const uint PartsPage = 64;
+    private const int InnerReadAhead = 3;
 
     private readonly ReadContext _context;
     private readonly QueryResult _version;
@@ -88,6 +107,12 @@ internal sealed class PieceList : IDisposable
         }
     }
 
+    /// <summary>
+    /// Pieces that the caller may read at once. Streams need no more than one, because the nodes send ahead. Pieces with an inner seal overlap in
+    /// their shards, so each is a request of its own.
+    /// </summary>
+    public int ReadAhead => _innerKey is null ? 1 : InnerReadAhead;
+
     /// <summary>Readers not yet disposed.</summary>
     public int Readers
     {
@@ -123,7 +148,7 @@ internal sealed class PieceList : IDisposable
             return _ => Task.FromResult<IPiece>(new InlinePiece(body.AsMemory((int)inPart, (int)left)));
         }
 
-        DataReader reader = _reader ??= Open(_part.Data);
+        DataReader reader = _reader ??= Open(_part.Data, inPart, left);
         int length = (int)Math.Min(left, _innerKey is not null
             ? InnerPiece.RoomAt(inPart, Math.Min(reader.PieceBytes, _pieceBytesMax))
             : Math.Min(reader.PieceBytes - (inPart % reader.PieceBytes), _pieceBytesMax - (inPart % _pieceBytesMax)));
@@ -206,14 +231,16 @@ internal sealed class PieceList : IDisposable
         _part = _parts.Dequeue();
     }
 
-    private DataReader Open(DataRow? row)
+    private DataReader Open(DataRow? row, long offset, long length)
     {
         if (row is null)
             throw new StoreException(StoreFailure.Damaged, "The metadata of the object's data is missing.");
         var reader = new DataReader(
             _context.Shards, row, _context.Keys.Unwrap(_version.Bucket, row.Keys), _context.Hedge, _context.OnFault,
             _context.Follows ? cancel => RereadAsync(row.DataId, cancel) : null);
-        reader.Trace = _trace;
+        (reader.Trace, reader.PrefersNear) = (_trace, _context.PrefersNear);
+        if (_innerKey is null && length > reader.PieceBytes && _pieceBytesMax >= reader.PieceBytes)
+            reader.StreamUntil(offset + length, _context.Streams);
         Hold(reader);
         return reader;
     }

@@ -85,11 +85,18 @@ internal sealed record BatchShape
 
     private const int PlainBytesTarget = 512 << 10;
 
-    /// <summary>Shape for a geometry: as many whole stripes as make about 512 KiB of object.</summary>
-    public BatchShape(Geometry geometry)
+    // Building a graph costs more than it gains for two batches.
+    private const int WholeBytesMax = 2 * PlainBytesTarget;
+
+    /// <summary>Shape for a geometry: as many whole stripes as make about 512 KiB of object, or the whole of an object of at most 1 MiB.</summary>
+    /// <param name="geometry">K and M.</param>
+    /// <param name="sizeHint">Expected bytes of the object, or -1.</param>
+    public BatchShape(Geometry geometry, long sizeHint = -1)
     {
         Geometry = geometry;
-        Stripes = Math.Max(1, PlainBytesTarget / StripeLayout.StripeBytesOf(geometry));
+        Stripes = sizeHint is > 0 and <= WholeBytesMax
+            ? (int)new StripeLayout(sizeHint, geometry).StripeCount
+            : Math.Max(1, PlainBytesTarget / StripeLayout.StripeBytesOf(geometry));
         ShardArrayBytes = Stripes * FragmentsPerCell * FragmentLayout.FragmentBytesMax;
         ArrayBytes = ShardArrayBytes * geometry.Total;
     }

@@ -6,11 +6,11 @@ using Predastore.Shards.Striping;
 namespace Predastore.Actors.Objects;
 
 /// <summary>
-/// One read of some shards. It reads the wanted ones first. If one fails or is late, it also reads others, until it has K to compute the rest. For
-/// one use.
+/// One read of some shards. It begins with those of <c>first</c>: the wanted ones, or K others. If one fails or is late, it also reads more, until
+/// it has the wanted ones or K to compute them. For one use.
 /// </summary>
 internal sealed class ShardRace(
-    DataReader reader, IReadOnlyDictionary<int, IndexRange> wanted, TimeSpan hedgeAfter, TimeProvider time)
+    DataReader reader, IReadOnlyDictionary<int, IndexRange> wanted, IReadOnlyDictionary<int, IndexRange> first, TimeSpan hedgeAfter, TimeProvider time)
 {
     private static readonly TimeSpan LateMax = TimeSpan.FromSeconds(2);
 
@@ -28,7 +28,7 @@ internal sealed class ShardRace(
         var reads = new CancellationTokenSource();
         try
         {
-            foreach ((int shard, IndexRange fragments) in wanted)
+            foreach ((int shard, IndexRange fragments) in first)
             {
                 if (reader.IsMissing(shard))
                     _failed.Add(shard);
@@ -41,6 +41,14 @@ internal sealed class ShardRace(
             cancel.ThrowIfCancellationRequested();
             if (!HasAllWanted())
                 await ComputeAsync(reads.Token, cancel).ConfigureAwait(false);
+
+            foreach (int shard in first.Keys)
+            {
+                if (_failed.Contains(shard))
+                    reader.Choice.NoteFailure(shard);
+                else
+                    reader.Choice.Note(shard, late: _running.ContainsKey(shard));
+            }
 
             Dictionary<int, ShardRun> result = [];
             foreach (int shard in wanted.Keys)
@@ -84,16 +92,18 @@ internal sealed class ShardRace(
     private bool HasAllWanted() => wanted.Keys.All(_got.ContainsKey);
 
     private void Start(int shard, IndexRange fragments, CancellationToken cancel)
-        => _running.Add(shard, reader.ReadRunAsync(shard, fragments, OnTrouble, cancel));
+        => _running.Add(shard, reader.ReadRunAsync(shard, fragments, chosen: true, OnTrouble, cancel));
 
     // Waits until every running read has ended, one has failed, or the time is over.
     private async Task WaitAsync(TimeSpan atMost, CancellationToken cancel)
     {
-        Task timer = time.PauseAsync(atMost, cancel);
-        while (_running.Count > 0 && _failed.Count == 0)
+        long started = time.GetTimestamp();
+        await CollectAsync().ConfigureAwait(false);
+        while (_running.Count > 0 && _failed.Count == 0 && atMost - time.GetElapsedTime(started) is { Ticks: > 0 } left)
         {
-            Task ended = await Task.WhenAny(_running.Values.Append(timer)).ConfigureAwait(false);
-            if (ended == timer)
+            Task ended = Task.WhenAny(_running.Values).WaitAsync(left, time, cancel);
+            await ended.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (!ended.IsCompletedSuccessfully)
                 return;
             await CollectAsync().ConfigureAwait(false);
         }
@@ -113,17 +123,23 @@ internal sealed class ShardRace(
 
     private async Task ComputeAsync(CancellationToken reads, CancellationToken cancel)
     {
-        using Phase? phase = reader.Trace?.Time("reconstruct");
-        long first = wanted.Values.Min(range => range.First);
-        var union = new IndexRange(first, wanted.Values.Max(range => range.End) - first);
+        long start = wanted.Values.Min(range => range.First);
+        var union = new IndexRange(start, wanted.Values.Max(range => range.End) - start);
         int total = reader.Layout.Geometry.Total;
         int k = reader.Layout.Geometry.K;
 
         // A shard that was read for a smaller range does not help to compute the others, so read it again.
         Dictionary<int, ShardRun> whole = _got.Where(pair => pair.Value.Covers(union)).ToDictionary();
+        if (whole.Count >= k)
+        {
+            Reconstruct(whole, union, total);
+            return;
+        }
+
+        using Phase? phase = reader.Trace?.Time("reconstruct");
         Queue<int> candidates = new(Enumerable.Range(0, total)
             .Where(shard => !_failed.Contains(shard) && !whole.ContainsKey(shard) && !reader.IsMissing(shard)
-                && !(_running.ContainsKey(shard) && wanted[shard] == union))
+                && !(_running.ContainsKey(shard) && first[shard] == union))
             .OrderBy(shard => _got.ContainsKey(shard) ? 0 : _running.ContainsKey(shard) ? 2 : reader.IsLeaving(shard) ? 3 : 1)
             .ThenByDescending(reader.IsLocal));
         var extra = new Dictionary<int, Task<ShardRun?>>();
@@ -133,7 +149,7 @@ internal sealed class ShardRace(
             {
                 // Do not count late reads, because this read has stopped waiting for them.
                 while (extra.Count < k - whole.Count && candidates.TryDequeue(out int next))
-                    extra.Add(next, reader.ReadRunAsync(next, union, OnTrouble, reads));
+                    extra.Add(next, reader.ReadRunAsync(next, union, chosen: false, OnTrouble, reads));
                 Task[] running = [.. extra.Values, .. _running.Values];
                 if (running.Length == 0)
                 {

@@ -3,6 +3,12 @@ namespace Predastore.Actors.Objects;
 /// <summary>How long an upload waits for a storage id before it goes on without it.</summary>
 public sealed record UploadLimits
 {
+    /// <summary>The usual value of <see cref="CopiesBytesMax"/>.</summary>
+    public const int CopiesBytesDefault = 128 << 10;
+
+    /// <summary>The largest object that is stored as copies; 0 for none.</summary>
+    public int CopiesBytesMax { get; init; } = CopiesBytesDefault;
+
     /// <summary>Time for a storage id to accept a shard.</summary>
     public TimeSpan OpenMax { get; init; } = TimeSpan.FromSeconds(2);
 

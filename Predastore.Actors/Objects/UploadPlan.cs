@@ -17,6 +17,9 @@ internal sealed record UploadPlan(
     Geometry Geometry, IReadOnlyList<uint> Placement, IReadOnlyList<uint> Spares, bool Narrow, ulong Epoch,
     int ShardsPerNode)
 {
+    /// <summary>True if the object is small, and gets one data shard for that reason.</summary>
+    public bool IsCopies { get; init; }
+
     /// <summary>
     /// Shards that must be durable before the write may commit: one more than it takes to read it, so that right after the
     /// acknowledgement one more loss is survived.
@@ -38,38 +41,45 @@ internal sealed record UploadPlan(
     /// <param name="objectHash">What is placed.</param>
     /// <param name="usable">True for a storage id that may take a shard.</param>
     /// <param name="avoid">Storage ids that failed this write before: used only if there are not enough others.</param>
+    /// <param name="small">True for an object that is stored as M+1 copies once the cluster has their feature level.</param>
     /// <exception cref="StoreException">Fewer than M+1 storage ids are usable.</exception>
-    public static UploadPlan Make(ClusterView cluster, ObjectHash objectHash, Func<uint, bool> usable, IReadOnlySet<uint> avoid)
+    public static UploadPlan Make(ClusterView cluster, ObjectHash objectHash, Func<uint, bool> usable, IReadOnlySet<uint> avoid, bool small = false)
     {
+        bool copies = small && cluster.FeatureLevel >= Feature.Copies;
+        Geometry full = copies ? new Geometry(1, cluster.Geometry.M) : cluster.Geometry;
+
         // Read the usable disks only once. If a disk became suspect between counting and placing, the placement would be shorter than the geometry.
         HashSet<uint> ready = [.. cluster.Ring.Members.Select(member => member.StorageId).Where(usable)];
         if (ready.Count(id => !avoid.Contains(id)) > cluster.Geometry.M)
             ready.ExceptWith(avoid);
         int count = ready.Count;
-        Geometry geometry = GeometryFor(count, cluster.Geometry) ?? throw new StoreException(
+        Geometry geometry = GeometryFor(count, full) ?? throw new StoreException(
             StoreFailure.Unavailable,
             $"Only {count} disks are usable now, and an upload needs at least {cluster.Geometry.M + 1}.");
         IReadOnlyList<uint> chosen = cluster.Ring.Place(objectHash, count, ready.Contains);
-        List<uint> apart = Apart(cluster, chosen);
+        List<uint> apart = Apart(cluster, chosen, full);
 
         // Fewer shards far apart survive the loss of another host. All shards on few hosts do not, so they are the last choice.
-        Geometry? safe = GeometryFor(apart.Count, cluster.Geometry);
+        Geometry? safe = GeometryFor(apart.Count, full);
         List<uint> placement = safe is null ? [.. chosen.Take(geometry.Total)] : apart;
         return new UploadPlan(
-            safe ?? geometry, placement, [.. chosen.Except(placement)], safe != cluster.Geometry, cluster.Epoch,
-            placement.CountBy(storageId => cluster.Ring.Nodes[storageId]).Max(node => node.Value));
+            safe ?? geometry, placement, [.. chosen.Except(placement)], safe != full, cluster.Epoch,
+            placement.CountBy(storageId => cluster.Ring.Nodes[storageId]).Max(node => node.Value))
+        {
+            IsCopies = copies,
+        };
     }
 
     /// <summary>True if a write would get all its shards now, as far apart as the ring wants them.</summary>
     public static bool IsFullWidth(ClusterView cluster, Func<uint, bool> usable)
-        => Apart(cluster, cluster.Ring.Members.Select(member => member.StorageId).Where(usable)).Count == cluster.Geometry.Total;
+        => Apart(cluster, cluster.Ring.Members.Select(member => member.StorageId).Where(usable), cluster.Geometry).Count == cluster.Geometry.Total;
 
-    private static List<uint> Apart(ClusterView cluster, IEnumerable<uint> candidates)
+    private static List<uint> Apart(ClusterView cluster, IEnumerable<uint> candidates, Geometry full)
     {
         List<uint> apart = [];
         foreach (uint storageId in candidates)
         {
-            if (apart.Count < cluster.Geometry.Total && !cluster.Spread.IsCrowded(apart.Append(storageId)))
+            if (apart.Count < full.Total && !cluster.Spread.IsCrowded(apart.Append(storageId)))
                 apart.Add(storageId);
         }
 

@@ -17,6 +17,12 @@ public interface IShardAccess
     /// </summary>
     ValueTask ReadAsync(uint storageId, ShardKey shard, long offset, Memory<byte> destination, CancellationToken cancel);
 
+    /// <summary>Asks for a range of a shard's sealed bytes, which the caller then reads in order, and disposes.</summary>
+    ValueTask<IShardRange> OpenAsync(uint storageId, ShardKey shard, long offset, long length, CancellationToken cancel);
+
+    /// <summary>As <see cref="OpenAsync"/>, on a plain connection; null if there is none to this storage id.</summary>
+    ValueTask<IPlainRange?> TryOpenPlainAsync(GetShardRequest request, CancellationToken cancel) => default;
+
     /// <summary>Deletes shards of one storage id, durably.</summary>
     ValueTask<IReadOnlyList<DeleteOutcome>> DeleteAsync(DeleteShardsRequest request, CancellationToken cancel);
 
@@ -34,4 +40,17 @@ public interface IShardAccess
 
     /// <summary>True if the node of the storage id stops: others are read where there is a choice.</summary>
     bool IsLeaving(uint storageId) => false;
+
+    /// <summary>False if the storage id is suspect, or its node is down or stops.</summary>
+    bool IsUsable(uint storageId) => !IsLeaving(storageId);
+}
+
+/// <summary>
+/// Sealed bytes of a shard on their way here. The other node sends ahead only as much as the connection buffers. A range that is
+/// disposed before its end costs that connection. One caller at a time.
+/// </summary>
+public interface IShardRange : IAsyncDisposable
+{
+    /// <summary>Fills the destination with the next bytes, or throws. Nothing is verified here.</summary>
+    ValueTask ReadAsync(Memory<byte> destination, CancellationToken cancel);
 }

@@ -21,11 +21,17 @@ public sealed class ShardAccess(
     private readonly PeerIdentity _self = new(self, TransportKind.InProcess, null);
     private readonly PeerContact _contact = new(time ?? TimeProvider.System);
 
+    /// <summary>Gives the client for plain connections, or null while this node reads over none.</summary>
+    public Func<PlainClient?> Plain { get; init; } = static () => null;
+
     /// <inheritdoc/>
     public bool IsLocal(uint storageId) => local is not null && topology.TryNodeOf(storageId, out uint node) && node == self;
 
     /// <inheritdoc/>
     public bool IsLeaving(uint storageId) => topology.TryNodeOf(storageId, out uint node) && node != self && topology.IsLeaving(node);
+
+    /// <inheritdoc/>
+    public bool IsUsable(uint storageId) => topology.IsStorageUsable(storageId);
 
     /// <inheritdoc/>
     public void Suspect(uint storageId)
@@ -64,29 +70,35 @@ public sealed class ShardAccess(
     public async ValueTask ReadAsync(
         uint storageId, ShardKey shard, long offset, Memory<byte> destination, CancellationToken cancel)
     {
-        var request = new GetShardRequest(shard.ObjectHash, shard.ShardIndex, storageId, offset, destination.Length);
+        await using IShardRange range = await OpenAsync(storageId, shard, offset, destination.Length, cancel).ConfigureAwait(false);
+        await range.ReadAsync(destination, cancel).ConfigureAwait(false);
+    }
+
+    /// <inheritdoc/>
+    public ValueTask<IShardRange> OpenAsync(uint storageId, ShardKey shard, long offset, long length, CancellationToken cancel)
+    {
+        var request = new GetShardRequest(shard.ObjectHash, shard.ShardIndex, storageId, offset, length);
         if (IsLocal(storageId))
         {
-            await AskLocalAsync(storageId, async disks =>
-            {
-                await using IShardSource source = await disks.OpenShardAsync(request, _self, cancel).ConfigureAwait(false)
-                    ?? throw Missing(storageId, shard);
-                int read = await source.ReadAsync(offset, destination, cancel).ConfigureAwait(false);
-                return read == destination.Length ? true : throw Short(storageId, shard);
-            }).ConfigureAwait(false);
-            return;
+            return AskLocalAsync<IShardRange>(storageId, async disks => new LocalRange(
+                this, request, await disks.OpenShardAsync(request, _self, cancel).ConfigureAwait(false) ?? throw Missing(storageId, shard)));
         }
 
-        await AskAsync(storageId, async peer =>
+        return AskAsync<IShardRange>(storageId, async peer =>
         {
-            await using ShardDownload download = await client.GetShardAsync(peer, request, cancel).ConfigureAwait(false)
+            ShardDownload download = await client.GetShardAsync(peer, request, cancel).ConfigureAwait(false)
                 ?? throw Missing(storageId, shard);
-            if (download.Length < destination.Length)
-                throw Short(storageId, shard);
-            await download.ReadExactlyAsync(destination, cancel).ConfigureAwait(false);
-            return true;
-        }, cancel).ConfigureAwait(false);
+            if (download.Length >= length)
+                return new RemoteRange(this, storageId, download);
+            await download.DisposeAsync().ConfigureAwait(false);
+            throw Short(storageId, shard);
+        }, cancel);
     }
+
+    /// <inheritdoc/>
+    public ValueTask<IPlainRange?> TryOpenPlainAsync(GetShardRequest request, CancellationToken cancel)
+        => Plain() is { } plain && IsUsable(request.StorageId) && topology.TryNodeOf(request.StorageId, out uint node) && node != self
+            && peers.TryGetValue(node, out Peer? peer) ? plain.TryOpenAsync(peer, request, cancel) : default;
 
     /// <inheritdoc/>
     public async ValueTask<IReadOnlyList<DeleteOutcome>> DeleteAsync(DeleteShardsRequest request, CancellationToken cancel)
@@ -187,6 +199,38 @@ public sealed class ShardAccess(
 
     private static ShardException Short(uint storageId, ShardKey shard)
         => new(ShardError.Mismatch, $"shard {shard.ShardIndex} of {shard.ObjectHash} on storage {storageId} is too short");
+
+    private sealed class LocalRange(ShardAccess owner, GetShardRequest request, IShardSource source) : IShardRange
+    {
+        private long _offset = request.Offset;
+
+        public async ValueTask ReadAsync(Memory<byte> destination, CancellationToken cancel)
+        {
+            int read = await owner.AskLocalAsync(request.StorageId, _ => source.ReadAsync(_offset, destination, cancel)).ConfigureAwait(false);
+            if (read < destination.Length)
+                throw Short(request.StorageId, request.Key);
+            _offset += read;
+        }
+
+        public ValueTask DisposeAsync() => source.DisposeAsync();
+    }
+
+    private sealed class RemoteRange(ShardAccess owner, uint storageId, ShardDownload download) : IShardRange
+    {
+        public async ValueTask ReadAsync(Memory<byte> destination, CancellationToken cancel)
+        {
+            try
+            {
+                await download.ReadExactlyAsync(destination, cancel).ConfigureAwait(false);
+            }
+            catch (Exception error)
+            {
+                throw owner.Judge(storageId, error, cancel);
+            }
+        }
+
+        public ValueTask DisposeAsync() => download.DisposeAsync();
+    }
 
     private sealed class LocalSink(ShardAccess owner, uint storageId, IShardSink sink) : IShardSink
     {

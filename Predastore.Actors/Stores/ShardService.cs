@@ -8,7 +8,7 @@ namespace Predastore.Actors.Stores;
 
 /// <summary>
 /// What this node does for its peers: its disks, and messages by kind. Bytes go from the stream straight to the file, outside any
-/// actor; only reserve, commit and delete pass through the store's actor.
+/// actor; only what may wait for the disk passes through the store's actor: commit, delete, and some reservations.
 /// </summary>
 public sealed class ShardService(TimeProvider? time = null) : IShardService
 {
@@ -49,6 +49,8 @@ public sealed class ShardService(TimeProvider? time = null) : IShardService
     public async ValueTask<IShardSink> BeginPutAsync(PutShardRequest request, PeerIdentity peer, CancellationToken cancel)
     {
         StoreHandle store = await FindSoonAsync(request.StorageId, cancel).ConfigureAwait(false);
+        if (store.Actor is not null && store.Store.TryReserveAtOnce(ExtentRequest.From(request)) is { } writer)
+            return new Sink(this, store, writer);
         var reserve = new StoreMessages.Reserve(ExtentRequest.From(request));
         try
         {
@@ -65,20 +67,20 @@ public sealed class ShardService(TimeProvider? time = null) : IShardService
     }
 
     /// <inheritdoc/>
-    public ValueTask<IShardSource?> OpenShardAsync(GetShardRequest request, PeerIdentity peer, CancellationToken cancel)
+    public async ValueTask<IShardSource?> OpenShardAsync(GetShardRequest request, PeerIdentity peer, CancellationToken cancel)
     {
         try
         {
             StoreHandle store = Find(request.StorageId);
             ShardReader? reader = store.Store.TryOpenRead(request.Key);
             if (reader is null)
-                return ValueTask.FromResult<IShardSource?>(null);
+                return null;
 
             // Check the header only when a read begins at the start of the shard, because every range would pay for it. Bytes behind a damaged header
             // are still served: their tags prove them, and a heal may need them.
-            if (request.Offset == 0 && !HasHeaders(reader))
+            if (request.Offset == 0 && !await reader.HasHeadersAsync().ConfigureAwait(false))
                 store.Actor?.Tell(new StoreMessages.Check(reader.Row.Shard), ActorRefs.NoSender);
-            return ValueTask.FromResult<IShardSource?>(new Source(reader));
+            return new Source(reader);
         }
         catch (SegmentStoreException error)
         {
@@ -147,19 +149,6 @@ public sealed class ShardService(TimeProvider? time = null) : IShardService
         }
     }
 
-    private static bool HasHeaders(ShardReader reader)
-    {
-        try
-        {
-            reader.CheckHeaders();
-            return true;
-        }
-        catch (ExtentDamagedException)
-        {
-            return false;
-        }
-    }
-
     private static ShardException Translate(SegmentStoreException error) => error switch
     {
         StoreFullException or StoreFailedException { NoSpace: true }
@@ -213,6 +202,8 @@ public sealed class ShardService(TimeProvider? time = null) : IShardService
         public Guid AttemptId => reader.Row.Shard.AttemptId;
 
         public long Length => reader.Length;
+
+        public IReadOnlyList<FilePlace>? PlacesOf(long offset, long length) => reader.PlacesOf(offset, length);
 
         public async ValueTask<int> ReadAsync(long offset, Memory<byte> buffer, CancellationToken cancel)
         {

@@ -28,6 +28,8 @@ internal sealed class TimedSource(IShardSource inner, RequestTrace trace, uint s
 
     public long Length => inner.Length;
 
+    public IReadOnlyList<FilePlace>? PlacesOf(long offset, long length) => inner.PlacesOf(offset, length);
+
     public static async ValueTask<IShardSource?> OpenAsync(IShardService disks, GetShardRequest request, PeerIdentity peer, RequestTrace trace, CancellationToken cancel)
     {
         using Phase phase = trace.Time("disk open", request.StorageId);

@@ -77,6 +77,12 @@ public sealed record S3Table(string? Bind, int Port, int? PlainPort, IReadOnlyLi
     /// <summary>Requests that take this long are logged with their phases.</summary>
     public TimeSpan? SlowRequest { get; init; }
 
+    /// <summary>The largest object that this node stores as copies, in KiB; null for the default.</summary>
+    public int? CopiesUpToKib { get; init; }
+
+    /// <summary>The largest value of <see cref="CopiesUpToKib"/>.</summary>
+    public const int CopiesUpToKibMax = 1024;
+
     /// <summary>How many seconds a day of lifecycle rules has, to try rules out.</summary>
     public int LifecycleDaySeconds { get; init; } = LifecycleDaySecondsMax;
 

@@ -40,6 +40,9 @@ public sealed record ClusterFile
 
     public required TransportChoice Transport { get; init; }
 
+    /// <summary>The port for sealed fragments without a second encryption; null for none.</summary>
+    public int? PlainReadsPort { get; init; }
+
     /// <summary>The node numbers the file names, ascending.</summary>
     public IReadOnlyList<uint> Nodes =>
         [.. Dbs.Select(db => db.Node).Concat(Storages.Select(storage => storage.Node)).Distinct().Order()];

@@ -54,6 +54,7 @@ internal static class ClusterFileParser
             S3 = ReadS3(s3, root.Line),
             Cluster = ReadCluster(cluster, root.Line),
             Tls = ReadTls(tls),
+            PlainReadsPort = transport?.OptionalInt("plain_reads_port", 1, PortMax),
             Transport = ReadTransport(transport),
             Metrics = ReadMetrics(metrics),
             Vault = ReadVault(vault),
@@ -158,6 +159,7 @@ internal static class ClusterFileParser
         bool strictRegion = s3.OptionalBool("strict_region", false);
         bool keysOverHttp = s3.OptionalBool("customer_keys_over_http", false);
         IReadOnlyList<IPNetwork> proxies = ProxyRanges.Read(s3);
+        int? copies = s3.OptionalInt("copies_up_to_kib", 0, S3Table.CopiesUpToKibMax);
         int day = s3.OptionalInt("lifecycle_day_seconds", 1, S3Table.LifecycleDaySecondsMax) ?? S3Table.LifecycleDaySecondsMax;
         string? accessLog = s3.OptionalString("access_log");
         string? auditLog = s3.OptionalString("audit_log");
@@ -168,6 +170,7 @@ internal static class ClusterFileParser
             StopGraceSeconds = grace,
             StrictRegion = strictRegion,
             LifecycleDaySeconds = day,
+            CopiesUpToKib = copies,
             CustomerKeysOverHttp = keysOverHttp,
             TrustedProxies = proxies,
             WebsiteDomains = websites,

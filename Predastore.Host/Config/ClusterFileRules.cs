@@ -99,6 +99,9 @@ internal static class ClusterFileRules
                     file.Source, first.Line, $"node {node.Key} has no [[db]] entry, so it needs [cluster] port; add port = 6660 there");
             Claim(file, owners, new HostPort(first.Address.Host, port), $"node {node.Key} ([cluster] port)", first.Line);
         }
+        if (file.PlainReadsPort is int reads)
+            foreach (HostPort data in file.Nodes.Select(file.DataOf))
+                Claim(file, owners, data with { Port = reads }, $"[transport] plain_reads_port of {owners[data].Owner}", owners[data].Line);
         // If S3 listens on each node's own host, its port is in use there as well.
         if (file.S3.Bind is null)
             foreach (uint node in file.Nodes)

@@ -56,6 +56,9 @@ public sealed record NodeOptions
 
     public required TransportChoice Transport { get; init; }
 
+    /// <summary>The port for sealed fragments without a second encryption; null for none.</summary>
+    public int? PlainReadsPort { get; init; }
+
     /// <summary>True when all nodes of the cluster file run in this process, and the in-process transport joins them.</summary>
     public required bool AllInProcess { get; init; }
 

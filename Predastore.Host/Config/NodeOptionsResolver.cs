@@ -96,6 +96,7 @@ public static class NodeOptionsResolver
             Tls = Tls(file, flags, node),
             MasterKeyFiles = keys,
             Transport = file.Transport,
+            PlainReadsPort = file.PlainReadsPort,
             AllInProcess = allInProcess,
             NewReplica = flags.NewReplica,
             NewDisks = flags.NewDisks,

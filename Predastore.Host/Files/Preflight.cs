@@ -54,6 +54,8 @@ internal static class Preflight
             await CheckPortAsync(bind, SocketType.Stream, "data", dataKey, "host", cancel);
         if (options.Transport != TransportChoice.Tls)
             await CheckPortAsync(bind, SocketType.Dgram, "data (QUIC)", dataKey, "host", cancel);
+        if (options.PlainReadsPort is int reads && !options.AllInProcess)
+            await CheckPortAsync(bind with { Port = reads }, SocketType.Stream, "plain reads", "[transport] plain_reads_port", "host", cancel);
     }
 
     /// <summary>

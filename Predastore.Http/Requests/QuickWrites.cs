@@ -1,3 +1,4 @@
+using System.Buffers;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Predastore.Actors.Metadata;
@@ -8,20 +9,22 @@ using Predastore.Shards.Caching;
 namespace Predastore.Http.Requests;
 
 /// <summary>
-/// Lets a DELETE or a small PUT wait for one quorum round instead of two. The gate decides it on the bucket row and the identities of a write just before. The
+/// Lets a DELETE, or a PUT of at most 1 MiB, wait for one quorum round instead of two. The gate decides it on the bucket row and the identities of a write just before. The
 /// command names both, and the metadata refuses it if either has changed. After any refusal the request starts again with a fresh row, so no answer
 /// rests on an old one. Thread-safe.
 /// </summary>
 public sealed class QuickWrites(TimeProvider time)
 {
-    // An object that travels inside its log entry, with room for the framing of aws-chunked.
-    private const int BodyBytesMax = (4 << 10) + 512;
+    // The body stays in memory, to start again. Beside a larger one the second round hardly counts. There is room for the framing of aws-chunked.
+    private const int BodyBytesMax = (1 << 20) + 512;
+    private const int KeptBytesMax = 32 << 20;
     private const int BucketsMax = 256;
 
     // Nothing safe rests on this time. It keeps a node without a quorum from proposing writes whose outcome it cannot learn.
     private static readonly TimeSpan Fresh = TimeSpan.FromSeconds(1);
 
     private readonly BoundedCache<string, (QueryResult Answer, long At)> _answers = new(BucketsMax);
+    private long _keptBytes;
 
     /// <summary>Asks for the bucket of a request, and keeps the answer for the next ones.</summary>
     internal async Task<BucketRow> AskAsync(S3Request request)
@@ -51,12 +54,14 @@ public sealed class QuickWrites(TimeProvider time)
     /// <summary>Writes the object and answers. False means that nothing has changed, and that the body can be read from its beginning.</summary>
     internal async Task<bool> TryPutAsync(S3Request request, Func<S3Request, BucketRow, DecidedOn, Func<Task>, Task> write)
     {
-        if (request.Http.Request.ContentLength is not <= BodyBytesMax || Known(request) is not { } known)
+        if (request.Http.Request.ContentLength is not (<= BodyBytesMax and long length) || Known(request) is not { } known)
             return false;
         byte[]? body = null;
         bool reading = false;
         try
         {
+            if (Interlocked.Add(ref _keptBytes, length) > KeptBytesMax)
+                return false;
             DecidedOn basis = await BeginAsync(request, known);
             Access.Require(request, known.Bucket);
             await write(request, known.Bucket, basis, KeepBodyAsync);
@@ -66,16 +71,24 @@ public sealed class QuickWrites(TimeProvider time)
         {
             request.UndoTrial();
             if (body is not null)
-                SetBody(request.Http, body);
+                SetBody(request.Http, body[..(int)length], (int)length);
             return false;
+        }
+        finally
+        {
+            Interlocked.Add(ref _keptBytes, -length);
+
+            // After a failed read the buffer may still be in use.
+            if (body is not null && !reading)
+                ArrayPool<byte>.Shared.Return(body);
         }
 
         async Task KeepBodyAsync()
         {
-            (body, reading) = (new byte[request.Http.Request.ContentLength!.Value], true);
-            await request.Http.Request.Body.ReadExactlyAsync(body, request.Cancel);
+            (body, reading) = (ArrayPool<byte>.Shared.Rent((int)length), true);
+            await request.Http.Request.Body.ReadExactlyAsync(body.AsMemory(0, (int)length), request.Cancel);
             reading = false;
-            SetBody(request.Http, body);
+            SetBody(request.Http, body, (int)length);
         }
     }
 
@@ -95,9 +108,9 @@ public sealed class QuickWrites(TimeProvider time)
     private static bool CanStartAgain(S3Request request) => request.Store.FeatureLevel >= Feature.QuickWrites
         && request.Auth.Chunks is null && request.Headers.Origin.Count == 0;
 
-    private static void SetBody(HttpContext http, byte[] body)
+    private static void SetBody(HttpContext http, byte[] body, int length)
     {
-        http.Request.Body = new MemoryStream(body, writable: false);
+        http.Request.Body = new MemoryStream(body, 0, length, writable: false);
         http.Features.Set<IRequestBodyPipeFeature>(new RequestBodyPipeFeature(http));
     }
 }

@@ -34,7 +34,8 @@ internal sealed class FileDiskFile : IDiskFile
 
     public async ValueTask<int> ReadAsync(long offset, Memory<byte> buffer, CancellationToken cancel = default)
     {
-        var total = 0;
+        // An asynchronous read changes the thread, which costs more than a copy from the page cache.
+        var total = NativeDisk.ReadCached(_handle, offset, buffer.Span);
         while (total < buffer.Length)
         {
             var read = await RandomAccess.ReadAsync(_handle, buffer[total..], offset + total, cancel).ConfigureAwait(false);
@@ -57,16 +58,12 @@ internal sealed class FileDiskFile : IDiskFile
         }
     }
 
-    public async ValueTask WriteAsync(long offset, ReadOnlyMemory<byte> bytes, CancellationToken cancel = default)
+    // The asynchronous write of .NET would block another thread of the pool, and the change of threads costs as much as the write.
+    public ValueTask WriteAsync(long offset, ReadOnlyMemory<byte> bytes, CancellationToken cancel = default)
     {
-        try
-        {
-            await RandomAccess.WriteAsync(_handle, bytes, offset, cancel).ConfigureAwait(false);
-        }
-        catch (IOException e) when (NativeDisk.IsFull(e))
-        {
-            throw Full(e);
-        }
+        cancel.ThrowIfCancellationRequested();
+        Write(offset, bytes.Span);
+        return default;
     }
 
     public void Allocate(long offset, long length)
@@ -77,17 +74,18 @@ internal sealed class FileDiskFile : IDiskFile
             SetLength(offset + length);
     }
 
-    public void PunchHole(long offset, long length)
+    public bool PunchHole(long offset, long length)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(offset);
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(length);
         if (NativeDisk.TryPunchHole(_handle, _path, offset, length))
-            return;
+            return true;
         // The file system cannot punch holes. Write zeros instead, because the range must read as zeros.
         var zeros = new byte[Math.Min(length, ZeroBytes)];
         var end = Math.Min(offset + length, Length);
         for (var at = offset; at < end; at += zeros.Length)
             Write(at, zeros.AsSpan(0, (int)Math.Min(zeros.Length, end - at)));
+        return false;
     }
 
     public void SetLength(long length)

@@ -78,7 +78,8 @@ public interface IDiskFile : IDisposable
     void Allocate(long offset, long length);
 
     /// <summary>Gives the blocks of the range back; it reads as zeros afterwards.</summary>
-    void PunchHole(long offset, long length);
+    /// <returns>False if the file system cannot do that, and still holds the blocks.</returns>
+    bool PunchHole(long offset, long length);
 
     /// <summary>Truncates or extends with zeros.</summary>
     void SetLength(long length);

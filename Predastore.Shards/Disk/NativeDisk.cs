@@ -3,7 +3,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Predastore.Shards.Disk;
 
-/// <summary>The calls that .NET has no name for: fdatasync, fsync of a directory, fallocate, hole punching.</summary>
+/// <summary>The calls that .NET has no name for: fdatasync, fsync of a directory, fallocate, hole punching, reads that do not wait.</summary>
 internal static partial class NativeDisk
 {
     // errno values, equal on Linux x64 and arm64 (asm-generic/errno-base.h, errno.h).
@@ -22,6 +22,9 @@ internal static partial class NativeDisk
     private const int FallocKeepSize = 1;
     private const int FallocPunchHole = 2;
 
+    // linux/fs.h
+    private const int RwfNoWait = 8;
+
     // fcntl.h
     private const int OpenReadOnly = 0;
     private const int OpenCloseOnExecLinux = 0x80000;
@@ -33,6 +36,18 @@ internal static partial class NativeDisk
     /// True if a directory could not be synced because this process may not change it, or because its file system has no such sync.
     /// </summary>
     public static bool IsForeign(IOException e) => e.HResult is Eperm or Eacces or Einval or Erofs;
+
+    /// <summary>Reads what the page cache holds from an offset on. After any error it returns 0, and leaves the error to an ordinary read.</summary>
+    public static unsafe int ReadCached(SafeFileHandle handle, long offset, Span<byte> buffer)
+    {
+        if (!OperatingSystem.IsLinux() || !Environment.Is64BitProcess)
+            return 0;
+        fixed (byte* start = buffer)
+        {
+            nint* part = stackalloc nint[] { (nint)start, buffer.Length };
+            return (int)Math.Max(0, PReadV2(handle, part, 1, offset, RwfNoWait));
+        }
+    }
 
     public static void SyncData(SafeFileHandle handle, string path)
     {
@@ -103,6 +118,9 @@ internal static partial class NativeDisk
 
     [LibraryImport("libc", EntryPoint = "fdatasync", SetLastError = true)]
     private static partial int FDataSync(SafeFileHandle file);
+
+    [LibraryImport("libc", EntryPoint = "preadv2")]
+    private static unsafe partial nint PReadV2(SafeFileHandle file, nint* parts, int count, long offset, int flags);
 
     [LibraryImport("libc", EntryPoint = "fsync", SetLastError = true)]
     private static partial int FSync(int descriptor);

@@ -46,7 +46,12 @@ internal sealed class MeasuredFile(IDiskFile inner, DiskMetrics.OfStorage metric
 
     public void Allocate(long offset, long length) => Watch(() => inner.Allocate(offset, length));
 
-    public void PunchHole(long offset, long length) => Watch(() => inner.PunchHole(offset, length));
+    public bool PunchHole(long offset, long length)
+    {
+        bool freed = false;
+        Watch(() => freed = inner.PunchHole(offset, length));
+        return freed;
+    }
 
     public void SetLength(long length) => Watch(() => inner.SetLength(length));
 

@@ -1,3 +1,5 @@
+using System.IO.Pipelines;
+
 namespace Predastore.Shards.Protocol;
 
 /// <summary>
@@ -12,6 +14,9 @@ public static class AnswerOptions
     /// <summary>Options for the task of an answer that is made on this thread.</summary>
     public static TaskCreationOptions Current
         => s_inline ? TaskCreationOptions.None : TaskCreationOptions.RunContinuationsAsynchronously;
+
+    /// <summary>The same for both ends of a pipe.</summary>
+    public static PipeScheduler Scheduler => s_inline ? PipeScheduler.Inline : PipeScheduler.ThreadPool;
 
     /// <summary>Sets that answers made on this thread are continued by whoever gives them.</summary>
     internal static void SetInline(bool inline) => s_inline = inline;

@@ -59,4 +59,10 @@ public interface IShardSource : IAsyncDisposable
 
     /// <summary>Reads at an offset; returns fewer bytes than asked only at the end. One call at a time.</summary>
     ValueTask<int> ReadAsync(long offset, Memory<byte> buffer, CancellationToken cancel);
+
+    /// <summary>Where a range lies in files while this source is open; null if the shard ends before it, or is in no file.</summary>
+    IReadOnlyList<FilePlace>? PlacesOf(long offset, long length) => null;
 }
+
+/// <summary>A range of bytes in a file.</summary>
+public readonly record struct FilePlace(string Path, long Offset, long Length);

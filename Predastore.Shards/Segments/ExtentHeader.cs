@@ -24,7 +24,7 @@ namespace Predastore.Shards.Segments;
 ///     88    8  shard length: sealed bytes in all its extents
 ///     96   16  digest of the shard
 ///    112    8  commit sequence of the store, rising
-///    120    4  reserved, 0
+///    120    4  CRC32C of the sealed bytes, if the row may be replayed from this header; else 0
 ///    124    4  CRC32C of bytes 0..123
 /// </code>
 /// </summary>
@@ -48,6 +48,9 @@ public readonly record struct ExtentHeader(ShardRow Shard, uint Part, uint Parts
 
     private static ReadOnlySpan<byte> Magic => "PEXT"u8;
 
+    /// <summary>CRC32C of the sealed bytes of a shard that has only this extent; 0 if the header does not say.</summary>
+    public uint BytesCrc { get; init; }
+
     /// <summary>Bytes of file that an extent with <paramref name="length"/> sealed bytes takes.</summary>
     public static long Footprint(long length) => (Bytes + length + Alignment - 1) / Alignment * Alignment;
 
@@ -70,6 +73,7 @@ public readonly record struct ExtentHeader(ShardRow Shard, uint Part, uint Parts
         BinaryPrimitives.WriteInt64BigEndian(span[88..], Shard.Length);
         BinaryPrimitives.WriteUInt128BigEndian(span[96..], Shard.Digest);
         BinaryPrimitives.WriteUInt64BigEndian(span[112..], CommitSequence);
+        BinaryPrimitives.WriteUInt32BigEndian(span[120..], BytesCrc);
         BinaryPrimitives.WriteUInt32BigEndian(span[124..], Crc32C.Of(span[..CheckedBytes]));
     }
 
@@ -97,7 +101,7 @@ public readonly record struct ExtentHeader(ShardRow Shard, uint Part, uint Parts
             BinaryPrimitives.ReadUInt32BigEndian(bytes[72..]),
             BinaryPrimitives.ReadUInt32BigEndian(bytes[76..]),
             BinaryPrimitives.ReadInt64BigEndian(bytes[80..]),
-            BinaryPrimitives.ReadUInt64BigEndian(bytes[112..]));
+            BinaryPrimitives.ReadUInt64BigEndian(bytes[112..])) { BytesCrc = BinaryPrimitives.ReadUInt32BigEndian(bytes[120..]) };
         return header.Length >= 0 && header.Length <= shard.Length && header.Part < header.Parts;
     }
 }

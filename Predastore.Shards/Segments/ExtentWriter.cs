@@ -1,3 +1,4 @@
+using Predastore.Shards.Codec;
 using Predastore.Shards.Disk;
 using Predastore.Shards.Protocol;
 
@@ -29,9 +30,12 @@ public sealed class ExtentWriter : IDisposable
     private State _state;
     private bool _writing;
     private bool _broken;
+    private Crc? _crc;
 
-    internal ExtentWriter(SegmentStore store, ulong id, ExtentRequest request)
+    internal ExtentWriter(SegmentStore store, ulong id, ExtentRequest request, bool checksummed)
     {
+        if (checksummed && request.SizeHint <= SegmentStore.ReplayedBytesMax)
+            _crc = Crc.Start(CrcKind.Crc32C);
         _store = store;
         Id = id;
         Request = request;
@@ -55,6 +59,9 @@ public sealed class ExtentWriter : IDisposable
     /// <summary>Sealed bytes written so far.</summary>
     public long Written { get; private set; }
 
+    /// <summary>CRC32C of the bytes written so far; 0 if it is not computed.</summary>
+    internal uint BytesCrc => (uint)(_crc?.Value ?? 0);
+
     /// <summary>Rooms in use, in the order of the shard's bytes. Changed by the store under its lock.</summary>
     internal List<Slot> Slots { get; } = [];
 
@@ -67,6 +74,7 @@ public sealed class ExtentWriter : IDisposable
         BeginWrite();
         try
         {
+            Checksum(sealedBytes.Span);
             while (sealedBytes.Length > 0)
             {
                 if (Slots.Count == 0 || Slots[^1].Length == Slots[^1].Capacity)
@@ -146,6 +154,17 @@ public sealed class ExtentWriter : IDisposable
     {
         lock (_sync)
             _state = committed ? State.Committed : State.Aborted;
+    }
+
+    private void Checksum(ReadOnlySpan<byte> bytes)
+    {
+        if (_crc is not { } crc || Written + bytes.Length > SegmentStore.ReplayedBytesMax)
+        {
+            _crc = null;
+            return;
+        }
+        crc.Append(bytes);
+        _crc = crc;
     }
 
     private void BeginWrite()

@@ -24,6 +24,8 @@ public readonly record struct ExtentLocation(uint Segment, long Offset, long Len
 ///                    then for every part: segment 4, offset 8, length 8
 /// extent row   key   03, segment 4, offset 8
 ///              value objectHash 32, shardIndex 4, attempt id 16, part 4
+/// tail row     key   04
+///              value segment 4, offset 8, commit sequence 8; see <see cref="TailMark"/>
 /// </code>
 /// All big-endian. An extent row names the shard row that owns the extent: it is how compaction finds what lives in a segment.
 /// </summary>
@@ -41,6 +43,7 @@ public sealed record IndexRow(ShardRow Shard, ulong CommitSequence, IReadOnlyLis
     internal const byte StorePrefix = 1;
     internal const byte ShardPrefix = 2;
     internal const byte ExtentPrefix = 3;
+    internal const byte TailPrefix = 4;
     internal const int ShardKeyBytes = 1 + ObjectHash.SizeBytes + 4 + 16;
     internal const int ExtentKeyBytes = 1 + 4 + 8;
 

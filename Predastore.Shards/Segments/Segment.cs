@@ -11,9 +11,15 @@ internal sealed class Segment
     // Keep at most this many dead ranges in memory. Compaction frees the others.
     private const int PendingPunchesMax = 1 << 16;
 
+    // A punch holds up the writes to its file, so do not join ranges beyond this.
+    private const long JoinedBytesMax = 8 << 20;
+    private const long BlockBytes = 4096;
+
     private readonly IDisk _disk;
     private readonly Lock _sync = new();
     private readonly List<(long Offset, long Length)> _pendingPunches = [];
+    private readonly List<(long Offset, long Length)> _postponed = [];
+    private long _freedBytes;
     private int _users;
     private bool _retired;
 
@@ -42,6 +48,9 @@ internal sealed class Segment
 
     /// <summary>Footprint of committed extents. Guarded by the store's lock.</summary>
     public long LiveBytes { get; set; }
+
+    /// <summary>Dead bytes whose blocks the file system has got back since the store was opened.</summary>
+    public long FreedBytes => Volatile.Read(ref _freedBytes);
 
     /// <summary>Rooms handed out whose fate is open. Guarded by the store's lock.</summary>
     public int Reservations { get; set; }
@@ -106,12 +115,20 @@ internal sealed class Segment
     }
 
     /// <summary>Gives a dead range back to the file system, once the readers under way have closed.</summary>
-    public void Punch(long offset, long length)
+    /// <param name="offset">Its start.</param>
+    /// <param name="length">Its bytes.</param>
+    /// <param name="later">True to leave it to <see cref="PunchPostponed"/>.</param>
+    public void Punch(long offset, long length, bool later = false)
     {
         lock (_sync)
         {
             if (_retired)
                 return;
+            if (later && _postponed.Count < PendingPunchesMax)
+            {
+                _postponed.Add((offset, length));
+                return;
+            }
             if (_users > 0)
             {
                 if (_pendingPunches.Count < PendingPunchesMax)
@@ -122,6 +139,19 @@ internal sealed class Segment
         }
         TryPunch(offset, length);
         Release();
+    }
+
+    /// <summary>Punches the ranges that were left for later, neighbours together.</summary>
+    public void PunchPostponed()
+    {
+        List<(long, long)> ranges;
+        lock (_sync)
+        {
+            ranges = [.. _postponed];
+            _postponed.Clear();
+        }
+        foreach (var (offset, length) in Joined(ranges))
+            Punch(offset, length);
     }
 
     /// <summary>Unlinks the file if asked, and closes it when its last user has left.</summary>
@@ -139,6 +169,19 @@ internal sealed class Segment
         if (unlink)
             TryUnlink();
         CloseIfUnused();
+    }
+
+    private static List<(long Offset, long Length)> Joined(List<(long, long)> ranges)
+    {
+        var joined = new List<(long Offset, long Length)>();
+        foreach (var (offset, length) in ranges.Order())
+        {
+            if (joined is [.., var last] && last.Offset + last.Length == offset && last.Length + length <= JoinedBytesMax)
+                joined[^1] = (last.Offset, last.Length + length);
+            else
+                joined.Add((offset, length));
+        }
+        return joined;
     }
 
     private void TryUnlink()
@@ -168,7 +211,12 @@ internal sealed class Segment
     {
         try
         {
-            File.PunchHole(offset, length);
+            // Blocks that were reserved beyond the tail never counted as dead.
+            if (File.PunchHole(offset, length) && offset < Tail)
+            {
+                long blocks = ((offset + length) / BlockBytes) - ((offset + BlockBytes - 1) / BlockBytes);
+                Interlocked.Add(ref _freedBytes, Math.Max(0, blocks) * BlockBytes);
+            }
         }
         catch (IOException)
         {

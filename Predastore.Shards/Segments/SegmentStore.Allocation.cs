@@ -24,12 +24,31 @@ public sealed partial class SegmentStore
             CheckSpace();
             if (_reservations.Count >= _options.ReservationsMax)
                 throw new StoreBusyException($"too many shards ({_reservations.Count}) are being written to storage {_options.StorageId}");
-            var writer = new ExtentWriter(this, _nextReservation++, request);
+            var writer = new ExtentWriter(this, _nextReservation++, request, _options.MayReplayTail());
             var slot = Allocate(StepOf(writer));
             slot.Segment.Reservations++;
             writer.Slots.Add(slot);
             _reservations.Add(writer.Id, writer);
             return writer;
+        }
+    }
+
+    /// <summary>As <see cref="Reserve"/>, if that needs no call to the disk and cannot fail; else null.</summary>
+    public ExtentWriter? TryReserveAtOnce(ExtentRequest request)
+    {
+        if (request.SizeHint < 0 || !_lock.TryEnter())
+            return null;
+        try
+        {
+            var footprint = ExtentHeader.Footprint(Math.Min(request.SizeHint, _options.FirstStepBytes));
+            return _failure is null && _space == SpaceState.Normal && _checksLeft > 0 && _reservations.Count < _options.ReservationsMax
+                && _active is { Sealed: false } active && active.Tail + footprint <= Math.Min(active.AllocatedEnd, _options.SegmentBytesMax)
+                ? Reserve(request)
+                : null;
+        }
+        finally
+        {
+            _lock.Exit();
         }
     }
 
@@ -218,11 +237,11 @@ public sealed partial class SegmentStore
         }
     }
 
-    private void Punch(Segment segment, long from, long to)
+    private void Punch(Segment segment, long from, long to, bool later = false)
     {
         // After a failure nobody knows which rows are durable, so keep the bytes that they may name.
         if (to - from >= Math.Max(1, _options.PunchBytesMin) && _failure is null)
-            segment.Punch(from, to - from);
+            segment.Punch(from, to - from, later);
     }
 
     /// <summary>Unlinks a closed segment that nothing refers to.</summary>

@@ -33,13 +33,13 @@ public enum CommitOutcome
 /// <param name="Detail">For logs, if it failed.</param>
 public readonly record struct CommitResult(CommitOutcome Outcome, string? Detail = null);
 
-/// <content>When is a shard durable? After its segments' sync and its row's sync, both in here.</content>
+/// <content>When is a shard durable? After its segments' sync and, unless it can be replayed, its row's sync, both in here.</content>
 public sealed partial class SegmentStore
 {
     private static readonly byte[] NoHeader = new byte[ExtentHeader.Bytes];
 
     /// <summary>
-    /// Makes shards durable together: headers, one sync of each segment touched, one synced batch of rows. A failed segment fails
+    /// Makes shards durable together: headers, one sync of each segment touched, one batch of rows. A failed segment fails
     /// only the shards in it. Results are in the order of the requests; none is <see cref="CommitOutcome.Committed"/> before
     /// everything of it is on disk.
     /// </summary>
@@ -123,7 +123,7 @@ public sealed partial class SegmentStore
                     var slot = pending.Writer.Slots[part];
                     slot.Segment.ThrowIfFenced();
                     new ExtentHeader(pending.Row.Shard, (uint)part, (uint)pending.Writer.Slots.Count, slot.Length,
-                        pending.Row.CommitSequence).Encode(bytes);
+                        pending.Row.CommitSequence) { BytesCrc = pending.BytesCrc }.Encode(bytes);
                     slot.Segment.File.Write(slot.Offset, bytes);
                 }
             }
@@ -216,7 +216,7 @@ public sealed partial class SegmentStore
         }
         try
         {
-            _index.Write(batch, sync: !Planted.Has(PlantedBug.IndexRowNotSynced));
+            WriteRowsOfCommit(batch, group);
         }
         catch (IOException e)
         {
@@ -267,6 +267,9 @@ public sealed partial class SegmentStore
         public int Position { get; } = position;
 
         public ExtentWriter Writer { get; } = writer;
+
+        /// <summary>Not 0 if the row can be replayed from the shard's header.</summary>
+        public uint BytesCrc { get; } = writer.Slots.Count == 1 ? writer.BytesCrc : 0;
 
         public IndexRow Row { get; set; } = null!;
     }

@@ -39,6 +39,8 @@ public sealed partial class SegmentStore
         lock (_compactLock)
         {
             ThrowIfFailed();
+            foreach (var segment in _segments.Values.OrderBy(s => s.Number))
+                segment.PunchPostponed();
             var damaged = new List<ShardRow>();
             var noRoom = false;
             if (_source is null || (_source.Fence is not null && verifier is null) || !Fits(_source))
@@ -121,8 +123,12 @@ public sealed partial class SegmentStore
         }
     }
 
-    private bool IsWorthIt(Segment segment) =>
-        segment.LiveBytes * 100 < (segment.Tail - SegmentHeader.Bytes) * _options.CompactBelowLivePercent;
+    // Holes take no space, so copying around them only saves a file.
+    private bool IsWorthIt(Segment segment)
+    {
+        var holes = _segments.Count > _options.SparseSegmentsMax ? 0 : segment.FreedBytes;
+        return segment.LiveBytes * 100 < (segment.Tail - SegmentHeader.Bytes - holes) * _options.CompactBelowLivePercent;
+    }
 
     private enum GatherEnd
     {

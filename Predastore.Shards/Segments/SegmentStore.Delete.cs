@@ -72,7 +72,7 @@ public sealed partial class SegmentStore
                 segment.LiveBytes -= extent.Footprint;
                 segment.Stuck = false;
             }
-            Punch(segment, extent.Offset, extent.Offset + extent.Footprint);
+            Punch(segment, extent.Offset, extent.Offset + extent.Footprint, later: _options.PunchesWait && _space == SpaceState.Normal);
             RemoveIfEmpty(segment);
         }
     }

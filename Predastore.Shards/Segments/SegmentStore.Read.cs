@@ -91,7 +91,7 @@ public sealed partial class SegmentStore
         }
         var prefix = IndexRow.KeyPrefix(shard);
         using var view = _index.View();
-        using var at = view.Cursor();
+        using var at = view.CursorBefore(IndexRow.KeyPrefix(shard with { ShardIndex = shard.ShardIndex + 1 }));
         for (at.Seek(prefix); at.Valid && at.Key.StartsWith(prefix); at.Next())
             rows.Add(IndexRow.Decode(at.Key, at.Value));
         rows.Sort((a, b) => b.CommitSequence.CompareTo(a.CommitSequence));

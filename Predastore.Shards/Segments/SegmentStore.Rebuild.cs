@@ -43,7 +43,7 @@ public sealed partial class SegmentStore
             foreach (var (number, path) in ListSegments(disk, options))
             {
                 var segment = segments[number] = new Segment(disk, number, path, disk.Open(path, DiskOpenMode.ReadOnly));
-                damaged += CheckHeader(segment, options) & Walk(segment, found) ? 0 : 1;
+                damaged += CheckHeader(segment, options) & Walk(segment, SegmentHeader.Bytes, long.MaxValue, Add) ? 0 : 1;
             }
             var report = WriteIndex(index, found, segments, verifier);
             index.Write(new KvBatch().Put(StoreKey, StoreRow(options)), sync: true);
@@ -53,6 +53,14 @@ public sealed partial class SegmentStore
         {
             foreach (var segment in segments.Values)
                 segment.Retire(unlink: false);
+        }
+
+        void Add(ExtentHeader header, ExtentLocation extent)
+        {
+            var key = (header.Shard.Key, header.Shard.AttemptId, header.CommitSequence);
+            if (!found.TryGetValue(key, out var candidate))
+                found.Add(key, candidate = new Candidate(header));
+            candidate.Add(header, extent);
         }
     }
 
@@ -65,14 +73,14 @@ public sealed partial class SegmentStore
         return true;
     }
 
-    /// <summary>False if a block that may hold a header cannot be read.</summary>
-    private static bool Walk(Segment segment, Dictionary<(ShardKey, Guid, ulong), Candidate> found)
+    /// <summary>Finds the extents in a range of a segment. False if a block that may hold a header cannot be read.</summary>
+    private static bool Walk(Segment segment, long from, long to, Action<ExtentHeader, ExtentLocation> found)
     {
         var whole = true;
-        var length = segment.File.Length;
+        var length = Math.Min(to, segment.File.Length);
         var buffer = new byte[WalkBufferBytes];
         long bufferAt = 0, bufferEnd = 0, singlyUntil = 0;
-        for (long at = SegmentHeader.Bytes; at + ExtentHeader.Bytes <= length;)
+        for (long at = from; at + ExtentHeader.Bytes <= length;)
         {
             if (at + ExtentHeader.Bytes > bufferEnd || at < bufferAt)
             {
@@ -104,10 +112,7 @@ public sealed partial class SegmentStore
                 at += ExtentHeader.Alignment;
                 continue;
             }
-            var key = (header.Shard.Key, header.Shard.AttemptId, header.CommitSequence);
-            if (!found.TryGetValue(key, out var candidate))
-                found.Add(key, candidate = new Candidate(header));
-            candidate.Add(header, new ExtentLocation(segment.Number, at, header.Length));
+            found(header, new ExtentLocation(segment.Number, at, header.Length));
             at += ExtentHeader.Footprint(header.Length);
         }
         return whole;

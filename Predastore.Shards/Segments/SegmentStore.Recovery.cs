@@ -5,7 +5,7 @@ using Predastore.Shards.Disk;
 namespace Predastore.Shards.Segments;
 
 /// <content>
-/// Opening. The index is the authority: files without a row are deleted, what follows the last live extent of a file is cut
+/// Opening. Once it has its tail back, the index is the authority: files without a row are deleted, what follows the last live extent of a file is cut
 /// off, and no file of an earlier run takes new extents. Doing it again after a crash in the middle gives the same.
 /// </content>
 public sealed partial class SegmentStore
@@ -127,6 +127,7 @@ public sealed partial class SegmentStore
     {
         try
         {
+            var doubtful = ReplayTail(files);
             var live = new Dictionary<uint, (long Bytes, long End)>();
             var lengths = new Dictionary<uint, long>();
             int removed = 0, fenced = 0;
@@ -151,6 +152,8 @@ public sealed partial class SegmentStore
                     continue;
                 }
                 var segment = OpenSegment(number, path, used.Bytes, used.End);
+                if (number == doubtful)
+                    segment.SetFence("its end could not be read or synced");
                 lengths[number] = segment.File.Length;
                 fenced += segment.Fence is null ? 0 : 1;
             }
@@ -160,7 +163,7 @@ public sealed partial class SegmentStore
             if (live.Any(s => !lengths.TryGetValue(s.Key, out var length) || length < DataEndMin(s.Value.End)))
                 broken = Rows().Count(r => r.Extents.Any(e => lengths.GetValueOrDefault(e.Segment) < e.Offset + ExtentHeader.Bytes + e.Length));
             _shards = shards;
-            Opened = new OpenReport(shards, broken, removed, fenced);
+            Opened = new OpenReport(shards, broken, removed, fenced, TailInDoubt: doubtful is not null);
             RefreshSpace();
         }
         catch

@@ -7,7 +7,7 @@ namespace Predastore.Shards.Segments;
 /// The shards of one storage id: segment files and their index. Invariants:
 /// <list type="number">
 /// <item>A shard is readable exactly if the index has its row, and a row is written only after its bytes, headers and files were
-/// synced; what is acknowledged is both.</item>
+/// synced; what is acknowledged is both, or can be replayed from the tail of its segment.</item>
 /// <item>Room is handed out once. A segment that an earlier run wrote takes no new extents.</item>
 /// <item>After a failed sync nothing of that segment is committed any more, and the sync is not tried again.</item>
 /// <item>A file is unlinked, and a range punched out, only after no row names it; a range waits for the readers that have it open,
@@ -99,7 +99,7 @@ public sealed partial class SegmentStore : IDisposable
                 all.Count,
                 all.Count(s => s.Fence is not null),
                 live,
-                all.Sum(s => s.Tail - SegmentHeader.Bytes) - live,
+                all.Sum(s => s.Tail - SegmentHeader.Bytes - s.FreedBytes) - live,
                 _shards,
                 _reservations.Count,
                 _failure);
@@ -115,6 +115,7 @@ public sealed partial class SegmentStore : IDisposable
         lock (_freeLock)
         lock (_indexLock)
         {
+            CloseTail();
             _failure ??= "the store is closed";
             foreach (var segment in _segments.Values)
                 segment.Retire(unlink: false);
@@ -150,7 +151,8 @@ public sealed partial class SegmentStore : IDisposable
 /// <param name="BrokenShards">Rows whose segment is missing or too short; they are not readable.</param>
 /// <param name="SegmentsRemoved">Files without a live extent, deleted.</param>
 /// <param name="SegmentsFenced">Files with a damaged header, to be copied out.</param>
-public sealed record OpenReport(long Shards, long BrokenShards, int SegmentsRemoved, int SegmentsFenced);
+/// <param name="TailInDoubt">True if the disk failed during the replay, so that the newest shards may be missing.</param>
+public sealed record OpenReport(long Shards, long BrokenShards, int SegmentsRemoved, int SegmentsFenced, bool TailInDoubt = false);
 
 /// <summary>Numbers of a store.</summary>
 /// <param name="Space">How full the disk is.</param>
@@ -158,7 +160,7 @@ public sealed record OpenReport(long Shards, long BrokenShards, int SegmentsRemo
 /// <param name="Segments">Files.</param>
 /// <param name="FencedSegments">Files whose sync failed or whose header is damaged.</param>
 /// <param name="LiveBytes">Footprint of committed extents.</param>
-/// <param name="DeadBytes">Handed out and not live: aborted, deleted, or being written.</param>
+/// <param name="DeadBytes">Handed out, not live, and not given back to the file system: aborted, deleted, or being written.</param>
 /// <param name="Shards">Committed shards, every attempt.</param>
 /// <param name="Reservations">Shards being written.</param>
 /// <param name="Failure">Why the store takes no writes, or null.</param>

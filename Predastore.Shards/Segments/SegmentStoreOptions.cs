@@ -17,6 +17,11 @@ public sealed record SegmentStoreOptions(string Directory, Guid ClusterId, uint 
     /// </summary>
     public bool WatchesFolder { get; init; }
 
+    /// <summary>
+    /// True once small shards may be committed without a sync of the index. Programs before that feature would lose them after a power cut.
+    /// </summary>
+    public Func<bool> MayReplayTail { get; init; } = static () => false;
+
     /// <summary>Sealed bytes in one extent at most; a longer shard has several.</summary>
     public long ExtentBytesMax { get; init; } = 256L << 20;
 
@@ -37,6 +42,14 @@ public sealed record SegmentStoreOptions(string Directory, Guid ClusterId, uint 
 
     /// <summary>Dead ranges shorter than this are left to compaction instead of being punched out, in bytes.</summary>
     public long PunchBytesMin { get; init; } = 16L << 10;
+
+    /// <summary>
+    /// True to leave the holes of deleted shards to the next step of compaction while space is plenty. Neighbours then share one call.
+    /// </summary>
+    public bool PunchesWait { get; init; }
+
+    /// <summary>While the store has no more segments than this, their holes do not count as dead.</summary>
+    public int SparseSegmentsMax { get; init; }
 
     /// <summary>Segments with a smaller live share are compacted, in percent.</summary>
     public int CompactBelowLivePercent { get; init; } = 70;
@@ -63,7 +76,12 @@ public sealed record SegmentStoreOptions(string Directory, Guid ClusterId, uint 
     public SegmentStoreOptions SizedFor(long diskBytes)
     {
         var segment = Math.Clamp(diskBytes / SegmentsPerDisk, SegmentBytesLowest, SegmentBytesHighest);
-        return this with { SegmentBytesMax = segment, StepBytesMax = Math.Min(StepBytesMax, segment / StepsPerSegment) };
+        return this with
+        {
+            SegmentBytesMax = segment,
+            StepBytesMax = Math.Min(StepBytesMax, segment / StepsPerSegment),
+            SparseSegmentsMax = 2 * (int)Math.Max(SegmentsPerDisk, diskBytes / segment),
+        };
     }
 }
 

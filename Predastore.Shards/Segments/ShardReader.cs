@@ -61,6 +61,18 @@ public sealed class ShardReader : IDisposable
         return total;
     }
 
+    /// <inheritdoc cref="IShardSource.PlacesOf"/>
+    public IReadOnlyList<FilePlace>? PlacesOf(long offset, long length)
+    {
+        var places = new List<FilePlace>();
+        while (length > 0 && TryMap(offset, out var part, out var at, out var left))
+        {
+            places.Add(new FilePlace(_segments[part].Path, at, Math.Min(left, length)));
+            (offset, length) = (offset + places[^1].Length, length - places[^1].Length);
+        }
+        return length == 0 ? places : null;
+    }
+
     /// <summary>
     /// Compares the headers of all extents with the row. Reads do not need the headers, but a lost index is rebuilt from them, so damage must be
     /// found earlier.
@@ -73,13 +85,31 @@ public sealed class ShardReader : IDisposable
         for (var part = 0; part < Row.Extents.Count; part++)
         {
             var extent = Row.Extents[part];
-            if (Read(part, extent.Offset, bytes) != bytes.Length
-                || !ExtentHeader.TryDecode(bytes, out var header)
-                || header.Shard != Row.Shard || header.Part != part || header.Length != extent.Length)
+            if (!IsHeaderOf(part, bytes[..Read(part, extent.Offset, bytes)]))
             {
                 throw new ExtentDamagedException(
                     $"the extent header at {extent.Offset} of segment {_segments[part].Number:x8} is not that of shard {Row.Shard.Key}");
             }
+        }
+    }
+
+    /// <summary>As <see cref="CheckHeaders"/>, but it does not hold up its thread while the disk is slow.</summary>
+    public async ValueTask<bool> HasHeadersAsync()
+    {
+        var bytes = new byte[ExtentHeader.Bytes];
+        try
+        {
+            for (var part = 0; part < Row.Extents.Count; part++)
+            {
+                var read = await _segments[part].File.ReadAsync(Row.Extents[part].Offset, bytes).ConfigureAwait(false);
+                if (!IsHeaderOf(part, bytes.AsSpan(0, read)))
+                    return false;
+            }
+            return true;
+        }
+        catch (IOException)
+        {
+            return false;
         }
     }
 
@@ -91,6 +121,10 @@ public sealed class ShardReader : IDisposable
         foreach (var segment in _segments)
             segment.Release();
     }
+
+    private bool IsHeaderOf(int part, ReadOnlySpan<byte> bytes) =>
+        bytes.Length == ExtentHeader.Bytes && ExtentHeader.TryDecode(bytes, out var header)
+        && header.Shard == Row.Shard && header.Part == part && header.Length == Row.Extents[part].Length;
 
     private bool TryMap(long offset, out int part, out long at, out long left)
     {

@@ -66,6 +66,8 @@ internal sealed class WatchedIndex(IOrderedKv inner) : IOrderedKv
 
         public IKvCursor Cursor() => new WatchedCursor(owner, view.Cursor());
 
+        public IKvCursor CursorBefore(byte[] end) => new WatchedCursor(owner, view.CursorBefore(end));
+
         public void Dispose() => view.Dispose();
     }
 

@@ -17,7 +17,7 @@ public sealed class CensusSpecs(ITestOutputHelper output) : ClusterSpecs(output)
         AmazonS3Client s3 = Cluster.Client(1);
         await s3.PutBucketAsync("census");
         foreach (int i in Enumerable.Range(0, Objects))
-            await s3.PutObjectAsync(new PutObjectRequest { BucketName = "census", Key = $"{i}", InputStream = new MemoryStream(new byte[50_000 + i]) });
+            await s3.PutObjectAsync(new PutObjectRequest { BucketName = "census", Key = $"{i}", InputStream = new MemoryStream(new byte[150_000 + i]) });
 
         using (HttpResponseMessage anonymous = await Cluster.Http().GetAsync("/_/admin/census"))
             Assert.Equal(System.Net.HttpStatusCode.Forbidden, anonymous.StatusCode);

@@ -51,7 +51,7 @@ public sealed class DamageSpecs(DamageSpecs.Fixture fixture) : IClassFixture<Dam
             string key = $"object-{size}";
             byte[] content = await PutAsync(key, size);
             LiveExtent extent = ExtentOn(1, size);
-            // A parity shard is not read while the data shards are well.
+            // Other nodes do not read this parity shard while the data shards are well.
             if (extent.Header.Shard.Key.ShardIndex >= Cluster.Shape.Data)
                 continue;
             (string name, Func<LiveExtent, long> position) = Regions[damaged.Count];
@@ -142,8 +142,12 @@ public sealed class DamageSpecs(DamageSpecs.Fixture fixture) : IClassFixture<Dam
 
     private async Task ReadsAsync(string key, byte[] content, string name)
     {
-        byte[] got = await GetAsync(2, key);
-        Assert.True(content.AsSpan().SequenceEqual(got), name);
+        // Node 2 may read its parity instead of the shard on node 1. Node 1 always reads its own.
+        foreach (int node in new[] { 2, 1 })
+        {
+            byte[] got = await GetAsync(node, key);
+            Assert.True(content.AsSpan().SequenceEqual(got), name);
+        }
     }
 
     private async Task<byte[]> PutAsync(string key, int size)

@@ -22,6 +22,7 @@ public sealed class LevelThreeGoldenLogWriter
         Buckets(bench);
         Identities(bench);
         Cursors(bench);
+        Copies(bench);
 
         // The disk that EveryCommand has replaced comes back.
         Command disk = Bench.Register(1, "disk 1", empty: false);
@@ -88,6 +89,15 @@ public sealed class LevelThreeGoldenLogWriter
         var tooLong = new SetJobCursor { Name = "kept", Cursor = new string('x', 4097) };
         Run(bench, new Command { SetJobCursor = tooLong }, ResultCode.ResultRefused);
         Run(bench, new Command { SetJobCursor = new SetJobCursor { Cursor = "no name" } }, ResultCode.ResultRefused);
+    }
+
+    private static void Copies(Bench bench)
+    {
+        Command put = bench.PutCommand(bench.Ask(new Query { GetBucket = new GetBucket { Name = Bucket } }).Bucket, "copies");
+        DataRow data = put.PutVersion.Data;
+        (data.DataShards, data.ParityShards, data.Copies) = (1, (uint)data.Placement.Count - 1, true);
+        Run(bench, put);
+        Assert.True(bench.Ask(new Query { GetData = new GetData { DataId = data.ObjectHash } }).Data.Copies);
     }
 
     private static AuditRow By(string who) => new() { Who = who, Action = "Change" };

@@ -129,6 +129,9 @@ internal sealed class MemoryStores(string? folder = null) : IShardAccess, IDispo
             Flips.FlipBit(path, at, bit);
     }
 
+    public ValueTask<IShardRange> OpenAsync(uint storageId, ShardKey shard, long offset, long length, CancellationToken cancel)
+        => new(new Objects.RangeOfReads(this, storageId, shard, offset, length));
+
     /// <summary>Every extent row of a storage id.</summary>
     public IReadOnlyList<ShardRow> Rows(uint storageId) =>
         _stores[storageId].Scan(Shards.Crypto.ObjectHash.First, Shards.Crypto.ObjectHash.Last, default, 8192).Rows;

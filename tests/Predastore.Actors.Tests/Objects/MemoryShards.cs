@@ -32,6 +32,12 @@ internal sealed class MemoryShards : IShardAccess
     /// <summary>What the n-th read of a storage id waits for, from 1.</summary>
     public Func<uint, int, Task>? OnRead { get; set; }
 
+    /// <summary>Every range that was opened.</summary>
+    public ConcurrentQueue<RangeOfReads> Ranges { get; } = [];
+
+    /// <summary>Opens ranges on a plain connection; null if there is none.</summary>
+    public Func<GetShardRequest, IPlainRange>? Plain { get; set; }
+
     /// <summary>Reads under way.</summary>
     public int OpenReads => Volatile.Read(ref _openReads);
 
@@ -97,6 +103,16 @@ internal sealed class MemoryShards : IShardAccess
             throw new ShardException(ShardError.NotFound, "missing");
         bytes.AsMemory((int)offset, destination.Length).CopyTo(destination);
     }
+
+    public ValueTask<IShardRange> OpenAsync(uint storageId, ShardKey shard, long offset, long length, CancellationToken cancel)
+    {
+        var range = new RangeOfReads(this, storageId, shard, offset, length);
+        Ranges.Enqueue(range);
+        return new(range);
+    }
+
+    public ValueTask<IPlainRange?> TryOpenPlainAsync(GetShardRequest request, CancellationToken cancel)
+        => new(IsLocal(request.StorageId) ? null : Plain?.Invoke(request));
 
     public ValueTask<IReadOnlyList<DeleteOutcome>> DeleteAsync(DeleteShardsRequest request, CancellationToken cancel)
     {

@@ -77,12 +77,14 @@ public sealed class ObjectUploaderSpecs
         byte[] body = StreamFixture.Bytes(900_000, 4);
         await using StagedShards staged = await fixture.UploadAsync(body);
         staged.HandOver();
-        var key = new ShardKey(new ObjectHash(staged.Row.ObjectHash.Span), 1);
-        uint storage = staged.Row.Placement[1];
+
+        // The first shard is read wherever the others are.
+        var key = new ShardKey(new ObjectHash(staged.Row.ObjectHash.Span), 0);
+        uint storage = staged.Row.Placement[0];
         fixture.Shards[storage, key][(3 * 8240) + 100] ^= 1;
         Assert.Equal(body, await fixture.ReadAsync(staged.Row, 0, body.Length));
         ShardFault fault = Assert.Single(fixture.Faults);
-        Assert.Equal((1, storage, 3L, FragmentFault.Tag), (fault.Shard, fault.StorageId, fault.Fragment, fault.Fault));
+        Assert.Equal((0, storage, 3L, FragmentFault.Tag), (fault.Shard, fault.StorageId, fault.Fragment, fault.Fault));
     }
 
     [Fact]

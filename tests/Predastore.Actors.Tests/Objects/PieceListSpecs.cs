@@ -55,7 +55,7 @@ public sealed class PieceListSpecs
 
     private static async Task WriteAsync(PieceRead read, PipeWriter output)
     {
-        var paced = new PacedOutput(output, TimeProvider.System, CancellationToken.None);
+        var paced = new PacedOutput(output, TimeProvider.System, null, CancellationToken.None);
         Assert.True(await paced.WriteAsync(await read(CancellationToken.None)));
     }
 

@@ -51,8 +51,7 @@ public sealed class SlowReaderSpecs
     [Theory]
     [InlineData(0, 0, BodyBytes)]
     [InlineData(0, 70_001, 3_000_000)]
-    [InlineData(1, 0, BodyBytes)]
-    [InlineData(ObjectReader.ReadAhead, 12_345, 4_000_000)]
+    [InlineData(1, 12_345, 4_000_000)]
     public async Task Downloads_that_find_no_place_should_read_small_pieces_and_be_right(int places, int offset, int length)
     {
         await using var fixture = new StreamFixture(3, 2, 5) { Pieces = new Permits(places), Beginnings = new Permits(places) };
@@ -65,7 +64,7 @@ public sealed class SlowReaderSpecs
 
         int reads = fixture.Shards.Reads.Values.Sum() - before;
         int small = (length - LargePiece) / ObjectReader.SmallPieceBytes;
-        if (places < ObjectReader.ReadAhead)
+        if (places == 0)
             Assert.InRange(reads, small, 3 * small);
         else
             Assert.InRange(reads, 1, small - 1);
@@ -86,15 +85,37 @@ public sealed class SlowReaderSpecs
             var pipe = new Pipe(new PipeOptions(pauseWriterThreshold: 2 * LargePiece, resumeWriterThreshold: LargePiece));
             Task copy = reader.CopyToAsync(pipe.Writer, cancel.Token);
 
-            // The piece that is stuck half-way, and those read ahead, of two shards each.
+            // The first piece, and the one that is stuck half-way, of two shards each.
             await ScriptedMetadata.UntilAsync(
-                () => fixture.Shards.Reads.Values.Sum() >= 2 * (1 + ObjectReader.ReadAhead) && fixture.Shards.OpenReads == 0);
+                () => fixture.Shards.Reads.Values.Sum() >= 2 * 2 && fixture.Shards.OpenReads == 0);
             Assert.False(AllFree(fixture));
             await cancel.CancelAsync();
             await Assert.ThrowsAnyAsync<OperationCanceledException>(() => copy.WaitAsync(Patience));
         }
 
         Assert.True(AllFree(fixture));
+    }
+
+    [Fact]
+    public async Task Only_as_many_stalled_clients_as_there_are_permits_should_hold_a_large_slice()
+    {
+        await using var fixture = new StreamFixture(2, 1, 3) { Hedge = new HedgeDelay(new FakeTimeProvider()), LargeSlices = new Permits(1) };
+        await using StagedShards staged = await fixture.UploadAsync(StreamFixture.Bytes(BodyBytes, 4));
+        staged.HandOver();
+        using var cancel = new CancellationTokenSource();
+        List<Task> copies = [];
+        await using ObjectReader first = fixture.Open(staged.Row), second = fixture.Open(staged.Row);
+        foreach ((ObjectReader reader, int held) in new[] { (first, PacedOutput.LargeSliceBytes), (second, PacedOutput.SliceBytes) })
+        {
+            await reader.StartAsync(0, BodyBytes, cancel.Token);
+            var pipe = new Pipe(new PipeOptions(pauseWriterThreshold: 2, resumeWriterThreshold: 1));
+            copies.Add(reader.CopyToAsync(pipe.Writer, cancel.Token));
+            Assert.Equal(held, (await pipe.Reader.ReadAsync().AsTask().WaitAsync(Patience)).Buffer.Length);
+        }
+
+        await cancel.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Task.WhenAll(copies).WaitAsync(Patience));
+        Assert.NotNull(fixture.LargeSlices.TryTake(1));
     }
 
     private static async Task CopyAsync(ObjectReader reader, PipeWriter output)
@@ -107,6 +128,7 @@ public sealed class SlowReaderSpecs
     {
         using IDisposable? pieces = fixture.Pieces.TryTake(ReadContext.PiecesMax);
         using IDisposable? beginnings = fixture.Beginnings.TryTake(ReadContext.BeginningsMax);
-        return pieces is not null && beginnings is not null;
+        using IDisposable? streams = fixture.Streams.TryTake(ReadContext.StreamsMax);
+        return pieces is not null && beginnings is not null && streams is not null;
     }
 }

@@ -18,7 +18,7 @@ internal sealed class StreamFixture : IAsyncDisposable
 {
     private readonly ActorSystem _system = ActorSystem.Create("streams");
 
-    public StreamFixture(int k, int m, int storages, UploadLimits? limits = null, int disksPerHost = 1)
+    public StreamFixture(int k, int m, int storages, UploadLimits? limits = null, int disksPerHost = 1, uint level = 1)
     {
         Keys = new KeyCache(new MasterKeys(new MasterKey(Enumerable.Range(0, 32).Select(i => (byte)i).ToArray())));
         Bucket = new BucketRow { Name = "bucket", Id = 7 };
@@ -26,7 +26,7 @@ internal sealed class StreamFixture : IAsyncDisposable
         Cluster = new ClusterView(
             Guid.Parse("00112233-4455-6677-8899-aabbccddeeff"), 1, new Geometry(k, m),
             new Ring([.. Enumerable.Range(1, storages).Select(i => new RingMember((uint)i, (uint)i, $"h{(i - 1) / disksPerHost}", "", 1))]),
-            new Dictionary<uint, StorageRow>());
+            new Dictionary<uint, StorageRow>()) { FeatureLevel = level };
         var holder = new ClusterViewHolder { Current = Cluster };
         Session = new WriteSession(1, 1);
         Uploader = new ObjectUploader(
@@ -45,6 +45,10 @@ internal sealed class StreamFixture : IAsyncDisposable
     public Permits Pieces { get; init; } = new(ReadContext.PiecesMax);
 
     public Permits Beginnings { get; init; } = new(ReadContext.BeginningsMax);
+
+    public Permits Streams { get; init; } = new(ReadContext.StreamsMax);
+
+    public Permits LargeSlices { get; init; } = new(0);
 
     public BucketRow Bucket { get; }
 
@@ -84,7 +88,7 @@ internal sealed class StreamFixture : IAsyncDisposable
             Faults.Add(fault);
     })
     {
-        Pieces = Pieces, Beginnings = Beginnings,
+        Pieces = Pieces, Beginnings = Beginnings, Streams = Streams, LargeSlices = LargeSlices,
     };
 
     public DataReader OpenData(DataRow row) => new(Shards, row, Keys.Unwrap(Bucket, row.Keys), Hedge, static _ => { });

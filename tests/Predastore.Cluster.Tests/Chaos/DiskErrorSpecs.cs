@@ -25,7 +25,7 @@ public sealed class DiskErrorSpecs(ITestOutputHelper output)
     [SkippableTheory]
     [InlineData("fdatasync", "all files")]
     [InlineData("fsync", "all files")]
-    [InlineData("pread64", "segments")]
+    [InlineData("pread64,preadv2", "segments")]
     [InlineData("pwrite64", "segments")]
     [InlineData("write", "journal")]
     public async Task Failed_call_should_lose_nothing(string call, string where)
@@ -47,7 +47,7 @@ public sealed class DiskErrorSpecs(ITestOutputHelper output)
             string log = cluster.Files["logs/strace.log"];
             using FailingCalls failing = await FailingCalls.AttachAsync(cluster.Process(Victim).Pid, call, log, FilesOf(cluster.Files, where));
             // Bytes that cannot be read come from elsewhere.
-            if (call == "pread64")
+            if (call.StartsWith("pread", StringComparison.Ordinal))
                 await chaos.CheckAsync($"while {call} of node {Victim} fails", settle: false);
             else
                 await LoadAsync(chaos, acked: 0, () => Task.Delay(InjectTime));

@@ -13,7 +13,9 @@ public sealed class UnmountedDiskSpecs(ITestOutputHelper output)
     public async Task Mount_point_should_become_a_disk_only_on_request_and_the_old_disk_should_come_back()
     {
         DiskCluster.RequireMounts();
-        await using S3Cluster cluster = await S3Cluster.CreateAsync(DiskCluster.Shape(3), output);
+
+        // Without copies, each object has a shard on each disk.
+        await using S3Cluster cluster = await S3Cluster.CreateAsync(DiskCluster.Shape(3) with { CopiesUpToKib = 0 }, output);
         string folder = cluster.Files.StorageFolder(Id);
         using SmallDisk disk = SmallDisk.Mount(cluster.Files["disk"], DiskCluster.DiskBytes);
         await cluster.RunAsync(async () =>

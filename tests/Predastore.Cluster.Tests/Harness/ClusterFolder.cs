@@ -134,6 +134,7 @@ public sealed class ClusterFolder : IDisposable
 
             [s3]
             port = {S3Port}
+            {(shape.CopiesUpToKib is { } copies ? $"copies_up_to_kib = {copies}" : "")}
 
             [cluster]
             name = "test"
@@ -141,6 +142,7 @@ public sealed class ClusterFolder : IDisposable
 
             [transport]
             kind = "{shape.Transport}"
+            {(shape.PlainReadsPort is { } reads ? $"plain_reads_port = {reads}" : "")}
 
             [[auth]]
             access_key_id = "{AccessKeyId}"

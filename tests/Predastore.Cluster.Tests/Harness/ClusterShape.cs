@@ -24,6 +24,12 @@ public sealed record ClusterShape(int Nodes, int Data, int Parity)
     /// <summary><c>auto</c>, <c>quic</c> or <c>tls</c>.</summary>
     public string Transport { get; init; } = "auto";
 
+    /// <summary>The port for plain reads on each node's address; null for none.</summary>
+    public int? PlainReadsPort { get; init; }
+
+    /// <summary>The largest object that is stored as copies; null for the default.</summary>
+    public int? CopiesUpToKib { get; init; }
+
     /// <summary>Least severe log line; tests that search logs for secrets want Trace.</summary>
     public string LogLevel { get; init; } = "Information";
 

@@ -39,6 +39,7 @@ public class ClusterFileSpecs
         Assert.Equal(new TlsTable("ca.pem", "cert.pem", "key.pem"), file.Tls);
         Assert.Equal(new VaultTable(new Uri("https://vault.example.com:8200/"), "keys/transit", "vault-token", "vault-ca.pem", "ops"), file.Vault);
         Assert.Equal(TransportChoice.Tls, file.Transport);
+        Assert.Equal((32, 9990), (file.S3.CopiesUpToKib, file.PlainReadsPort));
         Assert.Equal([1u, 2u], file.Nodes);
         StorageEntry second = file.Storages[1];
         Assert.Equal((11u, 1u, 2, "rack-1", "/data/11"), (second.Id, second.Node, second.Weight, second.Zone, second.Path));
@@ -111,6 +112,9 @@ public class ClusterFileSpecs
         { "display_name = \"a\"", "[s3]\nplain_port = 8443", "x.toml:49:", "plain HTTP needs a port of its own" },
         { "display_name = \"a\"", "[s3]\ndomains = \"a\"", "x.toml:49:", "a list of strings" },
         { "display_name = \"a\"", "[transport]\nkind = \"udp\"", "x.toml:49:", "\"auto\", \"quic\" or \"tls\"" },
+        { "display_name = \"a\"", "[s3]\ncopies_up_to_kib = 1025", "x.toml:49:", "between 0 and 1024" },
+        { "display_name = \"a\"", "[transport]\nplain_reads_port = 9991", "x.toml:26:", "plain_reads_port of [[storage]] id 1 has the same address as [[storage]] id 1" },
+        { "display_name = \"a\"", "[transport]\nplain_reads_port = 8443", "x.toml:26:", "S3 and [transport] plain_reads_port" },
         { "display_name = \"a\"", "[[bucket]]\nname = \"No\"", "x.toml:48:", "not a valid bucket name" },
         { "display_name = \"a\"", "[[bucket]]\nname = \"logs-.x\"", "x.toml:48:", "not a valid bucket name" },
         { "display_name = \"a\"", "[[bucket]]\nname = \"abc\"\naccount_id = \"999999999999\"", "x.toml:48:", "no [[auth]] entry has account_id 999999999999" },

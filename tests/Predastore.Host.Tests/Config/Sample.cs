@@ -73,6 +73,7 @@ internal static class Sample
         domains = ["S3.example.com"]
         strict_region = true
         customer_keys_over_http = true
+        copies_up_to_kib = 32
 
         [cluster]
         name = "prod"
@@ -98,6 +99,7 @@ internal static class Sample
 
         [transport]
         kind = "tls"
+        plain_reads_port = 9990
 
         [[db]]
         id = 1

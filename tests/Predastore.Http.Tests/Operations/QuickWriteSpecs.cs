@@ -26,7 +26,8 @@ public sealed class QuickWriteSpecs : IAsyncLifetime
 
     [Theory]
     [InlineData(2, 4096, 0)]
-    [InlineData(2, 8192, 1)]
+    [InlineData(2, 1 << 20, 0)]
+    [InlineData(2, 2 << 20, 1)]
     [InlineData(1, 4096, 1)]
     public async Task Only_a_small_put_of_an_upgraded_cluster_should_ask_nothing(uint level, int bytes, int queries)
     {

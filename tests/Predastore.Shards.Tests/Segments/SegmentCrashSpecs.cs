@@ -46,6 +46,10 @@ public sealed class SegmentCrashSpecs
 
     private sealed class Run(int seed)
     {
+        // Every other workload commits with one sync. Only shards of one extent can, so its first step is larger.
+        private SegmentStoreOptions Options
+            => seed % 2 == 0 ? Tiny("/d") : Tiny("/d") with { MayReplayTail = static () => true, FirstStepBytes = 4096 };
+
         public CrashPoint Power { get; } = new();
 
         public Model Model { get; } = new();
@@ -62,7 +66,7 @@ public sealed class SegmentCrashSpecs
             Open();
         }
 
-        public void Open() => Store = SegmentStore.Open(_disk, _kv, Tiny("/d"));
+        public void Open() => Store = SegmentStore.Open(_disk, _kv, Options);
 
         public void Lose(Random random)
         {

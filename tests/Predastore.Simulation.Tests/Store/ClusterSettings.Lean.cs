@@ -70,6 +70,7 @@ internal sealed partial record ClusterSettings
             },
 
             // Rules of the highest feature level.
+            PlantedBug.TailNotReplayed => drawn with { Troubles = Crashes, TroubleMs = soon + 2_000, RaisePerMille = 0 },
             PlantedBug.BucketGenerationIgnored => drawn with { RaisePerMille = 0 },
             PlantedBug.ReturnedDiskNotHealed => Returning(drawn with { Troubles = [], TroubleMs = soon, RaisePerMille = 0 }),
             _ => drawn,

@@ -43,6 +43,12 @@ internal sealed partial record ClusterSettings
     /// <summary>Largest object, in bytes.</summary>
     public int BytesMax { get; init; }
 
+    /// <summary>Below the usual sizes, so that a run at the level of copies has both kinds of objects.</summary>
+    public const int CopiesBytesMax = 10_000;
+
+    /// <summary>True if a few objects have more than one piece, so that their downloads use streams.</summary>
+    public bool HasLargeObjects { get; init; }
+
     public int SegmentBytes { get; init; }
 
     public int CompactMs { get; init; }
@@ -128,6 +134,8 @@ internal sealed partial record ClusterSettings
             return drawn;
         if (changes.Length > 0)
             drawn = drawn with { Troubles = [.. drawn.Troubles, .. changes], TroubledMs = 80_000 };
+        if (drawn.Seed % 3 == 0 && drawn.SegmentBytes >= 1 << 20)
+            drawn = drawn with { HasLargeObjects = true };
         if (drawn.Seed % 4 != 1)
             return drawn;
         drawn = drawn with { RaisePerMille = random.Next(1000) };
@@ -147,7 +155,8 @@ internal sealed partial record ClusterSettings
         + $"loss {LossPerMille}, dup {DuplicatePerMille}, replay {ReplayPerMille}, delay {DelayMs}, disk {DiskMs}, trouble {TroubleMs} "
         + $"[{string.Join(' ', Troubles)}], {Clients} clients, {Keys} keys, {BytesMax} bytes, segments {SegmentBytes}, compact {CompactMs} ms, "
         + $"log {CompactEntries}+{CompactTail}, maintenance {MaintenanceMs}/{OrphanRounds}, until {TroubledMs}"
-        + (RaisePerMille is { } raise ? $", level rises at {raise}" : "") + (DisksReturn ? ", disks return" : "");
+        + (RaisePerMille is { } raise ? $", level rises at {raise}" : "") + (DisksReturn ? ", disks return" : "")
+        + (HasLargeObjects ? ", large objects" : "");
 }
 
 /// <summary>Kinds of faults.</summary>

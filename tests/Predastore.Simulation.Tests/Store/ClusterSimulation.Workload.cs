@@ -323,7 +323,8 @@ internal sealed partial class ClusterSimulation
             History.AddListing($"{bucket}/", start, Clock.Now, seen);
     }
 
-    private int SizeOf() => _workRandom.Chance(300) ? 1 + _workRandom.Next(4096) : 4097 + _workRandom.Next(Settings.BytesMax);
+    private int SizeOf() => Settings.HasLargeObjects && _workRandom.Chance(60) ? 530_000 + _workRandom.Next(500_000)
+        : _workRandom.Chance(300) ? 1 + _workRandom.Next(4096) : 4097 + _workRandom.Next(Settings.BytesMax);
 
     private static VersionRow Version(string key, string etag) => new() { Key = key, Etag = etag, Owner = "o", Attributes = new Attributes() };
 }

@@ -150,6 +150,8 @@ internal sealed partial class ClusterSimulation : IDisposable
             StepBytesMax = 16 << 10,
             PreallocateBytes = 8 << 10,
             PunchBytesMin = 1 << 10,
+            PunchesWait = storageId % 2 == 0,
+            SparseSegmentsMax = storageId % 2 == 0 ? 4 : 0,
         };
 
     public int DiskDelay(SimHost host) => _diskRandom.Exponential(_healed ? Math.Min(host.DiskMs, HealedDiskMs) : host.DiskMs);

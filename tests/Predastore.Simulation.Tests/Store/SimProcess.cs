@@ -64,7 +64,10 @@ internal sealed class SimProcess
         Metadata = new ObservedMetadata(
             new NodeMetadata(local, () => Replica?.Door.Status is { Readable: true, Leader: not null }, remote, Time), this, simulation);
         var settings = new MaintenanceSettings { RowsAtOnceIdle = 1, OrphanInterval = TimeSpan.Zero };
-        Objects = new ObjectLayer(new ObjectLayerBase(Node, Metadata, Shards, Topology, simulation.Masters, settings, Time) { Streams = NoStreams, Fault = Report });
+        Objects = new ObjectLayer(new ObjectLayerBase(Node, Metadata, Shards, Topology, simulation.Masters, settings, Time)
+        {
+            Streams = NoStreams, Fault = Report, CopiesBytesMax = ClusterSettings.CopiesBytesMax,
+        });
         var keeper = new RowKeeper(Maintenance, NullLogger.Instance);
         Heal = new HealWork(Maintenance, keeper, Objects.MakeRewrite(NullLogger.Instance));
         Disks = new DiskHealWork(Maintenance, keeper, NullLogger.Instance);
@@ -277,7 +280,7 @@ internal sealed class SimProcess
         bool busy = false;
         async Task StepAsync()
         {
-            if (busy)
+            if (busy || !reports.IsDue())
                 return;
             busy = true;
             (Command command, WriteSession? session) = reports.Next();
@@ -288,7 +291,7 @@ internal sealed class SimProcess
             }
             catch (StoreException)
             {
-                // Told again soon.
+                reports.Fail();
             }
 
             busy = false;

@@ -19,7 +19,7 @@ internal sealed class SimStore : MinimalActorRef
     public SimStore(SimProcess process, ClusterSimulation simulation, uint storageId)
     {
         (_process, _simulation, StorageId) = (process, simulation, storageId);
-        Store = Open(process.Host, simulation, storageId);
+        Store = Open(process, simulation, storageId);
         simulation.CheckKept(storageId, Store);
         _queue = new StoreQueue(storageId, new StoreWrites(Store.Reserve, Commit, Delete), RunAside);
 
@@ -38,9 +38,13 @@ internal sealed class SimStore : MinimalActorRef
 
     protected override void TellInternal(object message, IActorRef sender) => _queue.Receive(message);
 
-    private static SegmentStore Open(SimHost host, ClusterSimulation simulation, uint storageId)
+    private static SegmentStore Open(SimProcess process, ClusterSimulation simulation, uint storageId)
     {
-        SegmentStoreOptions options = simulation.OptionsOf(host, storageId);
+        SimHost host = process.Host;
+        SegmentStoreOptions options = simulation.OptionsOf(host, storageId) with
+        {
+            MayReplayTail = () => process.Store.FeatureLevel >= Predastore.Actors.Metadata.Feature.ReplayedRows,
+        };
         try
         {
             return SegmentStore.Open(host.DiskOf(storageId), host.Databases, options);

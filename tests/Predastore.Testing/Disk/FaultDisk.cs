@@ -120,10 +120,10 @@ public sealed class FaultDisk(IDisk inner) : IDisk
             file.Allocate(offset, length);
         }
 
-        public void PunchHole(long offset, long length)
+        public bool PunchHole(long offset, long length)
         {
             disk.Enter(DiskCallKind.PunchHole, path);
-            file.PunchHole(offset, length);
+            return file.PunchHole(offset, length);
         }
 
         public void SetLength(long length)

@@ -66,12 +66,13 @@ public sealed partial class MemoryDisk
             }
         }
 
-        public void PunchHole(long offset, long length)
+        public bool PunchHole(long offset, long length)
         {
             lock (disk._sync)
             {
                 Enter(DiskCallKind.PunchHole);
                 inode.Punch(offset, length);
+                return true;
             }
         }
 

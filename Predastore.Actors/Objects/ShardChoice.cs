@@ -1,0 +1,32 @@
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Stores;
+
+namespace Predastore.Actors.Objects;
+
+/// <summary>
+/// Chooses the K shards that a download reads. It prefers those on this node, also parity, because decoding costs far less than
+/// TLS at both ends. It avoids shards that have failed this download or were late. Thread-safe; what it remembers is a hint.
+/// </summary>
+internal sealed class ShardChoice(IShardAccess shards, int total)
+{
+    // One late piece is noise, and a change of shards costs a connection.
+    private const int LateMax = 2;
+
+    private readonly int[] _late = new int[total];
+
+    /// <summary>The best K shards, those of other nodes first; fewer if the row has no more.</summary>
+    public int[] Best(DataRow row) =>
+    [
+        .. Enumerable.Range(0, total).Where(shard => !row.Missing.Contains((uint)shard))
+            .OrderBy(shard => (IsDoubtful(row, shard) ? 2 : 0) + (shards.IsLocal(row.Placement[shard]) ? 0 : 1))
+            .Take((int)row.DataShards).Reverse(),
+    ];
+
+    /// <summary>Notes whether a piece was complete before the read of a shard.</summary>
+    public void Note(int shard, bool late) => _late[shard] = late ? _late[shard] + 1 : 0;
+
+    /// <summary>Notes that a shard could not be read or opened.</summary>
+    public void NoteFailure(int shard) => _late[shard] = LateMax;
+
+    private bool IsDoubtful(DataRow row, int shard) => _late[shard] >= LateMax || !shards.IsUsable(row.Placement[shard]);
+}

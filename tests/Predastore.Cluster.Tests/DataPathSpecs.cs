@@ -1,0 +1,57 @@
+using System.Net.NetworkInformation;
+using System.Security.Cryptography;
+using Amazon.S3.Model;
+using Predastore.Cluster.Tests.Harness;
+using Xunit.Abstractions;
+
+namespace Predastore.Cluster.Tests;
+
+/// <summary>The keys of the cluster file that change how objects are stored and fetched reach the nodes.</summary>
+public sealed class DataPathSpecs(ITestOutputHelper output)
+    : ClusterSpecs(output, ClusterShape.Three with { PlainReadsPort = PlainPort, CopiesUpToKib = 16 })
+{
+    private const int PlainPort = 6661;
+    private const string Bucket = "data-path";
+
+    [Fact]
+    public Task Nodes_should_store_copies_up_to_their_limit_and_fetch_over_their_plain_port() => Cluster.RunAsync(async () =>
+    {
+        await Cluster.Client(1).PutBucketAsync(Bucket);
+        foreach (int node in Cluster.Nodes)
+            await Cluster.WaitStoppableAsync(node, System.Net.HttpStatusCode.OK);
+        await S3Cluster.WaitUntilAsync(
+            async () => await Cluster.StatusAsync() is { FeatureLevel: 3 }, TimeSpan.FromSeconds(30), "feature level 3");
+        byte[][] objects = [await PutAsync(16 << 10), await PutAsync((16 << 10) + 1), await PutAsync(3 << 20)];
+
+        await ReadAllAsync(objects, Cluster.Nodes);
+
+        int[] dataShards = [.. Cluster.Nodes.SelectMany(node => LiveExtents.Of(Cluster.Files.StorageFolder(node)))
+            .Select(extent => (int)extent.Header.Shard.K).Order()];
+        Assert.Equal([1, 1, 2, 2, 2, 2, 2, 2], dataShards);
+        Assert.Contains(IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpConnections(), connection =>
+            connection is { State: TcpState.Established, RemoteEndPoint.Port: PlainPort }
+            && Cluster.Nodes.Any(node => Cluster.Host(node) == connection.RemoteEndPoint.Address.MapToIPv4().ToString()));
+
+        await Cluster.KillAsync(3);
+        await ReadAllAsync(objects, [1, 2]);
+    });
+
+    private async Task<byte[]> PutAsync(int size)
+    {
+        byte[] content = RandomNumberGenerator.GetBytes(size);
+        await Cluster.Client(1).PutObjectAsync(
+            new PutObjectRequest { BucketName = Bucket, Key = $"{size}", InputStream = new MemoryStream(content) });
+        return content;
+    }
+
+    private async Task ReadAllAsync(byte[][] objects, IEnumerable<int> nodes)
+    {
+        foreach ((int node, byte[] content) in nodes.SelectMany(node => objects.Select(content => (node, content))))
+        {
+            using GetObjectResponse response = await Cluster.Client(node).GetObjectAsync(Bucket, $"{content.Length}");
+            using var got = new MemoryStream();
+            await response.ResponseStream.CopyToAsync(got);
+            Assert.True(content.AsSpan().SequenceEqual(got.ToArray()), $"{content.Length} bytes through node {node}");
+        }
+    }
+}

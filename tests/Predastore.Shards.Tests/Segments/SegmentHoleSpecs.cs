@@ -1,0 +1,85 @@
+using Predastore.Shards.Segments;
+using Predastore.Testing.Disk;
+using Xunit;
+using static Predastore.Shards.Tests.Segments.StoreFixture;
+
+namespace Predastore.Shards.Tests.Segments;
+
+/// <summary>A store calls its disk no more than it must to take room and to give it back.</summary>
+public sealed class SegmentHoleSpecs
+{
+    private const int Bytes = (64 << 10) - ExtentHeader.Bytes, PerSegment = 8;
+
+    private static readonly SegmentStoreOptions Options = new("/d", Cluster, 7, Uuid)
+    {
+        SegmentBytesMax = (PerSegment * (64 << 10)) + SegmentHeader.Bytes,
+        SparseSegmentsMax = 2,
+        PunchesWait = true,
+        ExtentBytesMax = 64 << 10,
+        FirstStepBytes = 64 << 10,
+        StepBytesMax = 64 << 10,
+    };
+
+    private readonly MemoryDisk _disk = new();
+    private readonly List<DiskCallKind> _calls = [];
+
+    [Theory]
+    [InlineData(2, false, 0)]
+    [InlineData(1, false, 2)]
+    [InlineData(2, true, 2)]
+    public async Task Compaction_should_copy_around_holes_only_to_save_files_or_space(int sparseMax, bool punchFails, int copied)
+    {
+        using SegmentStore store = await OpenWithAsync(Options with { SparseSegmentsMax = sparseMax }, PerSegment + 1);
+        _disk.Fault = call => punchFails && call.Kind == DiskCallKind.PunchHole ? new IOException("no holes") : null;
+        foreach (int number in Enumerable.Range(1, PerSegment - 2))
+            store.Delete(Key(number));
+
+        Assert.Equal(copied * (64L << 10), store.CompactStep(1 << 20).CopiedBytes);
+        Assert.Equal(Content(0, Bytes), store.Read(Key(0)));
+        Assert.Equal(Content(PerSegment - 1, Bytes), store.Read(Key(PerSegment - 1)));
+        Assert.InRange(store.Stats().DeadBytes, 0, 8 << 10);
+    }
+
+    [Fact]
+    public async Task Deleted_neighbours_should_share_one_punch()
+    {
+        using SegmentStore store = await OpenWithAsync(Options, PerSegment);
+        Watch();
+        foreach (int number in new[] { 3, 1, 6, 2 })
+            store.Delete(Key(number));
+        Assert.NotNull(store.Read(Key(0)));
+        Assert.DoesNotContain(DiskCallKind.PunchHole, _calls);
+
+        store.CompactStep(1 << 20);
+
+        Assert.Equal(2, _calls.Count(kind => kind == DiskCallKind.PunchHole));
+        Assert.All([0, 4, 5, 7], number => Assert.Equal(Content(number, Bytes), store.Read(Key(number))));
+    }
+
+    [Fact]
+    public async Task Reservation_at_once_should_never_call_the_disk()
+    {
+        using SegmentStore store = await OpenWithAsync(Options, PerSegment - 1);
+        Watch();
+
+        using ExtentWriter? last = store.TryReserveAtOnce(Request(Key(20), Bytes));
+
+        Assert.NotNull(last);
+        Assert.Null(store.TryReserveAtOnce(Request(Key(21), Bytes)));
+        Assert.Empty(_calls);
+    }
+
+    private void Watch() => _disk.Fault = call =>
+    {
+        _calls.Add(call.Kind);
+        return null;
+    };
+
+    private async Task<SegmentStore> OpenWithAsync(SegmentStoreOptions options, int shards)
+    {
+        var store = SegmentStore.Open(_disk, new MemoryKvFactory(), options);
+        for (int number = 0; number < shards; number++)
+            Assert.Equal(CommitOutcome.Committed, (await store.PutAsync(Key(number), Content(number, Bytes))).Outcome);
+        return store;
+    }
+}
