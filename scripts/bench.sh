@@ -2,6 +2,9 @@
 # Measures fresh clusters beside a reference in the same run, prints a table, and writes it to artifacts/bench.json.
 #   scripts/bench.sh CLUSTER [--quick]         a cluster (3node, 5node or 7node) beside a bare web server and the raw disk
 #   scripts/bench.sh against COMMIT [--quick]  three nodes beside the bare server and three nodes of an older commit
+#   scripts/bench.sh minio [CLUSTER] [--quick] a cluster (default 3node) beside the MinIO of the PATH, with and without encryption at rest
+#   scripts/bench.sh reads                     GETs of 8 MiB beside MinIO: healthy, with plain reads, and with a node dead
+#   scripts/bench.sh copies                    objects of 64 KiB and 1 MiB as shards and as copies
 #   scripts/bench.sh ceph [--quick]            three nodes beside the Ceph gateway that runs at CEPH_URL; docs/testing.md says what it needs
 #   scripts/bench.sh other URL PID,PID...      another store on this machine beside the bare server; set its key and region in AWS_*
 #   scripts/bench.sh features                  what metrics with the access log cost, and what 10,000 users with a bucket policy cost
@@ -15,13 +18,15 @@ set -euo pipefail
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 # shellcheck source=scripts/old-state.sh
 source "$ROOT/scripts/old-state.sh"
+# shellcheck source=scripts/minio.sh
+source "$ROOT/scripts/minio.sh"
 
 BENCHMARKS=$ROOT/tests/Predastore.Benchmarks/bin/Release/net10.0/Predastore.Benchmarks.dll
 S3D=$ROOT/artifacts/s3d-packaged/s3d
 cells=. seconds=3 rounds=3 warm=30 idle=20 pids=() args=() net=20
 
 usage() {
-  sed -n '3,12s/^# *//p' "${BASH_SOURCE[0]}" >&2
+  sed -n '3,15s/^# *//p' "${BASH_SOURCE[0]}" >&2
   exit 2
 }
 
@@ -57,7 +62,7 @@ prepare() {
   with_lock "$ROOT/artifacts/build.lock" unpack_program
   dir=$WORK/$((++net))
   mkdir -p "$dir"
-  sed -e "s/127\.11\.12\./127.11.$net./; s/^port = 999/port = ${net}99/; /^console_port/d; /^\[metrics\]/,/^$/d" "$ROOT/config/$2.toml" > "$dir/cluster.toml"
+  sed -e "${EDIT:-}" -e "s/127\.11\.12\./127.11.$net./; s/^port = 999/port = ${net}99/; /^console_port/d; /^\[metrics\]/,/^$/d" "$ROOT/config/$2.toml" > "$dir/cluster.toml"
   "$S3D" keygen --out "$dir/master.key" > /dev/null
   "$S3D" certs --config "$dir/cluster.toml" --out "$dir" > /dev/null
   cat "$dir/ca.pem" >> "$WORK/ca.pem"
@@ -78,6 +83,7 @@ start_bare() {
 }
 
 # start_cluster NAME CLUSTER [FLAG...]; HOST in a flag stands for the address of each node, and PROGRAM names another s3d.dll.
+# EDIT is a script of sed for the cluster file.
 start_cluster() {
   local name=$1 node host urls='' own=''
   prepare "$1" "$2"
@@ -94,15 +100,34 @@ start_cluster() {
     die "the cluster did not start; see its logs above"
   }
   args+=(--server "$name=${urls#,}@${own#,}")
+  use_development_key
+}
+
+use_development_key() {
   export AWS_DEFAULT_REGION=ap-southeast-2 AWS_ACCESS_KEY_ID=AKIAIOSFODNN7EXAMPLE AWS_SECRET_ACCESS_KEY=wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY
 }
 
+# add_minio NAME PORT ENCRYPTION
+add_minio() {
+  command -v minio > /dev/null || die "minio is not on the PATH. Install it, for example the package minio-server of conda-forge."
+  with_lock "$ROOT/artifacts/build.lock" unpack_program
+  echo "starting $1" >&2
+  use_development_key
+  start_minio "$WORK/$1" "$2" "$3"
+  pids+=("${MINIO_PIDS[@]}")
+  wait_for_minio "$WORK/$1"
+  cat "$WORK/$1/certs/public.crt" >> "$WORK/ca.pem"
+  args+=(--server "$1=$(IFS=, && echo "${MINIO_URLS[*]}@${MINIO_PIDS[*]}")")
+}
+
+[[ ${1:-} != minio ]] || cells='(put|get)-(4k-16|64k|1m|8m)' rounds=5
 if [[ $# -gt 1 && ${!#} == --quick ]]; then
-  cells='(put|get)-(4k-16|1m|64m)' seconds=1 warm=6 idle=5
+  [[ $1 == minio ]] || cells='(put|get)-(4k-16|1m|64m)'
+  rounds=3 seconds=1 warm=6 idle=5
   set -- "${@:1:$#-1}"
 fi
 case ${1:-}/$# in
-  against/2 | other/3) ;;
+  against/2 | minio/2 | other/3) ;;
   against/* | other/* | -*) usage ;;
   */1) ;;
   *) usage ;;
@@ -134,6 +159,29 @@ case $1 in
     start_bare
     [[ -z ${AWS_CA_BUNDLE:-} ]] || cat "$AWS_CA_BUNDLE" >> "$WORK/ca.pem"
     args+=(--server "other=$2@$3")
+    ;;
+  minio)
+    add_minio minio-sealed 9010 on
+    add_minio minio 9020 off
+    start_cluster predastore "${2:-3node}"
+    ;;
+  reads)
+    cells=get-8m rounds=9 seconds=2 warm=15 idle=0
+    add_minio minio-sealed 9010 on
+    start_cluster healthy 3node
+    EDIT='$a [transport]\nplain_reads_port = 6661' start_cluster plain-reads 3node
+    start_cluster node-dead 3node
+
+    # Its clients and its count of processor time leave the third node out.
+    urls=${args[-1]%@*} own=${args[-1]#*@}
+    args[-1]=${urls%,*}@${own%,*}
+    args+=(--kill "${own##*,}")
+    disown "${own##*,}"
+    ;;
+  copies)
+    cells='(put|get)-(64k|1m)' rounds=7 seconds=1 idle=0
+    EDIT='/^\[s3\]/a copies_up_to_kib = 0' start_cluster shards 3node
+    EDIT='/^\[s3\]/a copies_up_to_kib = 1024' start_cluster copies 3node
     ;;
   ceph)
     daemons=$(pgrep -d, -x 'radosgw|ceph-(osd|mon|mgr)') || die "no Ceph daemon runs on this machine; docs/testing.md says what this comparison needs"

@@ -21,6 +21,9 @@ internal sealed record LoadOptions
     /// <summary>Name of the server that gets 10,000 users and a bucket policy.</summary>
     public string? Team { get; init; }
 
+    /// <summary>A process that is killed once the objects of the first cell are stored.</summary>
+    public int? Victim { get; init; }
+
     public int Rounds { get; init; } = 3;
 
     public TimeSpan Duration { get; init; } = TimeSpan.FromSeconds(3);
@@ -40,6 +43,7 @@ internal sealed record LoadOptions
         ["--folder", string value] => options with { Folder = value },
         ["--json", string value] => options with { JsonFile = value },
         ["--team", string value] => options with { Team = value },
+        ["--kill", string value] => options with { Victim = int.Parse(value, CultureInfo.InvariantCulture) },
         ["--rounds", string value] => options with { Rounds = Math.Max(1, int.Parse(value, CultureInfo.InvariantCulture)) },
         ["--seconds", string value] => options with { Duration = Seconds(value) },
         ["--warm", string value] => options with { Warm = Seconds(value) },

@@ -43,6 +43,7 @@ internal sealed class LoadProgram(LoadOptions options)
             Measure(cell, servers);
         WatchIdle("after the load");
         Console.WriteLine();
+        MinioTable.Print(_rows.ToDictionary(row => (row.Cell, row.Server), row => row.Median));
         foreach (Figure figure in _figures.OrderBy(figure => figure.Server, StringComparer.Ordinal))
             Console.WriteLine($"{figure.Server}: {figure.What}: {figure.Value:0.0}");
         if (options.JsonFile is { } file)
@@ -66,13 +67,17 @@ internal sealed class LoadProgram(LoadOptions options)
         return [root, Team.Make(server, options.CaFile, TeamUsers)];
     }
 
-    // The runtime optimizes a method after about a thousand calls. Objects with shards run other code than small ones, and their cells alone make too few calls.
+    // The runtime optimizes a method after about a thousand calls. Objects with shards run other code than small ones, those above 1 MiB other code
+    // again, and their cells alone make too few calls. MinIO is compiled ahead of time.
     private void WarmUp(Server server)
     {
-        Cell small = Cell.All.Single(cell => cell.Operation == "MIXED");
-        small.Run(server, options.CaFile, options.Warm, first: true);
+        TimeSpan warm = server.Name.StartsWith("minio", StringComparison.Ordinal) ? options.Warm / 10 : options.Warm;
+        Cell small = Cell.All.Single(cell => cell.Operation == "MIXED"), large = small with { Bytes = (1 << 20) + (64 << 10), Keys = 4 };
+        small.Run(server, options.CaFile, warm, first: true);
         if (options.Cells.Any(cell => cell.Bytes > small.Bytes))
-            (small with { Bytes = 64 << 10 }).Run(server, options.CaFile, 2 * options.Warm, first: true);
+            (small with { Bytes = 64 << 10 }).Run(server, options.CaFile, 2 * warm, first: true);
+        foreach (string operation in options.Cells.Where(cell => cell.Bytes > large.Bytes).Select(cell => cell.Operation).Distinct())
+            (large with { Operation = operation }).Run(server, options.CaFile, operation == "PUT" ? 2 * warm : warm, first: true);
     }
 
     private void Measure(Cell cell, Server[] servers)
@@ -81,8 +86,15 @@ internal sealed class LoadProgram(LoadOptions options)
         Server[] able = [.. servers.Where(server => cell.Operation != "LIST" || server.Name != "bare")];
         var rounds = able.ToDictionary(server => server, _ => new List<Measurement>());
         for (int round = 0; round <= options.Rounds; round++)
+        {
             foreach (Server server in round % 2 == 0 ? able : Enumerable.Reverse(able))
                 rounds[server].Add(cell.Run(server, options.CaFile, options.Duration, first: round == 0));
+            if (round == 0 && cell == options.Cells[0] && options.Victim is { } pid)
+            {
+                using var victim = Process.GetProcessById(pid);
+                victim.Kill();
+            }
+        }
 
         // The first round only warms up.
         Measurement? reference = able.Length > 0 && able[0] == servers[0] ? Measurement.Median(rounds[able[0]][1..]) : null;
