@@ -79,15 +79,16 @@ public sealed class DiskHealSpecs(ITestOutputHelper output)
 
             // One more than parity makes up for: an error that says so, never bytes. Nodes take that many new disks only where somebody says so.
             await WipeAsync(cluster, [.. dead, 2], confirmed: true);
-            int refused = Math.Min(objects.Count, LostMax);
+            // A small object has copies, and one of them can be on a disk that is left.
+            int[] lost = [.. Enumerable.Range(0, objects.Count).Where(number => objects.SizeOf(number) > 128 << 10).Take(LostMax)];
             AmazonS3Client once = cluster.Client(Measured ? 4 : 1, config => config.MaxErrorRetry = 0);
-            foreach (int number in Enumerable.Range(0, refused))
+            foreach (int number in lost)
             {
                 AmazonS3Exception error = await Assert.ThrowsAsync<AmazonS3Exception>(() => objects.ReadAsync(once, number));
                 Assert.InRange((int)error.StatusCode, 500, 599);
             }
 
-            Say($"{dead.Length + 1} disks wiped: {refused} reads refused, no byte served");
+            Say($"{dead.Length + 1} disks wiped: {lost.Length} reads refused, no byte served");
             if (Measured)
             {
                 Assert.True(during <= SlowerMax * before, $"p99 was {before:0} ms, and {during:0} ms beside the heal");
