@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Downloads the programs that the tests use, if this machine does not have them: S3 clients, nats-server, promtool and
-# Playwright. They go into a folder outside the repository, and nothing is installed into the system. If a download fails, the
+# Downloads the programs that the tests use, if this machine does not have them: S3 clients, nats-server, promtool, helm and
+# Playwright. mc and helm need micromamba. They go into a folder outside the repository, and nothing is installed into the system. If a download fails, the
 # script says so, and the tests that need the program are skipped.
 #   scripts/clients.sh [NAME...]     default: all that the tests need; lint.sh asks for shellcheck
 # PREDASTORE_CLIENTS is the folder (default ~/.cache/predastore/clients). CLIENT_SECONDS limits each download (default 180).
@@ -17,7 +17,9 @@ have() {
   case $1 in
     boto3) python3 -c 'import boto3' 2> /dev/null ;;
     sdk-js) [[ -d $CLIENTS/js/node_modules/@aws-sdk/lib-storage ]] ;;
-    playwright) [[ -d $CLIENTS/console/node_modules/playwright-core && -d $CLIENTS/console/node_modules/axe-core ]] ;;
+    playwright) [[ -d $CLIENTS/console/node_modules/playwright-core && -d $CLIENTS/console/node_modules/oidc-provider ]] ;;
+    # Debian's mc is a file manager.
+    minio-mc) [[ -x $CLIENTS/bin/minio-mc ]] ;;
     *) command -v "$1" > /dev/null ;;
   esac
 }
@@ -49,6 +51,12 @@ from_python() {
   timeout "$SECONDS_EACH" python3 -m pip install --quiet --target "$CLIENTS/python" "$@"
 }
 
+#   from_conda PACKAGE PROGRAM NAME
+from_conda() {
+  timeout "$SECONDS_EACH" micromamba create --yes --quiet --prefix "$CLIENTS/conda/$1" --override-channels -c conda-forge "$1" \
+    && printf '#!/bin/sh\nexec "%s" "$@"\n' "$CLIENTS/conda/$1/bin/$2" > "$CLIENTS/bin/$3" && chmod 755 "$CLIENTS/bin/$3"
+}
+
 #   from_npm FOLDER PACKAGE...
 from_npm() {
   timeout "$SECONDS_EACH" npm install --loglevel error --no-audit --no-fund --prefix "$CLIENTS/$1" "${@:2}"
@@ -63,12 +71,14 @@ download() {
     nats-server) from_debian /usr/sbin/nats-server nats-server ;;
     promtool) from_debian /usr/bin/promtool promtool || from_debian /usr/bin/promtool prometheus ;;
     sdk-js) from_npm js @aws-sdk/client-s3 @aws-sdk/lib-storage ;;
-    playwright) from_npm console playwright-core@1.64.1 axe-core@4 ;;
+    playwright) from_npm console playwright-core@1.64.1 axe-core@4 oidc-provider@8.8.1 ;;
+    minio-mc) from_conda minio-client mc minio-mc ;;
+    helm) from_conda kubernetes-helm helm helm ;;
     *) die "there is no way to download '$1'" ;;
   esac
 }
 
-(($# > 0)) || set -- aws boto3 rclone restic s3cmd sdk-js nats-server promtool playwright
+(($# > 0)) || set -- aws boto3 rclone restic s3cmd sdk-js nats-server promtool playwright minio-mc helm
 for name in "$@"; do
   have "$name" && continue
   if ! tried_today "$name"; then

@@ -10,7 +10,11 @@ public sealed class BackupRows(SnapshotFile snapshot)
     internal ClusterRow Cluster() => snapshot.Values(KeySchema.Cluster, ClusterRow.Parser).FirstOrDefault()
         ?? throw new InvalidDataException("the snapshot has no cluster: it was taken before there was one");
 
-    internal List<StorageRow> Storages() => [.. snapshot.Values([KeySchema.StorageTable], StorageRow.Parser)];
+    /// <summary>The region of the cluster.</summary>
+    public string Region() => Cluster().Region;
+
+    /// <summary>All disks that the cluster had.</summary>
+    public List<StorageRow> Storages() => [.. snapshot.Values([KeySchema.StorageTable], StorageRow.Parser)];
 
     /// <summary>All data that somebody can still read, in the order in which a backup holds it.</summary>
     public IEnumerable<BackupItem> Items()

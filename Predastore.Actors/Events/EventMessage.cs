@@ -50,6 +50,21 @@ public sealed record EventMessage(string Id, string Key, byte[] Body)
         return new EventMessage($"{host}-{target}-{first.Sequencer}{last}", $"{first.Bucket}/{first.Key}", body.WrittenSpan.ToArray());
     }
 
+    /// <summary>One event as a client gets it that listens. As in MinIO, its key is not encoded.</summary>
+    public static void WriteLine(IBufferWriter<byte> output, EventRow row, string region)
+    {
+        using (var json = new Utf8JsonWriter(output, Options))
+        {
+            json.WriteStartObject();
+            json.WriteStartArray("Records");
+            WriteRecord(json, row, region, host: "", encodesKey: false);
+            json.WriteEndArray();
+            json.WriteEndObject();
+        }
+
+        output.Write("\n"u8);
+    }
+
     private static void WriteTest(Utf8JsonWriter json, EventRow row, string host)
     {
         json.WriteString("Service", "Amazon S3");
@@ -60,7 +75,7 @@ public sealed record EventMessage(string Id, string Key, byte[] Body)
         json.WriteString("HostId", host);
     }
 
-    private static void WriteRecord(Utf8JsonWriter json, EventRow row, string region, string host)
+    private static void WriteRecord(Utf8JsonWriter json, EventRow row, string region, string host, bool encodesKey = true)
     {
         json.WriteStartObject();
         json.WriteString("eventVersion", row.MinioForm ? "2.0" : "2.6");
@@ -87,7 +102,7 @@ public sealed record EventMessage(string Id, string Key, byte[] Body)
         WriteGroup(json, "ownerIdentity", ("principalId", row.Owner));
         json.WriteString("arn", "arn:aws:s3:::" + row.Bucket);
         json.WriteEndObject();
-        WriteObject(json, row);
+        WriteObject(json, row, encodesKey);
         json.WriteEndObject();
         if (row.StorageClass.Length > 0)
         {
@@ -99,10 +114,10 @@ public sealed record EventMessage(string Id, string Key, byte[] Body)
         json.WriteEndObject();
     }
 
-    private static void WriteObject(Utf8JsonWriter json, EventRow row)
+    private static void WriteObject(Utf8JsonWriter json, EventRow row, bool encodesKey)
     {
         json.WriteStartObject("object");
-        string key = WebUtility.UrlEncode(row.Key);
+        string key = encodesKey ? WebUtility.UrlEncode(row.Key) : row.Key;
         json.WriteString("key", row.MinioForm ? key : key.Replace("%2F", "/", StringComparison.Ordinal));
         if (row.HasSize)
         {
@@ -132,7 +147,8 @@ public sealed record EventMessage(string Id, string Key, byte[] Body)
         WriteGroup(json, "source", ("host", origin.Address), ("port", ""), ("userAgent", ""));
     }
 
-    private static string MinioSpelling(string header) => header.StartsWith("x-amz-meta-", StringComparison.Ordinal)
+    /// <summary>The name of a header of an object, as MinIO writes it in events and listings.</summary>
+    public static string MinioSpelling(string header) => header.StartsWith("x-amz-meta-", StringComparison.Ordinal)
         ? string.Concat(header.Select((letter, at) => at == 0 || header[at - 1] == '-' ? char.ToUpperInvariant(letter) : letter))
         : header;
 

@@ -21,6 +21,7 @@ public static class NodeConfiguration
     internal static string FileOf(TimingProfile timing) => timing switch
     {
         TimingProfile.Development => "development.conf",
+        TimingProfile.Alone => "alone.conf",
         TimingProfile.Production => "production.conf",
         _ => throw new ArgumentOutOfRangeException(nameof(timing)),
     };

@@ -7,7 +7,7 @@ using Predastore.Shards.Transport;
 
 namespace Predastore.Actors.Hosting;
 
-/// <summary>Which timings a node uses: <c>hocon/development.conf</c> or <c>hocon/production.conf</c>.</summary>
+/// <summary>Which timings a node uses: those of the file in <c>hocon/</c> with this name.</summary>
 public enum TimingProfile
 {
     /// <summary>Calm: for machines on a network.</summary>
@@ -15,6 +15,9 @@ public enum TimingProfile
 
     /// <summary>Quick: for a cluster on one machine.</summary>
     Development,
+
+    /// <summary>For a node without peers: it starts at once, and looks after the membership seldom.</summary>
+    Alone,
 }
 
 /// <summary>Where a node's control plane listens: host as peers dial it, and TCP port.</summary>
@@ -42,8 +45,8 @@ public sealed record NodeSettings
     /// <summary>Whether this node serves S3.</summary>
     public bool Gate { get; init; } = true;
 
-    /// <summary>The cluster CA and this node's certificate. Not owned.</summary>
-    public required ClusterTrust Trust { get; init; }
+    /// <summary>The cluster CA and this node's certificate. Not owned. Null for a node that is alone: it opens no port for others.</summary>
+    public required ClusterTrust? Trust { get; init; }
 
     /// <summary>Every protocol whose messages cross nodes; those of this namespace and of the topology are added by themselves.</summary>
     public IReadOnlyCollection<WireProtocol> Protocols { get; init; } = [];
@@ -97,7 +100,8 @@ public sealed record NodeSettings
     public void Validate()
     {
         if (!Nodes.ContainsKey(Node)) throw new ArgumentException($"node {Node} has no control address");
-        if (Trust.Node != Node) throw new ArgumentException($"the certificate belongs to node {Trust.Node}, not to node {Node}");
+        if (Trust is null && Nodes.Count > 1) throw new ArgumentException($"node {Node} needs a certificate to reach the others");
+        if (Trust is not null && Trust.Node != Node) throw new ArgumentException($"the certificate belongs to node {Trust.Node}, not to node {Node}");
         if (DbNodes.Count == 0) throw new ArgumentException("no node has a metadata replica; add at least one [[db]] entry");
         foreach (uint node in DbNodes.Concat(StorageNodes.Values))
             if (!Nodes.ContainsKey(node)) throw new ArgumentException($"node {node} has no control address");

@@ -16,6 +16,9 @@ public static class EventNames
     public const string ExpiredMarker = "LifecycleExpiration:DeleteMarkerCreated";
     public const string Transition = "LifecycleTransition";
 
+    /// <summary>Reads. Only listeners get them.</summary>
+    public const string Get = "ObjectAccessed:Get", Head = "ObjectAccessed:Head";
+
     /// <summary>Tries a target. No rule can ask for it.</summary>
     public const string Test = "TestEvent";
 

@@ -101,4 +101,10 @@ public static class Feature
 
     /// <summary>Questions to other nodes for sealed fragments on a plain connection.</summary>
     public const uint PlainReads = 3;
+
+    /// <summary>The store of <c>s3d server</c>. It never serves at a lower level.</summary>
+    public const uint Alone = 3;
+
+    /// <summary>Questions to other nodes for the events that a client listens to.</summary>
+    public const uint Listening = 3;
 }

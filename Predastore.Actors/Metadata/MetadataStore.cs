@@ -45,6 +45,9 @@ public sealed class MetadataStore : IDisposable
     /// <summary>Called after a batch that changed an outbox, on the thread that applies.</summary>
     public Action? OutboxChanged { get; init; }
 
+    /// <summary>Hear of the changes of objects as they are applied; null for nobody.</summary>
+    public BucketListeners? Listeners { get; init; }
+
     /// <summary>What was applied, in brief.</summary>
     public MetadataNews News { get; private set; }
 
@@ -63,7 +66,7 @@ public sealed class MetadataStore : IDisposable
     {
         var results = new CommandResult[entries.Count];
         using IKvView view = _database.View();
-        var rows = new MetadataWriter(view);
+        var rows = new MetadataWriter(view) { Listeners = Listeners };
         ulong index = AppliedIndex;
         ulong term = AppliedTerm;
         for (int i = 0; i < entries.Count; i++)

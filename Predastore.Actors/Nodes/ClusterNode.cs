@@ -85,9 +85,12 @@ public sealed class ClusterNode : IAsyncDisposable
         Traces = new NodeTraces(peers, settings.StorageFolders.ContainsKey, () => Store.FeatureLevel);
         _guard = new ShardGuard(service, Traces.Tracer);
 
-        var databases = new RocksKvFactory();
+        var databases = new RocksKvFactory { ReservesRoom = settings.System.Timing != TimingProfile.Alone };
         _others = new RemoteMetadata(Topology, peers.SendAsync);
-        _replica = settings.ReplicaFolder is { } folder ? new NodeReplica(_settings, folder, _disk, databases, client, service) : null;
+        Listeners = new NodeListeners(peers, _addresses.DbNodes);
+        _replica = settings.ReplicaFolder is { } folder
+            ? new NodeReplica(_settings, folder, _disk, databases, client, service, Listeners.Local)
+            : null;
         var metadata = new NodeMetadata(_replica?.Local, () => _replica is { Answers: true }, _others, TimeProvider.System);
         var shards = new ShardAccess(Node, settings.StorageFolders.Count > 0 ? _guard : null, client, Topology, _addresses.Peers)
         {
@@ -156,6 +159,9 @@ public sealed class ClusterNode : IAsyncDisposable
 
     /// <inheritdoc cref="NodeTraces"/>
     public NodeTraces Traces { get; }
+
+    /// <inheritdoc cref="NodeListeners"/>
+    public NodeListeners Listeners { get; }
 
     /// <inheritdoc cref="BackgroundJobs"/>
     public BackgroundJobs Jobs { get; }
@@ -279,10 +285,14 @@ public sealed class ClusterNode : IAsyncDisposable
         try
         {
             _plain?.Listen(_guard);
-            var server = new ShardServer(_guard, new ShardServerOptions { Failed = OnPeerFailed });
-            _listener = await ClusterListener.StartAsync(
-                _settings.DataEndpoint, _settings.System.Trust, _settings.Transport, server.HandleAsync, _settings.Hub, _settings.DataHost,
-                null, OnRefusedPeer).ConfigureAwait(false);
+            if (_settings.System.Trust is { } trust)
+            {
+                var server = new ShardServer(_guard, new ShardServerOptions { Failed = OnPeerFailed });
+                _listener = await ClusterListener.StartAsync(
+                    _settings.DataEndpoint, trust, _settings.Transport, server.HandleAsync, _settings.Hub, _settings.DataHost,
+                    null, OnRefusedPeer).ConfigureAwait(false);
+            }
+
             await _keeper.StartAsync(cancel).ConfigureAwait(false);
         }
         catch (Exception error) when (error is IOException or System.Net.Sockets.SocketException or PlatformNotSupportedException)
@@ -310,7 +320,7 @@ public sealed class ClusterNode : IAsyncDisposable
             var registrar = new Registrar(_settings, _disk, _objects.Metadata, _others, _log);
             Guid clusterId = await new NodeJoin(_settings, registrar, Masters, _log).RunAsync(_replica?.Raft, cancel)
                 .ConfigureAwait(false);
-            if (_replica is { MadeClusterNow: true })
+            if (_replica is { MadeClusterNow: true } || _readiness.LacksLevel)
                 loops.Add(Jobs.RunAsync(Levels.RaiseNewCluster(), cancel));
             await Disks.OpenAsync(clusterId, registrar).ConfigureAwait(false);
             while (_objects.Cluster.Current is null)
@@ -358,7 +368,7 @@ public sealed class ClusterNode : IAsyncDisposable
             ClockMs = TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds(),
             Stopping = IsLeaving,
             FileDigest = _addresses.File.Digest,
-            CertificateEndsMs = new DateTimeOffset(_settings.System.Trust.Certificate.NotAfter).ToUnixTimeMilliseconds(),
+            CertificateEndsMs = _settings.System.Trust is { } trust ? new DateTimeOffset(trust.Certificate.NotAfter).ToUnixTimeMilliseconds() : 0,
             Replica = _replica?.Report(),
             Storages = { Disks.Report() },
             Jobs = { Jobs.States.Select(NodeReports.Of) },

@@ -39,7 +39,7 @@ internal sealed class NodeAddresses(ClusterNodeSettings settings)
             .Concat(addresses.Nodes.Where(node => node.Key != self)));
         DbNodes.Replace(addresses.DbNodes);
         Peers.Replace(addresses.Peers.Where(peer => peer.Key != self).Concat(Peers.Where(peer => peer.Key == self)));
-        settings.System.Trust.Members = Nodes.Keys.ToHashSet();
+        settings.System.Trust?.Members = Nodes.Keys.ToHashSet();
         _file = new FileFacts(ByteString.CopyFrom(addresses.FileDigest), addresses.FileKeys);
     }
 

@@ -68,6 +68,7 @@ internal sealed class NodeDisks(
                     BytesFree = stats.Disk.FreeBytes,
                     BytesLive = stats.LiveBytes,
                     Shards = stats.Shards,
+                    FileSystem = disk.FileSystem ??= Shards.Disk.MountTable.Read().FileSystemOf(folders[id]),
                     FencedSegments = (uint)stats.FencedSegments,
                     Failure = stats.Failure ?? "",
                     Scrub = scrubs.Report(id),

@@ -27,7 +27,9 @@ internal sealed class NodeMetrics(ClusterNode node, ClusterNodeSettings settings
             [new Measurement<double>(1, new("version", FeatureLevels.Version), new("feature_level", FeatureLevels.Max))]);
         Gauge(meter, "predastore.node.ready", null, "1 while this node serves requests.", () => One(node.IsReady ? 1 : 0));
         Gauge(meter, "predastore.certificate.expiry.timestamp", "s", "When the node's certificate ends, as Unix time.", () =>
-            [new Measurement<double>(new DateTimeOffset(settings.System.Trust.Certificate.NotAfter).ToUnixTimeSeconds(), new KeyValuePair<string, object?>("use", "node"))]);
+            settings.System.Trust is { } trust
+                ? [new(new DateTimeOffset(trust.Certificate.NotAfter).ToUnixTimeSeconds(), new KeyValuePair<string, object?>("use", "node"))]
+                : Array.Empty<Measurement<double>>());
         ObservePeers(meter);
         ObserveDisks(meter);
         ObserveMaintenance(meter);

@@ -1,4 +1,5 @@
 using Predastore.Actors.Hosting;
+using Predastore.Actors.Metadata;
 using Predastore.Actors.Raft;
 using Predastore.Actors.Systems;
 
@@ -18,7 +19,11 @@ internal sealed class NodeReadiness(NodeSettings settings, ActorSystemKeeper kee
     }
 
     /// <summary>True while this node serves: joined, a member, with a leader, a write session and its disks.</summary>
-    public bool IsReady => _joined && keeper.IsUp && HasSeenDisks() && objects.Sessions.Current is { Closed: false } && HasMetadata();
+    public bool IsReady => _joined && keeper.IsUp && HasSeenDisks() && objects.Sessions.Current is { Closed: false } && HasMetadata()
+        && !LacksLevel;
+
+    /// <summary>True while a node that is alone has not raised its new store yet. Its first client may add a user at once.</summary>
+    public bool LacksLevel => settings.Trust is null && objects.Store.FeatureLevel < Feature.Alone;
 
     private RaftStatus? Replica => local?.Status;
 

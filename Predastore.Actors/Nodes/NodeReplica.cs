@@ -27,13 +27,14 @@ internal sealed class NodeReplica : IDisposable
     private readonly MetadataEndpoint _endpoint;
     private readonly FolderWatch _watch;
 
-    public NodeReplica(ClusterNodeSettings settings, string folder, IDisk disk, IOrderedKvFactory databases, ShardClient client, ShardService service)
+    public NodeReplica(ClusterNodeSettings settings, string folder, IDisk disk, IOrderedKvFactory databases, ShardClient client, ShardService service,
+        BucketListeners listeners)
     {
         _raftMetrics = new RaftMetrics(settings.Meters);
-        Machine = new MetadataMachine(ReplicaFolder.StateOf(folder), disk, databases);
+        Machine = new MetadataMachine(ReplicaFolder.StateOf(folder), disk, databases) { Listeners = listeners };
         _space = new MetadataSpace(disk, folder, TimeProvider.System);
         _watch = new FolderWatch(disk, databases, folder);
-        Raft = RaftReplica.Open(new RaftReplicaSettings
+        var raft = new RaftReplicaSettings
         {
             Node = settings.System.Node,
             DbNodes = settings.System.DbNodes,
@@ -48,6 +49,12 @@ internal sealed class NodeReplica : IDisposable
             AcceptLoss = settings.NewReplica,
             HasRoom = () => _space.HasRoom,
             Metrics = _raftMetrics,
+        };
+        // A node that never has a peer need not wait for one.
+        Raft = RaftReplica.Open(settings.System.Timing != Hosting.TimingProfile.Alone ? raft : raft with
+        {
+            BootstrapInterval = TimeSpan.FromMilliseconds(50),
+            Shell = shell => shell with { Core = shell.Core with { ElectionTicks = 2 } },
         });
         _watch.Start(Raft, TimeProvider.System);
         Local = new MetadataReplica(Raft.Group, Machine);

@@ -11,6 +11,9 @@ internal sealed class OpenDisk(SegmentStore store)
     /// <summary>What is open.</summary>
     public SegmentStore Store => store;
 
+    /// <summary>Names its file system; null until somebody has asked.</summary>
+    public string? FileSystem { get; set; }
+
     /// <summary>Where all of its actors run; null before they do.</summary>
     public ActorSystem? System { get; private set; }
 

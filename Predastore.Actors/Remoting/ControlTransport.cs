@@ -70,9 +70,10 @@ internal sealed class ControlTransport : Transport
     /// <exception cref="SocketException">The address cannot be bound.</exception>
     public override async Task<(Address, TaskCompletionSource<IAssociationEventListener>)> Listen()
     {
+        if (_setup.Node.Trust is not { } trust) return (Own, _listener);
         IPEndPoint endpoint = await _setup.Node.ListenAtAsync(_stopping.Token);
         ((ExtendedActorSystem)System).SystemActorOf(AssociationWatch.Props(Associated), "control-associations");
-        _acceptor = TlsAcceptor.Start(endpoint, _setup.Node.Trust, AlpnVersions.Control, ServeAsync, _options, (remote, reason) => Refused($"{remote}", reason));
+        _acceptor = TlsAcceptor.Start(endpoint, trust, AlpnVersions.Control, ServeAsync, _options, (remote, reason) => Refused($"{remote}", reason));
         return (Own, _listener);
     }
 
@@ -128,7 +129,8 @@ internal sealed class ControlTransport : Transport
 
     private async Task<(TlsConnection Connection, long System)> MeetAsync(Peer peer)
     {
-        TlsConnection connection = await TlsConnection.DialAsync(peer, _setup.Node.Trust, AlpnVersions.Control, _options, _stopping.Token);
+        ClusterTrust trust = _setup.Node.Trust ?? throw new TransportException($"this node has no certificate, so it cannot reach {peer}");
+        TlsConnection connection = await TlsConnection.DialAsync(peer, trust, AlpnVersions.Control, _options, _stopping.Token);
         try
         {
             using var limit = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token);

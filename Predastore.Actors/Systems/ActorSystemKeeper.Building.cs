@@ -119,7 +119,7 @@ public sealed partial class ActorSystemKeeper
 
     private async Task<Built> BuildAsync(CancellationToken cancellation)
     {
-        await RequirePortAsync(cancellation);
+        if (_settings.Trust is not null) await RequirePortAsync(cancellation);
         IReadOnlyList<uint> seeds = await _seeds.FindAsync(cancellation);
         ServiceProvider services = Services();
         ActorSystem? system = null;

@@ -60,7 +60,7 @@ internal sealed class BackupWriter(StatusTarget cluster, IBackupPlace place, Com
 
     private async Task<BackupNote> CopyAsync(string? clusterFile, bool withData, CancellationToken cancel)
     {
-        ClusterStatus status = await new StatusClient(context.Time).GetAsync(cluster.Endpoints, cluster.CaFile, cluster.Region, cluster.Credentials, cancel);
+        ClusterStatus status = await new StatusClient(context.Time).GetAsync(cluster, cancel);
         DateTimeOffset began = context.Time.GetUtcNow();
         ulong rows = 0;
         await using FileStream file = PrivateFile.CreateTemporary();

@@ -5,23 +5,55 @@ using Predastore.Actors.Raft;
 using Predastore.Host.Config;
 using Predastore.Host.Files;
 using Predastore.Host.Setup;
+using Predastore.Host.Standalone;
 using Predastore.Host.Terminal;
 using Predastore.Shards.Disk;
 
 namespace Predastore.Host.Backups;
 
-/// <summary>The three ways of <c>s3d restore</c>. Each says what is lost, and asks before it writes.</summary>
+/// <summary>The ways of <c>s3d restore</c>. Each says what is lost, and asks before it writes.</summary>
 internal sealed class Restorer(CommandContext context, uint node, bool accepted)
 {
     private const string Consent = "restore";
 
     /// <summary>Fills a node on an empty machine.</summary>
-    public async Task<ExitCode> FillAsync(IBackupPlace place, EmptyNode empty, CancellationToken cancel)
+    public Task<ExitCode> FillAsync(IBackupPlace place, EmptyNode empty, CancellationToken cancel) => FillAsync(
+        place, empty, _ => () => TellNext("Run this command with the same backup for every other node, on its machine.", empty.Founder), cancel);
+
+    /// <summary>Fills the empty folders of <c>s3d server</c>.</summary>
+    public async Task<ExitCode> FillServerAsync(IBackupPlace place, string[] words, NodeFlags flags, CancellationToken cancel)
+    {
+        StoreFolders found = StoreFolders.Look(ServerWords.Folders(words));
+        if (found.Note is not null)
+            throw new StartupException($"{found.Home} has a store, and a restore overwrites nothing; name empty folders", ExitCode.Usage);
+        StoreNote store = StoreNote.For(found.Disks.Count, null);
+        using var empty = new EmptyNode(store.ToCluster(found.NoteFile, found.Disks), node, flags with { BasePath = found.Home }, context.Environment);
+        return await FillAsync(place, empty, Check, cancel);
+
+        Action Check(BackupRows rows)
+        {
+            StorageRow[] disks = [.. rows.Storages()];
+            if (disks.Any(disk => disk.Node != node))
+                throw new StartupException("this is the backup of several nodes; restore it with --config and --node", ExitCode.Usage);
+            return disks.Length == store.Disks ? Finish : throw new StartupException(
+                $"the store of this backup had {disks.Length} disks; name as many folders with --server", ExitCode.Usage);
+
+            void Finish()
+            {
+                (store with { Region = rows.Region() }).Write(found.NoteFile);
+                context.Out.WriteLine($"Next: s3d server {string.Join(' ', words)} --encryption-key-file FILE, with the same master key.");
+            }
+        }
+    }
+
+    // "check" may refuse the backup, and returns what to do after the folders are filled.
+    private async Task<ExitCode> FillAsync(IBackupPlace place, EmptyNode empty, Func<BackupRows, Action> check, CancellationToken cancel)
     {
         BackupNote note = await BackupNote.ReadAsync(place, cancel);
         await using FileStream file = PrivateFile.CreateTemporary();
         using SnapshotFile snapshot = await FetchAsync(place, note, file, cancel);
         var rows = new BackupRows(snapshot);
+        Action finish = check(rows);
         empty.Check(note, rows, context.Out);
         await AskAsync(Describe(note), cancel);
         bool isWhole;
@@ -37,7 +69,7 @@ internal sealed class Restorer(CommandContext context, uint node, bool accepted)
             throw Unfinished(error, empty.Folders);
         }
 
-        TellNext("Run this command with the same backup for every other node, on its machine.", empty.Founder);
+        finish();
         return isWhole ? ExitCode.Ok : ExitCode.Failed;
     }
 

@@ -13,8 +13,10 @@ namespace Predastore.Host.Client;
 internal static class ClusterHttp
 {
     /// <param name="caFile">PEM file of the CA; null for the operating system's trust store.</param>
+    /// <param name="connectTimeout">For one connection.</param>
+    /// <param name="trustsSystem">True to trust that store beside the file, for nodes that show the certificate of a public CA.</param>
     /// <exception cref="StartupException">The file cannot be read.</exception>
-    public static SocketsHttpHandler CreateHandler(string? caFile, TimeSpan connectTimeout)
+    public static SocketsHttpHandler CreateHandler(string? caFile, TimeSpan connectTimeout, bool trustsSystem = false)
     {
         var handler = new SocketsHttpHandler { AllowAutoRedirect = false, UseProxy = false, ConnectTimeout = connectTimeout };
         handler.SslOptions = new SslClientAuthenticationOptions { RemoteCertificateValidationCallback = RequireValid };
@@ -28,6 +30,12 @@ internal static class ClusterHttp
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or CryptographicException or InvalidDataException)
         {
             throw new StartupException($"cannot read the CA file {caFile}: {e.Message}; correct --tls-ca");
+        }
+
+        if (trustsSystem)
+        {
+            using var system = new X509Store(StoreName.Root, StoreLocation.LocalMachine, OpenFlags.ReadOnly);
+            policy.CustomTrustStore.AddRange(system.Certificates);
         }
 
         // The name in the certificate is still compared with the one dialled.

@@ -1,7 +1,7 @@
 namespace Predastore.Host.Client;
 
 /// <summary>Polls <c>/_/health/ready</c> of nodes until all answer 200.</summary>
-internal sealed class ReadyClient(TimeProvider time)
+internal sealed class ReadyClient(TimeProvider time, bool trustsSystem = false)
 {
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(5);
@@ -11,7 +11,7 @@ internal sealed class ReadyClient(TimeProvider time)
     public async Task<IReadOnlyList<string>> WaitAsync(
         IReadOnlyList<Uri> endpoints, string? caFile, TimeSpan timeout, CancellationToken cancellation)
     {
-        using SocketsHttpHandler handler = ClusterHttp.CreateHandler(caFile, AnswerTimeout);
+        using SocketsHttpHandler handler = ClusterHttp.CreateHandler(caFile, AnswerTimeout, trustsSystem);
         using var http = new HttpClient(handler) { Timeout = AnswerTimeout };
         using var over = new CancellationTokenSource(timeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, over.Token);

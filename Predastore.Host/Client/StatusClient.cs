@@ -12,13 +12,11 @@ internal sealed class StatusClient(TimeProvider time)
 
     private const int AnswerBytesMax = 16 << 20;
 
-    /// <param name="endpoints">Base addresses, asked in order.</param>
-    /// <param name="caFile">PEM file of the CA that signs the endpoints; null for the operating system's.</param>
     /// <exception cref="StartupException">No endpoint gave an answer; the line has each reason.</exception>
-    public async Task<ClusterStatus> GetAsync(
-        IReadOnlyList<Uri> endpoints, string? caFile, string region, AuthEntry credentials, CancellationToken cancellation)
+    public async Task<ClusterStatus> GetAsync(StatusTarget target, CancellationToken cancellation)
     {
-        using SocketsHttpHandler handler = ClusterHttp.CreateHandler(caFile, NodeTimeout);
+        (IReadOnlyList<Uri> endpoints, string? caFile, string region, AuthEntry credentials) = target;
+        using SocketsHttpHandler handler = ClusterHttp.CreateHandler(caFile, NodeTimeout, target.TrustsSystem);
         using var http = new HttpClient(handler) { Timeout = NodeTimeout, MaxResponseContentBufferSize = AnswerBytesMax };
         var reasons = new List<string>();
         foreach (Uri endpoint in endpoints)

@@ -6,17 +6,29 @@ namespace Predastore.Host.Client;
 /// <summary>Whom to ask, whom to trust and how to sign: from flags, the cluster file and the variables of the AWS tools, in this order.</summary>
 internal sealed record StatusTarget(IReadOnlyList<Uri> Endpoints, string? CaFile, string Region, AuthEntry Credentials)
 {
+    /// <summary>Names the file into which a node writes its URL. The image sets it.</summary>
+    public const string EndpointFileVariable = "S3D_ENDPOINT_FILE";
+
+    /// <summary>True if the authorities of the system count beside <see cref="CaFile"/>.</summary>
+    public bool TrustsSystem { get; init; }
+
     /// <exception cref="StartupException">Something is missing; one line.</exception>
-    public static StatusTarget Resolve(ClusterFile? file, string? endpoint, string? ca, Func<string, string?> environment)
+    public static StatusTarget Resolve(
+        ClusterFile? file, string? endpoint, string? ca, Func<string, string?> environment, bool allowsHttp = false)
     {
-        endpoint ??= file is null ? environment("AWS_ENDPOINT_URL") : null;
+        RootKey? root = file is null ? RootOf(environment) : null;
+        endpoint ??= file is not null ? null : environment("AWS_ENDPOINT_URL") ?? LocalEndpoint(environment, root);
+        // Whoever has the variables of 's3d server' runs a store whose default is plain HTTP.
         IReadOnlyList<Uri> endpoints =
-            endpoint is not null ? [ParseEndpoint(endpoint)]
+            endpoint is not null ? [ParseEndpoint(endpoint, allowsHttp || root is not null)]
             : file is not null ? [.. file.Nodes.Select(node => EndpointOf(file, node))]
             : throw Usage("name the cluster with --config FILE or a node with --endpoint URL");
         string? caFile = ca ?? TlsCaOf(file) ?? environment("AWS_CA_BUNDLE");
-        return new StatusTarget(
-            endpoints, caFile, file?.Region ?? RegionOf(environment), CredentialsOf(file, environment));
+        AuthEntry credentials = root is null ? CredentialsOf(file, environment) : Key(root.Id, root.Secret);
+        return new StatusTarget(endpoints, caFile, file?.Region ?? RegionOf(environment), credentials)
+        {
+            TrustsSystem = file?.S3.Certificate is not null,
+        };
     }
 
     /// <summary>
@@ -33,13 +45,25 @@ internal sealed record StatusTarget(IReadOnlyList<Uri> Endpoints, string? CaFile
         return new Uri($"https://{new HostPort(host, file.S3.Port)}");
     }
 
-    private static Uri ParseEndpoint(string endpoint)
+    // MinIO's variables come last, because they may be those of the old store during a move.
+    private static RootKey? RootOf(Func<string, string?> environment) => RootKey.Find(environment("AWS_ACCESS_KEY_ID") is { Length: > 0 }
+        ? name => name.StartsWith(RootKey.OwnPrefix, StringComparison.Ordinal) ? environment(name) : null
+        : environment);
+
+    private static string? LocalEndpoint(Func<string, string?> environment, RootKey? root)
+        => environment(EndpointFileVariable) is { } path && File.Exists(path) ? File.ReadAllText(path).Trim()
+            : root is null ? null
+            : $"http://127.0.0.1:{(environment("S3D_ADDRESS") ?? environment("MINIO_ADDRESS") ?? "9000").Split(':')[^1]}";
+
+    private static AuthEntry Key(string id, string secret) => new(id, secret, "", "", null, "", IsAdmin: true, 0);
+
+    private static Uri ParseEndpoint(string endpoint, bool allowsHttp)
     {
         if (!Urls.TryParse(endpoint, out Uri? uri) || uri.Scheme is not ("https" or "http"))
             throw Usage($"--endpoint {endpoint} is not an address; write it like https://127.11.12.1:8443");
         // A signed request over plain HTTP can be read and repeated by whoever sits between.
-        if (uri.Scheme == "http" && !HostAddress.IsLoopback(uri.Host))
-            throw Usage($"--endpoint {endpoint} uses plain HTTP, which is allowed only on loopback; use https");
+        if (uri.Scheme == "http" && !allowsHttp && !HostAddress.IsLoopback(uri.Host))
+            throw Usage($"--endpoint {endpoint} uses plain HTTP, which is allowed only on loopback; use https, or add --allow-http");
         return uri;
     }
 
@@ -51,8 +75,9 @@ internal sealed record StatusTarget(IReadOnlyList<Uri> Endpoints, string? CaFile
         if (file is not null)
             return file.Auths.First(auth => auth.IsAdmin);
         return environment("AWS_ACCESS_KEY_ID") is { Length: > 0 } key && environment("AWS_SECRET_ACCESS_KEY") is { Length: > 0 } secret
-            ? new AuthEntry(key, secret, "", "", null, "", IsAdmin: true, 0)
-            : throw Usage("no credentials to sign with; give --config FILE, or set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY");
+            ? Key(key, secret)
+            : throw Usage("no credentials to sign with; give --config FILE, or set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, "
+                + $"or {RootKey.User} and {RootKey.Password}");
     }
 
     private static StartupException Usage(string message) => new(message, ExitCode.Usage);

@@ -14,6 +14,7 @@ internal static class CommandLine
     public static RootCommand Create(CommandContext context)
     {
         RootCommand root = RunCommand.Create(context);
+        root.Subcommands.Add(ServerCommand.Create(context));
         root.Subcommands.Add(SetupCommand.Create(context));
         root.Subcommands.Add(CertsCommand.Create(context));
         root.Subcommands.Add(KeygenCommand.Create(context));

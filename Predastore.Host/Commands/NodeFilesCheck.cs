@@ -40,6 +40,14 @@ internal static class NodeFilesCheck
             }
         }
 
+        if (file.S3.Certificate is { } shown)
+        {
+            var files = new CertificateFiles(InFile(file, shown.Cert)!, InFile(file, shown.Key)!);
+            yield return File.Exists(files.Cert)
+                ? $"certificate for clients: {files.Cert}, valid until {new PublicCertificate(files).Ends:yyyy-MM-dd}"
+                : "not checked: the certificate for clients is not on this machine";
+        }
+
         IReadOnlyList<string> keys = flags.EncryptionKeyFiles.Count > 0 ? flags.EncryptionKeyFiles
             : flags.Node is not null && context.Environment(NodeOptionsResolver.KeyFileVariable) is { Length: > 0 } variable ? [variable]
             : [];

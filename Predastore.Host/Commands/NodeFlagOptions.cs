@@ -114,6 +114,12 @@ internal sealed class NodeFlagOptions
         command.Options.Add(_tlsCa);
         command.Options.Add(Keys);
         command.Options.Add(_newReplica);
+        AddCommonTo(command);
+    }
+
+    /// <summary>Adds the flags that <c>s3d server</c> has as well.</summary>
+    public void AddCommonTo(Command command)
+    {
         command.Options.Add(_newDisks);
         command.Options.Add(_stopGrace);
         command.Options.Add(_metrics);
@@ -123,7 +129,7 @@ internal sealed class NodeFlagOptions
         command.Options.Add(_logLevel);
     }
 
-    public NodeFlags Read(ParseResult result) => new()
+    public NodeFlags Read(ParseResult result) => ReadCommon(result) with
     {
         Node = result.GetValue(_node),
         Host = result.GetValue(_host),
@@ -134,6 +140,11 @@ internal sealed class NodeFlagOptions
         TlsKey = result.GetValue(_tlsKey),
         EncryptionKeyFiles = result.GetValue(Keys) ?? [],
         NewReplica = result.GetValue(_newReplica),
+    };
+
+    /// <summary>Reads the flags of <see cref="AddCommonTo"/>.</summary>
+    public NodeFlags ReadCommon(ParseResult result) => new()
+    {
         NewDisks = result.GetValue(_newDisks) ?? [],
         StopGraceSeconds = result.GetValue(_stopGrace),
         Metrics = result.GetValue(_metrics),

@@ -15,19 +15,33 @@ internal static class RestoreCommand
             Description = "A backup (DIR or s3://BUCKET/PREFIX), or the metadata folders of the nodes that are left. They are only read.",
             HelpName = "PLACE", Required = true, AllowMultipleArgumentsPerToken = true,
         };
-        Option<uint> node = new("--node") { Description = "The node that gets the folders.", HelpName = "N", Required = true };
+        Option<uint> node = new("--node") { Description = "The node that gets the folders.", HelpName = "N" };
+        Option<string[]> server = new("--server")
+        {
+            Description = "Fill the empty folders of an 's3d server', as many as it had. It needs no --node and no --config.",
+            HelpName = "DIR", AllowMultipleArgumentsPerToken = true,
+        };
         Option<string?> config = new("--config", "-c") { Description = "Fill all empty folders that this cluster file gives the node, with the data of objects.", HelpName = "FILE" };
         Option<string?> output = new("--out") { Description = "Make only a metadata folder, at this path.", HelpName = "DIR" };
         Option<bool> accept = new("--accept-loss") { Description = "Do not ask: what is not in these folders is lost." };
         var flags = new NodeFlagOptions();
         var command = new Command("restore", "Fill an empty node from a backup, or make a metadata folder after a majority of them was lost.")
         {
-            from, node, config, flags.BasePath, flags.Keys, output, accept,
+            from, node, config, server, flags.BasePath, flags.Keys, output, accept,
         };
         command.SetAction((result, cancel) => CommandLine.GuardAsync(context, async () =>
         {
             (string[] sources, uint number, string? file) = (result.GetRequiredValue(from), result.GetValue(node), result.GetValue(config));
             string? folder = result.GetValue(output) is { Length: > 0 } path ? Path.TrimEndingDirectorySeparator(Path.GetFullPath(path)) : null;
+            var paths = new NodeFlags { BasePath = result.GetValue(flags.BasePath), EncryptionKeyFiles = result.GetValue(flags.Keys) ?? [] };
+            if (result.GetValue(server) is [_, ..] disks)
+            {
+                if (sources.Length > 1 || number != 0 || (file ?? folder ?? paths.BasePath) is not null)
+                    throw new StartupException("--server takes one backup, and no --node, --config, --out or --base-path", ExitCode.Usage);
+                using IBackupPlace backup = IBackupPlace.Open(sources[0], context.Environment, context.Time, context.Error);
+                return await new Restorer(context, 1, result.GetValue(accept)).FillServerAsync(backup, disks, paths, cancel);
+            }
+
             if (number == 0)
                 throw new StartupException("--node must be the number of a node", ExitCode.Usage);
             if (file is null == folder is null)
@@ -45,7 +59,6 @@ internal static class RestoreCommand
                 : throw new StartupException("--from can name one backup only", ExitCode.Usage);
             if (folder is not null)
                 return await restorer.SeedAsync(place, folder, cancel);
-            var paths = new NodeFlags { BasePath = result.GetValue(flags.BasePath), EncryptionKeyFiles = result.GetValue(flags.Keys) ?? [] };
             using var empty = new EmptyNode(ClusterFile.Load(file!), number, paths, context.Environment);
             return await restorer.FillAsync(place, empty, cancel);
         }));

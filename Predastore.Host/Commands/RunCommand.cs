@@ -32,17 +32,21 @@ internal static class RunCommand
             local = LocalCluster.Prepare(flags.BasePath ?? LocalCluster.DefaultFolder(context.Environment), context.Time);
             config = local.ConfigFile;
             // Log only warnings, so that a new user finds the guide.
-            flags = local.Flags with
-            {
-                LogLevel = flags.LogLevel ?? LogLevel.Warning,
-                StopGraceSeconds = flags.StopGraceSeconds,
-                Metrics = flags.Metrics,
-                AccessLog = flags.AccessLog,
-                AuditLog = flags.AuditLog,
-                SlowRequest = flags.SlowRequest,
-            };
+            flags = local.With(flags) with { LogLevel = flags.LogLevel ?? LogLevel.Warning };
         }
+
         IReadOnlyList<NodeOptions> nodes = NodeOptionsResolver.Resolve(ClusterFile.Load(config), flags, context.Environment);
+        return await RunAsync(context, nodes, output => local?.PrintGuide(output, nodes), cancellation);
+    }
+
+    /// <summary>Checks the nodes, and runs them until they are stopped.</summary>
+    /// <param name="context">The world.</param>
+    /// <param name="nodes">Those of this process.</param>
+    /// <param name="guide">Says how to go on, once they are ready.</param>
+    /// <param name="cancellation">Stops them.</param>
+    public static async Task<ExitCode> RunAsync(
+        CommandContext context, IReadOnlyList<NodeOptions> nodes, Action<TextWriter> guide, CancellationToken cancellation)
+    {
         if (OpenFiles.Check(nodes, OpenFiles.Limit()) is { } few)
             context.Error.WriteLine($"s3d: warning: {few}");
         using var locks = new FolderLocks();
@@ -56,6 +60,6 @@ internal static class RunCommand
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation, context.Stop);
         using var signals = new StopSignals(
             stop, reload: () => context.Out.WriteLine("SIGHUP changes nothing, because a node reads its files again by itself"));
-        return await NodeGroup.RunAsync(context, nodes, () => local?.PrintGuide(context.Out, nodes), stop.Token);
+        return await NodeGroup.RunAsync(context, nodes, () => guide(context.Out), stop.Token);
     }
 }

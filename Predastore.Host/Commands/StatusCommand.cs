@@ -29,8 +29,7 @@ internal static class StatusCommand
         command.SetAction((result, cancellation) => CommandLine.GuardAsync(context, async () =>
         {
             StatusTarget whom = target.Read(result, context);
-            ClusterStatus status = await new StatusClient(context.Time).GetAsync(
-                whom.Endpoints, whom.CaFile, whom.Region, whom.Credentials, cancellation);
+            ClusterStatus status = await new StatusClient(context.Time).GetAsync(whom, cancellation);
             if (target.ConfigOf(result) is { } config)
                 status = status with { Warnings = [.. status.Warnings, .. KeyCopies.Warnings(config, status.MasterKeys)] };
             if (result.GetValue(json))

@@ -26,6 +26,11 @@ internal sealed class TargetOptions
         HelpName = "FILE",
     };
 
+    private readonly Option<bool> _http = new("--allow-http")
+    {
+        Description = "Allow plain HTTP to another machine. Whoever listens there can read answers, and repeat requests for 15 minutes.",
+    };
+
     public void AddTo(Command command)
     {
         command.Options.Add(_config);
@@ -33,6 +38,7 @@ internal sealed class TargetOptions
         if (command.Options.Any(own => own.Name == "--ca"))
             _ca.Aliases.Remove("--ca");
         command.Options.Add(_ca);
+        command.Options.Add(_http);
     }
 
     /// <summary>The cluster file that was named; null if none was.</summary>
@@ -41,5 +47,5 @@ internal sealed class TargetOptions
     /// <exception cref="StartupException">Something is missing; one line.</exception>
     public StatusTarget Read(ParseResult result, CommandContext context) => StatusTarget.Resolve(
         result.GetValue(_config) is { } path ? ClusterFile.Load(path) : null,
-        result.GetValue(_endpoint), result.GetValue(_ca), context.Environment);
+        result.GetValue(_endpoint), result.GetValue(_ca), context.Environment, result.GetValue(_http));
 }

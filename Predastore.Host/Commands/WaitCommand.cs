@@ -35,7 +35,7 @@ internal static class WaitCommand
             if (nodes.Length == 0)
                 throw new StartupException($"{path} does not have node {result.GetValue(only)}; --node must be one of {string.Join(", ", file.Nodes)}", ExitCode.Usage);
             string? caFile = result.GetValue(ca) ?? StatusTarget.TlsCaOf(file);
-            IReadOnlyList<string> waiting = await new ReadyClient(context.Time).WaitAsync(
+            IReadOnlyList<string> waiting = await new ReadyClient(context.Time, file.S3.Certificate is not null).WaitAsync(
                 [.. nodes.Select(node => StatusTarget.EndpointOf(file, node))], caFile, TimeSpan.FromSeconds(seconds), cancellation);
             if (waiting.Count > 0)
                 throw new StartupException($"{(nodes.Length < file.Nodes.Count ? $"node {nodes[0]}" : "the cluster")} is not ready after {seconds:0.#} s: {string.Join("; ", waiting)}", ExitCode.Unreachable);

@@ -41,7 +41,14 @@ public sealed record AuthEntry(
 /// <summary><c>[[bucket]]</c>: a bucket that exists from the cluster's first day.</summary>
 /// <param name="AccountId">Its owner; the first <c>[[auth]]</c> account where the file does not say.</param>
 /// <param name="Public">True if everybody may read it without credentials.</param>
-public sealed record BucketEntry(string Name, string Region, string AccountId, bool Public, int Line);
+public sealed record BucketEntry(string Name, string Region, string AccountId, bool Public, int Line)
+{
+    /// <summary>The policy that it is created with; null for none.</summary>
+    public string? Policy { get; init; }
+}
+
+/// <summary>PEM files: a certificate with those between it and its CA, and its private key.</summary>
+public sealed record CertificateFiles(string Cert, string Key);
 
 /// <summary><c>[s3]</c>: the public door.</summary>
 /// <param name="Bind">Address to listen on; null for the node's own host. May be a wildcard.</param>
@@ -64,6 +71,18 @@ public sealed record S3Table(string? Bind, int Port, int? PlainPort, IReadOnlyLi
 
     /// <summary>True to accept encryption keys of clients also over plain HTTP.</summary>
     public bool CustomerKeysOverHttp { get; init; }
+
+    /// <summary>The certificate that clients see, relative to the cluster file; null if they see the node's own.</summary>
+    public CertificateFiles? Certificate { get; init; }
+
+    /// <summary>The address of S3 in links that the node makes; null for the one that the node finds itself.</summary>
+    public Uri? PublicUrl { get; init; }
+
+    /// <summary>Origins whose pages may use buckets that have no CORS rules.</summary>
+    public IReadOnlyList<string> CorsOrigins { get; init; } = [];
+
+    /// <summary>True to give a new bucket the region that its client names, whichever it is.</summary>
+    public bool AnyBucketRegion { get; init; }
 
     /// <summary>The proxies whose word on the address and the scheme of a client counts.</summary>
     public IReadOnlyList<IPNetwork> TrustedProxies { get; init; } = [];

@@ -38,6 +38,12 @@ public sealed record ClusterFile
     /// <summary>Null if there is no Vault.</summary>
     public VaultTable? Vault { get; init; }
 
+    /// <summary>Null if the nodes take no requests from NATS.</summary>
+    public NatsTable? Nats { get; init; }
+
+    /// <summary>True for the store of <c>s3d server</c>: one node that has no file, no certificate and no port for other nodes.</summary>
+    public bool IsAlone { get; init; }
+
     public required TransportChoice Transport { get; init; }
 
     /// <summary>The port for sealed fragments without a second encryption; null for none.</summary>
@@ -79,7 +85,12 @@ public sealed record ClusterFile
     /// <summary>Reads and checks a file.</summary>
     /// <exception cref="ClusterFileException">The content is wrong; the message names file and line.</exception>
     /// <exception cref="StartupException">The file cannot be read.</exception>
-    public static ClusterFile Load(string path)
+    public static ClusterFile Load(string path) => Parse(ReadText(path), path);
+
+    /// <summary>Reads the text of a file.</summary>
+    /// <exception cref="ClusterFileException">It is no text.</exception>
+    /// <exception cref="StartupException">It cannot be read.</exception>
+    internal static string ReadText(string path)
     {
         string text;
         try
@@ -99,7 +110,7 @@ public sealed record ClusterFile
         {
             throw new StartupException($"cannot read the cluster file {path}: {e.Message}");
         }
-        return Parse(text, path);
+        return text;
     }
 
     /// <summary>Checks the text of a file; pure.</summary>

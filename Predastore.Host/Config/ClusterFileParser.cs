@@ -19,7 +19,7 @@ internal static class ClusterFileParser
         var root = new TomlSection(TomlTree.Parse(text, source), "", source);
         CheckVersion(root);
         string region = root.RequiredString("region", "add region = \"ap-southeast-2\" or the region your clients sign for");
-        if (region.Length > 64 || !region.All(c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c == '-'))
+        if (!ResourceName.IsValidRegion(region))
             throw root.Error("region", $"region \"{region}\" is not a valid region name; use lower-case letters, digits and hyphens");
 
         TomlSection rs = root.OptionalTable("rs") ?? throw root.Missing("[rs]", "add [rs] with data = 2 and parity = 1");
@@ -33,6 +33,7 @@ internal static class ClusterFileParser
         TomlSection? transport = root.OptionalTable("transport");
         TomlSection? metrics = root.OptionalTable("metrics");
         TomlSection? vault = root.OptionalTable("vault");
+        TomlSection? nats = root.OptionalTable("nats");
         // Report unknown keys first: "unknown key storge" helps more than "[[storage]] is missing".
         root.Done();
         RequireSome(root, dbs, "db", "one for each metadata replica (1, 3 or 5)", DbsMax);
@@ -58,6 +59,24 @@ internal static class ClusterFileParser
             Transport = ReadTransport(transport),
             Metrics = ReadMetrics(metrics),
             Vault = ReadVault(vault),
+            Nats = NatsTable.Read(nats),
+        };
+    }
+
+    /// <summary>Lays the settings file of <c>s3d server</c> over a store. It has the tables that name no node, disk or key.</summary>
+    public static ClusterFile AddSettings(ClusterFile store, string text, string source)
+    {
+        var root = new TomlSection(TomlTree.Parse(text, source), "", source);
+        if (root.Has("rs") || root.Has("db") || root.Has("storage"))
+            throw root.Error("rs", "this is the file of a cluster; run it with 's3d --config', without the word server");
+        TomlSection? s3 = root.OptionalTable("s3"), metrics = root.OptionalTable("metrics");
+        TomlSection? vault = root.OptionalTable("vault"), nats = root.OptionalTable("nats");
+        root.Done();
+        if (Array.Find(["bind", "port", "plain_port", "console_port"], key => s3?.Has(key) == true) is { } address)
+            throw s3!.Error(address, $"'s3d server' takes no {address} from the file; use --address and --console-address");
+        return store with
+        {
+            Source = source, S3 = ReadS3(s3, root.Line), Metrics = ReadMetrics(metrics), Vault = ReadVault(vault), Nats = NatsTable.Read(nats),
         };
     }
 
@@ -164,9 +183,21 @@ internal static class ClusterFileParser
         string? accessLog = s3.OptionalString("access_log");
         string? auditLog = s3.OptionalString("audit_log");
         int? slowMs = s3.OptionalInt("slow_request_ms", 0, (int)TimeSpan.MillisecondsPerDay);
+        string? cert = s3.OptionalString("cert"), key = s3.OptionalString("key");
+        if (cert is null != key is null)
+            throw s3.Error(cert is null ? "key" : "cert", "a certificate for clients needs both cert and key; add the other one");
+        Uri? url = s3.OptionalString("public_url") is { } text ? WebAddresses.Endpoint(text, why => s3.Error("public_url", why)) : null;
+        IReadOnlyList<string> origins = WebAddresses.Origins(s3.OptionalStrings("cors_origins"), why => s3.Error("cors_origins", why));
+        bool anyRegion = s3.OptionalBool("any_bucket_region", false);
+        if (anyRegion && strictRegion)
+            throw s3.Error("any_bucket_region", "strict_region would refuse the requests to buckets of other regions; remove one of both");
         s3.Done();
         return new S3Table(bind, port, plain, domains, s3.Line)
         {
+            Certificate = cert is null ? null : new CertificateFiles(cert, key!),
+            PublicUrl = url,
+            CorsOrigins = origins,
+            AnyBucketRegion = anyRegion,
             StopGraceSeconds = grace,
             StrictRegion = strictRegion,
             LifecycleDaySeconds = day,
@@ -185,7 +216,7 @@ internal static class ClusterFileParser
     {
         IReadOnlyList<string> domains = s3.OptionalStrings(key);
         foreach (string domain in domains)
-            if (!HostAddress.IsValid(domain) || domain.Contains(':') || HostAddress.IsWildcard(domain))
+            if (!HostAddress.IsDomain(domain))
                 throw s3.Error(key, $"\"{domain}\" is not a valid domain name; write it like \"{example}\"");
         return [.. domains.Select(domain => domain.ToLowerInvariant())];
     }

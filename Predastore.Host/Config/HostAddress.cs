@@ -26,6 +26,9 @@ public static class HostAddress
             && (address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any)
                 || (address.IsIPv4MappedToIPv6 && address.MapToIPv4().Equals(IPAddress.Any))));
 
+    /// <summary>True for a name that buckets can stand below.</summary>
+    public static bool IsDomain(string name) => IsValid(name) && !name.Contains(':') && !IsWildcard(name);
+
     /// <summary>An IP address, or a DNS name of letters, digits, hyphens and dots; no port, scheme, brackets or spaces.</summary>
     public static bool IsValid(string host)
     {

@@ -28,14 +28,26 @@ public sealed record NodeOptions
     /// <summary>The node's disks by storage id; empty for a node without <c>[[storage]]</c>.</summary>
     public required IReadOnlyList<StorageOptions> Storages { get; init; }
 
-    /// <summary>Where the S3 door listens (HTTPS). The host may be a wildcard.</summary>
-    public required HostPort S3 { get; init; }
+    /// <summary>Where the S3 door listens with HTTPS; null for nowhere. The host may be a wildcard.</summary>
+    public required HostPort? S3 { get; init; }
 
     /// <summary>Where the S3 door listens without TLS; null for nowhere.</summary>
     public required HostPort? S3Plain { get; init; }
 
     /// <summary>Where the web console listens; null for none.</summary>
     public HostPort? Console { get; init; }
+
+    /// <summary>True if the console speaks plain HTTP.</summary>
+    public bool IsConsolePlain { get; init; }
+
+    /// <summary>Where clients go first: the plain port if the console is plain as well, else that of HTTPS.</summary>
+    public (string Scheme, HostPort Address) Door => (IsConsolePlain || S3 is null) && S3Plain is { } plain ? ("http", plain) : ("https", S3!);
+
+    /// <summary>The certificate that clients see, with absolute paths; null if they see the node's own.</summary>
+    public CertificateFiles? Certificate { get; init; }
+
+    /// <summary>The broker whose requests the node answers, with absolute paths; null for none.</summary>
+    public NatsTable? Nats { get; init; }
 
     /// <summary>Where the others dial this node's control plane.</summary>
     public required HostPort Control { get; init; }
@@ -49,7 +61,8 @@ public sealed record NodeOptions
     /// <summary>Address the data plane listens on; may be a wildcard.</summary>
     public required string DataBind { get; init; }
 
-    public required TlsFiles Tls { get; init; }
+    /// <summary>Null for a node that is alone.</summary>
+    public required TlsFiles? Tls { get; init; }
 
     /// <summary>Master key files: the first seals, all open.</summary>
     public required IReadOnlyList<string> MasterKeyFiles { get; init; }
@@ -98,8 +111,11 @@ public sealed record NodeOptions
     /// <summary>A file laid over <c>hocon/</c>; null for none.</summary>
     public string? HoconFile { get; init; }
 
+    /// <summary>Finds more buckets to create while the node runs; null if only the cluster file has some.</summary>
+    public Func<IEnumerable<BucketEntry>>? FindBuckets { get; init; }
+
     /// <summary>True for a cluster on loopback: it uses the quick cluster timings; production uses calmer ones.</summary>
-    public bool IsDevelopment => HostAddress.IsLoopback(Control.Host);
+    public bool IsDevelopment => !Cluster.IsAlone && HostAddress.IsLoopback(Control.Host);
 }
 
 /// <summary>A metadata replica and its folder.</summary>

@@ -93,7 +93,9 @@ public static class NodeOptionsResolver
             ControlBind = file.Cluster.Bind ?? control.Host,
             Data = data,
             DataBind = file.Cluster.Bind ?? data.Host,
-            Tls = Tls(file, flags, node),
+            Tls = file.IsAlone ? null : Tls(file, flags, node),
+            Certificate = file.S3.Certificate is { } own ? new CertificateFiles(OfNode(own.Cert)!, OfNode(own.Key)!) : null,
+            Nats = file.Nats is { } nats ? nats with { SecretFile = OfNode(nats.SecretFile), Ca = OfNode(nats.Ca) } : null,
             MasterKeyFiles = keys,
             Transport = file.Transport,
             PlainReadsPort = file.PlainReadsPort,
@@ -109,6 +111,9 @@ public static class NodeOptionsResolver
                 ? vault with { TokenFile = BesideFile(file, vault.TokenFile), Ca = vault.Ca is { } ca ? BesideFile(file, ca) : null }
                 : null,
         };
+
+        string? OfNode(string? path)
+            => path is null ? null : BesideFile(file, path).Replace(NodePlaceholder, $"{node}", StringComparison.Ordinal);
     }
 
     private static TimeSpan StopGrace(ClusterFile file, NodeFlags flags)

@@ -26,7 +26,10 @@ internal static class Preflight
     /// <exception cref="StartupException">Something is not as the node needs it.</exception>
     public static async Task CheckAsync(NodeOptions options, FolderLocks locks, CancellationToken cancel)
     {
-        NodeFiles.LoadCertificate(options.Tls, options.Node).Dispose();
+        if (options.Tls is { } tls)
+            NodeFiles.LoadCertificate(tls, options.Node).Dispose();
+        if (options.Certificate is { } files)
+            _ = new PublicCertificate(files);
         NodeFiles.CheckMasterKeys(options.MasterKeyFiles);
         CheckMetadata(options);
         options = WithoutUnmounted(options);
@@ -37,13 +40,16 @@ internal static class Preflight
         foreach (StorageOptions storage in options.Storages)
             CheckRoom(storage.Folder);
         locks.Take(options);
-        await CheckPortAsync(options.S3, SocketType.Stream, "S3", "--port or [s3] port", "--host", cancel);
+        if (options.S3 is { } https)
+            await CheckPortAsync(https, SocketType.Stream, "S3", "--port or [s3] port", "--host", cancel);
         if (options.S3Plain is { } plain)
             await CheckPortAsync(plain, SocketType.Stream, "plain-HTTP S3", "[s3] plain_port", "--host", cancel);
         if (options.Console is { } console)
             await CheckPortAsync(console, SocketType.Stream, "the console", "[s3] console_port", "--host", cancel);
         if (options.Metrics.Listen is { } metrics)
             await CheckPortAsync(metrics, SocketType.Stream, "metrics", "--metrics or [metrics] port", "[metrics] bind", cancel);
+        if (options.Cluster.IsAlone)
+            return;
         string controlKey = options.Db is null ? "[cluster] port" : $"port of [[db]] id {options.Node}";
         await CheckPortAsync(options.Control with { Host = options.ControlBind }, SocketType.Stream, "control", controlKey, "host", cancel);
         HostPort bind = options.Data with { Host = options.DataBind };
@@ -139,7 +145,9 @@ internal static class Preflight
         }
     }
 
-    private static async Task CheckPortAsync(
+    /// <summary>Refuses an address that this process cannot listen on.</summary>
+    /// <exception cref="StartupException">It names the setting of the port or of the host.</exception>
+    public static async Task CheckPortAsync(
         HostPort address, SocketType type, string what, string portKey, string hostKey, CancellationToken cancel)
     {
         ProtocolType protocol = type == SocketType.Stream ? ProtocolType.Tcp : ProtocolType.Udp;

@@ -1,17 +1,26 @@
+using Google.Protobuf;
 using Microsoft.Extensions.Logging;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
 using Predastore.Host.Config;
+using Predastore.Http.Settings;
 
 namespace Predastore.Host.Nodes;
 
 /// <summary>Creates the buckets of the cluster file once the node is ready. A bucket that exists stays as it is.</summary>
-internal sealed partial class FileBuckets(IEnumerable<BucketEntry> buckets, IObjectStore store, Func<bool> isReady, ILogger log)
+internal sealed partial class FileBuckets(NodeOptions options, IObjectStore store, Func<bool> isReady, ILogger log)
 {
-    private static readonly TimeSpan ReadyPoll = TimeSpan.FromMilliseconds(200), Retry = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ReadyPoll = TimeSpan.FromMilliseconds(50), Retry = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan FindEvery = TimeSpan.FromSeconds(2);
 
-    private readonly Queue<BucketEntry> _left = new(buckets);
+    private readonly Queue<BucketEntry> _left = new(options.Cluster.Buckets);
+    private HashSet<BucketEntry> _found = [];
+
+    private volatile bool _isDone = options is { Cluster.Buckets.Count: 0, FindBuckets: null };
+
+    /// <summary>True once all of them are there.</summary>
+    public bool IsDone => _isDone;
 
     public Job Job => new("creation of the cluster file's buckets", ReadyPoll, CreateAsync) { FirstPause = TimeSpan.Zero };
 
@@ -20,6 +29,10 @@ internal sealed partial class FileBuckets(IEnumerable<BucketEntry> buckets, IObj
         if (!isReady())
             return;
         round.Pause = Retry;
+        HashSet<BucketEntry> found = [.. options.FindBuckets?.Invoke() ?? []];
+        foreach (BucketEntry fresh in found.Except(_found))
+            _left.Enqueue(fresh);
+        _found = found;
         for (; _left.TryPeek(out BucketEntry? bucket); _left.Dequeue())
         {
             var create = new CreateBucket
@@ -29,6 +42,8 @@ internal sealed partial class FileBuckets(IEnumerable<BucketEntry> buckets, IObj
                 Region = bucket.Region,
                 Acl = bucket.Public ? "public-read" : "",
             };
+            if (bucket.Policy is { } policy)
+                create.Documents.Add(BucketRules.PolicyDocument, ByteString.CopyFromUtf8(policy));
             try
             {
                 await store.ExecuteAsync(new Command { CreateBucket = create }, round.Cancel);
@@ -40,7 +55,7 @@ internal sealed partial class FileBuckets(IEnumerable<BucketEntry> buckets, IObj
             }
         }
 
-        round.IsLast = true;
+        (_isDone, round.IsLast, round.Pause) = (true, options.FindBuckets is null, FindEvery);
     }
 
     [LoggerMessage(

@@ -27,9 +27,11 @@ internal static class NodeGroup
             foreach (NodeOptions options in nodes)
             {
                 running.Add(await context.Launcher.StartAsync(options, stop));
-                context.Out.WriteLine($"node {options.Node}: S3 on https://{options.S3}, data in {options.NodeFolder}");
+                if (!options.Cluster.IsAlone)
+                    context.Out.WriteLine($"node {options.Node}: S3 on {options.Door.Scheme}://{options.Door.Address}, data in {options.NodeFolder}");
             }
-            notice.Started();
+
+            EndpointFile.Write(context, nodes[0]);            notice.Started();
             using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop);
             Task ready = AnnounceReadyAsync(context, running, onReady + notice.Ready, ended.Token);
             Task first = await Task.WhenAny([WaitAsync(stop), .. running.Select(node => node.Completion)]);

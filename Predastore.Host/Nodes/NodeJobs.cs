@@ -14,13 +14,16 @@ namespace Predastore.Host.Nodes;
 internal static class NodeJobs
 {
     public static IEnumerable<Job> Of(
-        NodeOptions options, ClusterNode node, CurrentFile file, ClusterTrust trust, Func<bool> isReady, ILoggerFactory loggers)
+        NodeOptions options, ClusterNode node, CurrentFile file, ClusterTrust? trust, ILoggerFactory loggers)
     {
         ILogger log = loggers.CreateLogger<RunningNode>();
-        yield return file.Job;
-        yield return new CertificateWatch(options.Tls, trust, log, options.IsDevelopment).Job;
+        if (options.Tls is { } tls && trust is not null)
+        {
+            yield return file.Job;
+            yield return new CertificateWatch(tls, trust, log, options.IsDevelopment).Job;
+        }
+
         yield return new MasterKeyWatch(options.MasterKeyFiles, node.Masters.Keys, log, options.IsDevelopment).Job;
-        yield return new FileBuckets(options.Cluster.Buckets, node.Store, isReady, log).Job;
 
         // Only a node with a replica can lead.
         if (node.LeaderRows is not { } rows)

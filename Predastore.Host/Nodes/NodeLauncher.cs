@@ -22,8 +22,8 @@ internal sealed class NodeLauncher : INodeLauncher, IDisposable
     public async Task<IRunningNode> StartAsync(NodeOptions options, CancellationToken cancellation)
     {
         ILoggerFactory loggers = NodeLogging.Create(options);
-        ClusterTrust trust = ClusterTrust.LoadFiles(options.Tls.CaFile, options.Tls.CertFile, options.Tls.KeyFile);
-        trust.Members = options.Cluster.Nodes.ToHashSet();
+        ClusterTrust? trust = options.Tls is { } tls ? ClusterTrust.LoadFiles(tls.CaFile, tls.CertFile, tls.KeyFile) : null;
+        trust?.Members = options.Cluster.Nodes.ToHashSet();
         try
         {
             var data = new IPEndPoint(await ListenAddress.ResolveAsync(options.DataBind, cancellation), options.Data.Port);
@@ -41,13 +41,13 @@ internal sealed class NodeLauncher : INodeLauncher, IDisposable
         }
         catch (NodeRefusedException refused)
         {
-            trust.Dispose();
+            trust?.Dispose();
             throw new StartupException(refused.Message);
         }
         catch (Exception e) when (options.HoconFile is not null && e is (ConfigurationException or ArgumentException or FormatException))
         {
             // The parser accepts nearly everything. A wrong value fails only when it is used, so report it here.
-            trust.Dispose();
+            trust?.Dispose();
             throw NotHocon(options.HoconFile!, e);
         }
     }
@@ -70,7 +70,7 @@ internal sealed class NodeLauncher : INodeLauncher, IDisposable
     private static StartupException NotHocon(string file, Exception e) =>
         new($"{file}, named by {NodeOptionsResolver.HoconVariable}, cannot be used: {e.Message}");
 
-    private ClusterNodeSettings Settings(NodeOptions options, ClusterTrust trust, IPEndPoint data)
+    private ClusterNodeSettings Settings(NodeOptions options, ClusterTrust? trust, IPEndPoint data)
     {
         ClusterFile file = options.Cluster;
         ClusterAddresses all = CurrentFile.AddressesOf(file);
@@ -86,7 +86,7 @@ internal sealed class NodeLauncher : INodeLauncher, IDisposable
                 Trust = trust,
                 BindHost = options.ControlBind == options.Control.Host ? null : options.ControlBind,
                 Overrides = options.HoconFile is { } hocon ? Overrides(hocon) : null,
-                Timing = options.IsDevelopment ? TimingProfile.Development : TimingProfile.Production,
+                Timing = file.IsAlone ? TimingProfile.Alone : options.IsDevelopment ? TimingProfile.Development : TimingProfile.Production,
             },
             DataEndpoint = data,
             DataHost = options.Data.Host,
@@ -98,7 +98,7 @@ internal sealed class NodeLauncher : INodeLauncher, IDisposable
                 _ => TransportPreference.Auto,
             },
             PlainReadsPort = options.PlainReadsPort,
-            Hub = options.AllInProcess ? Hub() : null,
+            Hub = options.AllInProcess && !file.IsAlone ? Hub() : null,
             MasterKeyFiles = options.MasterKeyFiles,
             LifecycleDay = TimeSpan.FromSeconds(file.S3.LifecycleDaySeconds),
             CopiesBytesMax = file.S3.CopiesUpToKib << 10 ?? Actors.Objects.UploadLimits.CopiesBytesDefault,

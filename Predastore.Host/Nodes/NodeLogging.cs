@@ -14,6 +14,6 @@ internal static class NodeLogging
         .AddFilter("Microsoft.AspNetCore.Server.Kestrel.BadRequests", LogLevel.Warning)
         // While this logger is on at any level, the web server makes an activity and a scope for every request.
         .AddFilter("Microsoft.AspNetCore.Hosting.Diagnostics", LogLevel.None)
-        .AddConsoleFormatter<NodeLogFormatter, NodeLogFormatterOptions>(format => format.Node = options.AllInProcess ? options.Node : null)
+        .AddConsoleFormatter<NodeLogFormatter, NodeLogFormatterOptions>(format => format.Node = options.AllInProcess && !options.Cluster.IsAlone ? options.Node : null)
         .AddConsole(console => console.FormatterName = NodeLogFormatter.FormatterName));
 }

@@ -6,6 +6,7 @@ using Predastore.Actors.Nodes;
 using Predastore.Host.Config;
 using Predastore.Host.Files;
 using Predastore.Host.Monitoring;
+using Predastore.Host.Nats;
 using Predastore.Host.Operate;
 using Predastore.Host.Status;
 using Predastore.Http.Admin;
@@ -35,7 +36,9 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
     private readonly ClusterNode _node;
     private readonly NodeStatusSource _status;
     private readonly CurrentFile _file;
-    private readonly ClusterTrust _trust;
+    private readonly ClusterTrust? _trust;
+    private readonly PublicCertificate? _certificate;
+    private readonly FileBuckets _buckets;
     private readonly ILoggerFactory _loggers;
     private readonly ILogger _log;
     private readonly CancellationTokenSource _stopping = new();
@@ -50,13 +53,15 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
     private LeaderMetrics? _leaderMetrics;
     private Task _jobs = Task.CompletedTask;
 
-    private RunningNode(NodeOptions options, ClusterNode node, ClusterTrust trust, ILoggerFactory loggers)
+    private RunningNode(NodeOptions options, ClusterNode node, ClusterTrust? trust, ILoggerFactory loggers)
     {
         Options = options;
         (_node, _trust, _loggers) = (node, trust, loggers);
         _log = loggers.CreateLogger<RunningNode>();
         _file = new CurrentFile(options, node, _log);
         _status = new NodeStatusSource(_file, node);
+        _certificate = options.Certificate is { } files ? new PublicCertificate(files) : null;
+        _buckets = new FileBuckets(options, node.Store, () => node.IsReady, _log);
     }
 
     public NodeOptions Options { get; }
@@ -65,7 +70,8 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
     {
         get
         {
-            bool ready = _node.IsReady;
+            // A job that has waited for the health check writes to these buckets at once.
+            bool ready = _node.IsReady && (_buckets.IsDone || !Options.Cluster.IsAlone);
             if (ready)
                 _hasBeenReady = true;
             return ready;
@@ -86,7 +92,7 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
 
     /// <exception cref="StartupException">The S3 port cannot be bound.</exception>
     public static async Task<RunningNode> OpenDoorAsync(
-        NodeOptions options, ClusterNode node, ClusterTrust trust, NodeMeters meters, ILoggerFactory loggers, CancellationToken cancel)
+        NodeOptions options, ClusterNode node, ClusterTrust? trust, NodeMeters meters, ILoggerFactory loggers, CancellationToken cancel)
     {
         var running = new RunningNode(options, node, trust, loggers);
         var traffic = new LiveTraffic(TimeProvider.System);
@@ -97,11 +103,19 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
             running._door = await S3Endpoint.StartAsync(
                 new S3EndpointOptions
                 {
-                    Endpoint = await ListenAsync(options.S3, cancel),
+                    Endpoint = options.S3 is { } https ? await ListenAsync(https, cancel) : null,
                     Plain = options.S3Plain is { } plain ? await ListenAsync(plain, cancel) : null,
                     Console = options.Console is { } console ? await ListenAsync(console, cancel) : null,
-                    Certificate = trust.Certificate,
-                    CurrentCertificate = () => trust.CertificateContext,
+                    IsConsolePlain = options.IsConsolePlain,
+                    CertificateFor = host => running._certificate?.For(host, trust?.CertificateContext) ?? trust!.CertificateContext,
+                    Authority = options is { Certificate: null, IsConsolePlain: false, Tls.CaFile: var ca }
+                        ? () => PemText.Certificates(PemText.Read(ca), ca).ExportCertificatePems() + "\n"
+                        : null,
+                    IsAlone = options.Cluster.IsAlone,
+                    PublicUrl = options.Cluster.S3.PublicUrl,
+                    CorsOrigins = options.Cluster.S3.CorsOrigins,
+                    AnyBucketRegion = options.Cluster.S3.AnyBucketRegion,
+                    Listeners = node.Listeners,
                     Region = options.Cluster.Region,
                     StrictRegion = options.Cluster.S3.StrictRegion,
                     AllowsKeysOverHttp = options.Cluster.S3.CustomerKeysOverHttp,
@@ -131,14 +145,34 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
             running._telemetry = await OpenMetricsAsync(options, meters, loggers, running._door, cancel);
             if (node.LeaderRows is { } rows)
                 running._leaderMetrics = new LeaderMetrics(meters, rows, options.Cluster.Metrics?.Buckets ?? 0, TimeProvider.System);
-            running._jobs = node.Jobs.RunAsync(
-                NodeJobs.Of(options, node, running._file, trust, () => running.IsReady, loggers), running._stopping.Token);
+            if (running._certificate is { } certificate)
+                node.Reports.AddWarnings(() => certificate.Warnings(TimeProvider.System.GetUtcNow()));
+            running._jobs = node.Jobs.RunAsync([.. running.Jobs(running._door)], running._stopping.Token);
             return running;
         }
         catch (IOException error)
         {
-            throw new StartupException($"cannot listen for S3 on {options.S3}: {error.Message}; choose another with --port or [s3] port");
+            throw new StartupException($"cannot listen for S3 on {options.Door.Address}: {error.Message}; choose another with --port or [s3] port");
         }
+    }
+
+    private IEnumerable<Job> Jobs(S3Endpoint door)
+    {
+        foreach (Job job in NodeJobs.Of(Options, _node, _file, _trust, _loggers))
+            yield return job;
+        yield return _buckets.Job;
+        if (_certificate is not null)
+            yield return _certificate.Watch(_log, Options.IsDevelopment).Job;
+        if (Options.Nats is { } nats)
+            yield return new NatsDoor(nats, door.Inner, LinkBase(), _loggers.CreateLogger<NatsDoor>()).Job;
+    }
+
+    // Where the links in answers over NATS lead. Those clients send no host name that the node could take.
+    private Uri LinkBase()
+    {
+        (string scheme, Config.HostPort address) = Options.Door;
+        string host = !HostAddress.IsWildcard(address.Host) ? address.Host : Options.Cluster.IsAlone ? Dns.GetHostName() : Options.Control.Host;
+        return Options.Cluster.S3.PublicUrl ?? new Uri($"{scheme}://{address with { Host = host }}");
     }
 
     private void OpenLogs()
@@ -221,7 +255,7 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
         if (_telemetry is not null)
             await _telemetry.DisposeAsync();
         await _node.DisposeAsync();
-        _trust.Dispose();
+        _trust?.Dispose();
         _loggers.Dispose();
     }
 

@@ -25,7 +25,15 @@ internal sealed class LocalCluster
     private string KeyFile => Path.Combine(_folder, "master.key");
 
     /// <summary>What a command line for this cluster would say.</summary>
-    public NodeFlags Flags => new()
+    public NodeFlags Flags => With(new NodeFlags());
+
+    /// <summary>True if a folder has this cluster.</summary>
+    public static bool IsIn(string folder)
+        => File.Exists(Path.Combine(folder, "cluster.toml")) && Directory.Exists(Path.Combine(folder, "certs"))
+            && Directory.Exists(Path.Combine(folder, "node-1"));
+
+    /// <summary>Some flags, with the files of this cluster.</summary>
+    public NodeFlags With(NodeFlags flags) => flags with
     {
         BasePath = _folder,
         TlsCa = _certificates.CaFile,

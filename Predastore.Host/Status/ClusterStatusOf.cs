@@ -119,6 +119,7 @@ internal static class ClusterStatusOf
             (int?)member?.Weight ?? entry?.Weight ?? 0, member?.Zone ?? entry?.Zone ?? "")
         {
             Scrub = MaintenanceStatusOf.Make(disk?.Scrub),
+            FileSystem = open?.FileSystem is { Length: > 0 } shared ? shared : null,
         };
     }
 

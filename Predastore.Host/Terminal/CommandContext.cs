@@ -16,6 +16,9 @@ internal sealed record CommandContext
     /// <summary>Looks up an environment variable; null where it is not set.</summary>
     public required Func<string, string?> Environment { get; init; }
 
+    /// <summary>Names of all environment variables.</summary>
+    public Func<IEnumerable<string>> Variables { get; init; } = () => [];
+
     public required INodeLauncher Launcher { get; init; }
 
     /// <summary>The service manager that started this process; null if it does not want to hear from it.</summary>
@@ -32,6 +35,7 @@ internal sealed record CommandContext
         Error = Console.Error,
         In = Console.In,
         Environment = System.Environment.GetEnvironmentVariable,
+        Variables = () => System.Environment.GetEnvironmentVariables().Keys.Cast<string>(),
         Launcher = launcher,
         ServiceManager = new SystemdNotifier() is { IsEnabled: true } systemd ? systemd : null,
     };

@@ -78,7 +78,14 @@ internal sealed class AdminDoor(AdminActions actions, Authenticator authenticato
         bool reads = HttpMethods.IsGet(request.Method);
         if (!HttpMethods.IsPost(request.Method) && (!reads || action.Changes))
             throw new AdminException(AdminFault.Invalid, $"{action.Name} must be sent with POST{(action.Changes ? "" : " or GET")}.");
-        if (reads || request.ContentLength == 0)
+        return await ReadBodyAsync(request, caller);
+    }
+
+    /// <summary>Reads a small body, and verifies it against its signature.</summary>
+    /// <exception cref="AdminException">It is too large.</exception>
+    public static async Task<byte[]> ReadBodyAsync(HttpRequest request, AuthResult caller)
+    {
+        if (HttpMethods.IsGet(request.Method) || request.ContentLength == 0 || (HttpMethods.IsDelete(request.Method) && request.ContentLength is null))
         {
             BodyHeaders.RequireEmpty(caller);
             return [];

@@ -126,6 +126,9 @@ public sealed record StorageStatus(
 {
     /// <summary>Its scrub; null when it cannot be asked.</summary>
     public ScrubStatus? Scrub { get; init; }
+
+    /// <summary>The same for disks that share a file system, and so their free space; null when it is not known.</summary>
+    public string? FileSystem { get; init; }
 }
 
 /// <summary><paramref name="Kind"/> is <c>quic</c>, <c>tls</c>, <c>in-process</c> or <c>none</c> (no connection yet).</summary>

@@ -103,16 +103,20 @@ public sealed partial class Authenticator(FixedAccounts accounts, string region,
         bool matches = false;
         bool rawPlus = target.Parameters.Any(parameter => parameter.RawName.Contains('+') || parameter.RawValue.Contains('+'));
         bool nonAscii = CanonicalRequest.HasNonAscii(headers, signedHeaders);
+        bool repeats = target.Parameters.Count > 1 && target.Parameters.DistinctBy(parameter => parameter.Name).Count() < target.Parameters.Count;
         string sentHost = headers.Host.ToString();
         foreach (string host in SignedHost.Readings(sentHost))
         {
             foreach (char plus in rawPlus ? "+ " : "+")
             {
-                string request = CanonicalRequest.Text(method, target, headers, signedHeaders, payload, plus, host);
-                for (int utf8 = 0; utf8 <= (nonAscii ? 1 : 0); utf8++)
+                for (int order = 0; order <= (repeats ? 1 : 0); order++)
                 {
-                    string hash = CanonicalRequest.Hash(request, headersAsUtf8: utf8 == 1);
-                    matches |= SigV4.FixedTimeEquals(SigV4.Sign(signingKey, SigV4.StringToSign(time, scope.Scope, hash)), signature);
+                    string request = CanonicalRequest.Text(method, target, headers, signedHeaders, payload, plus, host, sortsValues: order == 0);
+                    for (int utf8 = 0; utf8 <= (nonAscii ? 1 : 0); utf8++)
+                    {
+                        string hash = CanonicalRequest.Hash(request, headersAsUtf8: utf8 == 1);
+                        matches |= SigV4.FixedTimeEquals(SigV4.Sign(signingKey, SigV4.StringToSign(time, scope.Scope, hash)), signature);
+                    }
                 }
             }
 

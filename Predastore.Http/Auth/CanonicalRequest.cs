@@ -19,14 +19,15 @@ public static class CanonicalRequest
     /// <summary>The canonical request, one character per byte.</summary>
     /// <param name="plus">What a raw '+' in the query stands for; signers differ.</param>
     /// <param name="host">The Host header as the client may have signed it.</param>
+    /// <param name="sortsValues">False to leave the values of a repeated name in their order, as MinIO's clients do.</param>
     public static string Text(
         string method, RawTarget target, IHeaderDictionary headers, IReadOnlyList<string> signedHeaders, string payload,
-        char plus, string host)
+        char plus, string host, bool sortsValues = true)
     {
         var text = new StringBuilder(512);
         text.Append(method).Append('\n')
             .Append(PercentCoding.Canonicalize(target.Path, keepSlash: true)).Append('\n');
-        AppendQuery(text, target, plus);
+        AppendQuery(text, target, plus, sortsValues);
         text.Append('\n');
         foreach (string name in signedHeaders)
             text.Append(name).Append(':').Append(name == "host" ? host : HeaderValue(headers, name)).Append('\n');
@@ -45,7 +46,7 @@ public static class CanonicalRequest
         return false;
     }
 
-    private static void AppendQuery(StringBuilder text, RawTarget target, char plus)
+    private static void AppendQuery(StringBuilder text, RawTarget target, char plus, bool sortsValues)
     {
         var pairs = new List<(string Name, string Value)>(target.Parameters.Count);
         foreach (QueryParameter parameter in target.Parameters)
@@ -55,11 +56,8 @@ public static class CanonicalRequest
                     PercentCoding.Canonicalize(parameter.RawValue, keepSlash: false, plus)));
         }
 
-        pairs.Sort(static (a, b) =>
-        {
-            int order = string.CompareOrdinal(a.Name, b.Name);
-            return order != 0 ? order : string.CompareOrdinal(a.Value, b.Value);
-        });
+        if (pairs.Count > 1)
+            pairs = [.. pairs.OrderBy(pair => pair.Name, StringComparer.Ordinal).ThenBy(pair => sortsValues ? pair.Value : "", StringComparer.Ordinal)];
         for (int i = 0; i < pairs.Count; i++)
         {
             if (i > 0)

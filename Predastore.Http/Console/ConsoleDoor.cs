@@ -1,8 +1,11 @@
 using System.Collections.Frozen;
 using System.Reflection;
+using System.Text;
 using System.Text.Json;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Logging;
+using Predastore.Http.Requests;
 
 namespace Predastore.Http.Console;
 
@@ -11,18 +14,22 @@ namespace Predastore.Http.Console;
 /// this server keeps no session and no secret, and a browser has one certificate to trust.
 /// </summary>
 /// <param name="serve">Serves S3, IAM and the administration.</param>
-/// <param name="region">The region that the page signs for.</param>
-/// <param name="port">Port of S3, for links that the page makes.</param>
-internal sealed class ConsoleDoor(RequestDelegate serve, string region, Func<int> port)
+/// <param name="gate">Has the region that the page signs for, and the providers that it offers.</param>
+/// <param name="links">Finds S3, for links that the page makes.</param>
+/// <param name="authority">Gives the CA that clients need; null if they need none.</param>
+/// <param name="log">Hears of providers that do not answer.</param>
+internal sealed class ConsoleDoor(RequestDelegate serve, Gate gate, ConsoleLinks links, Func<string>? authority, ILogger log)
 {
     private const string Prefix = "/_/console/";
     private const string Home = "index.html";
 
-    // Scripts, styles and connections only of this port; no frames, no other bases, no forms that leave the page.
+    // Scripts, styles and connections only of this port; in no frame, no other bases, no forms that leave the page.
     private const string Policy = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; "
         + "base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
-    private static readonly FrozenDictionary<string, (string Type, byte[] Bytes)> Files = Load();
+    private static readonly Lazy<FrozenDictionary<string, (string Type, byte[] Bytes)>> Files = new(Load);
+
+    private readonly ConsoleSignIn _signIn = new(gate, log);
 
     /// <summary>Marks the connections of a listener as those of the console.</summary>
     public static ConnectionDelegate Mark(ConnectionDelegate next) => connection =>
@@ -39,13 +46,14 @@ internal sealed class ConsoleDoor(RequestDelegate serve, string region, Func<int
         IHeaderDictionary headers = http.Response.Headers;
 
         // A video element cannot sign, so previews come from the port of S3 by links.
-        string links = http.Request.Path == "/" ? SettingsOf(http).Endpoint : "";
-        headers.ContentSecurityPolicy = $"{Policy}; img-src 'self' blob: {links}; media-src blob: {links}".TrimEnd();
+        string s3 = http.Request.Path == "/" ? links.EndpointOf(http) : "";
+        headers.ContentSecurityPolicy = $"{Policy}; img-src 'self' blob: {s3}; media-src blob: {s3}{(s3.Length > 0 ? "; frame-src " + s3 : "")}".TrimEnd();
         headers.XContentTypeOptions = "nosniff";
         headers["Referrer-Policy"] = "no-referrer";
 
         // A browser adds this header to nothing by itself. So no stored object can be opened as a page or script beside the keys of the user.
-        if (http.Request.Headers.Authorization.Count > 0)
+        // The other request gets a session for a token, and it names no object.
+        if (http.Request.Headers.Authorization.Count > 0 || (http.Request is { Method: "POST", Path.Value: "/" } && IsForSession(http.Request)))
         {
             http.Response.OnStarting(ForbidCaching, headers);
             await serve(http);
@@ -55,11 +63,15 @@ internal sealed class ConsoleDoor(RequestDelegate serve, string region, Func<int
         string path = http.Request.Path.Value ?? "/";
         string name = path == "/" ? Home : path.StartsWith(Prefix, StringComparison.Ordinal) ? path[Prefix.Length..] : "";
         bool isHead = HttpMethods.IsHead(http.Request.Method);
-        if (!HttpMethods.IsGet(http.Request.Method) && !isHead)
+        if (path.StartsWith(ConsoleSignIn.Prefix, StringComparison.Ordinal))
+            await _signIn.HandleAsync(http, path[ConsoleSignIn.Prefix.Length..]);
+        else if (!HttpMethods.IsGet(http.Request.Method) && !isHead)
             await WriteAsync(http, StatusCodes.Status403Forbidden, "text/plain; charset=utf-8", "The console takes signed requests only. Programs use the port of S3.\n"u8.ToArray(), isHead);
         else if (name == "settings.json")
             await WriteAsync(http, StatusCodes.Status200OK, "application/json", JsonSerializer.SerializeToUtf8Bytes(SettingsOf(http), ConsoleJson.Default.ConsoleSettings), isHead);
-        else if (Files.TryGetValue(name, out (string Type, byte[] Bytes) file))
+        else if (name == "ca.pem" && authority is not null)
+            await WriteAsync(http, StatusCodes.Status200OK, "application/x-pem-file", Encoding.ASCII.GetBytes(authority()), isHead);
+        else if (Files.Value.TryGetValue(name, out (string Type, byte[] Bytes) file))
             await WriteAsync(http, StatusCodes.Status200OK, file.Type, file.Bytes, isHead);
         else
             await WriteAsync(http, StatusCodes.Status404NotFound, "text/plain; charset=utf-8", "There is no such page. The console begins at /.\n"u8.ToArray(), isHead);
@@ -74,7 +86,9 @@ internal sealed class ConsoleDoor(RequestDelegate serve, string region, Func<int
         return Task.CompletedTask;
     }
 
-    private ConsoleSettings SettingsOf(HttpContext http) => new(region, $"https://{http.Request.Host.Host}:{port()}");
+    private ConsoleSettings SettingsOf(HttpContext http) => new(gate.Region, links.EndpointOf(http), authority is not null);
+
+    private static bool IsForSession(HttpRequest request) => request.QueryString.Value == "?Action=AssumeRoleWithWebIdentity";
 
     private static async Task WriteAsync(HttpContext http, int status, string type, byte[] bytes, bool isHead)
     {

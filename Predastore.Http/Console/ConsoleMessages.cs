@@ -5,7 +5,28 @@ namespace Predastore.Http.Console;
 /// <summary>What the page has to know before anybody signs in.</summary>
 /// <param name="Region">Region of the cluster.</param>
 /// <param name="Endpoint">Where S3 listens, for links that others open.</param>
-internal sealed record ConsoleSettings(string Region, string Endpoint);
+/// <param name="HasCa">True if clients need the cluster's own CA, which <c>ca.pem</c> has.</param>
+internal sealed record ConsoleSettings(string Region, string Endpoint, bool HasCa);
+
+/// <summary>A provider that people can sign in with.</summary>
+internal sealed record SignInOffer(string Arn, string Name);
+
+/// <summary>A step of a sign-in. Only the last one has more than the provider's ARN.</summary>
+internal sealed record SignInStep(string Provider, string Code = "", string Verifier = "", string Redirect = "");
+
+/// <summary>Where the browser goes, and what it asks for.</summary>
+internal sealed record SignInStart(string Url, string Client, string Scope);
+
+/// <summary>The ID token, and the roles that trust it.</summary>
+internal sealed record SignInEnd(string Token, IReadOnlyList<SignInRole> Roles);
+
+/// <summary>A role, with the longest time of its sessions.</summary>
+internal sealed record SignInRole(string Arn, string Name, uint Seconds);
+
+internal sealed record SignInRefusal(string Error, string Message);
+
+/// <summary>Asks which of some buckets of the caller's account let everybody in.</summary>
+internal sealed record PublicQuestion(IReadOnlyList<string> Buckets);
 
 /// <summary>Who signed a request.</summary>
 /// <param name="User">Null for the root of an account and for a role.</param>
@@ -32,6 +53,12 @@ internal sealed record PolicyProblem(int Line, int Column, string Message, bool 
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true)]
 [JsonSerializable(typeof(ConsoleSettings))]
+[JsonSerializable(typeof(SignInOffer[]))]
+[JsonSerializable(typeof(SignInStep))]
+[JsonSerializable(typeof(SignInStart))]
+[JsonSerializable(typeof(SignInEnd))]
+[JsonSerializable(typeof(SignInRefusal))]
+[JsonSerializable(typeof(PublicQuestion))]
 [JsonSerializable(typeof(ConsoleCaller))]
 [JsonSerializable(typeof(RightsQuestion))]
 [JsonSerializable(typeof(FoldersQuestion))]

@@ -20,6 +20,7 @@ internal sealed class ConsoleQuestions(Gate gate)
 
     private const int BodyBytesMax = 128 << 10;
     private const int ActionsMax = 64;
+    private const int BucketsMax = 100;
     private const int NameLengthMax = 2048;
 
     /// <summary>Answers a question.</summary>
@@ -27,10 +28,8 @@ internal sealed class ConsoleQuestions(Gate gate)
     public async Task HandleAsync(HttpContext http, RawTarget target)
     {
         CancellationToken cancel = http.RequestAborted;
-        if (!HttpMethods.IsPost(http.Request.Method) || http.Request.ContentLength is not (> 0 and <= BodyBytesMax and long length))
-            throw S3Error.InvalidRequest.Because($"A question is a POST with 1 to {BodyBytesMax} bytes of JSON.");
-        byte[] body = new byte[length];
-        await http.Request.Body.ReadExactlyAsync(body, cancel);
+        byte[] body = await BodyAsync(http, BodyBytesMax);
+        bool isSecure = http.Request.IsHttps;
         AccessKey? stored = await gate.Identities.ReadCallerAsync(target, http.Request.Headers, cancel);
         AccessKey key = gate.Authenticator.AuthenticateApi("s3", http.Request.Method, target, http.Request.Headers, body, stored);
         PolicyPrincipal caller = key.Principal;
@@ -39,33 +38,58 @@ internal sealed class ConsoleQuestions(Gate gate)
         {
             "caller" => WriteAsync(
                 new ConsoleCaller(caller.Arn, caller.Account, caller.UserName, AdminRights.Allows(key)), json.ConsoleCaller),
-            "refused" => WriteAsync(await RefusedAsync(caller, Read(body, json.RightsQuestion), cancel), json.StringArray),
-            "folders" => WriteAsync(await FoldersAsync(caller, Read(body, json.FoldersQuestion).Bucket, cancel), json.StringArray),
+            "refused" => WriteAsync(await RefusedAsync(caller, isSecure, Read(body, json.RightsQuestion), cancel), json.StringArray),
+            "folders" => WriteAsync(await FoldersAsync(caller, isSecure, Read(body, json.FoldersQuestion).Bucket, cancel), json.StringArray),
             "policy" => WriteAsync(Check(Read(body, json.PolicyQuestion)), json.PolicyProblemArray),
-            _ => throw S3Error.InvalidRequest.Because("There is no such question. There are: caller, refused, folders, policy."),
+            "public" => WriteAsync(await PublicAsync(caller, Read(body, json.PublicQuestion).Buckets, cancel), json.StringArray),
+            _ => throw S3Error.InvalidRequest.Because("There is no such question. There are: caller, refused, folders, policy, public."),
         });
 
         Task WriteAsync<T>(T answer, JsonTypeInfo<T> form) => http.Response.WriteAsJsonAsync(answer, form, cancellationToken: cancel);
     }
 
-    private async Task<string[]> RefusedAsync(PolicyPrincipal caller, RightsQuestion asked, CancellationToken cancel)
+    /// <summary>The body of a POST.</summary>
+    /// <exception cref="S3Exception">It is none, or too large.</exception>
+    public static async Task<byte[]> BodyAsync(HttpContext http, int bytesMax)
+    {
+        if (!HttpMethods.IsPost(http.Request.Method) || http.Request.ContentLength is not (> 0 and long length) || length > bytesMax)
+            throw S3Error.InvalidRequest.Because($"A question is a POST with 1 to {bytesMax} bytes of JSON.");
+        byte[] body = new byte[length];
+        await http.Request.Body.ReadExactlyAsync(body, http.RequestAborted);
+        return body;
+    }
+
+    private async Task<string[]> PublicAsync(PolicyPrincipal caller, IReadOnlyList<string> names, CancellationToken cancel)
+    {
+        if (names.Count > BucketsMax)
+            throw S3Error.InvalidRequest.Because($"A question names at most {BucketsMax} buckets.");
+        BucketRow?[] rows = await Task.WhenAll(names.Select(name => FindAsync(name ?? "", cancel)));
+        return [.. rows.OfType<BucketRow>().Where(row => row.Owner == caller.Account && IsPublic(row, gate.Rules.Of(row))).Select(row => row.Name)];
+
+        static bool IsPublic(BucketRow row, BucketRules rules) => rules is { Policy.IsPublic: true, PublicAccess.RestrictsBuckets: false }
+            || (rules is { HasNoLists: false, PublicAccess.IgnoresAcls: false } && AclRights.IsPublic(AccessLists.Of(row)));
+    }
+
+    private async Task<BucketRow?> FindAsync(string bucket, CancellationToken cancel) => ResourceName.IsValidBucket(bucket)
+        ? (await gate.Store.QueryAsync(new Query { GetBucket = new GetBucket { Name = bucket } }, cancel)).Bucket
+        : null;
+
+    private async Task<string[]> RefusedAsync(PolicyPrincipal caller, bool isSecure, RightsQuestion asked, CancellationToken cancel)
     {
         if (asked.Actions.Count > ActionsMax || asked.Actions.Append(asked.Resource).Any(name => name is not { Length: > 0 and <= NameLengthMax }))
             throw S3Error.InvalidRequest.Because($"A question has a resource and at most {ActionsMax} actions, each of 1 to {NameLengthMax} characters.");
         string bucket = asked.Resource.StartsWith(S3Arn.Prefix, StringComparison.Ordinal) ? asked.Resource[S3Arn.Prefix.Length..].Split('/')[0] : "";
-        OwnRights rights = await RightsAsync(caller, bucket, cancel);
+        OwnRights rights = await RightsAsync(caller, isSecure, bucket, cancel);
         return [.. asked.Actions.Where(action => rights.IsRefused(action, asked.Resource, asked.IsPrefix))];
     }
 
-    private async Task<string[]> FoldersAsync(PolicyPrincipal caller, string bucket, CancellationToken cancel)
-        => (await RightsAsync(caller, bucket, cancel)).Folders(bucket);
+    private async Task<string[]> FoldersAsync(PolicyPrincipal caller, bool isSecure, string bucket, CancellationToken cancel)
+        => (await RightsAsync(caller, isSecure, bucket, cancel)).Folders(bucket);
 
-    private async Task<OwnRights> RightsAsync(PolicyPrincipal caller, string bucket, CancellationToken cancel)
+    private async Task<OwnRights> RightsAsync(PolicyPrincipal caller, bool isSecure, string bucket, CancellationToken cancel)
     {
-        BucketRow? row = ResourceName.IsValidBucket(bucket)
-            ? (await gate.Store.QueryAsync(new Query { GetBucket = new GetBucket { Name = bucket } }, cancel)).Bucket
-            : null;
-        return new OwnRights(caller, row is null ? null : (row, gate.Rules.Of(row)));
+        BucketRow? row = await FindAsync(bucket, cancel);
+        return new OwnRights(caller, row is null ? null : (row, gate.Rules.Of(row)), isSecure);
     }
 
     private static PolicyProblem[] Check(PolicyQuestion asked)
@@ -86,7 +110,8 @@ internal sealed class ConsoleQuestions(Gate gate)
         }
     }
 
-    private static T Read<T>(byte[] body, JsonTypeInfo<T> form)
+    /// <exception cref="S3Exception">The body has another form.</exception>
+    public static T Read<T>(byte[] body, JsonTypeInfo<T> form)
     {
         try
         {

@@ -11,7 +11,8 @@ namespace Predastore.Http.Console;
 /// </summary>
 /// <param name="caller">Who asks.</param>
 /// <param name="bucket">The bucket that the questions are about, with its rules; null if they are about none, or it does not exist.</param>
-internal sealed class OwnRights(PolicyPrincipal caller, (BucketRow Row, BucketRules Rules)? bucket)
+/// <param name="isSecure">True if the page speaks HTTPS.</param>
+internal sealed class OwnRights(PolicyPrincipal caller, (BucketRow Row, BucketRules Rules)? bucket, bool isSecure)
 {
     private const int FoldersMax = 100;
 
@@ -24,7 +25,7 @@ internal sealed class OwnRights(PolicyPrincipal caller, (BucketRow Row, BucketRu
     /// <param name="isPrefix">True to ask about all resources whose ARNs begin so.</param>
     public bool IsRefused(string action, string resource, bool isPrefix)
     {
-        var keys = new UnknownKeys();
+        var keys = new UnknownKeys(isSecure);
         Decision decision = Decide(action, isPrefix ? resource + AnyName : resource, keys, out AccessRequest asked);
         if (decision.IsAllowed || keys.WereAsked || DependsOnObject(action))
             return false;
@@ -74,15 +75,14 @@ internal sealed class OwnRights(PolicyPrincipal caller, (BucketRow Row, BucketRu
     // The text before the first wildcard or variable.
     private string HeadOf(string pattern) => pattern.Replace("${aws:username}", caller.UserName ?? "*", StringComparison.Ordinal).Split('*', '?', '$')[0];
 
-    private sealed class UnknownKeys : IRequestKeys
+    private sealed class UnknownKeys(bool isSecure) : IRequestKeys
     {
         public bool WereAsked { get; private set; }
 
         public KeyValues Find(ConditionKey key)
         {
-            // The console listens on HTTPS only.
             if (key.Name == "aws:securetransport")
-                return "true";
+                return isSecure ? "true" : "false";
             WereAsked = true;
             return default;
         }

@@ -261,7 +261,8 @@ internal sealed class IamCall(Gate gate, IamCaller caller, string action, IReadO
     public void Put(IdentityRow row)
     {
         row.Folded = row.Kind == IdentityType.IdentityKey ? $"{row.Owner}/{row.Id}" : Arns.Fold(row.Name);
-        _change.Puts.Add(row);
+        if (!_change.Puts.Any(known => ReferenceEquals(known, row)))
+            _change.Puts.Add(row);
     }
 
     /// <summary>Deletes a row.</summary>

@@ -112,7 +112,8 @@ internal sealed partial class IdentityDoor(Gate gate, ILogger log)
         return form.ToFrozenDictionary(StringComparer.Ordinal);
     }
 
-    private static IamError? Translate(Exception error) => error switch
+    /// <summary>What a caller is told of a failure; null for a bug.</summary>
+    public static IamError? Translate(Exception error) => error switch
     {
         IamError refusal => refusal,
         S3Exception { Error.Code: "InvalidAccessKeyId" } => new IamError("InvalidClientTokenId", 403, "The security token included in the request is invalid."),
@@ -154,14 +155,9 @@ internal sealed partial class IdentityDoor(Gate gate, ILogger log)
     {
         PolicyPrincipal principal = key?.Principal ?? PolicyPrincipal.Anonymous;
         return new IamCaller(principal, principal.Account, principal.Arn, GeneralFacts.AddressOf(http) ?? "", id,
-            new Facts(http, gate.Time, gate.Region))
+            new CallFacts(http, gate))
         {
             Key = key,
         };
-    }
-
-    private sealed class Facts(HttpContext http, TimeProvider time, string region) : IRequestKeys
-    {
-        public KeyValues Find(ConditionKey key) => GeneralFacts.Find(key, http, time, region);
     }
 }

@@ -186,7 +186,8 @@ internal static class PolicyActions
     private static bool Uses(IdentityRow row, IdentityRow policy, string? usage)
         => (usage != AsBoundary && row.Policies.Contains(policy.Id)) || (usage != AsPermissions && row.Boundary == policy.Id);
 
-    private static async Task<List<IdentityRow>> UsersAsync(IamCall call, string policy)
+    /// <summary>Everybody who has a policy, also as his boundary.</summary>
+    public static async Task<List<IdentityRow>> UsersAsync(IamCall call, string policy)
     {
         var found = new List<IdentityRow>();
         foreach (IdentityType kind in (IdentityType[])[IdentityType.IdentityGroup, IdentityType.IdentityRole, IdentityType.IdentityUser])

@@ -11,6 +11,9 @@ namespace Predastore.Http.Iam;
 /// <summary>Providers of web identities (OpenID Connect).</summary>
 internal static class ProviderActions
 {
+    /// <summary>The console offers a provider with this tag. Its value is the client id.</summary>
+    public const string ConsoleTag = "console-client-id";
+
     private const int ProvidersMax = 100;
     private const int AudiencesMax = 100;
     private const int ThumbprintsMax = 5;
@@ -112,6 +115,12 @@ internal static class ProviderActions
         provider.Ca = Ca(call);
         provider.Thumbprints.AddRange(Thumbprints(call));
         provider.Tags.AddRange(call.Tags());
+        if (call["Console"] is not null)
+        {
+            string client = provider.Audiences.FirstOrDefault() ?? throw IamError.Invalid("The console needs a client id. Give one with --client-id.");
+            provider.Tags.Add(new Pair { Name = ConsoleTag, Value = client });
+        }
+
         call.Put(provider);
         return [new XElement("OpenIDConnectProviderArn", Arns.Of(provider))];
     }

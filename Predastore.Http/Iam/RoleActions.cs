@@ -53,7 +53,8 @@ internal static class RoleActions
         },
     };
 
-    private static async Task SetTrustAsync(IamCall call, IdentityRow role, string text)
+    /// <summary>Says who may assume a role.</summary>
+    public static async Task SetTrustAsync(IamCall call, IdentityRow role, string text)
     {
         role.Document = PolicyActions.Checked(text, PolicyKind.Trust);
         (role.Principals, string? missing) = await PolicyPrincipals.FindAsync(

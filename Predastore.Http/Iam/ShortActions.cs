@@ -20,6 +20,13 @@ internal static class ShortActions
     public static readonly IReadOnlyDictionary<string, IamAction> All = new Dictionary<string, IamAction>
     {
         ["AddUser"] = AddUserAsync,
+        ["SetUser"] = SetUserAsync,
+        ["AllowGroup"] = AllowGroupAsync,
+        ["DisallowGroup"] = async call =>
+        {
+            call.Delete(await GroupRoles.FindAsync(call));
+            return [];
+        },
         ["RemoveUser"] = RemoveUserAsync,
         ["AddKey"] = AddKeyAsync,
         ["RemoveKey"] = async call =>
@@ -92,12 +99,34 @@ internal static class ShortActions
         return [.. Secret(name, key, secret), remarks];
     }
 
+    private static async Task<object?[]> SetUserAsync(IamCall call)
+    {
+        string name = call.NeededName("UserName");
+        call.Require(Arns.Of(IdentityType.IdentityUser, call.Account, "/", name));
+        IdentityRow user = await GivenUsers.FindOrAddAsync(call, name);
+        await GivenUsers.SetKeyAsync(call, user, call.Needed("AccessKeyId"), call.Needed("SecretAccessKey"));
+        return [await ReplaceRightsAsync(call, user)];
+    }
+
+    private static async Task<object?[]> AllowGroupAsync(IamCall call)
+    {
+        IdentityRow role = await GroupRoles.FindOrAddAsync(call);
+        return [new XElement("Arn", Arns.Of(role)), await ReplaceRightsAsync(call, role)];
+    }
+
+    private static async Task<XElement> ReplaceRightsAsync(IamCall call, IdentityRow row)
+    {
+        row.Policies.Clear();
+        if (row.Inline.FirstOrDefault(inline => inline.Name == BucketRights) is { } old)
+            row.Inline.Remove(old);
+        XElement remarks = await GiveRightsAsync(call, row);
+        call.Put(row);
+        return remarks;
+    }
+
     private static async Task<object?[]> RemoveUserAsync(IamCall call)
     {
-        IdentityRow user = await call.FindAsync(IdentityType.IdentityUser, call.Needed("UserName"));
-        foreach (IdentityRow key in await call.KeysOfAsync(user.Id))
-            call.Delete(key);
-        call.Delete(user);
+        await GivenUsers.RemoveAsync(call, await call.FindAsync(IdentityType.IdentityUser, call.Needed("UserName")));
         return [];
     }
 

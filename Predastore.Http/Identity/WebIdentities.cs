@@ -52,6 +52,11 @@ internal sealed class WebIdentities(IObjectStore store, TimeProvider time, ILogg
             : throw Invalid("its audience is none of the provider's client ids, neither in aud nor in azp");
     }
 
+    /// <summary>What a provider publishes.</summary>
+    /// <exception cref="IamError">IDPCommunicationError.</exception>
+    public async Task<PublishedKeys> DescribeAsync(IdentityRow provider, CancellationToken cancel)
+        => KeysOf(provider).Kept ?? await KeysOf(provider).FetchAsync(cancel);
+
     private static IamError Invalid(string why) => new("InvalidIdentityToken", 400, $"The web identity token cannot be accepted: {why}.");
 
     private static T Read<T>(Func<T> read)

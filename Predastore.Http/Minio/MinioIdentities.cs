@@ -114,9 +114,8 @@ internal sealed class MinioIdentities
             });
     }
 
-    // An empty policy is none. One that has a version and no statement allows nothing.
     private string? BoundOf(string id, JsonElement? policy)
-        => policy is not { } bound || (bound.ValueKind == JsonValueKind.Object && bound.EnumerateObject().All(member => member.Value.ToString().Length == 0))
+        => policy is not { } bound || MinioPolicy.IsEmpty(bound)
             ? null
             : TextOf("key", id, bound) ?? MinioPolicy.Nothing;
 

@@ -21,6 +21,10 @@ internal sealed class MinioPolicy(string? bucket = null)
     /// <summary>What does not carry over, and why.</summary>
     public IReadOnlyList<string> Losses => _losses;
 
+    /// <summary>True for a policy of a key that stands for none. One that has a version and no statement allows nothing.</summary>
+    public static bool IsEmpty(JsonElement policy)
+        => policy.ValueKind == JsonValueKind.Object && policy.EnumerateObject().All(member => member.Value.ToString().Length == 0);
+
     /// <summary>The text here; null if nothing is left of it.</summary>
     public string? Convert(JsonElement policy)
     {

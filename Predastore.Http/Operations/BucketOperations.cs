@@ -9,7 +9,9 @@ internal static class HeadBucket
 {
     public static async Task RunAsync(S3Request request)
     {
-        await request.BucketAsync();
+        BucketRow bucket = await request.BucketAsync();
+        if (request.Gate.AnyBucketRegion)
+            request.Response.Headers["x-amz-bucket-region"] = bucket.Region;
         await request.Empty(StatusCodes.Status200OK);
     }
 }

@@ -35,7 +35,7 @@ internal static class CreateBucket
         {
             Name = request.Bucket,
             Owner = request.CallerId,
-            Region = request.Gate.Region,
+            Region = request.Gate.AnyBucketRegion ? location ?? request.Gate.Region : request.Gate.Region,
             Acl = access.Canned,
             Grants = access.Grants,
             ObjectLock = Access.AsksForLock(request),
@@ -73,8 +73,10 @@ internal static class CreateBucket
         if (root["Location"] is { Children.Count: > 0 } || root["Bucket"] is { Children.Count: > 0 })
             throw S3Error.NotImplemented.Because("Directory buckets are not implemented.");
         string? location = root.TextOf("LocationConstraint") is { Length: > 0 } named ? named : null;
-        if (location is not null && location != request.Gate.Region && (location, request.Gate.Region) != ("EU", "eu-west-1"))
-            throw S3Error.IllegalLocationConstraint.Because($"The {location} location constraint is incompatible for the region specific endpoint this request was sent to.");
+        bool isFree = request.Gate.AnyBucketRegion && ResourceName.IsValidRegion(location ?? "");
+        if (location is not null && !isFree && location != request.Gate.Region && (location, request.Gate.Region) != ("EU", "eu-west-1"))
+            throw S3Error.IllegalLocationConstraint.Because($"The {location} location constraint is incompatible for the region specific endpoint this request was sent to. "
+                + $"Name {request.Gate.Region}, or no region.");
         return (root["Tags"] is { } tags ? Tagging.Read(tags, Tagging.BucketTagsMax) : [], location);
     }
 

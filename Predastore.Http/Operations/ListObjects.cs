@@ -139,6 +139,7 @@ internal static class ListObjectVersions
         }
 
         Owners.Write(xml, "Owner", request, version.Owner);
+        ListedMetadata.Write(xml, request, version, VersionId.Format(version));
         xml.Close();
     }
 }

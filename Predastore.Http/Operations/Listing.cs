@@ -64,7 +64,9 @@ internal sealed class Listing
             xml.Element("Size", (long)version.Size);
             if (withOwner)
                 Owners.Write(xml, "Owner", request, version.Owner);
-            xml.Element("StorageClass", StorageClass(version.Attributes)).Close();
+            xml.Element("StorageClass", StorageClass(version.Attributes));
+            ListedMetadata.Write(xml, request, version);
+            xml.Close();
         }
     }
 

@@ -49,6 +49,7 @@ internal static class OperationTable
             [S3Operation.CompleteMultipartUpload] = CompleteMultipartUpload.RunAsync,
             [S3Operation.AbortMultipartUpload] = AbortMultipartUpload.RunAsync,
             [S3Operation.ListParts] = ListParts.RunAsync,
+            [S3Operation.ListenBucketNotification] = ListenBucket.RunAsync,
             [S3Operation.Preflight] = Preflight.RunAsync,
             [S3Operation.ListTagsForResource] = ResourceTags.ListAsync,
             [S3Operation.TagResource] = ResourceTags.TagAsync,

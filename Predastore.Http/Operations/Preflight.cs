@@ -32,18 +32,18 @@ internal static class Preflight
 
     private static async Task<IReadOnlyList<CorsRule>> FindRulesAsync(S3Request request, string method)
     {
-        BucketRow bucket;
+        BucketRow? bucket = null;
         try
         {
             bucket = await request.FindBucketAsync(request.Bucket);
         }
         catch (S3Exception error) when (error.Error.Code == S3Error.NoSuchBucket.Code)
         {
-            throw Refusal(request, method, "Bucket not found");
+            // The default rules also let a page create the bucket.
         }
 
-        IReadOnlyList<CorsRule> rules = request.Gate.Rules.Of(bucket).Cors;
-        return rules.Count > 0 ? rules : throw Refusal(request, method, "CORS is not enabled for this bucket.");
+        return request.Gate.CorsOf(bucket) is [_, ..] rules ? rules
+            : throw Refusal(request, method, bucket is null ? "Bucket not found" : "CORS is not enabled for this bucket.");
     }
 
     private static S3Exception Refusal(S3Request request, string method, string why) => new(

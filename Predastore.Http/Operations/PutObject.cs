@@ -35,6 +35,9 @@ internal static class PutObject
     /// <param name="beforeBody">Called after all checks that need no body.</param>
     public static async Task WriteAsync(S3Request request, BucketRow bucket, DecidedOn? basis = null, Func<Task>? beforeBody = null)
     {
+        // The client would report that its objects are there, and only their archive would be.
+        if (request.Header("x-amz-meta-snowball-auto-extract") == "true")
+            throw S3Error.NotImplemented.Because("This store does not unpack archives. Upload the objects one by one.");
         BodyExpectations expected = Expect(request, BytesMax);
         PutVersion put = await PrepareAsync(request, bucket, expected);
         put.DecidedOn = basis;

@@ -120,6 +120,7 @@ public static class OperationActions
         ["ListTagsForResource"] = Bucket("ListTagsForResource"),
         ["TagResource"] = Bucket("TagResource"),
         ["UntagResource"] = Bucket("UntagResource"),
+        ["ListenBucketNotification"] = Bucket("ListenBucketNotification"),
         ["GetBucketLocation"] = Bucket("GetBucketLocation"),
         ["GetBucketPolicyStatus"] = Bucket("GetBucketPolicyStatus"),
         ["GetBucketAcl"] = Bucket("GetBucketAcl"),

@@ -44,7 +44,7 @@ public static class S3Actions
             "GetBucketNotification", "GetBucketObjectLockConfiguration", "GetBucketOwnershipControls", "GetBucketPolicy", "GetBucketPolicyStatus",
             "GetBucketPublicAccessBlock", "GetBucketRequestPayment", "GetBucketTagging", "GetBucketVersioning", "GetBucketWebsite",
             "GetEncryptionConfiguration", "GetIntelligentTieringConfiguration", "GetInventoryConfiguration", "GetLifecycleConfiguration",
-            "GetMetricsConfiguration", "GetReplicationConfiguration", "ListTagsForResource",
+            "GetMetricsConfiguration", "GetReplicationConfiguration", "ListTagsForResource", "ListenBucketNotification",
             "PutAccelerateConfiguration", "PutAnalyticsConfiguration", "PutBucketCORS", "PutBucketLogging", "PutBucketNotification",
             "PutBucketObjectLockConfiguration", "PutBucketOwnershipControls", "PutBucketPolicy", "PutBucketPublicAccessBlock",
             "PutBucketRequestPayment", "PutBucketTagging", "PutBucketVersioning", "PutBucketWebsite", "PutEncryptionConfiguration",

@@ -6,7 +6,7 @@ namespace Predastore.Http.Protocol;
 /// Text of headers, one character per byte. The server refuses text that it could not send back in a header, because an object stored with it could
 /// never be read.
 /// </summary>
-internal static class HeaderText
+public static class HeaderText
 {
     private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 

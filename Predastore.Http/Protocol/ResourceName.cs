@@ -55,6 +55,10 @@ public readonly record struct ResourceName(string Bucket, string Key, bool Virtu
             throw S3Error.InvalidArgument.Because("The key contains NUL.");
     }
 
+    /// <summary>True for the name of a region: lower-case letters, digits and hyphens.</summary>
+    public static bool IsValidRegion(string name)
+        => name.Length is > 0 and <= 64 && name.All(c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c == '-');
+
     /// <summary>
     /// The naming rules of general purpose buckets: 3 to 63 lower-case letters, digits, dots and hyphens, labels that begin and
     /// end with a letter or digit, not an IPv4 address, none of the reserved prefixes and suffixes.

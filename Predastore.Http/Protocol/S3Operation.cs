@@ -60,4 +60,7 @@ public enum S3Operation
     ListTagsForResource,
     TagResource,
     UntagResource,
+
+    // MinIO's extensions.
+    ListenBucketNotification,
 }

@@ -43,6 +43,10 @@ internal sealed record AuditedCall(string Action, bool Changes, string? Target)
         }
     }
 
+    /// <summary>A call of <c>mc admin</c>. Its secrets are in its body, and never in its query.</summary>
+    public static AuditedCall OfMc(string call, bool changes, Protocol.RawTarget target) => new(
+        "mc admin " + Cut(call), changes, TargetOf(target.Parameters.Select(one => (one.Name == "accessKey" ? "AccessKeyId" : one.Name, one.Value))));
+
     private static IEnumerable<(string Name, string Value)> Members(JsonElement element) => element.EnumerateObject().SelectMany(member => member.Value.ValueKind switch
     {
         JsonValueKind.Object => Members(member.Value),

@@ -26,7 +26,7 @@ internal static class CorsHeaders
     /// <summary>
     /// Puts them on an error that came before the row of the bucket was read. If the row cannot be read now, the error is sent without them.
     /// </summary>
-    public static async Task FindAsync(HttpContext http, IObjectStore store, string bucket, RuleCache rules)
+    public static async Task FindAsync(HttpContext http, Gate gate, string bucket)
     {
         if (bucket.Length == 0)
             return;
@@ -34,9 +34,8 @@ internal static class CorsHeaders
         limit.CancelAfter(FindWait);
         try
         {
-            QueryResult found = await store.QueryAsync(new Query { GetBucket = new GetBucket { Name = bucket } }, limit.Token);
-            if (found.Bucket is { } row)
-                Write(http, rules.Of(row).Cors);
+            QueryResult found = await gate.Store.QueryAsync(new Query { GetBucket = new GetBucket { Name = bucket } }, limit.Token);
+            Write(http, gate.CorsOf(found.Bucket));
         }
         catch (Exception error) when (error is StoreException or OperationCanceledException)
         {
@@ -71,6 +70,13 @@ internal static class CorsHeaders
                 return;
             }
         }
+    }
+
+    /// <summary>Puts those of the default rules on an answer, if there are such rules.</summary>
+    public static void WriteDefault(HttpContext http, Gate gate)
+    {
+        if (gate.CorsOf(null) is [_, ..] rules)
+            Write(http, rules);
     }
 
     /// <summary>Answers a preflight request by the first rule that allows all of it. False if there is none.</summary>

@@ -12,7 +12,8 @@ internal static class EventOrigins
     /// write is applied, and the event needs its right name.
     /// </summary>
     public static EventOrigin? IfWanted(S3Request request)
-        => request.Row?.Notifications is not null || (CauseOf(request) != EventCause.Plain && request.Store.FeatureLevel >= Feature.Events) ? Of(request) : null;
+        => request.Row?.Notifications is not null || (request.Gate.Listeners is { Local.Any: true } && request.Store.FeatureLevel >= Feature.Listening)
+            || (CauseOf(request) != EventCause.Plain && request.Store.FeatureLevel >= Feature.Events) ? Of(request) : null;
 
     public static EventOrigin Of(S3Request request) => new()
     {

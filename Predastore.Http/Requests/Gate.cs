@@ -1,8 +1,11 @@
 using Microsoft.Extensions.Logging;
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Nodes;
 using Predastore.Actors.Objects;
 using Predastore.Http.Auth;
 using Predastore.Http.Identity;
 using Predastore.Http.Requests.Rights;
+using Predastore.Http.Settings;
 using Predastore.Shards.Crypto;
 
 namespace Predastore.Http.Requests;
@@ -25,6 +28,7 @@ public sealed class Gate
         Rates = new RequestRates(Identities, servingNodes, Time);
         Denials = new DenialLog(denials, Time);
         QuickWrites = new QuickWrites(Time);
+        DefaultCors = options.CorsOrigins.Count == 0 ? [] : [CorsRule.Everything with { Origins = options.CorsOrigins }];
         Keyring = keyring(this);
     }
 
@@ -42,6 +46,15 @@ public sealed class Gate
 
     /// <inheritdoc cref="GateOptions.AllowsKeysOverHttp"/>
     public bool AllowsKeysOverHttp => _options.AllowsKeysOverHttp;
+
+    /// <inheritdoc cref="GateOptions.AnyBucketRegion"/>
+    public bool AnyBucketRegion => _options.AnyBucketRegion;
+
+    /// <inheritdoc cref="GateOptions.Listeners"/>
+    public NodeListeners? Listeners => _options.Listeners;
+
+    /// <summary>Ends the requests that would never end by themselves, when the node stops.</summary>
+    public CancellationToken Closing { get; init; }
 
     /// <inheritdoc cref="GateOptions.Hindrance"/>
     public Func<CancellationToken, Task<string>>? Hindrance => _options.Hindrance;
@@ -69,4 +82,10 @@ public sealed class Gate
     internal IKeyring Keyring { get; }
 
     internal AccountTurns Turns { get; } = new();
+
+    private IReadOnlyList<CorsRule> DefaultCors { get; }
+
+    /// <summary>The CORS rules of a bucket, or the default ones if it has none or is not there.</summary>
+    internal IReadOnlyList<CorsRule> CorsOf(BucketRow? bucket)
+        => bucket is not null && Rules.Of(bucket).Cors is [_, ..] own ? own : DefaultCors;
 }

@@ -1,3 +1,4 @@
+using Predastore.Actors.Nodes;
 using Predastore.Actors.Objects;
 using Predastore.Http.Identity;
 using Predastore.Shards.Crypto;
@@ -23,6 +24,15 @@ public record GateOptions
 
     /// <summary>True to accept encryption keys of clients also over plain HTTP.</summary>
     public bool AllowsKeysOverHttp { get; init; }
+
+    /// <summary>True to give a new bucket the region that its client names.</summary>
+    public bool AnyBucketRegion { get; init; }
+
+    /// <summary>Origins whose pages may use buckets that have no CORS rules.</summary>
+    public IReadOnlyList<string> CorsOrigins { get; init; } = [];
+
+    /// <summary>Gathers events for clients that listen; null where no node can.</summary>
+    public NodeListeners? Listeners { get; init; }
 
     /// <summary>Says which nodes hold an upgrade back; null if nobody can say.</summary>
     public Func<CancellationToken, Task<string>>? Hindrance { get; init; }

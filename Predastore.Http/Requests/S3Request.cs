@@ -135,7 +135,7 @@ public sealed class S3Request
     {
         BucketRow? bucket = answer.Bucket?.Name == Bucket ? answer.Bucket : null;
         if (bucket is not null && Route.Operation != S3Operation.Preflight)
-            CorsHeaders.Write(Http, Gate.Rules.Of(bucket).Cors);
+            CorsHeaders.Write(Http, Gate.CorsOf(bucket));
         if (answer.IdentityIndex > 0)
         {
             AccessKey? caller = await Gate.Identities.HeedAsync(Auth.Key, answer.IdentityIndex, Cancel);

@@ -33,7 +33,7 @@ internal static class QueryNames
         "annotation-prefix", "annotationName", "bucket-region", "continuation-token", "delimiter", "encoding-type", "fetch-owner", "id", "key-marker",
         "marker", "max-annotation-results", "max-buckets", "max-directory-buckets", "max-keys", "max-parts", "max-uploads", "part-number-marker",
         "partNumber", "prefix", "response-cache-control", "response-content-disposition", "response-content-encoding", "response-content-language",
-        "response-content-type", "response-expires", "start-after", "upload-id-marker", "version-id-marker", VersionId,
+        "response-content-type", "response-expires", "start-after", "suffix", "upload-id-marker", "version-id-marker", VersionId,
     }.ToFrozenSet(StringComparer.Ordinal);
 
     private static readonly FrozenSet<string> OfVersion2 = new[] { "AWSAccessKeyId", "Signature", "Expires", "content-type", "content-md5" }

@@ -17,6 +17,7 @@ public static class Routes
     private const string Append = "x-amz-write-offset-bytes";
     private const string PartNumber = "partNumber";
     private const string ListType = "list-type";
+    private const string Events = "events";
 
     // Sub-resources of buckets whose other methods answer 501, with the end of the names of their actions where AWS has some.
     private static readonly (string Name, string? Action)[] BucketSubresources =
@@ -53,7 +54,7 @@ public static class Routes
 
     // Refuse a sub-resource of a bucket after a key, and the other way round. Never ignore it.
     private static readonly FrozenSet<string> KnownAnywhere =
-        Known.Values.SelectMany(names => names).Where(name => name != ListType).ToFrozenSet();
+        Known.Values.SelectMany(names => names).Where(name => name is not (ListType or Events)).ToFrozenSet();
 
     /// <summary>True if a name in the query makes another request, on a bucket or on an object.</summary>
     public static bool IsSubresource(string name) => KnownAnywhere.Contains(name);
@@ -68,6 +69,8 @@ public static class Routes
         if (ControlCalls.IsFor(target.Path, headers))
             scope = RouteScope.Control;
 
+        if (scope == RouteScope.Service && target.Has(Events))
+            throw S3Error.NotImplemented.Because("A client can listen to one bucket, and not to all. Name the bucket.");
         // Browsers ask before a request about its whole address, whatever the query makes of it.
         string subresource = method == "OPTIONS" ? "" : Subresource(scope, method, target);
         if (Table.TryGetValue((scope, method, subresource), out Route[]? routes))
@@ -127,6 +130,7 @@ public static class Routes
         Bucket("GET", ListType, S3Operation.ListObjectsV2);
         Bucket("GET", "versions", S3Operation.ListObjectVersions);
         Bucket("GET", "uploads", S3Operation.ListMultipartUploads);
+        Bucket("GET", Events, S3Operation.ListenBucketNotification);
         Bucket("GET", "location", S3Operation.GetBucketLocation);
         Bucket("HEAD", "", S3Operation.HeadBucket);
         Bucket("PUT", "", S3Operation.CreateBucket);

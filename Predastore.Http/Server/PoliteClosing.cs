@@ -10,7 +10,9 @@ namespace Predastore.Http.Server;
 /// (<c>Connection: close</c>, GOAWAY), or when it has been idle for a while. A client that has just sent a request on a connection that
 /// ends under it cannot know whether the request was carried out. Thread-safe.
 /// </summary>
-internal sealed class PoliteClosing(TimeProvider time)
+/// <param name="time">The clock.</param>
+/// <param name="isLast">True if the clients have no other node to go to, so that waiting for their next request helps nobody.</param>
+internal sealed class PoliteClosing(TimeProvider time, bool isLast = false)
 {
     // The next request of a client that is at work comes sooner. On a busy machine, a second can pass while it prepares a large body.
     private static readonly TimeSpan IdleMax = TimeSpan.FromSeconds(3);
@@ -101,7 +103,7 @@ internal sealed class PoliteClosing(TimeProvider time)
     // Over HTTP/2 requests that are under way go on: the client is told to begin no more of them.
     private bool MayEnd(Connection connection) => !connection.AskedToEnd && (connection.Requests > 0
         ? connection.IsHttp2
-        : time.GetElapsedTime(connection.IdleSince) >= (connection.HasServed ? IdleMax : FirstRequestMax));
+        : isLast || time.GetElapsedTime(connection.IdleSince) >= (connection.HasServed ? IdleMax : FirstRequestMax));
 
     private sealed class Connection(IConnectionLifetimeNotificationFeature lifetime, long openedAt)
     {

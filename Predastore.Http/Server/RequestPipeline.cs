@@ -12,6 +12,8 @@ using Predastore.Http.Admin;
 using Predastore.Http.Auth;
 using Predastore.Http.Console;
 using Predastore.Http.Iam;
+using Predastore.Http.Minio;
+using Predastore.Http.Minio.Mc;
 using Predastore.Http.Operations;
 using Predastore.Http.Protocol;
 using Predastore.Http.Requests;
@@ -44,12 +46,16 @@ internal sealed class RequestPipeline
     private readonly StopCheck _stopCheck;
     private readonly IdentityDoor _identity;
     private readonly WebsiteDoor _websites;
+    private readonly MinioPaths _minio;
+    private readonly McDoor _mc;
 
     public RequestPipeline(Gate gate, S3EndpointOptions options, RequestWatch watch, KeyUse keys)
     {
         (_gate, _options, _watch, _keys) = (gate, options, watch, keys);
         _log = options.Loggers.CreateLogger<RequestPipeline>();
         _admin = new AdminDoor(options.Admin(gate), gate.Authenticator);
+        _minio = new MinioPaths(gate, () => options.Health.IsReady);
+        _mc = new McDoor(gate, options.Health.StatusAsync);
         _stopCheck = new StopCheck(options.Health, gate.Time);
         _identity = new IdentityDoor(gate, options.Loggers.CreateLogger<IdentityDoor>());
         _websites = new WebsiteDoor((http, name, instead) => Open(http, RawTarget.Parse("/"), name, AuthResult.Anonymous, instead));
@@ -84,6 +90,8 @@ internal sealed class RequestPipeline
             // In virtual-host style the whole path is a key.
             if (raw.StartsWith(InternalPrefix, StringComparison.Ordinal) && !name.VirtualHost)
                 await InternalAsync(http, raw);
+            else if (MinioPaths.Fit(name) && await _minio.IsMeantAsync(http.Request, name))
+                await MinioAsync(http, target);
             else if (IdentityDoor.IsFor(http.Request, target, name))
             {
                 record.Operation = "Iam";
@@ -112,7 +120,7 @@ internal sealed class RequestPipeline
         {
             // The request was refused before the row of its bucket was read.
             if (_options.Health.IsReady)
-                await CorsHeaders.FindAsync(http, _gate.Store, name.Bucket, _gate.Rules);
+                await CorsHeaders.FindAsync(http, _gate, name.Bucket);
             throw;
         }
     }
@@ -125,6 +133,10 @@ internal sealed class RequestPipeline
         if (HttpMethods.IsHead(http.Request.Method) && name.Bucket.Length > 0)
             http.Response.Headers["x-amz-bucket-region"] = _gate.Region;
 
+        // These requests read no row of a bucket that could have rules of its own.
+        if (headers.Origin.Count > 0 && !HttpMethods.IsOptions(http.Request.Method)
+            && (name.Bucket.Length == 0 || (name.Key.Length == 0 && target.Parameters.Count == 0 && HttpMethods.IsPut(http.Request.Method))))
+            CorsHeaders.WriteDefault(http, _gate);
         // Browsers do not sign a preflight request. If its URL is presigned, the signature is for another method.
         AuthResult auth = HttpMethods.IsOptions(http.Request.Method)
             ? AuthResult.Anonymous
@@ -213,6 +225,22 @@ internal sealed class RequestPipeline
             default:
                 throw new S3Exception(S3Error.AccessDenied);
         }
+    }
+
+    // The health checks and the admin calls of MinIO's clients.
+    private async Task MinioAsync(HttpContext http, RawTarget target)
+    {
+        RequestRecord.Of(http)?.IsInternal = true;
+        if (!target.Path.StartsWith(MinioPaths.Health, StringComparison.Ordinal))
+        {
+            await _mc.HandleAsync(http, target, RequireReadyAsync);
+            return;
+        }
+
+        http.Response.StatusCode = target.Path.TrimEnd('/') == MinioPaths.Live ? StatusCodes.Status200OK
+            : !_options.Health.TellReady() ? StatusCodes.Status503ServiceUnavailable
+            : target["maintenance"] == "true" && !await _stopCheck.IsStoppableAsync() ? StatusCodes.Status412PreconditionFailed
+            : StatusCodes.Status200OK;
     }
 
     private async Task FailAsync(HttpContext http, string raw, string id, Exception error)

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Security;
 using System.Text;
 using Microsoft.AspNetCore.Builder;
@@ -15,6 +16,7 @@ using Predastore.Http.Console;
 using Predastore.Http.Iam;
 using Predastore.Http.Identity.Vault;
 using Predastore.Http.Logs;
+using Predastore.Http.Protocol;
 using Predastore.Http.Requests;
 
 namespace Predastore.Http.Server;
@@ -42,6 +44,9 @@ public sealed class S3Endpoint : IAsyncDisposable
     /// <summary>The services that its requests share.</summary>
     public required Gate Gate { get; init; }
 
+    /// <inheritdoc cref="InnerDoor"/>
+    public required InnerDoor Inner { get; init; }
+
     /// <summary>Where it listens, HTTPS first; with the port that was chosen where 0 was asked for.</summary>
     public IReadOnlyList<Uri> Addresses => [.. _app.Urls.Select(url => new Uri(url))];
 
@@ -49,6 +54,8 @@ public sealed class S3Endpoint : IAsyncDisposable
     public string? VaultTrouble => Vault?.Trouble;
 
     private VaultWatch? Vault { get; init; }
+
+    private CancellationTokenSource Ending { get; init; } = null!;
 
     private Task Jobs { get; init; } = Task.CompletedTask;
 
@@ -77,14 +84,17 @@ public sealed class S3Endpoint : IAsyncDisposable
             transport.UnsafePreferInlineScheduling = true;
         });
         var idle = new IdleConnections(options.Limits.IdleConnectionsMax);
-        var closing = new PoliteClosing(options.Time);
-        builder.WebHost.ConfigureKestrel(kestrel => Configure(kestrel, options, idle, closing));
+        var closing = new PoliteClosing(options.Time, options.IsAlone);
+        ListenOptions? s3 = null, consolePort = null;
+        builder.WebHost.ConfigureKestrel(kestrel => (s3, consolePort) = Configure(kestrel, options, idle, closing));
         BackgroundJobs jobs = options.Jobs ?? new BackgroundJobs(options.Loggers.CreateLogger<BackgroundJobs>(), options.Time);
         VaultClient? vault = options.Vault is { } settings ? new VaultClient(settings) : null;
         VaultWatch? watch = vault is null ? null : new(vault, options.Time, options.Loggers.CreateLogger<VaultWatch>());
         VaultKeyring? vaultKeys = vault is null ? null : new VaultKeyring(vault, options.Time);
+        var ending = new CancellationTokenSource();
         var gate = new Gate(options, () => options.Health.ServingNodes, options.Loggers.CreateLogger<RequestPipeline>(),
-            self => new Keyrings(new StoredKeyring(self), vaultKeys));
+            self => new Keyrings(new StoredKeyring(self), vaultKeys))
+        { Closing = ending.Token };
         var keys = new KeyUse(gate);
         WebApplication app = builder.Build();
         var logs = new BucketLogs(
@@ -92,13 +102,21 @@ public sealed class S3Endpoint : IAsyncDisposable
         var metrics = new S3Metrics(options.Meters, options.AccessLog, logs);
         var pipeline = new RequestPipeline(
             gate, options, new RequestWatch(metrics, options, new ServerLogs(logs, gate.Identities)), keys);
-        var console = new ConsoleDoor(pipeline.HandleAsync, options.Region, () => new Uri(app.Urls.First()).Port);
-        RequestDelegate serve = new TrustedProxies(options.TrustedProxies)
-            .Before(http => ConsoleDoor.IsFor(http) ? console.HandleAsync(http) : pipeline.HandleAsync(http));
+        var links = new ConsoleLinks(options.IsConsolePlain, options.PublicUrl, () => PortOf(s3), () => PortOf(consolePort));
+        var console = new ConsoleDoor(pipeline.HandleAsync, gate, links, options.Authority, options.Loggers.CreateLogger<ConsoleDoor>());
+        RequestDelegate serve = new TrustedProxies(options.TrustedProxies).Before(http
+            => ConsoleDoor.IsFor(http) ? console.HandleAsync(http)
+            : options.Console is not null && IsBrowserAtRoot(http.Request, options) ? links.SendToConsole(http)
+            : pipeline.HandleAsync(http));
         app.Run(http => closing.ServeAsync(http, counted => idle.ServeAsync(counted, serve)));
         await app.StartAsync(cancel);
         Task running = jobs.RunAsync(watch is null ? [keys.Job] : [keys.Job, watch.Job], app.Lifetime.ApplicationStopping);
-        return new S3Endpoint(app, sockets, closing, metrics, logs, vaultKeys) { Gate = gate, Vault = watch, Jobs = running };
+        return new S3Endpoint(app, sockets, closing, metrics, logs, vaultKeys)
+        {
+            Gate = gate, Inner = new InnerDoor(gate, options.Health, pipeline.HandleAsync), Vault = watch, Jobs = running, Ending = ending,
+        };
+
+        static int PortOf(ListenOptions? listener) => listener!.IPEndPoint!.Port;
     }
 
     /// <summary>
@@ -111,6 +129,7 @@ public sealed class S3Endpoint : IAsyncDisposable
     {
         await _sockets.CloseAsync();
         _closed = true;
+        await Ending.CancelAsync();
 
         // One slow client can take all the time, so write what is there first.
         Task writing = _logs.DeliverAllAsync(limit);
@@ -124,6 +143,7 @@ public sealed class S3Endpoint : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         using var limit = new CancellationTokenSource(_closed ? CutTimeout : StopTimeout);
+        await Ending.CancelAsync();
         await _app.StopAsync(limit.Token);
         await Jobs;
         await _app.DisposeAsync();
@@ -132,7 +152,15 @@ public sealed class S3Endpoint : IAsyncDisposable
         _metrics.Dispose();
     }
 
-    private static void Configure(KestrelServerOptions kestrel, S3EndpointOptions options, IdleConnections idle, PoliteClosing closing)
+    // Somebody has typed the address of S3 into a browser. Below a domain, "/" is the listing of a bucket or a website.
+    private static bool IsBrowserAtRoot(HttpRequest request, S3EndpointOptions options)
+        => request is { Method: "GET", Path.Value: "/", QueryString.HasValue: false, Headers.Authorization.Count: 0 }
+            && request.Headers.Accept.ToString().StartsWith("text/html", StringComparison.Ordinal)
+            && ResourceName.BucketOfHost(request.Host.Value ?? "", [.. options.Domains, .. options.WebsiteDomains]) is null;
+
+    // Returns the listeners that the links of the console lead to.
+    private static (ListenOptions? S3, ListenOptions? Console) Configure(
+        KestrelServerOptions kestrel, S3EndpointOptions options, IdleConnections idle, PoliteClosing closing)
     {
         kestrel.AddServerHeader = false;
         kestrel.AllowSynchronousIO = false;
@@ -144,35 +172,50 @@ public sealed class S3Endpoint : IAsyncDisposable
         kestrel.ConfigureEndpointDefaults(listen => listen
             .Use(next => connection => closing.HoldAsync(connection, next))
             .Use(next => connection => idle.HoldAsync(connection, next)));
-        kestrel.Listen(options.Endpoint, listen =>
+        ListenOptions? https = null, console = null, plain = null;
+        if (options.Endpoint is not null)
+            kestrel.Listen(options.Endpoint, listen => UseHttps(https = listen, options));
+        if (options.Console is not null)
         {
-            listen.Protocols = HttpProtocols.Http1AndHttp2;
-            UseHttps(listen, options);
-        });
-        if (options.Console is { } console)
-        {
-            kestrel.Listen(console, listen =>
+            kestrel.Listen(options.Console, listen =>
             {
-                listen.Protocols = HttpProtocols.Http1AndHttp2;
-                UseHttps(listen, options);
+                (console = listen).Protocols = HttpProtocols.Http1;
+                if (!options.IsConsolePlain)
+                {
+                    listen.Use(next => connection => PlainVisitors.ServeAsync(connection, next, options.Limits.Handshake));
+                    UseHttps(listen, options);
+                }
+
                 listen.Use(ConsoleDoor.Mark);
             });
         }
 
-        if (options.Plain is { } plain)
-            kestrel.Listen(plain, listen => listen.Protocols = HttpProtocols.Http1);
+        if (options.Plain is not null)
+            kestrel.Listen(options.Plain, listen => (plain = listen).Protocols = HttpProtocols.Http1);
+        return (options.IsConsolePlain ? plain : https, console);
     }
 
     private static void UseHttps(ListenOptions listen, S3EndpointOptions options)
     {
-        SslStreamCertificateContext first = SslStreamCertificateContext.Create(options.Certificate, additionalCertificates: null, offline: true);
+        SslStreamCertificateContext? only = options.CertificateFor is null
+            ? SslStreamCertificateContext.Create(options.Certificate!, additionalCertificates: null, offline: true)
+            : null;
+        listen.Protocols = HttpProtocols.Http1AndHttp2;
         listen.Use(RecordWriter.Before);
         listen.UseHttps(new TlsHandshakeCallbackOptions
         {
             HandshakeTimeout = options.Limits.Handshake,
-            OnConnection = _ => ValueTask.FromResult(new SslServerAuthenticationOptions { ServerCertificateContext = options.CurrentCertificate?.Invoke() ?? first }),
+            OnConnection = hello => ValueTask.FromResult(new SslServerAuthenticationOptions
+            {
+                ServerCertificateContext = only ?? options.CertificateFor!(DialledBy(hello)),
+            }),
         });
     }
+
+    // A client that dials an address sends no name.
+    private static string DialledBy(TlsHandshakeCallbackContext hello) => hello.ClientHelloInfo.ServerName is { Length: > 0 } name ? name
+        : hello.Connection.LocalEndPoint is IPEndPoint { Address: var own } ? $"{(own.IsIPv4MappedToIPv6 ? own.MapToIPv4() : own)}"
+        : "";
 
     private static void SetLimits(KestrelServerLimits kestrel, S3Limits limits)
     {

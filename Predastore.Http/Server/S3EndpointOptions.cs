@@ -16,20 +16,32 @@ namespace Predastore.Http.Server;
 /// <summary>What the server of a gate is made from.</summary>
 public sealed record S3EndpointOptions : GateOptions
 {
-    /// <summary>Where HTTPS listens.</summary>
-    public required IPEndPoint Endpoint { get; init; }
+    /// <summary>Where HTTPS listens; null for nowhere.</summary>
+    public required IPEndPoint? Endpoint { get; init; }
 
     /// <summary>Where plain HTTP listens; null for nowhere.</summary>
     public IPEndPoint? Plain { get; init; }
 
-    /// <summary>Certificate of HTTPS, with its key.</summary>
-    public required X509Certificate2 Certificate { get; init; }
+    /// <summary>Certificate of HTTPS, with its key. <see cref="CertificateFor"/> replaces it.</summary>
+    public X509Certificate2? Certificate { get; init; }
 
     /// <summary>The proxies whose <c>X-Forwarded-For</c> and <c>X-Forwarded-Proto</c> count.</summary>
     public IReadOnlyList<IPNetwork> TrustedProxies { get; init; } = [];
 
-    /// <summary>The certificate for a handshake that begins now, where it may change; <see cref="Certificate"/> is used without it.</summary>
-    public Func<SslStreamCertificateContext>? CurrentCertificate { get; init; }
+    /// <summary>The certificate for a handshake that begins now, by the name or address that the client has dialled.</summary>
+    public Func<string, SslStreamCertificateContext>? CertificateFor { get; init; }
+
+    /// <summary>Gives the CA that clients need, as PEM; null if the authority is not this cluster's own.</summary>
+    public Func<string>? Authority { get; init; }
+
+    /// <summary>The address of S3 in links of the console; null for the host of the browser with the port of S3.</summary>
+    public Uri? PublicUrl { get; init; }
+
+    /// <summary>True if the console speaks plain HTTP, and links to the plain port.</summary>
+    public bool IsConsolePlain { get; init; }
+
+    /// <summary>True if no other node could serve the clients. A stop then does not wait for their next request.</summary>
+    public bool IsAlone { get; init; }
 
     /// <summary>Where the web console listens; null for none.</summary>
     public IPEndPoint? Console { get; init; }

@@ -8,6 +8,15 @@ public sealed record CorsRule
     private static readonly SearchValues<char> Token =
         SearchValues.Create("!#$%&'*+-.^_`|~0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz");
 
+    /// <summary>Lets pages send and read everything. It lacks only their origins.</summary>
+    public static CorsRule Everything { get; } = new()
+    {
+        Methods = ["GET", "HEAD", "PUT", "POST", "DELETE"],
+        Headers = ["*"],
+        // The star does not count for a page that sends cookies.
+        ExposedHeaders = ["ETag", "Content-Range", "Content-Disposition", "x-amz-request-id", "x-amz-version-id", "*"],
+    };
+
     /// <summary>Null for none.</summary>
     public string? Id { get; init; }
 

@@ -31,13 +31,26 @@ public sealed partial class MountTable(string mountInfo, string fstab)
     public FolderPlace? PlaceOf(string folder)
     {
         string path = Resolve(folder, LinksMax);
+        return MountOf(path) is { } mount ? new FolderPlace(mount[4], Path.GetFullPath($"{mount[3]}/{path[mount[4].Length..]}/.")) : null;
+    }
+
+    /// <summary>
+    /// Names the file system of a folder: its device, and the start of the kernel, which containers share. Empty if the table
+    /// does not tell.
+    /// </summary>
+    public string FileSystemOf(string folder)
+        => MountOf(Resolve(folder, LinksMax)) is { } mount && TextOf("/proc/sys/kernel/random/boot_id") is { Length: >= 8 } boot
+            ? $"{boot[..8]}/{mount[2]}"
+            : "";
+
+    private string[]? MountOf(string path)
+    {
 
         // Fields: id, parent, device, root, mount point, ..., "-", type. Of two mounts at one place the later one hides the
         // other.
-        string[]? mount = Lines(mountInfo)
+        return Lines(mountInfo)
             .Where(fields => fields.Length > 4 && Holds(fields[4], path) && TypeOf(fields) != "autofs")
             .OrderBy(fields => fields[4].Length).LastOrDefault();
-        return mount is null ? null : new FolderPlace(mount[4], Path.GetFullPath($"{mount[3]}/{path[mount[4].Length..]}/."));
 
         static string? TypeOf(string[] fields) => fields.SkipWhile(field => field != "-").ElementAtOrDefault(1);
     }

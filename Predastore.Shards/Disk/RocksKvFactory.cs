@@ -27,6 +27,9 @@ public sealed class RocksKvFactory : IOrderedKvFactory
     /// <summary>A factory that makes directories durable through <paramref name="disk"/>, which must be the real one.</summary>
     public RocksKvFactory(IDisk disk) => _disk = disk;
 
+    /// <summary>False if the databases take only the room that they have written. Else each one reserves about 20 MB.</summary>
+    public bool ReservesRoom { get; init; } = true;
+
     /// <summary>A file that every database has from its first opening on.</summary>
     public static string MarkOf(string directory) => Path.Combine(directory, "CURRENT");
 
@@ -68,6 +71,7 @@ public sealed class RocksKvFactory : IOrderedKvFactory
         // Each write first asks for its own kept result, which is seldom there. The filter answers that without a walk of the in-memory table.
         Native.Instance.rocksdb_options_set_memtable_prefix_bloom_size_ratio(native.Handle, MemtableFilterShare);
         Native.Instance.rocksdb_options_set_memtable_whole_key_filtering(native.Handle, 1);
+        Native.Instance.rocksdb_options_set_allow_fallocate(native.Handle, ReservesRoom ? (byte)1 : (byte)0);
         RocksKvThreads.Enter();
         try
         {

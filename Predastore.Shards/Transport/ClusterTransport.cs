@@ -20,18 +20,19 @@ public sealed class ClusterTransport : ITransport
     private readonly ITransport? _quic;
     private readonly ITransport? _tls;
 
-    /// <param name="trust">Who this node is, and whom it trusts.</param>
+    /// <param name="trust">Who this node is, and whom it trusts; null for a node that is alone, and reaches no other.</param>
     /// <param name="preference">What to use.</param>
     /// <param name="hub">Nodes of the same process; null where there are none.</param>
     /// <param name="options">Limits.</param>
     /// <param name="fellBack">Hears once of every peer that QUIC did not reach and TLS did: which, and why.</param>
     /// <exception cref="PlatformNotSupportedException">QUIC is demanded and its library is missing.</exception>
     public ClusterTransport(
-        ClusterTrust trust, TransportPreference preference, InProcessHub? hub = null, TransportOptions? options = null,
+        ClusterTrust? trust, TransportPreference preference, InProcessHub? hub = null, TransportOptions? options = null,
         Action<Peer, string>? fellBack = null)
     {
         _options = options ?? new TransportOptions();
         _fellBack = fellBack;
+        if (trust is null) return;
         _hub = hub;
         _inProcess = hub?.Transport(trust.Node);
         if (preference == TransportPreference.Quic && !QuicSupport.IsSupported) throw new PlatformNotSupportedException(QuicSupport.MissingLibrary);
@@ -74,6 +75,7 @@ public sealed class ClusterTransport : ITransport
     private async ValueTask<ITransportStream> OpenByAsync(Peer peer, Route route, CancellationToken cancel)
     {
         if (_hub is not null && _hub.Has(peer)) return await _inProcess!.OpenAsync(peer, cancel).ConfigureAwait(false);
+        if (_tls is null && _quic is null) throw new TransportException($"this node has no certificate, so it cannot reach {peer}");
         if (_tls is null) return await _quic!.OpenAsync(peer, cancel).ConfigureAwait(false);
         if (_quic is null || route.PrefersTls) return await _tls.OpenAsync(peer, cancel).ConfigureAwait(false);
         // Once QUIC has carried an exchange, a failure is caused by the peer and not by QUIC. So do not dial over TLS as well.

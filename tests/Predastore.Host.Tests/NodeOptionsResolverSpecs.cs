@@ -27,7 +27,7 @@ public class NodeOptionsResolverSpecs
         Assert.Equal("/base/node-2", node.NodeFolder);
         Assert.Equal("/base/node-2/db", node.Db!.Folder);
         Assert.Equal("/base/node-2/disk-2", Assert.Single(node.Storages).Folder);
-        Assert.Equal("127.9.9.2:8443", node.S3.ToString());
+        Assert.Equal("127.9.9.2:8443", node.S3!.ToString());
         Assert.Equal(new HostPort("127.9.9.2", 6660), node.Control);
         Assert.Equal(new HostPort("127.9.9.2", 9991), node.Data);
         Assert.Equal(new TlsFiles("/c/ca.pem", "/c/node-2.pem", "/c/node-2-key.pem"), node.Tls);
@@ -69,9 +69,9 @@ public class NodeOptionsResolverSpecs
         NodeOptions fromFile = Assert.Single(Resolve(file, silent));
         NodeOptions fromFlags = Assert.Single(Resolve(file, silent with { Host = "10.0.0.9", Port = 9443, TlsCa = "/c/ca.pem" }));
 
-        Assert.Equal(("10.0.0.1:443", "10.0.0.1:80"), (fromFile.S3.ToString(), fromFile.S3Plain!.ToString()));
-        Assert.Equal(("10.0.0.9:9443", "10.0.0.9:80"), (fromFlags.S3.ToString(), fromFlags.S3Plain!.ToString()));
-        Assert.Equal("/etc/p/ca.pem", fromFile.Tls.CaFile);
+        Assert.Equal(("10.0.0.1:443", "10.0.0.1:80"), (fromFile.S3!.ToString(), fromFile.S3Plain!.ToString()));
+        Assert.Equal(("10.0.0.9:9443", "10.0.0.9:80"), (fromFlags.S3!.ToString(), fromFlags.S3Plain!.ToString()));
+        Assert.Equal("/etc/p/ca.pem", fromFile.Tls!.CaFile);
         Assert.Equal(new TlsFiles("/c/ca.pem", "/etc/p/cert.pem", "/etc/p/key.pem"), fromFlags.Tls);
         Assert.Equal(("0.0.0.0", "0.0.0.0"), (fromFile.ControlBind, fromFile.DataBind));
         Assert.Equal([11u, 12u], fromFile.Storages.Select(storage => storage.Entry.Id));
@@ -85,7 +85,7 @@ public class NodeOptionsResolverSpecs
 
         Assert.Equal([1u, 2u, 3u], nodes.Select(node => node.Node));
         Assert.All(nodes, node => Assert.True(node.AllInProcess));
-        Assert.Equal("/c/node-3.pem", nodes[2].Tls.CertFile);
+        Assert.Equal("/c/node-3.pem", nodes[2].Tls!.CertFile);
     }
 
     [Fact]

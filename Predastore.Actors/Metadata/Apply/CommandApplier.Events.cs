@@ -26,6 +26,9 @@ internal sealed partial class CommandApplier
     // A change that makes no version has no position yet. It takes one, so that all events of a key have different sequencers.
     private void Tell(BucketRow bucket, VersionRow row, EventOrigin? origin, Position? position, string name)
     {
+        // Only some replicas have listeners, so this must take no position and write no row.
+        if (_rows.Listeners is { Any: true } listeners)
+            listeners.Tell(bucket, row, NewEvent(bucket, name, position ?? new Position { Index = _index, Place = _place }, origin));
         if (bucket.Notifications is null) return;
 
         // Two rules for one target can ask for an event by its name in S3 and by that in MinIO.
@@ -34,28 +37,10 @@ internal sealed partial class CommandApplier
         {
             if (TargetFor(bucket, rule.Target) is not { } target) continue;
             EventRow told = NewEvent(bucket, name, position ??= NextPosition(), origin);
-            (told.Rule, told.Key, told.MinioForm) = (rule.Id, row.Key, rule.MinioForm);
-            if (bucket.Versioning != Versioning.Off) told.VersionId = VersionId.Format(row);
-            if (!row.DeleteMarker && name is not (EventNames.Delete or EventNames.Expired)) (told.Size, told.Etag) = (row.Size, row.Etag);
-            if (name == EventNames.Transition) told.StorageClass = row.Attributes.StorageClass;
-            if (told.MinioForm && told.HasSize) told.Headers.AddRange(HeadersOf(row.Attributes));
+            (told.Rule, told.MinioForm) = (rule.Id, rule.MinioForm);
+            EventRows.Describe(told, bucket, row);
             Enqueue(target, told);
         }
-    }
-
-    private static IEnumerable<EventHeader> HeadersOf(Attributes? of)
-    {
-        of ??= new Attributes();
-        (string Name, string Value)[] content =
-        [
-            ("content-type", of.ContentType.Length > 0 ? of.ContentType : "binary/octet-stream"),
-            ("cache-control", of.CacheControl),
-            ("content-disposition", of.ContentDisposition), ("content-encoding", of.ContentEncoding),
-            ("content-language", of.ContentLanguage), ("expires", of.Expires),
-        ];
-        return content.Where(header => header.Value.Length > 0)
-            .Select(header => new EventHeader { Name = header.Name, Value = header.Value })
-            .Concat(of.UserMetadata.Select(pair => new EventHeader { Name = "x-amz-meta-" + pair.Name, Value = pair.Value }));
     }
 
     private CommandResult? CheckTargets(BucketRow bucket, Notifications? wanted) => wanted?.Rules.FirstOrDefault(rule => TargetFor(bucket, rule.Target) is null) is { } wrong

@@ -42,6 +42,9 @@ public sealed class MetadataMachine : IStateMachine
     /// <inheritdoc/>
     public LogPosition Applied { get; private set; }
 
+    /// <inheritdoc cref="MetadataStore.Listeners"/>
+    public BucketListeners? Listeners { get; init; }
+
     /// <summary>What was applied, in brief; null while the machine is closed.</summary>
     public MetadataNews? News => Volatile.Read(ref _current)?.Store.News;
 
@@ -195,6 +198,7 @@ public sealed class MetadataMachine : IStateMachine
         Lease? old;
         lock (_lock) old = _current;
         Use(next);
+        Listeners?.Skip();
         old?.Retire(() => Delete(old.Name));
     }
 
@@ -230,7 +234,7 @@ public sealed class MetadataMachine : IStateMachine
     }
 
     private Lease Start(string name)
-        => new(name, new MetadataStore(OpenDatabase(name)) { OutboxChanged = () => OutboxChanged?.Invoke() });
+        => new(name, new MetadataStore(OpenDatabase(name)) { OutboxChanged = () => OutboxChanged?.Invoke(), Listeners = Listeners });
 
     private IOrderedKv OpenDatabase(string name)
     {

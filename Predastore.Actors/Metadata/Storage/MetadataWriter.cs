@@ -28,6 +28,9 @@ internal sealed partial class MetadataWriter : MetadataReader
     /// <summary>The rows with all writes so far.</summary>
     public IKvView Now => _overlay;
 
+    /// <summary>Hear of the changes of objects; null for nobody.</summary>
+    public BucketListeners? Listeners { get; init; }
+
     /// <summary>True if an outbox was written.</summary>
     public bool ChangedOutbox { get; private set; }
 

@@ -1,5 +1,3 @@
-using System.Security.Cryptography;
-using System.Text;
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Admin.Users;
@@ -7,7 +5,6 @@ using Predastore.Http.Iam;
 using Predastore.Http.Identity;
 using Predastore.Http.Policies;
 using Predastore.Http.PolicyRows;
-using Predastore.Shards.Crypto;
 
 namespace Predastore.Http.Admin.Imports;
 
@@ -111,7 +108,7 @@ internal sealed class ImportAttempt(IamCall call, bool dryRun, bool replace)
         long expires = item.Expires?.ToUnixTimeMilliseconds() ?? 0;
         string[] differences = old is null ? [] :
         [
-            .. Differs(old.Owner != owner, "user"), .. Differs(!HasSecret(old, item.Secret), "secret"), .. Differs(old.Inactive != item.Inactive, "status"),
+            .. Differs(old.Owner != owner, "user"), .. Differs(!GivenUsers.HasSecret(call, old, item.Secret), "secret"), .. Differs(old.Inactive != item.Inactive, "status"),
             .. Differs(old.ExpiresMs != expires, "end"), .. Differs(!PolicyTexts.AreSame(old.Document.Span, policy.Span), "policy"),
         ];
         return Settle(item, old, differences.Length == 0 ? null : $"It has another {string.Join(", ", differences)} here.", () =>
@@ -170,22 +167,5 @@ internal sealed class ImportAttempt(IamCall call, bool dryRun, bool replace)
         return $"Its {what} are {List(here)} here, and {List(names)} in the archive.";
 
         static string List(IEnumerable<string> names) => string.Join(", ", names.Order(StringComparer.OrdinalIgnoreCase)) is { Length: > 0 } list ? list : "none";
-    }
-
-    private bool HasSecret(IdentityRow key, string secret)
-    {
-        byte[] old;
-        try
-        {
-            old = call.Gate.Masters.UnwrapSecret(key.Secret.Span);
-        }
-        catch (KeyUnwrapException)
-        {
-            return false;
-        }
-
-        bool same = CryptographicOperations.FixedTimeEquals(old, Encoding.UTF8.GetBytes(secret));
-        CryptographicOperations.ZeroMemory(old);
-        return same;
     }
 }

@@ -18,7 +18,7 @@ import { showUnfinished } from './transfers/panel.js';
 import { button } from './ui/controls.js';
 import { fill } from './ui/dom.js';
 import { heading } from './ui/layout.js';
-import { problem } from './ui/messages.js';
+import { clearErrors, problem } from './ui/messages.js';
 
 const VIEWS = {
   buckets: bucketsView, objects: objectsView, versions: versionsView, settings: settingsView,
@@ -58,6 +58,7 @@ await showMenu(main);
 showUnfinished();
 addEventListener('hashchange', () => {
   document.querySelectorAll('dialog').forEach(dialog => dialog.close());
+  clearErrors();
   show();
 });
 show();

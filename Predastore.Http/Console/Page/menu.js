@@ -13,8 +13,10 @@ const toggle = iconButton('menu', 'Menu', () => { toggle.ariaExpanded = toggle.a
 root.dataset.theme = localStorage.getItem('theme') ?? '';
 
 export async function showMenu(main) {
-  const no = await refusals(['iam:ListUsers', 'iam:ListGroups', 'iam:ListPolicies'], iamArn(''), true);
   const { isAdmin, user, account, arn } = session;
+  const [no, noKeys] = await Promise.all([
+    refusals(['iam:ListUsers', 'iam:ListGroups', 'iam:ListPolicies'], iamArn(''), true), refusals(['iam:ListAccessKeys', 'iam:CreateAccessKey'], arn),
+  ]);
   const name = user ?? arn.split(/[:/]/).pop();
   fill(bar,
     el('button.skip', { onclick: () => main.focus() }, 'Skip to the content'),
@@ -27,7 +29,7 @@ export async function showMenu(main) {
         !no('iam:ListGroups') && item('groups', 'Groups', 'group'),
         !no('iam:ListPolicies') && item('policies', 'Policies', 'shield'),
         isAdmin && item('check', 'Check access', 'good'),
-        user && item('keys', 'My keys', 'key')),
+        user && !(noKeys('iam:ListAccessKeys') && noKeys('iam:CreateAccessKey')) && item('keys', 'My keys', 'key')),
       isAdmin && part('Cluster', item('health', 'Health', 'server'), item('traffic', 'Requests', 'pulse'))),
     el('div.who', {},
       el('div.grow', { title: arn }, el('strong.cut', {}, name), el('span.hint.cut', {}, account)),

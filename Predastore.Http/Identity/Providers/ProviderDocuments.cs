@@ -12,7 +12,16 @@ namespace Predastore.Http.Identity.Providers;
 /// <summary>What a provider publishes.</summary>
 /// <param name="Issuer">What it calls itself; null if it does not say.</param>
 /// <param name="Keys">The keys that sign its tokens.</param>
-internal sealed record PublishedKeys(string? Issuer, IList<SecurityKey> Keys);
+internal sealed record PublishedKeys(string? Issuer, IList<SecurityKey> Keys)
+{
+    /// <summary>Where a browser signs in; null if the provider names no such address with HTTPS.</summary>
+    public Uri? SignIn { get; init; }
+
+    /// <summary>Where a code becomes a token; null likewise.</summary>
+    public Uri? Tokens { get; init; }
+
+    public ICollection<string> Scopes { get; init; } = [];
+}
 
 /// <summary>Fetches the discovery document of a provider, and the keys that it points to.</summary>
 internal static class ProviderDocuments
@@ -23,15 +32,26 @@ internal static class ProviderDocuments
     /// <exception cref="IOException">They cannot be fetched. The message says why, and quotes no answer.</exception>
     public static async Task<PublishedKeys> FetchAsync(IdentityRow provider)
     {
-        using var handler = new SocketsHttpHandler { AllowAutoRedirect = false, SslOptions = TlsOf(provider) };
-        using var http = new HttpClient(handler) { Timeout = Timeout, MaxResponseContentBufferSize = DocumentBytesMax };
+        using HttpClient http = ClientOf(provider);
         var discovery = new Uri(provider.Url + "/.well-known/openid-configuration");
         OpenIdConnectConfiguration found = await GetAsync(http, discovery, OpenIdConnectConfiguration.Create);
         if (!Urls.TryParse(found.JwksUri ?? "", out Uri? address) || !IsPrivate(address, discovery))
             throw new IOException($"{discovery} has no jwks_uri that begins with https");
         IList<SecurityKey> keys = await GetAsync(http, address, text => JsonWebKeySet.Create(text).GetSigningKeys());
-        return new PublishedKeys(found.Issuer, keys);
+        return new PublishedKeys(found.Issuer, keys)
+        {
+            SignIn = Private(found.AuthorizationEndpoint), Tokens = Private(found.TokenEndpoint), Scopes = found.ScopesSupported,
+        };
+
+        Uri? Private(string? text) => Urls.TryParse(text ?? "", out Uri? url) && IsPrivate(url, discovery) ? url : null;
     }
+
+    /// <summary>A client that trusts what the provider's row says, follows no redirect, and bounds time and size.</summary>
+    public static HttpClient ClientOf(IdentityRow provider)
+        => new(new SocketsHttpHandler { AllowAutoRedirect = false, SslOptions = TlsOf(provider) })
+        {
+            Timeout = Timeout, MaxResponseContentBufferSize = DocumentBytesMax,
+        };
 
     private static bool IsPrivate(Uri keys, Uri discovery)
         => keys.Scheme == Uri.UriSchemeHttps || (keys.Scheme == discovery.Scheme && keys.IsLoopback);

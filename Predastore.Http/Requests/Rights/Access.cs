@@ -28,8 +28,13 @@ internal static class Access
         var on = new Subject(bucket, request.Key, version, versionId, written);
         foreach (S3Right right in RouteRights.Of(request.Route))
         {
-            if (right.On != RightOn.Source && Occurs(request, right.When, written))
-                Require(request, on, right.ActionFor(versionId.Length > 0));
+            string action = right.ActionFor(versionId.Length > 0);
+            if (right.On == RightOn.Source || !Occurs(request, right.When, written) || Allows(request, on, action))
+                continue;
+            // MinIO asks for neither right, so its programs do not know why they are refused.
+            throw right is { On: RightOn.Object, When: RightWhen.Tags or RightWhen.Acl }
+                ? S3Error.AccessDenied.Because($"Access Denied: the request sets {(right.When == RightWhen.Tags ? "tags" : "an ACL")}, which needs {action} as well.")
+                : new S3Exception(S3Error.AccessDenied);
         }
     }
 
@@ -75,6 +80,10 @@ internal static class Access
     /// <summary>True if the caller may do the action. Nobody is told if not: other actions decide.</summary>
     public static bool May(S3Request request, Subject on, string action)
         => Decide(request, on, action, out _).IsAllowed;
+
+    /// <summary>True if a policy denies the action, and does not only fail to allow it.</summary>
+    public static bool IsDenied(S3Request request, Subject on, string action)
+        => Decide(request, on, action, out _).Reason == DecisionReason.ExplicitDeny;
 
     /// <summary>As <see cref="May"/>. Throws if a policy denies it, and does not only fail to allow it.</summary>
     /// <exception cref="S3Exception">AccessDenied.</exception>

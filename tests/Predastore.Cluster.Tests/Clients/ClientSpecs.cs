@@ -16,6 +16,7 @@ public sealed class ClientSpecs(SharedCluster cluster, ITestOutputHelper output)
     [SkippableTheory]
     [InlineData("aws-cli", "bash", "aws-cli.sh", "aws --version")]
     [InlineData("boto3", "python3", "boto3_round.py", "python3 -c 'import boto3'")]
+    [InlineData("mc", "bash", "mc-watch.sh", "minio-mc --version")]
     [InlineData("rclone", "bash", "rclone.sh", "rclone version")]
     [InlineData("restic", "bash", "restic.sh", "restic version")]
     [InlineData("s3cmd", "bash", "s3cmd.sh", "s3cmd --version")]
@@ -63,7 +64,7 @@ public sealed class ClientSpecs(SharedCluster cluster, ITestOutputHelper output)
         };
     }
 
-    private static async Task<(int Code, string Said)> RunAsync(
+    internal static async Task<(int Code, string Said)> RunAsync(
         string file, IEnumerable<string> args, string folder, Dictionary<string, string> environment)
     {
         var start = new ProcessStartInfo(file, args)

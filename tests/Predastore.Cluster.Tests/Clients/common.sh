@@ -11,6 +11,14 @@ fail() {
   exit 1
 }
 
+eventually() {
+  local end=$((SECONDS + 60))
+  until "$@" > /dev/null 2>&1; do
+    ((SECONDS < end)) || fail "not within a minute: $*"
+    sleep 0.2
+  done
+}
+
 # A tree with what paths may hold: spaces, plus, percent, non-ASCII, an empty file, one below and one above a part's size.
 make_tree() {
   mkdir -p "$1/sub/deeper" "$1/with space"

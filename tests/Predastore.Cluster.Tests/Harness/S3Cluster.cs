@@ -234,7 +234,7 @@ public sealed class S3Cluster : IAsyncDisposable
     public async Task<ClusterStatus> StatusAsync(int node = 1)
     {
         StatusTarget target = Target(node);
-        return await new StatusClient(TimeProvider.System).GetAsync(target.Endpoints, target.CaFile, target.Region, target.Credentials, CancellationToken.None);
+        return await new StatusClient(TimeProvider.System).GetAsync(target, CancellationToken.None);
     }
 
     /// <summary>The same; null while the node does not answer, as in trouble or on a machine that does much else.</summary>

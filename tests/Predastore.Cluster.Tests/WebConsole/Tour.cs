@@ -14,11 +14,7 @@ internal static class Tour
 
     public static async Task RunAsync(string script, ClusterShape shape, TimeSpan limit, ITestOutputHelper output)
     {
-        string[] folders = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator);
-        Skip.IfNot(folders.SelectMany(_ => Browsers, Path.Combine).Any(File.Exists), "Chromium is not on the PATH.");
-        Skip.IfNot(
-            Directory.Exists(Path.Combine(Packages, "node_modules", "playwright-core")),
-            "Playwright is not here; scripts/clients.sh fetches it");
+        RequireBrowser();
         await using S3Cluster cluster = await S3Cluster.CreateAsync(shape, output);
         string toml = await File.ReadAllTextAsync(cluster.Files.ConfigFile);
         await File.WriteAllTextAsync(
@@ -28,38 +24,53 @@ internal static class Tour
             foreach (int node in cluster.Nodes)
                 cluster.StartNode(node);
             await cluster.WaitReadyAsync();
-            using Process tour = Start(script, cluster);
-            Task<string[]> said = Task.WhenAll(tour.StandardOutput.ReadToEndAsync(), tour.StandardError.ReadToEndAsync());
-            try
-            {
-                await tour.WaitForExitAsync().WaitAsync(limit);
-            }
-            finally
-            {
-                tour.Kill(entireProcessTree: true);
-                output.WriteLine(string.Concat(await said));
-            }
-
-            IEnumerable<string> faults = string.Concat(await said).Split('\n')
-                .Where(line => !line.StartsWith("ok: ", StringComparison.Ordinal));
-            Assert.True(tour.ExitCode == 0, string.Join('\n', faults));
-        });
-    }
-
-    private static Process Start(string script, S3Cluster cluster) => Process.Start(
-        new ProcessStartInfo("node", [Path.Combine(AppContext.BaseDirectory, "WebConsole", script)])
-        {
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-            Environment =
+            await PlayAsync(script, limit, output, new()
             {
                 ["CONSOLE_URL"] = $"https://{cluster.Host(1)}:{ConsolePort}/",
                 ["LAST_NODE_URL"] = cluster.Endpoint(cluster.Shape.Nodes).ToString(),
                 ["LAST_NODE_PID"] = $"{cluster.Process(cluster.Shape.Nodes).Pid}",
-                ["JS_PACKAGES"] = Packages,
                 ["NODE_EXTRA_CA_CERTS"] = cluster.Files.CaFile,
                 ["AWS_ACCESS_KEY_ID"] = ClusterFolder.AccessKeyId,
                 ["AWS_SECRET_ACCESS_KEY"] = ClusterFolder.SecretAccessKey,
-            },
-        })!;
+            });
+        });
+    }
+
+    public static void RequireBrowser()
+    {
+        string[] folders = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator);
+        Skip.IfNot(folders.SelectMany(_ => Browsers, Path.Combine).Any(File.Exists), "Chromium is not on the PATH.");
+        Skip.IfNot(
+            Directory.Exists(Path.Combine(Packages, "node_modules", "playwright-core")),
+            "Playwright is not here; scripts/clients.sh fetches it");
+    }
+
+    /// <summary>Runs a script against the console that the variables name.</summary>
+    public static async Task PlayAsync(
+        string script, TimeSpan limit, ITestOutputHelper output, Dictionary<string, string> variables)
+    {
+        var start = new ProcessStartInfo("node", [Path.Combine(AppContext.BaseDirectory, "WebConsole", script)])
+        {
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+            Environment = { ["JS_PACKAGES"] = Packages },
+        };
+        foreach ((string name, string value) in variables)
+            start.Environment[name] = value;
+        using Process tour = Process.Start(start)!;
+        Task<string[]> said = Task.WhenAll(tour.StandardOutput.ReadToEndAsync(), tour.StandardError.ReadToEndAsync());
+        try
+        {
+            await tour.WaitForExitAsync().WaitAsync(limit);
+        }
+        finally
+        {
+            tour.Kill(entireProcessTree: true);
+            output.WriteLine(string.Concat(await said));
+        }
+
+        IEnumerable<string> faults = string.Concat(await said).Split('\n')
+            .Where(line => !line.StartsWith("ok: ", StringComparison.Ordinal));
+        Assert.True(tour.ExitCode == 0, string.Join('\n', faults));
+    }
 }

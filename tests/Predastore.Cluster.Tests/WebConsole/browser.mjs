@@ -17,7 +17,7 @@ export const context = await require('playwright-core').chromium.launchPersisten
   executablePath, viewport: DESKTOP, locale: 'en-GB', downloadsPath: join(scratch, 'downloads'),
   args: [
     '--disable-gpu', '--disable-quic', '--disable-background-networking', '--disable-component-update', '--disable-sync', '--no-proxy-server',
-    '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.*', '--ignore-certificate-errors',
+    `--host-resolver-rules=MAP store.test ${env.CONSOLE_HOST ?? '~NOTFOUND'}, MAP * ~NOTFOUND, EXCLUDE 127.*`, '--ignore-certificate-errors',
   ],
 });
 export const [page] = context.pages();

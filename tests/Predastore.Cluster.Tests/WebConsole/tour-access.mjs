@@ -69,11 +69,11 @@ export default {
     await see('It needs s3:PutObject.');
     await look('reader');
     await click('Close this message');
-    await follow('Settings');
-    await see('It needs s3:GetBucketPolicy.');
+    assert.deepEqual(await role('navigation', 'Bucket').getByRole('link').allInnerTexts(), ['Objects', 'Versions']);
     await visit('objects/backups');
-    await see(/AccessDenied · request/);
     await role('link', 'ann/').waitFor();
+    assert.equal(await page.getByRole('alert').count(), 0);
+    assert(await role('button', 'Upload files').isDisabled());
     await look('denied');
     await follow('ann/');
     await see('Nothing is here yet');

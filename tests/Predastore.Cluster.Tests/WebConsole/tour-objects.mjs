@@ -46,10 +46,10 @@ export default {
   async 'make buckets'() {
     await click('New bucket');
     await enter({ Name: 'Not_Valid' });
-    await click('Make bucket');
-    await see(/InvalidBucketName · request/, dialog);
+    await click('Create bucket');
+    await see(/has “N”/, dialog);
     await look('new-bucket');
-    await answer('Make bucket', { Name: 'photos' });
+    await answer('Create bucket', { Name: 'photos' });
     await see('Nothing is here yet');
     for (const name of ['backups', 'reports', 'logs']) assert.equal(await s3('PUT', `/${name}`), '');
   },
@@ -92,10 +92,10 @@ export default {
   async 'share a link for a chosen time'() {
     await click('Share notes.md');
     await enter({ 'Valid for': '8' });
-    await click('Make link');
+    await click('Create link');
     await see('7 days at most');
     await enter({ 'Valid for': '90', Unit: ['minutes'] });
-    await click('Make link');
+    await click('Create link');
     const link = await role('textbox', 'Link').inputValue();
     assert.match(link, /X-Amz-Expires=5400&/);
     assert.equal(await (await fetch(link)).text(), NOTES);
@@ -176,7 +176,7 @@ export default {
 
   async 'make a folder, and delete chosen objects and folders'() {
     await click('New folder');
-    await answer('Make folder', { Name: 'family' });
+    await answer('Create folder', { Name: 'family' });
     await see('Nothing is here yet');
     await follow('photos');
     await enter({ 'Choose drafts/': true, [`Choose ${ODD_NAME}`]: true }, page);

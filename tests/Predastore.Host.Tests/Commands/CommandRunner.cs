@@ -43,6 +43,7 @@ internal sealed class CommandRunner : IDisposable
         In = new StringReader(Answers),
         ServiceManager = ServiceManager,
         Environment = Environment.GetValueOrDefault,
+        Variables = () => Environment.Keys,
         Launcher = Launcher,
         Stop = _stop.Token,
     };

@@ -18,6 +18,7 @@ public sealed class MemberSpecs(MemberCalls calls) : IClassFixture<MemberCalls>
     {
         ["Preflight"] = null,
         ["PostObject"] = null,
+        ["ListenBucketNotification"] = null,
         ["ListTagsForResource"] = null,
         ["TagResource"] = null,
         ["UntagResource"] = null,

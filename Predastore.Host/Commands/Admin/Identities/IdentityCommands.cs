@@ -33,6 +33,10 @@ internal static class IdentityCommands
             Make("list", "List users.", "ListUsers", [], Table("Users", ("User", "UserName"), ("Created", "CreateDate"), ("ARN", "Arn")), ("MaxItems", "1000")).Create(context),
             Make("add", "Add a user and show his access key. He may do what the flags say, and nothing else.", "AddUser",
                 [(Needed("--name", "The user."), "UserName"), .. Rights(), (Policies(), "Policies"), (Several("--group", "A group that he is in."), "Groups")], ShowKey).Create(context),
+            Make("set", "Add a user with a given key, or give him that key and exactly these permissions. It can be repeated.", "SetUser",
+                [(Needed("--name", "The user."), "UserName"), (Id(), "AccessKeyId"),
+                    (new Option<FileInfo>("--secret-file") { Description = "The secret of that key.", HelpName = "FILE", Required = true }, "SecretAccessKey"),
+                    .. Rights(), (Policies(), "Policies")], Done("The user has this key and these permissions.")).Create(context),
             Make("remove", "Remove a user with his keys. The keys stop working at once.", "RemoveUser",
                 [(Needed("--name", "The user."), "UserName")], Done("The user and his keys are removed.")).Create(context),
         };

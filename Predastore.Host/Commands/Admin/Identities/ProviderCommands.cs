@@ -23,18 +23,32 @@ internal static class ProviderCommands
                 (Needed("--url", "The issuer, as its tokens name it.", "URL"), "Url"),
                 (Several("--client-id", "A client whose tokens count.", "ID"), "ClientIDList"),
                 Ca("The CA of its certificate. Without it, the authorities of the system count."),
+                (new Option<bool>("--console") { Description = "Let people sign in to the console, with the first client id." }, "Console"),
             ],
             (console, result) => console.MarkupLineInterpolated($"{result["OpenIDConnectProviderArn"]?.ToString()}"))
             .Create(context),
         Make("set-ca", "Name the CA of a provider's certificate.", "UpdateOpenIDConnectProviderCa",
             [Arn(), Ca("The CA. Without it, the provider has none, and the authorities of the system count again.")],
             Done("It applies from the next token on.")).Create(context),
+        Make("allow", "Give the members of a group of a provider these rights, in place of those that it had.", "AllowGroup",
+            [.. Group(), .. Rights(), (Several("--policy", "A policy by name, such as AmazonS3ReadOnlyAccess."), "Policies")],
+            (console, result) => console.MarkupLineInterpolated($"They get sessions of {result["Arn"]?.ToString()}")).Create(context),
+        Make("disallow", "Take the rights of such a group away. Its sessions end at once.", "DisallowGroup", Group(),
+            Done("The role of the group is removed.")).Create(context),
         Make("remove", "Remove a provider. Its tokens get no more sessions.", "DeleteOpenIDConnectProvider", [Arn()],
             Done("The provider is removed.")).Create(context),
     };
 
     private static (Option, string) Arn()
         => (Needed("--arn", "The provider, as 'provider list' shows it.", "ARN"), "OpenIDConnectProviderArn");
+
+    private static (Option Flag, string Parameter)[] Group() =>
+    [
+        (Needed("--url", "The provider, as it was added.", "URL"), "Url"),
+        (Needed("--group", "The group, as tokens name it."), "Group"),
+        (Optional("--claim", "The claim that lists the groups. The default is groups."), "Claim"),
+        (Optional("--role", "The role for them. The default is the name of the group."), "RoleName"),
+    ];
 
     private static (Option, string) Ca(string description)
         => (new Option<FileInfo>("--ca") { Description = description, HelpName = "FILE" }, "Ca");

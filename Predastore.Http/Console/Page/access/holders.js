@@ -22,7 +22,7 @@ export async function holdersView(kind, about) {
     filteredTable(`${kind}s`, [
       ['Name', holder => named(view, nameOf(holder), href(view, nameOf(holder)))],
       ['ARN', holder => holder.Arn, 'extra.soft'],
-      ['Made', holder => time(holder.CreateDate), 'number.soft'],
+      ['Created', holder => time(holder.CreateDate), 'number.soft'],
     ], holders, nameOf, empty(view, `No ${view}s yet`, `Add the first one with “New ${view}”.`)),
   ];
 }

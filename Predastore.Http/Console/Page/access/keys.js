@@ -18,10 +18,18 @@ export async function keysCard(UserName, arn, done) {
 
   async function make() {
     const made = await iam('CreateAccessKey', { UserName });
+    const [id, secret] = [of(made, 'AccessKeyId'), of(made, 'SecretAccessKey')];
+    const { endpoint, region, hasCa } = session;
     dialog('New access key', [
       notice('warn', 'bad', 'Copy the secret now. Nobody can show it again.'),
-      copyField('Access key', of(made, 'AccessKeyId')), copyField('Secret key', of(made, 'SecretAccessKey')), copyField('Endpoint', session.endpoint),
-    ], { onclose: done });
+      el('div.pair', {}, copyField('Access key', id), copyField('Secret key', secret), copyField('Endpoint', endpoint), copyField('Region', region)),
+      hasCa && el('p', {}, 'Clients must trust the authority of this cluster: ',
+        el('a.link', { href: '/_/console/ca.pem', download: 'predastore-ca.pem' }, 'download its CA file'), '.'),
+      copyField('Lines for a shell', [
+        `export AWS_ACCESS_KEY_ID=${id}`, `export AWS_SECRET_ACCESS_KEY=${secret}`, `export AWS_ENDPOINT_URL=${endpoint}`,
+        `export AWS_DEFAULT_REGION=${region}`, ...(hasCa ? ['export AWS_CA_BUNDLE="$PWD/predastore-ca.pem"'] : []),
+      ].join('\n')),
+    ], { kind: 'wide', onclose: done });
   }
 
   function actionsOf({ AccessKeyId, Status }) {
@@ -38,7 +46,7 @@ export async function keysCard(UserName, arn, done) {
 
   return card('Access keys', button('New key', make, { refused: no('iam:CreateAccessKey') }), await guarded(no('iam:ListAccessKeys'), async () => table('Keys', [
     ['Key', key => el('div.row', {}, el('code', {}, key.AccessKeyId), key.Status === 'Active' ? badge('active', 'good') : badge('off'))],
-    ['Made', key => time(key.CreateDate), 'extra.soft'],
+    ['Created', key => time(key.CreateDate), 'extra.soft'],
     ['Actions', actionsOf, 'actions'],
   ], await keysOf(UserName), empty('key', 'No keys', 'A user needs a key to sign in and to send requests.'))));
 }

@@ -5,7 +5,7 @@ import { of, parseXml } from './xml.js';
 const SILENCE_MS = 90_000;
 const TRIES = 5;
 
-/** Who is signed in (keys, arn, account, user, isAdmin), and where (region, endpoint). */
+/** Who is signed in (keys, arn, account, user, isAdmin), and where (region, endpoint, hasCa). */
 export const session = {};
 
 export class StoreError extends Error {
@@ -18,6 +18,9 @@ export class StoreError extends Error {
 export async function fetchSettings() {
   return (await exchange('GET', { url: '/_/console/settings.json', headers: {} }, {})).json();
 }
+
+/** Sends a POST that nobody signs: the steps of a sign-in. */
+export const postUnsigned = (url, type, body) => exchange('POST', { url, headers: { 'content-type': type } }, { body });
 
 /**
  * Options: query, headers, body, service, signal; progress gets the bytes sent so far; asBlob keeps the answer as bytes.

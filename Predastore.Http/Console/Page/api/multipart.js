@@ -36,18 +36,18 @@ export async function storedParts(path, uploadId, signal) {
   return etags;
 }
 
-/** Copies an older version to the top, with its encryption and storage class. */
-export async function restoreVersion(bucket, version) {
+/** Copies an object or an older version to a key, with its encryption and storage class. */
+export async function copyObject(bucket, version, toKey = version.key) {
   const { key, versionId, bytes } = version;
-  const path = pathOf(bucket, key);
-  const source = { 'x-amz-copy-source': `${path}?versionId=${encode(versionId)}` };
+  const path = pathOf(bucket, toKey);
+  const source = { 'x-amz-copy-source': pathOf(bucket, key) + (versionId ? `?versionId=${encode(versionId)}` : '') };
   const head = await headObject(bucket, version);
   const kept = pattern => Object.fromEntries(head.headers().filter(([name]) => pattern.test(name)));
   if (bytes <= COPY_BYTES_MAX) return ask('PUT', path, { headers: { ...source, ...kept(SEALING) } });
 
   const headers = { ...kept(SEALING), ...kept(DESCRIBING) };
   if (head.header('x-stored-cache-control')) headers['cache-control'] = head.header('x-stored-cache-control');
-  const tags = all(await ask('GET', path, { query: { tagging: '', versionId } }), 'Tag');
+  const tags = all(await ask('GET', pathOf(bucket, key), { query: { tagging: '', versionId } }), 'Tag');
   if (tags.length) headers['x-amz-tagging'] = tags.map(one => `${encode(of(one, 'Key'))}=${encode(of(one, 'Value'))}`).join('&');
   const uploadId = await beginUpload(path, headers);
   try {

@@ -23,8 +23,8 @@ export async function listBuckets() {
 }
 
 /** One page of objects, and of folders if there is a delimiter. Its `next` is the `after` of the following page. */
-export async function listObjects(bucket, { prefix, delimiter, after, signal }) {
-  const text = await listing(bucket, { 'list-type': 2, prefix, delimiter, 'continuation-token': after }, signal);
+export async function listObjects(bucket, { prefix, delimiter, after, startAfter, signal }) {
+  const text = await listing(bucket, { 'list-type': 2, prefix, delimiter, 'start-after': startAfter, 'continuation-token': after }, signal);
   const folders = blocks(text, 'CommonPrefixes').map(block => ({ key: keyIn(block, 'Prefix'), isFolder: true }));
   return { items: [...folders, ...blocks(text, 'Contents').map(objectIn)], next: textIn(text, 'NextContinuationToken') };
 }
@@ -58,7 +58,13 @@ export async function deleteObjects(bucket, items, signal) {
   const names = items.map(({ key, versionId }) => `<Object>${tag('Key', key)}${versionId ? tag('VersionId', versionId) : ''}</Object>`);
   const answer = await sendDocument('POST', pathOf(bucket), { delete: '' }, `<Delete><Quiet>true</Quiet>${names.join('')}</Delete>`, signal);
   return all(parseXml(answer.body).ownerDocument, 'Error')
-    .map(error => new StoreError(400, of(error, 'Code'), `${of(error, 'Key')}: ${of(error, 'Message')}`, answer.header('x-amz-request-id')));
+    .map(error => new StoreError(400, of(error, 'Code'), `${of(error, 'Key')}: ${wordsOf(error)}`, answer.header('x-amz-request-id')));
+
+  // S3 does not say which right is missing. A lock has words of its own.
+  function wordsOf(error) {
+    const right = of(error, 'VersionId') ? 's3:DeleteObjectVersion' : 's3:DeleteObject';
+    return /^Access Denied\.?$/.test(of(error, 'Message')) ? `Your key may not delete it. It needs ${right}.` : of(error, 'Message');
+  }
 }
 
 export async function headObject(bucket, { key, versionId }) {

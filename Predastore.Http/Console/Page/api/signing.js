@@ -1,23 +1,22 @@
 // Signature version 4. The secret key never leaves this page.
+import { base64, digest, hex, hmac, utf8 } from './hashes.js';
+
 const ALGORITHM = 'AWS4-HMAC-SHA256';
 const UNSIGNED = 'UNSIGNED-PAYLOAD';
 // By the keys of a session: the key that signs for its latest scope.
 const derived = new WeakMap();
-const utf8 = text => new TextEncoder().encode(text);
-const hex = bytes => [...new Uint8Array(bytes)].map(byte => byte.toString(16).padStart(2, '0')).join('');
-const digest = text => crypto.subtle.digest('SHA-256', utf8(text));
 const now = () => new Date().toISOString().replace(/[-:]|\.\d+/g, '');
 const scopeOf = (time, region, service) => `${time.slice(0, 8)}/${region}/${service}/aws4_request`;
 
-export const sha256 = async text => hex(await digest(text));
-export const sha256Base64 = async text => btoa(String.fromCharCode(...new Uint8Array(await digest(text))));
+export const sha256 = async text => hex(await digest(utf8(text)));
+export const sha256Base64 = async text => base64(await digest(utf8(text)));
 export const encode = text => encodeURIComponent(text).replace(/[!'()*]/g, one => '%' + one.charCodeAt(0).toString(16).toUpperCase());
 
 /** Returns the URL and the headers of a signed request to this page's own port. Names of headers are in lower case. */
 export async function sign({ keys, region }, method, path, { query = {}, headers = {}, body = '', service = 's3' }) {
   const time = now();
   const scope = scopeOf(time, region, service);
-  // A file is not read twice: TLS protects it on the way.
+  // A file is not read twice. On HTTPS, TLS protects it on the way.
   const payload = typeof body === 'string' ? await sha256(body) : UNSIGNED;
   const sent = { ...headers, 'x-amz-date': time, 'x-amz-content-sha256': payload, ...(keys.token && { 'x-amz-security-token': keys.token }) };
   const signed = { ...sent, host: location.host };
@@ -51,10 +50,7 @@ async function signature(keys, time, scope, request) {
 }
 
 async function derive(secret, scope) {
-  let key = await hmacKey(utf8('AWS4' + secret));
-  for (const part of scope.split('/')) key = await hmacKey(await hmac(key, part));
+  let key = utf8('AWS4' + secret);
+  for (const part of scope.split('/')) key = await hmac(key, part);
   return key;
 }
-
-const hmacKey = bytes => crypto.subtle.importKey('raw', bytes, { name: 'HMAC', hash: 'SHA-256' }, false, ['sign']);
-const hmac = (key, text) => crypto.subtle.sign('HMAC', key, utf8(text));

@@ -7,9 +7,11 @@ import { readUsage, usedBytes } from '../cluster/quotas.js';
 import { addButton, button, field } from '../ui/controls.js';
 import { formDialog } from '../ui/dialogs.js';
 import { el, go, href } from '../ui/dom.js';
-import { number, size, time } from '../ui/format.js';
+import { count, number, size, time } from '../ui/format.js';
 import { icon } from '../ui/icons.js';
 import { empty, filteredTable, guarded, heading, named } from '../ui/layout.js';
+import { hasSettings, publicAmong } from './access.js';
+import { publicBadge } from './frame.js';
 
 export async function bucketsView() {
   const [no, list] = await Promise.all([refusals(['s3:CreateBucket'], s3Arn(''), true), guarded('', bucketTable)]);
@@ -20,15 +22,16 @@ export async function bucketsView() {
 async function bucketTable() {
   // The list is of use without the figures, and the page Usage shows why they are missing.
   const [buckets, usage] = await Promise.all([listBuckets(), session.isAdmin && readUsage({ account: session.account }).catch(() => null)]);
+  const [open, showsSettings] = await Promise.all([publicAmong(buckets.map(({ name }) => name)), hasSettings()]);
   const rows = new Map(usage ? usage.buckets.map(row => [row.name, row]) : []);
   const figure = show => ({ name }) => rows.has(name) && show(rows.get(name));
   return filteredTable('Buckets', [
-    ['Name', ({ name }) => named('bucket', name, href('objects', name))],
+    ['Name', ({ name }) => el('div.row', {}, named('bucket', name, href('objects', name)), open.has(name) && publicBadge())],
     usage && ['Objects', figure(row => number(row.used.objects)), 'number.extra'],
     usage && ['Size', figure(row => size(usedBytes(row))), 'number'],
-    ['Made', ({ made }) => time(made), 'number.extra.soft'],
-    ['Actions', ({ name }) => el('a.bare', { href: href('settings', name), ariaLabel: `Settings of ${name}`, title: 'Settings' }, icon('sliders')), 'actions'],
-  ], buckets, bucket => bucket.name, empty('bucket', 'No buckets yet', 'A bucket holds your objects. Make the first one with “New bucket”.'));
+    ['Created', ({ made }) => time(made), 'number.extra.soft'],
+    showsSettings && ['Actions', ({ name }) => el('a.bare', { href: href('settings', name), ariaLabel: `Settings of ${name}`, title: 'Settings' }, icon('sliders')), 'actions'],
+  ], buckets, bucket => bucket.name, empty('bucket', 'No buckets yet', 'A bucket holds your objects. Create the first one with “New bucket”.'));
 }
 
 function openByName() {
@@ -36,13 +39,24 @@ function openByName() {
   formDialog('Open a bucket', place, { action: 'Open', done: (_, values) => go('objects', ...values.place.trim().split(/\/(.*)/, 2)) });
 }
 
+function checked(name) {
+  const odd = name.match(/[^a-z0-9.-]/u)?.[0];
+  const fault = (odd && `has ${odd === ' ' ? 'a space' : `“${odd}”`}. Use only lower-case letters, digits, dots and hyphens`)
+    || ((name.length < 3 || name.length > 63) && `has ${count(name.length, 'character')}. It needs 3 to 63`)
+    || (/^[.-]|[.-]$/.test(name) && 'must begin and end with a letter or a digit')
+    || (/\.[.-]|-\./.test(name) && 'has a dot beside a dot or a hyphen. Put a letter or a digit between them')
+    || (/^\d+(\.\d+){3}$/.test(name) && 'looks like an IP address. Add a letter');
+  if (fault) throw new Error(`The name ${fault}.`);
+  return name;
+}
+
 function newBucket() {
   formDialog('New bucket', [
     field('Name', 'name', { required: true, hint: '3 to 63 lower-case letters, digits, dots and hyphens.' }),
     field('Object lock', 'lock', { type: 'checkbox', hint: 'Keeps versions, and lets you protect them from deletion. You cannot switch it off.' }),
   ], {
-    action: 'Make bucket',
-    work: ({ name, lock }) => send('PUT', pathOf(name), {
+    action: 'Create bucket',
+    work: ({ name, lock }) => send('PUT', pathOf(checked(name)), {
       headers: lock ? { 'x-amz-bucket-object-lock-enabled': 'true' } : {},
       body: session.region === 'us-east-1' ? '' : `<CreateBucketConfiguration>${tag('LocationConstraint', session.region)}</CreateBucketConfiguration>`,
     }),

@@ -1,14 +1,19 @@
 // What the pages of one bucket have in common.
-import { searchBox } from '../ui/controls.js';
+import { iconButton, searchBox } from '../ui/controls.js';
 import { el, fill, href } from '../ui/dom.js';
-import { heading } from '../ui/layout.js';
+import { badge, heading } from '../ui/layout.js';
 import { LongList } from '../ui/longlist.js';
+import { hasSettings, publicAmong } from './access.js';
 
-export function bucketHeading(view, bucket, folder, actions) {
+export const publicBadge = () => Object.assign(badge('public', 'warn'), { title: 'Everybody can use all or a part of this bucket without a key.' });
+
+export async function bucketHeading(view, bucket, folder, actions) {
+  const [open, showsSettings] = await Promise.all([publicAmong([bucket]), hasSettings(bucket)]);
   const tab = (name, label, ...names) => el('a', { href: href(name, bucket, ...names), ariaCurrent: name === view ? 'page' : null }, label);
   return [
-    heading(bucket, { parent: ['Buckets', href('buckets')], actions }),
-    el('nav.tabs', { ariaLabel: 'Bucket' }, tab('objects', 'Objects', folder), tab('versions', 'Versions', folder), tab('settings', 'Settings')),
+    heading(bucket, { parent: ['Buckets', href('buckets')], actions, mark: open.has(bucket) && publicBadge() }),
+    el('nav.tabs', { ariaLabel: 'Bucket' }, tab('objects', 'Objects', folder), tab('versions', 'Versions', folder),
+      (showsSettings || view === 'settings') && tab('settings', 'Settings')),
   ];
 }
 
@@ -34,5 +39,5 @@ export async function listCard(view, bucket, folder, text, optionsOf) {
     el('span', { ariaHidden: true }, '/'),
     el('a', { href: href(view, bucket, parts.slice(0, at + 1).join('/') + '/') }, part || '(no name)'),
   ]));
-  return { element: el('div.card.browser', {}, el('div.top', {}, path, search), holder), refresh };
+  return { element: el('div.card.browser', {}, el('div.top', {}, path, search, iconButton('refresh', 'Refresh', refresh)), holder), refresh };
 }

@@ -1,7 +1,8 @@
 // The objects and folders of one folder.
-import { consoleAsk, send } from '../api/client.js';
+import { send } from '../api/client.js';
+import { copyObject } from '../api/multipart.js';
 import { refusals, s3Arn } from '../api/rights.js';
-import { folderOf, listObjects, pathOf } from '../api/s3.js';
+import { deleteObjects, folderOf, pathOf } from '../api/s3.js';
 import { downloadAll } from '../transfers/download.js';
 import { acceptDrops, pickFiles } from '../transfers/files.js';
 import { startUpload } from '../transfers/panel.js';
@@ -13,23 +14,36 @@ import { empty, locked, named } from '../ui/layout.js';
 import { fail } from '../ui/messages.js';
 import { askToDelete } from './deleting.js';
 import { objectButton, shareDialog } from './details.js';
+import { Folder } from './folder.js';
 import { bucketHeading, listCard } from './frame.js';
+import { existingAmong, withoutUnwanted } from './replacing.js';
 
 export async function objectsView(page, bucket, place = '', text = '') {
   const folder = folderOf(place);
+  const content = new Folder(bucket, folder, page.signal);
   const no = await refusals(['s3:PutObject', 's3:DeleteObject'], s3Arn(bucket, folder), true);
-  const [noPut, noDelete] = [no('s3:PutObject'), no('s3:DeleteObject')];
+  const noDelete = no('s3:DeleteObject');
   const nameOf = item => item.key.slice(folder.length);
   const remove = items => askToDelete(bucket, items, list.refresh);
+  const ofObject = { remove: item => remove([item]), rename: item => rename(bucket, item, list.refresh) };
   const chosen = selection(items => [
     button('Download', () => downloadAll(bucket, folder, items), { picture: 'download' }),
     button('Delete', () => remove(items), { picture: 'trash', refused: noDelete }),
   ]);
-  const columns = [
-    ['Choose', item => chosen.box(item, nameOf(item)), 'choose'],
-    ['Name', item => (item.isFolder ? named('folder', nameOf(item), href('objects', bucket, item.key)) : objectButton(bucket, item, nameOf(item))), 'name'],
-    ['Size', item => !item.isFolder && size(item.bytes), 'number'],
-    ['Changed', item => time(item.changed), 'when.extra'],
+  let order;
+  const sorter = (title, by, prefix) => button(title, async () => {
+    const next = { by, isDown: order?.by === by ? !order.isDown : !order && by === 'key' };
+    // A folder that is too large to sort keeps its list.
+    await content.whole(prefix);
+    order = by === 'key' && !next.isDown ? undefined : next;
+    await list.refresh();
+  }, { kind: (order?.by ?? 'key') !== by ? 'sort' : order?.isDown ? 'sort.down' : 'sort.up', ariaLabel: `Sort by ${title.toLowerCase()}` });
+  const columnsOf = prefix => [
+    ['Choose', item => chosen.box(item, nameOf(item)), 'choose', chosen.boxOfAll(() => content.whole(prefix))],
+    ['Name', item => (item.isFolder ? named('folder', nameOf(item), href('objects', bucket, item.key)) : objectButton(bucket, item, nameOf(item), ofObject)),
+      'name', sorter('Name', 'key', prefix)],
+    ['Size', item => !item.isFolder && size(item.bytes), 'number', sorter('Size', 'bytes', prefix)],
+    ['Changed', item => time(item.changed), 'when.extra', sorter('Changed', 'changed', prefix)],
     ['Actions', item => [
       !item.isFolder && iconButton('link', `Share ${nameOf(item)}`, () => shareDialog(bucket, item)),
       iconButton('download', `Download ${nameOf(item)}`, () => downloadAll(bucket, folder, [item])),
@@ -39,70 +53,93 @@ export async function objectsView(page, bucket, place = '', text = '') {
   const list = await listCard('objects', bucket, folder, place.slice(folder.length) + text, prefix => {
     chosen.clear();
     return {
-      label: 'Objects', noun: 'item', columns,
-      load: after => loadPage(bucket, folder, { prefix, after, delimiter: '/', signal: page.signal }),
-      help: error => error.status === 403 && ownFolders(bucket),
+      label: 'Objects', noun: 'item', columns: columnsOf(prefix),
+      load: async after => (order ? { items: await content.whole(prefix, order) } : content.page(prefix, after)),
       ifEmpty: prefix === folder
-        ? empty('folder', 'Nothing is here yet', !noPut && 'Drop files or folders here to upload them.')
+        ? empty('folder', 'Nothing is here yet', !no('s3:PutObject') && 'Drop files or folders here to upload them.')
         : empty('search', 'No name begins so', 'The search tells upper from lower case.'),
     };
   });
 
-  const upload = async files => (noPut ? Promise.reject(new Error(noPut)) : startUpload(bucket, folder, await files));
+  // Above her own folders a user has rights below the path, and yet none in it.
+  const noPut = (content.isAboveOwn ? await refusals(['s3:PutObject'], s3Arn(bucket, `${folder}any name`)) : no)('s3:PutObject');
+  async function upload(picked) {
+    if (noPut) throw new Error(noPut);
+    const files = await picked;
+    if (files.length === 0) throw new Error('There is no file to upload. S3 stores no empty folders.');
+    const wanted = await withoutUnwanted(bucket, folder, files);
+    if (wanted.length > 0) await startUpload(bucket, folder, wanted);
+  }
   const pick = isFolder => () => pickFiles(isFolder, files => upload(files).catch(fail));
   acceptDrops(list.element, files => upload(files).catch(fail));
   addEventListener('uploaded', event => event.detail === bucket && list.refresh(), { signal: page.signal });
   list.element.append(chosen.bar);
+  const limit = content.isAboveOwn ? 'You see only the folders that your key may open.'
+    : (noPut || noDelete) && `Your key may not ${[noPut && 'upload', noDelete && 'delete'].filter(Boolean).join(' or ')} here.`;
   return [
-    bucketHeading('objects', bucket, folder, [
+    await bucketHeading('objects', bucket, folder, [
       button('New folder', () => newFolder(bucket, folder), { refused: noPut }),
       button('Upload folder', pick(true), { refused: noPut }),
       button('Upload files', pick(false), { kind: 'main', picture: 'upload', refused: noPut }),
     ]),
-    (noPut || noDelete) && locked(`Your key may not ${[noPut && 'upload', noDelete && 'delete'].filter(Boolean).join(' or ')} here.`),
+    limit && locked(limit),
     list.element,
   ];
-}
-
-async function loadPage(bucket, folder, options) {
-  const { items, next } = await listObjects(bucket, options);
-  // Folders can come first only if one page has everything.
-  if (next || options.after) items.sort((a, b) => (a.key < b.key ? -1 : 1));
-  return { items: items.filter(item => item.key !== folder), next };
 }
 
 // The ticked items, and a bar with what can be done to them.
 function selection(actionsOf) {
   const items = new Map();
   const bar = el('div.chosen.row');
+  let all;
   const draw = () => fill(bar, items.size > 0 && [el('strong.grow', {}, `${number(items.size)} chosen`), actionsOf([...items.values()])]);
-  const box = (item, name) => el('input', {
+  const box = (item, name) => Object.assign(el('input', {
     type: 'checkbox', ariaLabel: `Choose ${name}`, checked: items.has(item.key),
     onchange: () => {
       if (!items.delete(item.key)) items.set(item.key, item);
+      all.checked = false;
       draw();
     },
+  }), { key: item.key });
+  async function chooseAll(load) {
+    const found = all.checked ? await load() : [];
+    items.clear();
+    for (const item of found) items.set(item.key, item);
+    for (const one of all.closest('.grid').querySelectorAll('.window .choose input')) one.checked = items.has(one.key);
+    draw();
+  }
+  const boxOfAll = load => all = el('input', {
+    type: 'checkbox', ariaLabel: 'Select all',
+    onchange: () => chooseAll(load).catch(error => {
+      all.checked = false;
+      fail(error);
+    }),
   });
   const clear = () => {
     items.clear();
     draw();
   };
-  return { bar, box, clear };
+  return { bar, box, boxOfAll, clear };
 }
 
-function ownFolders(bucket) {
-  const box = el('div.stack.tight.padded');
-  consoleAsk('folders', { bucket }).then(folders => fill(box, folders.length > 0 && [
-    el('p', {}, 'Your key may list these folders:'),
-    folders.map(folder => named('folder', folder, href('objects', bucket, folder))),
-  ]), fail);
-  return box;
+// S3 cannot rename, so this copies the object and deletes the old one.
+function rename(bucket, item, done) {
+  const folder = folderOf(item.key);
+  formDialog('Rename', field('New name', 'name', { required: true, value: item.key.slice(folder.length), hint: 'The object is copied, so it gets a new date. Older versions keep the old name.' }), {
+    action: 'Rename', done,
+    work: async ({ name }) => {
+      if ((await existingAmong(bucket, [folder + name])).size > 0) throw new Error(`The name ${name} is taken. Choose another one.`);
+      await copyObject(bucket, item, folder + name);
+      const [error] = await deleteObjects(bucket, [item]);
+      if (error) throw Object.assign(error, { message: `The copy is there, and the old object too. ${error.message}` });
+    },
+  });
 }
 
 function newFolder(bucket, folder) {
   const keyOf = name => `${folder}${name.replace(/\/+$/, '')}/`;
   formDialog('New folder', field('Name', 'name', { required: true }), {
-    action: 'Make folder',
+    action: 'Create folder',
     work: ({ name }) => send('PUT', pathOf(bucket, keyOf(name))),
     done: (_, { name }) => go('objects', bucket, keyOf(name)),
   });

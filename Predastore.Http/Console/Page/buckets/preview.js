@@ -1,4 +1,4 @@
-// Shows pictures, video, sound and text. Nothing that is stored can run in this page.
+// Shows pictures, video, sound, PDF and text. Nothing that is stored can run in this page.
 import { send, session } from '../api/client.js';
 import { linkTo, nameOf, pathOf } from '../api/s3.js';
 import { el } from '../ui/dom.js';
@@ -12,6 +12,7 @@ const KINDS = [
   ['picture', /^image\//, /\.(png|jpe?g|gif|webp|avif|svg|bmp|ico)$/i],
   ['video', /^video\//, /\.(mp4|webm|mov|m4v|ogv)$/i],
   ['audio', /^audio\//, /\.(mp3|ogg|wav|flac|m4a|opus)$/i],
+  ['pdf', /^application\/pdf/, /\.pdf$/i],
   ['text', /^text\/|[/+-](json|xml|yaml|toml|javascript|sh)(;|$)/, /\.(txt|md|log|csv|tsv|json|xml|ya?ml|toml|ini|conf|sh|py|js|cs|go|rs|sql|html|css)$/i],
 ];
 
@@ -26,6 +27,12 @@ export async function preview(bucket, item, type, signal) {
     const isCut = item.bytes > TEXT_BYTES_MAX;
     const blob = await read(isCut ? { range: `bytes=0-${TEXT_BYTES_MAX - 1}` } : {});
     return [el('pre', { tabIndex: 0 }, await blob.slice(0, TEXT_BYTES_MAX).text()), isCut && el('p.hint', {}, `These are the first ${size(TEXT_BYTES_MAX)}.`)];
+  }
+
+  // The frame has the origin of S3, and the link makes the browser take the object for a PDF, whatever it is.
+  if (kind === 'pdf') {
+    const as = { 'response-content-type': 'application/pdf', 'response-content-disposition': 'inline' };
+    return el('iframe', { src: await linkTo(bucket, item, LINK_SECONDS, as), title: `Preview of ${nameOf(item.key)}` });
   }
 
   // A blob has the origin of this page. So it gets a type that never opens as a document, and SVG, which needs its type, comes by a link.

@@ -1,5 +1,5 @@
 // All versions below a folder.
-import { restoreVersion } from '../api/multipart.js';
+import { copyObject } from '../api/multipart.js';
 import { refusals, s3Arn } from '../api/rights.js';
 import { deleteObjects, listVersions } from '../api/s3.js';
 import { iconButton } from '../ui/controls.js';
@@ -26,7 +26,7 @@ export async function versionsView(page, bucket, folder = '', text = '') {
 
   const askToRestore = version => confirmDialog(`Restore ${titleOf(version)}?`,
     'A copy of it becomes the current version. The one that is current now stays if the bucket keeps versions.',
-    { action: 'Restore', isDanger: false, work: () => restoreVersion(bucket, version), done: ended('The version is restored.') });
+    { action: 'Restore', isDanger: false, work: () => copyObject(bucket, version), done: ended('The version is restored.') });
   const askToRemove = version => confirmDialog(`Delete ${titleOf(version)}?`, 'This version goes for ever.',
     { work: () => remove(version), done: ended('The version is deleted.') });
 
@@ -45,12 +45,12 @@ export async function versionsView(page, bucket, folder = '', text = '') {
     load: after => listVersions(bucket, { prefix, after, signal: page.signal }),
     ifEmpty: empty('restore', 'No versions here', 'A bucket keeps older versions if versioning is on in its settings.'),
     columns: [
-      ['Name', version => (version.isMarker ? named('close', labelOf(version)) : objectButton(bucket, version, labelOf(version))), 'name'],
+      ['Name', version => (version.isMarker ? named('close', labelOf(version)) : objectButton(bucket, version, labelOf(version), { remove: askToRemove })), 'name'],
       ['State', ({ isMarker, isLatest }) => (isMarker ? badge('deleted', 'warn') : isLatest ? badge('current', 'good') : badge('older')), 'mark'],
       ['Size', version => !version.isMarker && size(version.bytes), 'number.extra'],
       ['Changed', version => time(version.changed), 'when.extra'],
       ['Actions', actions, 'actions'],
     ],
   }));
-  return [bucketHeading('versions', bucket, folder), list.element];
+  return [await bucketHeading('versions', bucket, folder), list.element];
 }

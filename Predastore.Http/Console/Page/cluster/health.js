@@ -34,8 +34,9 @@ function verdict({ health, warnings }) {
 
 function tiles(status) {
   const all = status.storages.filter(disk => disk.state !== 'removed');
-  const total = sum(all, disk => disk.bytesTotal);
-  const free = sum(all, disk => disk.bytesFree);
+  const systems = [...new Map(all.map(disk => [disk.fileSystem ?? disk.id, disk])).values()];
+  const total = sum(systems, disk => disk.bytesTotal);
+  const free = sum(systems, disk => disk.bytesFree);
   const { raft, ring } = status;
   return el('div.tiles', {},
     tile('Nodes up', `${status.nodes.filter(node => node.state === 'up').length} of ${status.nodes.length}`, raft.leader ? `Node ${raft.leader} leads` : 'No leader'),
@@ -50,7 +51,7 @@ const nodes = status => card('Nodes', null, table('Nodes', [
   ['Address', node => node.host, 'extra'],
   ['Metadata', node => node.replica?.role],
   ['Version', node => node.version?.split('+')[0], 'extra.soft'],
-  ['Certificate ends', node => time(node.certificateEnds), 'extra.soft.number'],
+  status.nodes.some(node => node.certificateEnds) && ['Certificate expires', node => time(node.certificateEnds), 'extra.soft.number'],
 ], status.nodes));
 
 const disks = status => card('Disks', null, table('Disks', [

@@ -17,6 +17,7 @@ const flag = (label, path) => ({ label, path, isFlag: true, initial: 'true' });
 export const publicAccess = {
   title: 'Block public access', about: 'Keeps the bucket private, whatever its policy and grants say.', none: 'Nothing is blocked.',
   query: 'publicAccessBlock', root: 'PublicAccessBlockConfiguration', right: 'BucketPublicAccessBlock', removal: 'delete',
+  isOn: root => root.textContent.includes('true'),
   fields: [
     flag('Refuse public grants', 'BlockPublicAcls'), flag('Ignore public grants', 'IgnorePublicAcls'),
     flag('Refuse public policies', 'BlockPublicPolicy'), flag('Ignore public policies', 'RestrictPublicBuckets'),
@@ -39,6 +40,7 @@ export const ownership = {
 export const grants = {
   title: 'Access control list', about: 'The older way to let other accounts in.', none: 'No grants.',
   query: 'acl', root: 'AccessControlPolicy', right: 'BucketAcl', rule: 'AccessControlList/Grant', noun: 'grant', quiet: 'DisplayName',
+  isOn: root => all(root, 'Grant').some(grant => of(grant, 'ID') !== of(root, 'Owner > ID')),
   fields: [
     {
       label: 'Who', required: true, hint: 'The canonical id or the e-mail address of an account, or a group from the list.',
@@ -53,8 +55,9 @@ export const grants = {
 };
 
 export function policyCard(bucket, no) {
-  return settingCard({ title: 'Bucket policy', about: 'Says who may do what, in the policy language of AWS.' }, no('s3:GetBucketPolicy'), async done => {
+  return settingCard({ title: 'Bucket policy', about: 'Says who may do what, in the policy language of AWS.' }, no('s3:GetBucketPolicy'), async (done, mark) => {
     const before = await readSetting(bucket, 'policy');
+    mark(Boolean(before));
     const status = before && await readSetting(bucket, 'policyStatus').catch(() => '');
     const example = policyText([{ Effect: 'Allow', Principal: '*', Action: 's3:GetObject', Resource: s3Arn(bucket, 'public/*') }]);
     const edit = () => formDialog('Bucket policy', [

@@ -17,7 +17,7 @@ export const cors = {
 };
 
 export const website = {
-  title: 'Website', about: 'Serves the bucket as a site. A policy must let everybody read.', none: 'The bucket is no website.',
+  title: 'Website', about: 'Serves the bucket as a site. A policy must let everybody read.', none: 'Not served as a website.',
   query: 'website', root: 'WebsiteConfiguration', right: 'BucketWebsite', removal: 'delete', removalRight: 's3:DeleteBucketWebsite', hasMore: true,
   fields: [
     { label: 'Index page', path: 'IndexDocument/Suffix', initial: 'index.html' },

@@ -1,11 +1,11 @@
 // Settings that say how a bucket keeps its objects. document.js explains the members.
-import { addChild, all, at, setAt } from '../api/xml.js';
+import { addChild, all, at, of, setAt } from '../api/xml.js';
 
 const days = (label, path, hint) => ({ label, path, hint, type: 'number' });
 
 export const versioning = {
   title: 'Versioning', about: 'Keeps what is overwritten or deleted.', none: 'Off. A write replaces the old object.',
-  query: 'versioning', root: 'VersioningConfiguration', right: 'BucketVersioning',
+  query: 'versioning', root: 'VersioningConfiguration', right: 'BucketVersioning', isOn: root => of(root, 'Status') === 'Enabled',
   fields: [{ label: 'Versions', path: 'Status', choices: [['Enabled', 'Keep every version'], ['Suspended', 'Keep no new versions']] }],
 };
 
@@ -26,6 +26,7 @@ export const objectLock = {
 export const lifecycle = {
   title: 'Lifecycle', about: 'Deletes objects when they are old enough.', none: 'Nothing expires.',
   query: 'lifecycle', root: 'LifecycleConfiguration', right: 'LifecycleConfiguration', rule: 'Rule', noun: 'rule', removal: 'delete', hasMore: true,
+  isOn: root => all(root, 'Rule > Status').some(status => status.textContent === 'Enabled'),
   fields: [
     { label: 'Name', path: 'ID' },
     { label: 'State', path: 'Status', choices: [['Enabled', 'On'], ['Disabled', 'Off']] },
@@ -39,7 +40,8 @@ export const lifecycle = {
 
 export const encryption = {
   title: 'Encryption', about: 'The cluster seals every object. A second key can seal it too.', none: 'Only the keys of the cluster seal new objects.',
-  query: 'encryption', root: 'ServerSideEncryptionConfiguration', right: 'EncryptionConfiguration', removal: 'delete', quiet: 'BucketKeyEnabled, EncryptionType',
+  query: 'encryption', root: 'ServerSideEncryptionConfiguration', right: 'EncryptionConfiguration', removal: 'delete',
+  isOn: root => /aws:kms|SSE-C/.test(root.textContent), quiet: 'BucketKeyEnabled, EncryptionType',
   fields: [
     {
       label: 'Second key', path: 'Rule/ApplyServerSideEncryptionByDefault/SSEAlgorithm',

@@ -6,6 +6,7 @@
 //   removal              "delete", "empty" to put an empty document, or nothing if it cannot be removed
 //   removalRight         the action of a removal, if it has its own
 //   hasMore, alike       the document can say more than the fields, or have rules at other paths; the user edits these as XML
+//   isOn                 says whether a document has an effect, if it can have elements and none
 //   finish               adds what the server needs and the user does not type
 import { send } from '../api/client.js';
 import { pathOf, sendDocument } from '../api/s3.js';
@@ -14,17 +15,20 @@ import { button, iconButton } from '../ui/controls.js';
 import { confirmDialog, formDialog } from '../ui/dialogs.js';
 import { el, fill } from '../ui/dom.js';
 import { editor } from '../ui/editor.js';
-import { guarded } from '../ui/layout.js';
+import { badge, guarded } from '../ui/layout.js';
 import { say } from '../ui/messages.js';
 import { applyValues, controlsOf, summaryOf } from './fields.js';
 
-/** `draw` returns the content. It gets a function to call after a change. */
+/** `draw` returns the content. It gets a function to call after a change, and one to say whether the setting is on. What the key may not read is left out. */
 export async function settingCard({ title, about }, refused, draw) {
-  const content = el('div.stack.tight');
-  const redraw = async () => fill(content, await guarded(refused, () => draw(changed)));
+  if (refused) return null;
+  const content = el('div.values');
+  const state = el('span');
+  const mark = isOn => fill(state, isOn ? badge('on', 'good') : badge('off'));
+  const redraw = async () => fill(content, await guarded('', () => draw(changed, mark)));
   const changed = () => redraw().then(() => say(`${title}: saved.`));
   await redraw();
-  return el('section.setting', { ariaLabel: title }, el('div', {}, el('h3', {}, title), el('p.hint', {}, about)), content);
+  return el('section.setting', { ariaLabel: title }, el('div', {}, el('div.row', {}, el('h3', {}, title), state), el('p.hint', {}, about)), content);
 }
 
 /** The text of a setting; "" if nothing is set. */
@@ -44,7 +48,7 @@ export async function writeSetting(bucket, name, before, text) {
   await (text === null ? send('DELETE', pathOf(bucket), { query }) : sendDocument('PUT', pathOf(bucket), query, text));
 }
 
-export const documentCard = (bucket, setting, no) => settingCard(setting, no(`s3:Get${setting.right}`), async done => {
+export const documentCard = (bucket, setting, no) => settingCard(setting, no(`s3:Get${setting.right}`), async (done, mark) => {
   const { title, fields, rule, noun, removal } = setting;
   const refused = no(`s3:Put${setting.right}`);
   const before = await readSetting(bucket, setting.query);
@@ -53,6 +57,7 @@ export const documentCard = (bucket, setting, no) => settingCard(setting, no(`s3
   const write = text => writeSetting(bucket, setting.query, before, text);
   const clear = () => write(removal === 'delete' ? null : nothing);
   const current = copy();
+  mark(setting.isOn?.(current) ?? current.children.length > 0);
 
   const edit = (heading, find) => formDialog(heading, controlsOf(fields, find(copy())), {
     done,

@@ -8,14 +8,16 @@ import { number } from '../ui/format.js';
 import { facts } from '../ui/layout.js';
 import { settingCard } from './document.js';
 
-export const quotaCard = bucket => settingCard({ title: 'Quota', about: 'Refuses writes when the bucket is full.' }, '', async done => {
+export const quotaCard = bucket => settingCard({ title: 'Quota', about: 'Refuses writes when the bucket is full.' }, '', async (done, mark) => {
   const [row] = (await readUsage({ bucket })).buckets;
+  mark(Boolean(row.quota));
   return [quotaOf(row), el('div.row', {}, button('Edit', () => quotaDialog({ bucket }, row.quota, done)))];
 });
 
-export const rateCard = bucket => settingCard({ title: 'Rate limit', about: 'Slows all clients of the bucket down.' }, '', async done => {
+export const rateCard = bucket => settingCard({ title: 'Rate limit', about: 'Slows all clients of the bucket down.' }, '', async (done, mark) => {
   const { result } = await admin('identity/read', { action: 'ListRequestLimits' });
   const { Requests = '', Bytes = '' } = [...result.Limits ?? []].find(limit => limit.Kind === 'bucket' && limit.Name === bucket) ?? {};
+  mark(Boolean(Requests || Bytes));
   const edit = () => formDialog('Rate limit', [
     field('Requests a second', 'Requests', { value: Requests }),
     field('Bytes a second', 'Bytes', { value: Bytes, hint: 'Such as 50M or 1G. An empty field means no limit.' }),

@@ -5,7 +5,7 @@ import { askToDeleteBucket, askToEmpty } from '../buckets/deleting.js';
 import { bucketHeading } from '../buckets/frame.js';
 import { button } from '../ui/controls.js';
 import { el } from '../ui/dom.js';
-import { card } from '../ui/layout.js';
+import { card, locked } from '../ui/layout.js';
 import { grants, ownership, policyCard, publicAccess } from './access.js';
 import { cors, logging, notifications, website } from './connections.js';
 import { encryption, lifecycle, objectLock, tags, versioning } from './data.js';
@@ -22,9 +22,14 @@ export async function settingsView(page, bucket) {
   const rights = [...data, ...access, ...connections].flatMap(({ right }) => [`s3:Get${right}`, `s3:Put${right}`]);
   const no = await refusals([...rights, ...OTHER_RIGHTS], s3Arn(bucket, ''), true);
   const documents = settings => settings.map(setting => documentCard(bucket, setting, no));
-  const group = async (title, cards) => card(title, null, await Promise.all(cards));
-  const danger = (title, about, ask, refused) => settingCard({ title, about }, '', () => el('div.row', {}, button(title, () => ask(bucket), { kind: 'risky', refused })));
-  return Promise.all([
+  let isShortened = false;
+  async function group(title, cards) {
+    const shown = (await Promise.all(cards)).filter(Boolean);
+    isShortened ||= shown.length < cards.length;
+    return shown.length > 0 && card(title, null, shown);
+  }
+  const danger = (title, about, ask, refused) => settingCard({ title, about }, refused, () => el('div.row', {}, button(title, () => ask(bucket), { kind: 'risky' })));
+  const parts = await Promise.all([
     bucketHeading('settings', bucket, ''),
     group('Data', documents(data)),
     group('Access', [policyCard(bucket, no), ...documents(access)]),
@@ -35,6 +40,7 @@ export async function settingsView(page, bucket) {
       danger('Delete bucket', 'Works only for an empty bucket.', askToDeleteBucket, no('s3:DeleteBucket')),
     ]),
   ]);
+  return [parts, isShortened && locked('Settings that your key may not read are left out.')];
 }
 
 // They are only suggestions, so the page does without them.

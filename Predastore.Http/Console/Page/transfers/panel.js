@@ -12,7 +12,6 @@ const FAILURES_SHOWN = 2;
 
 /** Uploads files. When it ends or pauses, the window gets an event "uploaded" whose detail is the bucket. */
 export async function startUpload(bucket, prefix, files) {
-  if (files.length === 0) throw new Error('There is no file to upload. S3 stores no empty folders.');
   await show(await Upload.of(bucket, prefix, files)).run();
 }
 

@@ -3,6 +3,7 @@
 //   next   every file before this index is stored, unless it is in `open`
 //   open   by index, the files that were begun: { key, uploadId }
 import { retried, send, session } from '../api/client.js';
+import { randomText } from '../api/hashes.js';
 import { abortUpload, beginUpload, completeUpload, storedParts } from '../api/multipart.js';
 import { pathOf } from '../api/s3.js';
 import { sha256 } from '../api/signing.js';
@@ -14,6 +15,8 @@ const PARTS_MAX = 10_000;
 const AT_ONCE = 4;
 const FAILURES_MAX = 10;
 const inSlot = slots(6);
+// A page on plain HTTP has no locks. Another tab may then offer to resume an upload that still runs.
+const locks = navigator.locks ?? { query: () => ({ held: [] }), request: (_, work) => work() };
 const notePrefix = () => `upload ${session.arn} `;
 
 export class Upload {
@@ -31,7 +34,7 @@ export class Upload {
   static async of(bucket, prefix, files) {
     const tops = new Set(files.map(({ name }) => name.split('/')[0]));
     const upload = new Upload({
-      id: notePrefix() + crypto.randomUUID(), bucket, prefix, mark: await markOf(files), next: 0, open: {},
+      id: notePrefix() + randomText(), bucket, prefix, mark: await markOf(files), next: 0, open: {},
       label: tops.size === 1 ? [...tops][0] : count(files.length, 'file'),
       isFolder: files.some(({ name }) => name.includes('/')), count: files.length, bytes: sum(files, ({ file }) => file.size),
     });
@@ -41,7 +44,7 @@ export class Upload {
 
   /** The uploads of this user that no tab is working on. */
   static async unfinished() {
-    const { held } = await navigator.locks.query();
+    const { held } = await locks.query();
     return Object.keys(localStorage).filter(id => id.startsWith(notePrefix()) && !held.some(lock => lock.name === id))
       .map(id => new Upload(JSON.parse(localStorage.getItem(id))));
   }
@@ -65,7 +68,7 @@ export class Upload {
     this.failures = [];
     const missing = [...files.keys()].filter(index => index >= note.next || note.open[index]);
     this.sentBytes = this.skippedBytes = note.bytes - sum(missing, index => files[index].file.size);
-    return navigator.locks.request(note.id, async () => {
+    return locks.request(note.id, async () => {
       await inParallel(missing, AT_ONCE, index => this.#sendFile(index, this.#stop.signal));
       if (this.storedFiles < note.count) return false;
       localStorage.removeItem(note.id);

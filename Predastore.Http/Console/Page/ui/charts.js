@@ -32,7 +32,8 @@ export function timeChart(lines, samples, spanMs, format) {
   const top = 2 ** Math.ceil(Math.log2(Math.max(2, peak)));
   const last = samples.at(-1);
   const x = sample => 100 - 100 * (last.at - sample.at) / spanMs;
-  const paths = samples.length > 1 && lines.map(({ colour, valueOf }) => {
+  // A line that never leaves zero would only hide the first one.
+  const paths = samples.length > 1 && lines.filter((line, at) => at === 0 || samples.some(line.valueOf)).map(({ colour, valueOf }) => {
     const d = 'M' + samples.map(sample => `${x(sample)} ${100 - 100 * valueOf(sample) / top}`).join('L');
     return svg('g', { class: colour }, svg('path', { class: 'area', d: `${d}V100H${x(samples[0])}z` }), svg('path', { d }));
   });

@@ -56,8 +56,16 @@ export function searchBox(label, value, search) {
 }
 
 export function copyField(label, value) {
-  const copy = () => navigator.clipboard.writeText(value).then(() => say('Copied.'));
-  return el('div.copy', {}, field(label, '', { value, readOnly: true, onfocus: event => event.target.select() }),
+  const lines = value.split('\n').length;
+  const shown = field(label, '', { value, readOnly: true, onfocus: event => event.target.select(), ...(lines > 1 && { tag: 'textarea', rows: lines, wrap: 'off' }) });
+  async function copy() {
+    shown.querySelector('[readonly]').select();
+    // A page on plain HTTP has no clipboard, but may copy what is selected.
+    if (navigator.clipboard) await navigator.clipboard.writeText(value);
+    else if (!document.execCommand('copy')) throw new Error('The browser did not copy. The text is selected: press Ctrl+C.');
+    say('Copied.');
+  }
+  return el('div.copy', {}, shown,
     button('Copy', copy, { picture: 'copy', ariaLabel: `Copy the ${label.toLowerCase()}` }));
 }
 

@@ -24,6 +24,7 @@ const PATHS = {
   picture: `M4 4h16v16H4zM4 17l5-5 8 8${circle(15, 9, 1.2)}`,
   plus: 'M12 5v14M5 12h14',
   pulse: 'M3 12h4l3-7 4 14 3-7h4',
+  refresh: 'M20 5v4.5h-4.5M19.5 9.5A8 8 0 1 0 19.5 15',
   restore: 'M4 5v4.5h4.5M4.5 9.5A8 8 0 1 1 4.5 15',
   search: `${circle(10.5, 10.5, 6.5)}M15.5 15.5L20 20`,
   server: 'M4 4h16v6.5H4zM4 13.5h16V20H4zM7.5 7.25h.01M7.5 16.75h.01',

@@ -6,8 +6,9 @@ import { notice, problem } from './messages.js';
 
 const ROWS_MAX = 500;
 
-export const heading = (title, { about, actions, parent } = {}) => el('div.heading', {},
-  el('div.grow', {}, parent && el('a.parent', { href: parent[1] }, parent[0]), el('h1', { tabIndex: -1 }, title), about && el('p.soft', {}, about)),
+export const heading = (title, { about, actions, parent, mark } = {}) => el('div.heading', {},
+  el('div.grow', {}, parent && el('a.parent', { href: parent[1] }, parent[0]), el('div.row', {}, el('h1', { tabIndex: -1 }, title), mark),
+    about && el('p.soft', {}, about)),
   el('div.row', {}, actions));
 
 export const card = (title, actions, ...content) => el('section.card', { ariaLabel: title },

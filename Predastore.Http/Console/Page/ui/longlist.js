@@ -24,14 +24,14 @@ export class LongList {
   #isFlying = false;
   #settle = debounced(() => this.#scrolled(), SETTLE_MS);
 
-  /** Options: label, noun, columns as of a table, load as of Pages, ifEmpty; help takes an error and returns what to show below it. */
+  /** Options: label, noun, columns as of a table, load as of Pages, ifEmpty. A fourth member of a column is a control for its head. */
   constructor(options) {
     this.options = options;
     this.pages = new Pages(options.load, () => this.#draw());
     this.window = el('div.window');
     this.space = el('div.space', {}, this.window);
     this.port = el('div.port', { role: 'rowgroup', onscroll: () => this.#scrolled(), onkeydown: event => this.#key(event) }, this.space);
-    const heads = options.columns.map(([title, , classes]) => el(`div.${classes}`, { role: 'columnheader' }, el('span', {}, title)));
+    const heads = options.columns.map(([title, , classes, control]) => el(`div.${classes}`, { role: 'columnheader' }, control ?? el('span', {}, title)));
     this.grid = el('div.grid', { role: 'grid', ariaLabel: options.label }, el('div.line.heads', { role: 'row', ariaRowIndex: 1 }, heads), this.port);
     this.end = el('div.end');
     this.state = el('p.state.hint', { role: 'status' });
@@ -106,7 +106,7 @@ export class LongList {
       this.pages.error = null;
       this.#draw();
     };
-    fill(this.end, error ? [problem(error, button('Try again', retry)), this.options.help?.(error)] : ending);
+    fill(this.end, error ? problem(error, button('Try again', retry)) : ending);
   }
 
   #row(index, isSketch) {

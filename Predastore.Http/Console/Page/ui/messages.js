@@ -18,7 +18,10 @@ export function say(message) {
   setTimeout(() => box.remove(), SHOWN_MS);
 }
 
-/** An error stays until it is closed. */
+/** The errors of one page say nothing about the next. */
+export const clearErrors = () => document.querySelectorAll('#messages > .bad').forEach(error => error.remove());
+
+/** An error stays until it is closed, or the user leaves its page. */
 export function fail(error) {
   if (error.name !== 'AbortError') show(problem(error));
 }

@@ -54,6 +54,8 @@ internal sealed class BucketAttempts(Scene scene, DrawnCaller caller, DrawnPolic
         S3Operation.ListObjectsV2 => List("list-type=2", "s3:ListBucket"),
         S3Operation.ListObjectVersions => List("versions", "s3:ListBucketVersions"),
         S3Operation.ListMultipartUploads => List("uploads", "s3:ListBucketMultipartUploads"),
+        S3Operation.ListenBucketNotification => new Attempt(
+            scene.Call("GET", "", "events=s3%3AObjectCreated%3A%2A"), new Effect([new Need("s3:ListenBucketNotification", Arn)])),
         S3Operation.ListTagsForResource => Control(route, "", "", new Effect([new Need("s3:ListTagsForResource", Arn)])),
         S3Operation.TagResource => Tag(route, draw.Of("open", "secret")),
         S3Operation.UntagResource

@@ -1,0 +1,89 @@
+using System.Net.Security;
+using System.Security.Cryptography.X509Certificates;
+using Microsoft.Extensions.Logging;
+using Predastore.Host.Config;
+using Predastore.Shards.Transport;
+
+namespace Predastore.Host.Files;
+
+/// <summary>
+/// The certificate of a public or company CA for S3, the console and websites. It follows its files. Thread-safe.
+/// </summary>
+internal sealed partial class PublicCertificate
+{
+    // Those of ACME are renewed 30 days before their end, so a warning must come later than that.
+    private static readonly TimeSpan EndsSoon = TimeSpan.FromDays(14);
+
+    private readonly CertificateFiles _files;
+    private volatile SslStreamCertificateContext _context;
+
+    /// <exception cref="StartupException">The files cannot be used.</exception>
+    public PublicCertificate(CertificateFiles files) => (_files, _context) = (files, Load(files));
+
+    public DateTimeOffset Ends => _context.TargetCertificate.NotAfter.ToUniversalTime();
+
+    /// <summary>The certificate for a client that dials a name or an address.</summary>
+    /// <param name="host">What the client dials.</param>
+    /// <param name="own">The node's own, which stays for the names that only it has; null if there is none.</param>
+    public SslStreamCertificateContext For(string host, SslStreamCertificateContext? own)
+    {
+        SslStreamCertificateContext context = _context;
+        return own is not null && !Covers(context, host) && Covers(own, host) ? own : context;
+    }
+
+    /// <summary>What the status says of it.</summary>
+    public IEnumerable<string> Warnings(DateTimeOffset now)
+    {
+        TimeSpan life = Ends - _context.TargetCertificate.NotBefore.ToUniversalTime();
+        if (Ends - now < (life / 6 < EndsSoon ? life / 6 : EndsSoon))
+        {
+            yield return $"its certificate for clients {(Ends < now ? "ended" : "ends")} on {Ends:yyyy-MM-dd}: "
+                + $"replace {_files.Cert}";
+        }
+    }
+
+    /// <summary>Takes new files while the node runs.</summary>
+    public FileWatch Watch(ILogger log, bool often)
+        => new("the certificate for clients", [_files.Cert, _files.Key], () => Renew(log), often);
+
+    private void Renew(ILogger log)
+    {
+        try
+        {
+            _context = Load(_files);
+            LogRenewed(log, Ends);
+        }
+        catch (StartupException error)
+        {
+            LogRefused(log, error.Message, Ends);
+        }
+    }
+
+    // A client can send any text as the name.
+    private static bool Covers(SslStreamCertificateContext context, string host)
+        => Uri.CheckHostName(host) != UriHostNameType.Unknown && context.TargetCertificate.MatchesHostname(host);
+
+    private static SslStreamCertificateContext Load(CertificateFiles files)
+    {
+        try
+        {
+            string text = PemText.Read(files.Cert);
+            X509Certificate2Collection chain = PemText.Certificates(text, files.Cert);
+            X509Certificate2 leaf = PemText.WithKey(text, PemText.Read(files.Key), files.Cert, files.Key);
+            return SslStreamCertificateContext.Create(leaf, [.. chain.Skip(1)], offline: true);
+        }
+        catch (Exception error) when (error is InvalidDataException or IOException or UnauthorizedAccessException)
+        {
+            throw new StartupException($"the certificate for clients cannot be used: {error.Message.TrimEnd('.')}");
+        }
+    }
+
+    [LoggerMessage(Level = LogLevel.Information,
+        Message = "New connections of clients get the new certificate, which ends on {Ends:yyyy-MM-dd}")]
+    private static partial void LogRenewed(ILogger log, DateTimeOffset ends);
+
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "The files have changed, but {Reason}. The node goes on with the old one, which ends on {Ends:yyyy-MM-dd}")]
+    private static partial void LogRefused(ILogger log, string reason, DateTimeOffset ends);
+}

@@ -1,0 +1,52 @@
+using Predastore.Host.Config;
+using Predastore.Host.Files;
+
+namespace Predastore.Host.Standalone;
+
+/// <summary>
+/// What <c>s3d server</c> prints when it is ready: addresses, key, what a lost or stolen disk means, and commands to try.
+/// </summary>
+internal static class ServerGuide
+{
+    public static void Write(TextWriter output, ServerStart start, bool hidesKey)
+    {
+        NodeOptions node = start.Nodes[0];
+        (string scheme, HostPort address) = node.Door;
+        bool showsKey = !start.IsRootGiven && !hidesKey;
+        string key = showsKey ? $"{start.Root.Id}, secret {start.Root.Secret}, kept in {start.Root.Source}"
+            : $"{(hidesKey ? "" : start.Root.Id + ", ")}from {start.Root.Source}";
+        output.WriteLine(
+            $"""
+
+            S3          {Url(address)}{(HostAddress.IsWildcard(address.Host) ? " and all other addresses of this machine" : "")}
+            Console     {(node.Console is { } console ? Url(console) : "off")}
+            Root key    {key}
+            Region      {node.Cluster.Region}
+            Data        {string.Join(' ', start.Folders)}: {Safety(node)}
+            Master key  {node.MasterKeyFiles[0]}: {Secrecy(node, start.Folders)}
+
+            To try it, in a shell:
+              export AWS_ENDPOINT_URL={Url(address)} AWS_DEFAULT_REGION={node.Cluster.Region}
+              export AWS_ACCESS_KEY_ID={(showsKey ? start.Root.Id : "ROOT_USER")}
+              export AWS_SECRET_ACCESS_KEY={(showsKey ? start.Root.Secret : "ROOT_PASSWORD")}
+              aws s3 mb s3://demo
+              {ThisProgram.Name} status
+            """);
+
+        string Url(HostPort at) => $"{scheme}://{(HostAddress.IsWildcard(at.Host) ? at with { Host = "localhost" } : at)}";
+    }
+
+    private static string Safety(NodeOptions node) => node.Cluster switch
+    {
+        { IsAlone: false } => "three nodes of the built-in cluster",
+        { Rs.Parity: 0 } => "one copy, so a lost disk loses it",
+        { Rs.Parity: var parity } => $"objects survive the loss of {(parity == 1 ? "one disk" : $"{parity} disks")}, "
+            + $"but the metadata has one copy, in {node.Db!.Folder}",
+    };
+
+    private static string Secrecy(NodeOptions node, IReadOnlyList<string> folders)
+        => node.MasterKeyFiles.Any(
+            file => folders.Any(folder => file.StartsWith(folder.TrimEnd('/') + "/", StringComparison.Ordinal)))
+            ? "it lies beside the data, so whoever steals that disk can read it; --encryption-key-file names another place"
+            : "a stolen disk shows names but no content; keep a copy, because nothing opens the data without it";
+}

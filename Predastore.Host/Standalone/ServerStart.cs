@@ -1,0 +1,144 @@
+using System.Net.Sockets;
+using Predastore.Host.Config;
+using Predastore.Host.Files;
+using Predastore.Host.Setup;
+using Predastore.Host.Terminal;
+
+namespace Predastore.Host.Standalone;
+
+/// <summary>The nodes that <c>s3d server</c> runs. Whatever can refuse the start is checked before anything is written.</summary>
+/// <param name="Nodes">One, unless the folder is that of the built-in cluster.</param>
+/// <param name="Root">The key that manages the store.</param>
+/// <param name="IsRootGiven">True if variables gave that key.</param>
+/// <param name="Folders">As the user named them.</param>
+internal sealed record ServerStart(
+    IReadOnlyList<NodeOptions> Nodes, RootKey Root, bool IsRootGiven, IReadOnlyList<string> Folders)
+{
+    /// <summary>Makes what the folders lack.</summary>
+    /// <exception cref="StartupException">The store cannot start; one line.</exception>
+    public static async Task<ServerStart> PrepareAsync(ServerSettings settings, CommandContext context, CancellationToken cancel)
+    {
+        List<string> warnings = [.. settings.Warnings];
+        ServerStart start = settings.Folders is [var only] && LocalCluster.IsIn(only)
+            ? await OfBuiltInAsync(settings, only, context, cancel)
+            : await OfStoreAsync(settings, warnings, context, cancel);
+        foreach (string warning in warnings)
+            context.Error.WriteLine($"s3d: warning: {warning}");
+        return start;
+    }
+
+    private static async Task<ServerStart> OfStoreAsync(
+        ServerSettings settings, List<string> warnings, CommandContext context, CancellationToken cancel)
+    {
+        StoreFolders found = StoreFolders.Look(settings.Folders);
+        StoreNote note = found.Note ?? StoreNote.For(found.Disks.Count, settings.Region);
+        if (settings.Region is { } region && region != note.Region)
+            warnings.Add($"the store keeps its region {note.Region}, and serves clients that sign for {region} as well");
+        var keys = new StoreKeys(found.Home);
+        ClusterFile file = note.ToCluster(found.NoteFile, found.Disks);
+        if (settings.Flags.SettingsFile is { } path)
+            file = ClusterFileParser.AddSettings(file, ClusterFile.ReadText(path), path);
+        file = With(file, settings, StoreNote.Account);
+        NodeFlags flags = settings.Flags.Node with { BasePath = found.Home, EncryptionKeyFiles = [keys.MasterFile] };
+        NodeOptions node = WithDoors(NodeOptionsResolver.Resolve(file, flags, context.Environment)[0], settings);
+        foreach (string folder in found.Disks.Prepend(node.Db!.Folder))
+            FolderLocks.RequireFree(folder);
+        await CheckAsync(node, cancel);
+        if (settings.MasterKeyFiles.Where(Path.Exists).ToArray() is [_, ..] there)
+            NodeFiles.CheckMasterKeys(there);
+
+        try
+        {
+            PrivateFile.CreateFolder(found.Home);
+            string[] masters = keys.Masters(settings.MasterKeyFiles, isNew: found.Note is null);
+            RootKey root = settings.Root ?? keys.Root();
+            if (found.Note is null)
+                note.Write(found.NoteFile);
+            node = node with
+            {
+                MasterKeyFiles = masters,
+                Cluster = file with { Auths = [StoreNote.AuthOf(root)] },
+                FindBuckets = () => settings.Folders.SelectMany(StoreFolders.BucketsIn)
+                    .Select(name => new BucketEntry(name, note.Region, StoreNote.Account, Public: false, 1)),
+            };
+            return new ServerStart([node], root, settings.Root is not null, settings.Folders);
+        }
+        catch (UnauthorizedAccessException)
+        {
+            throw StoreFolders.NoRights(Path.GetDirectoryName(found.Home)!);
+        }
+    }
+
+    // Its three nodes run as they always did, and the first one opens the ports of the server as well.
+    private static async Task<ServerStart> OfBuiltInAsync(
+        ServerSettings settings, string folder, CommandContext context, CancellationToken cancel)
+    {
+        if (settings is not { Flags.SettingsFile: null, MasterKeyFiles.Count: 0 })
+            throw new StartupException(
+                $"{folder} has its own cluster.toml and master.key; change these, and name no others", ExitCode.Usage);
+        var local = LocalCluster.Prepare(folder, context.Time);
+        ClusterFile file = ClusterFile.Load(local.ConfigFile);
+        AuthEntry kept = file.Auths.First(auth => auth.IsAdmin);
+        RootKey root = settings.Root ?? new RootKey(kept.AccessKeyId, kept.SecretAccessKey, local.ConfigFile);
+        IReadOnlyList<NodeOptions> nodes = NodeOptionsResolver.Resolve(
+            file, local.With(settings.Flags.Node), context.Environment);
+        file = With(file, settings, kept.AccountId) with
+        {
+            Auths = [.. file.Auths.Where(auth => auth.AccessKeyId != root.Id),
+                kept with { AccessKeyId = root.Id, SecretAccessKey = root.Secret }],
+        };
+        nodes = [.. nodes.Select(node => node with { Cluster = file })];
+        NodeOptions first = WithDoors(nodes[0], settings);
+        await CheckAsync(first, cancel);
+        return new ServerStart(
+            [first with { S3 = first.S3 ?? nodes[0].S3 }, .. nodes.Skip(1)], root, settings.Root is not null, [folder]);
+    }
+
+    private static ClusterFile With(ClusterFile file, ServerSettings settings, string account) => file with
+    {
+        S3 = file.S3 with
+        {
+            Domains = [.. file.S3.Domains.Union(settings.Domains)],
+            // Pages that were written for MinIO upload from any origin. A signature is needed all the same.
+            CorsOrigins = settings.CorsOrigins ?? (file.S3.CorsOrigins.Count > 0 ? file.S3.CorsOrigins : ["*"]),
+            PublicUrl = settings.PublicUrl ?? file.S3.PublicUrl,
+            AnyBucketRegion = file.S3.AnyBucketRegion || (settings.Region is null && !file.S3.StrictRegion),
+        },
+        Buckets =
+        [
+            .. file.Buckets,
+            .. settings.Buckets.DistinctBy(bucket => bucket.Name)
+                .Select(bucket =>
+                    new BucketEntry(bucket.Name, file.Region, account, Public: false, 1) { Policy = bucket.Policy }),
+        ],
+    };
+
+    private static NodeOptions WithDoors(NodeOptions node, ServerSettings settings)
+    {
+        CertificateFiles? certificate = settings.Certificate ?? node.Certificate;
+        return node with
+        {
+            S3 = certificate is null ? null : settings.Address,
+            S3Plain = certificate is null ? settings.Address : null,
+            Console = settings.Console,
+            IsConsolePlain = certificate is null,
+            Certificate = certificate,
+            // A load balancer has no other node to go to.
+            StopGrace = (settings.Flags.Node.StopGraceSeconds ?? node.Cluster.S3.StopGraceSeconds) is null
+                ? TimeSpan.Zero
+                : node.StopGrace,
+        };
+    }
+
+    private static async Task CheckAsync(NodeOptions node, CancellationToken cancel)
+    {
+        if (node.Certificate is { } files)
+            _ = new PublicCertificate(files);
+        await Preflight.CheckPortAsync(node.Door.Address, SocketType.Stream, "S3", "--address", "--address", cancel);
+        if (node.Console is { } console)
+            await Preflight.CheckPortAsync(
+                console, SocketType.Stream, "the console", "--console-address", "--console-address", cancel);
+        if (node.Metrics.Listen is { } metrics)
+            await Preflight.CheckPortAsync(metrics, SocketType.Stream, "metrics", "--metrics", "--metrics", cancel);
+    }
+}

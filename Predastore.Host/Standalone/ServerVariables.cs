@@ -1,0 +1,55 @@
+using Predastore.Host.Config;
+
+namespace Predastore.Host.Standalone;
+
+/// <summary>A setting as somebody gave it.</summary>
+/// <param name="Source">The flag or the variable, for errors.</param>
+/// <param name="Text">Its value.</param>
+internal sealed record Given(string Source, string Text)
+{
+    /// <summary>The members of a list that has commas or spaces between them.</summary>
+    public string[] Words => Text.Split([',', ' ', '\n'], StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+
+    public StartupException Wrong(string why) => new($"{Source}: {why}", ExitCode.Usage);
+}
+
+/// <summary>
+/// The environment of <c>s3d server</c>. It notes what was asked for, so that no variable of MinIO is ignored in silence.
+/// </summary>
+internal sealed class ServerVariables(Func<string, string?> environment, IEnumerable<string> names)
+{
+    private const string OfMinio = "MINIO_";
+
+    // What to do instead, by the beginning of the name.
+    private static readonly (string Prefix, string Advice)[] Advices =
+    [
+        ("MINIO_NOTIFY_", "add event targets with 's3d admin events set'"),
+        ("MINIO_IDENTITY_OPENID_", "add the provider with 's3d admin provider add --console'"),
+        ("MINIO_IDENTITY_LDAP_", "this store has no LDAP"),
+        ("MINIO_KMS_", "objects are always encrypted, and 's3d admin encryption-key add' adds keys for SSE-KMS"),
+        ("MINIO_PROMETHEUS_", "--metrics opens a port for Prometheus"),
+        ("MINIO_STORAGE_CLASS_", "the number of folders decides on parity"),
+    ];
+
+    // The store never looks for updates. Kubernetes sets the others for a service that is called minio.
+    private static readonly string[] Harmless = ["MINIO_UPDATE", "MINIO_SERVICE_", "MINIO_PORT"];
+
+    private readonly HashSet<string> _asked = [.. RootKey.Names];
+
+    /// <summary>The first of these variables that is set and not empty.</summary>
+    public Given? Find(params string[] wanted)
+    {
+        _asked.UnionWith(wanted);
+        return wanted.Select(name => environment(name) is { Length: > 0 } text ? new Given(name, text) : null)
+            .FirstOrDefault(given => given is not null);
+    }
+
+    /// <summary>Lines about the variables of MinIO that nobody has asked for.</summary>
+    public IEnumerable<string> Unused() => names
+        .Where(name => name.StartsWith(OfMinio, StringComparison.Ordinal) && !_asked.Contains(name))
+        .Where(name => !Harmless.Any(prefix => name.StartsWith(prefix, StringComparison.Ordinal)))
+        .Order(StringComparer.Ordinal)
+        .GroupBy(name => Array.Find(Advices, known => name.StartsWith(known.Prefix, StringComparison.Ordinal)).Advice)
+        .Select(group => $"{string.Join(", ", group)} {(group.Count() > 1 ? "have" : "has")} no effect here"
+            + (group.Key is null ? "" : $"; {group.Key}"));
+}

@@ -1,0 +1,99 @@
+using System.Globalization;
+using System.Net.Sockets;
+using System.Text.Json;
+using System.Text.RegularExpressions;
+using Predastore.Host.Config;
+using Predastore.Http.Protocol;
+
+namespace Predastore.Host.Standalone;
+
+/// <summary>Reads addresses, folders and buckets as the users of MinIO write them.</summary>
+internal static partial class ServerWords
+{
+    /// <summary>The most disks of one store.</summary>
+    public const int FoldersMax = 256;
+
+    /// <summary>Stands for all addresses of this machine.</summary>
+    public static string Everywhere => Socket.OSSupportsIPv6 ? "::" : "0.0.0.0";
+
+    /// <summary>Reads <c>:9000</c>, <c>HOST:9000</c>, <c>[::1]:9000</c> or <c>9000</c>.</summary>
+    /// <exception cref="StartupException">It is none of these.</exception>
+    public static HostPort Address(Given given)
+    {
+        // A command that no shell has read keeps its quotes.
+        string text = given.Text.Trim('"', '\'');
+        int colon = text.LastIndexOf(':');
+        string host = colon <= 0 ? Everywhere : text[..colon].Trim('[', ']');
+        return int.TryParse(text.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out int port)
+            && port is > 0 and <= ushort.MaxValue && (HostAddress.IsWildcard(host) || HostAddress.IsValid(host))
+            ? new HostPort(host, port)
+            : throw given.Wrong($"\"{given.Text}\" is not an address; write it like :9000 or 127.0.0.1:9000");
+    }
+
+    /// <summary>The absolute paths that some words name. <c>/disk{1...4}</c> names four.</summary>
+    /// <exception cref="StartupException">They cannot be the disks of one machine.</exception>
+    public static IReadOnlyList<string> Folders(IEnumerable<string> words)
+    {
+        string[] folders = [.. words.SelectMany(Expand).Take(FoldersMax + 1).Select(Folder)];
+        if (folders.Length is 0 or > FoldersMax)
+            throw Wrong(
+                folders.Length == 0 ? "name a folder for the data: s3d server DIR" : $"name at most {FoldersMax} folders");
+        return Setup.ClusterPlan.ReadDisks(folders);
+    }
+
+    /// <summary>Reads <c>NAME</c>, or <c>NAME:ACCESS</c> with the words of <c>mc anonymous set</c>.</summary>
+    /// <returns>The name, and the policy that gives the access; null for none.</returns>
+    /// <exception cref="StartupException">It names no bucket.</exception>
+    public static (string Name, string? Policy) Bucket(string word, Given given)
+    {
+        string[] parts = word.Split(':', 2);
+        if (!ResourceName.IsValidBucket(parts[0]))
+            throw given.Wrong($"\"{parts[0]}\" is not a bucket name; use 3 to 63 lower-case letters, digits, '-' and '.'");
+        string[] read = ["s3:GetObject", "s3:ListBucket"];
+        string[] write = ["s3:PutObject", "s3:DeleteObject", "s3:AbortMultipartUpload", "s3:ListMultipartUploadParts"];
+        string[] actions = parts.ElementAtOrDefault(1) switch
+        {
+            null or "none" or "private" => [],
+            "download" => read,
+            "upload" => write,
+            "public" => [.. read, .. write],
+            var other => throw given.Wrong($"\"{other}\" is no kind of access; write download, upload, public or none"),
+        };
+        string arn = $"arn:aws:s3:::{parts[0]}";
+        return (parts[0], actions.Length == 0 ? null : JsonSerializer.Serialize(new
+        {
+            Version = "2012-10-17",
+            Statement = new[]
+            {
+                new { Effect = "Allow", Principal = "*", Action = actions.Append("s3:GetBucketLocation"),
+                    Resource = new[] { arn, arn + "/*" } },
+            },
+        }));
+    }
+
+    private static IEnumerable<string> Expand(string word)
+    {
+        if (!word.Contains('{', StringComparison.Ordinal) || Range().Match(word) is not { Success: true } range)
+            return [word];
+        (string first, string last) = (range.Groups[1].Value, range.Groups[2].Value);
+        int from = int.Parse(first, CultureInfo.InvariantCulture), to = int.Parse(last, CultureInfo.InvariantCulture);
+        return from > to ? throw Wrong($"{word} counts down; put the lower number first") : Enumerable.Range(from, to - from + 1)
+            .Select(number => number.ToString(CultureInfo.InvariantCulture).PadLeft(first[0] == '0' ? first.Length : 0, '0'))
+            .SelectMany(number => Expand(word[..range.Index] + number + word[(range.Index + range.Length)..]));
+    }
+
+    private static string Folder(string word) => word switch
+    {
+        _ when string.IsNullOrWhiteSpace(word) || word.Any(char.IsControl)
+            => throw Wrong("the name of a folder is empty, or has a control character"),
+        ['-', ..] => throw Wrong($"'s3d server' has no flag {word} (s3d server --help lists the flags)"),
+        _ when word.Contains("://", StringComparison.Ordinal)
+            => throw Wrong($"{word} names another machine, and 's3d server' runs on one; 's3d setup' makes a cluster of several"),
+        _ => Path.GetFullPath(word),
+    };
+
+    private static StartupException Wrong(string message) => new(message, ExitCode.Usage);
+
+    [GeneratedRegex(@"\{([0-9]{1,6})\.\.\.?([0-9]{1,6})\}")]
+    private static partial Regex Range();
+}

@@ -1,0 +1,71 @@
+using System.Security.Cryptography;
+using System.Text;
+using Predastore.Host.Config;
+using Predastore.Host.Files;
+using Predastore.Shards.Crypto;
+using Predastore.Shards.Disk;
+
+namespace Predastore.Host.Standalone;
+
+/// <summary>The keys that the store of <c>s3d server</c> keeps beside its data.</summary>
+/// <param name="home">The folder that has them.</param>
+internal sealed class StoreKeys(string home)
+{
+    private const UnixFileMode Private = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+
+    public string MasterFile => Path.Combine(home, "master.key");
+
+    private string RootFile => Path.Combine(home, "root.key");
+
+    /// <summary>The master key files of the store. Only a new store gets a new key.</summary>
+    /// <param name="named">Files in other places.</param>
+    /// <param name="isNew">True if no data depends on a key yet.</param>
+    /// <exception cref="StartupException">The key is missing.</exception>
+    public string[] Masters(IReadOnlyList<string> named, bool isNew)
+    {
+        string[] files = [.. named.Concat(named.Count == 0 || File.Exists(MasterFile) ? [MasterFile] : []).Distinct()];
+        if (isNew && !Path.Exists(files[0]))
+            MasterKeyFile.Create(files[0]);
+        if (Array.Find(files, file => !Path.Exists(file)) is { } missing)
+        {
+            throw new StartupException(
+                $"the master key {missing} is missing, and only it opens the data; "
+                + "put it back, or name it with --encryption-key-file");
+        }
+
+        if (files.Contains(MasterFile))
+            MakePrivate(MasterFile);
+        return files;
+    }
+
+    /// <summary>The root key that the store has made. It makes one now if it has none.</summary>
+    /// <exception cref="StartupException">The file is damaged.</exception>
+    public RootKey Root()
+    {
+        if (!File.Exists(RootFile))
+        {
+            string id = RandomNumberGenerator.GetString("ABCDEFGHIJKLMNOPQRSTUVWXYZ234567", 20);
+            string secret = RandomNumberGenerator.GetHexString(40, lowercase: true);
+            PrivateFile.WriteNew(RootFile, Encoding.UTF8.GetBytes($"{RootKey.User}={id}\n{RootKey.Password}={secret}\n"));
+        }
+
+        ILookup<string, string> lines = File.ReadLines(RootFile).Select(line => line.Trim().Split('=', 2))
+            .ToLookup(pair => pair[0], pair => pair.ElementAtOrDefault(1) ?? "");
+        return RootKey.Find(name => lines[name].FirstOrDefault()) is { } key
+            ? key with { Source = RootFile }
+            : throw new StartupException($"{RootFile} has no key; delete the file, and the store makes a new one");
+    }
+
+    // Kubernetes opens all files of a volume to a group at each start, and the user id may be another one by then.
+    private static void MakePrivate(string file)
+    {
+        if (OperatingSystem.IsWindows() || new FileInfo(file).LinkTarget is not null
+            || (File.GetUnixFileMode(file) & ~Private) == 0)
+            return;
+        string copy = file + ".new";
+        File.Delete(copy);
+        PrivateFile.WriteNew(copy, File.ReadAllBytes(file));
+        File.Move(copy, file, overwrite: true);
+        new FileDisk().SyncDirectory(Path.GetDirectoryName(file)!);
+    }
+}

@@ -1,0 +1,35 @@
+namespace Predastore.Http.Minio.Mc;
+
+/// <summary>What to do instead of an admin call of MinIO that this store does not serve.</summary>
+internal static class McAdvice
+{
+    // The first row counts whose words the name of the call has one of.
+    private static readonly (string[] Words, string Advice)[] Rows =
+    [
+        (["ldap"], "This store has no LDAP. Add users with 's3d admin user add'."),
+        (["policy-entities"], "Use 's3d admin policy list' and 's3d admin access explain'."),
+        (["idp"], "Use 's3d admin provider'."),
+        (["user-status"], "Use 's3d admin key list --user NAME', and then 's3d admin key disable' or 'enable'."),
+        (["group"], "Use 's3d admin group'."),
+        (["service-account", "access-key"], "Use 's3d admin key'."),
+        (["revoke-tokens", "temporary-account"], "Use 's3d admin session end'."),
+        (["quota"], "Use 's3d admin quota set' and 's3d admin usage'."),
+        (["config"], "Settings are flags, variables and keys of the cluster file. For notify_*, use 's3d admin events set'."),
+        (["kms"], "Use 's3d admin encryption-key'."),
+        (["trace", "top/", "profil"], "Use 's3d admin trace'."),
+        (["heal/", "background-heal"], "Healing needs no command. 's3d admin storage scrub' verifies the disks now."),
+        (["pools", "rebalance"], "Use 's3d admin storage'."),
+        (["import-"], "Use 's3d admin import minio'."),
+        (["export-"], "Use 's3d admin backup'."),
+        (["tier"], "This store has no tiers. 's3d admin backup' copies it to another place."),
+        (["replication", "remote-target"], "This store has no replication. 's3d admin backup' copies it to another place."),
+        (["service", "update"], "Restart or upgrade the process itself. 's3d admin upgrade status' shows the versions."),
+        (["info", "metrics"], "Use 's3d status' and 's3d admin usage'."),
+        (["log"], "A node logs to its standard output, and 's3d admin audit' shows changes."),
+    ];
+
+    /// <summary>One sentence or two.</summary>
+    public static string For(string call)
+        => Array.Find(Rows, row => row.Words.Any(word => call.Contains(word, StringComparison.Ordinal))).Advice
+            ?? "'s3d admin --help' lists what an administrator can do.";
+}

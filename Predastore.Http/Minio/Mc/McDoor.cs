@@ -1,0 +1,93 @@
+using System.Collections.Frozen;
+using System.Text;
+using System.Text.Json.Nodes;
+using Microsoft.AspNetCore.Http;
+using Predastore.Actors.Metadata;
+using Predastore.Http.Admin;
+using Predastore.Http.Auth;
+using Predastore.Http.Iam;
+using Predastore.Http.Identity;
+using Predastore.Http.Policies;
+using Predastore.Http.Protocol;
+using Predastore.Http.Requests;
+using Predastore.Http.Requests.Rights;
+
+namespace Predastore.Http.Minio.Mc;
+
+/// <summary>
+/// The calls of <c>mc admin</c> that set a store up, below <c>/minio/admin/v3/</c>. Only administrators may send them.
+/// </summary>
+internal sealed class McDoor(Gate gate, Func<CancellationToken, Task<ClusterStatus>> status)
+{
+    private static readonly Dictionary<string, string> NoParameters = [];
+
+    private readonly IamApi _api = new(gate);
+
+    private FrozenDictionary<string, McAction> Actions => field ??= McUsers.All.Concat(McPolicies.All).Concat(McKeys.All)
+        .Concat(new McInfo(status).All).ToFrozenDictionary(one => one.Route, one => one.Action);
+
+    /// <summary>Answers a call.</summary>
+    /// <param name="http">The request.</param>
+    /// <param name="target">Its path and query.</param>
+    /// <param name="ready">Waits until the node serves.</param>
+    public async Task HandleAsync(HttpContext http, RawTarget target, Func<CancellationToken, Task> ready)
+    {
+        string name = target.Path.Split('/', 5).ElementAtOrDefault(4) ?? "";
+        string id = http.Response.Headers["x-amz-request-id"].ToString();
+        CancellationToken cancel = http.RequestAborted;
+        RequestRecord.Of(http)?.Call = AuditedCall.OfMc(name, changes: !HttpMethods.IsGet(http.Request.Method), target);
+        try
+        {
+            await ready(cancel);
+            AuthResult auth = await AuthoriseAsync(http, target);
+            McAction action = Actions.GetValueOrDefault($"{http.Request.Method} {name}") ?? throw new IamError(
+                "NotImplemented", 501, $"Predastore does not serve this call of 'mc admin'. {McAdvice.For(name)}");
+            byte[] body = await AdminDoor.ReadBodyAsync(http.Request, auth);
+            AccessKey key = auth.Key!;
+            McCall asked = McCall.Of(target, action.IsBodySealed ? await McCipher.OpenAsync(key.Secret, body, cancel) : body);
+            var caller = new IamCaller(
+                key.Principal, key.Account.Id, AuditRow.Administrator(key.Id), GeneralFacts.AddressOf(http) ?? "",
+            id, new RequestKeys())
+            { Key = key };
+            object?[] result = await _api.RunAsync(
+                caller, action.Action, NoParameters, async call => [await action.Run(call, asked)], cancel);
+            byte[] json = result is [JsonNode answer] ? Encoding.UTF8.GetBytes(answer.ToJsonString()) : [];
+            await WriteAsync(http, action.Status, action.IsAnswerSealed ? McCipher.Seal(key.Secret, json) : json);
+        }
+        catch (Exception error) when (Translate(error) is { } refusal)
+        {
+            // mc ends the message with a full stop of its own.
+            var document =
+                new JsonObject { ["Code"] = refusal.Code, ["Message"] = refusal.Message.TrimEnd('.'), ["RequestId"] = id };
+            await WriteAsync(http, refusal.Status, Encoding.UTF8.GetBytes(document.ToJsonString()));
+        }
+    }
+
+    private async Task<AuthResult> AuthoriseAsync(HttpContext http, RawTarget target)
+    {
+        AccessKey? stored = await gate.Identities.ReadCallerAsync(target, http.Request.Headers, http.RequestAborted);
+        AuthResult auth = gate.Authenticator.Authenticate(
+            http.Request.Method, target, http.Request.Headers, anyRegion: true, caller: stored);
+        RequestRecord.Of(http)?.Caller = auth.Key;
+        return AdminRights.Allows(auth.Key) && auth is { Mode: AuthMode.Header, Payload: PayloadMode.Signed }
+            ? auth
+            : throw IamError.Denied(
+                "Access Denied. Only the root key may use 'mc admin'. Users manage their keys with 'aws iam'.");
+    }
+
+    private static IamError? Translate(Exception error) => error switch
+    {
+        S3Exception known => new IamError(known.Error.Code, known.Error.Status, known.Error.Message),
+        AdminException known => IamError.Invalid(known.Message),
+        _ => IdentityDoor.Translate(error),
+    };
+
+    private static async Task WriteAsync(HttpContext http, int status, byte[] body)
+    {
+        http.Response.StatusCode = status;
+        if (body.Length == 0)
+            return;
+        (http.Response.ContentType, http.Response.ContentLength) = ("application/json", body.Length);
+        await http.Response.Body.WriteAsync(body, http.RequestAborted);
+    }
+}

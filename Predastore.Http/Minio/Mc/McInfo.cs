@@ -1,0 +1,114 @@
+using System.Diagnostics;
+using System.Text.Json.Nodes;
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Nodes;
+using Predastore.Http.Admin;
+using Predastore.Http.Iam;
+
+namespace Predastore.Http.Minio.Mc;
+
+/// <summary><c>mc admin info</c>, and the sizes that <c>mc stat</c> shows: the status and the usage in MinIO's words.</summary>
+internal sealed class McInfo(Func<CancellationToken, Task<ClusterStatus>> status)
+{
+    public (string Route, McAction Action)[] All =>
+    [
+        ("GET info", new("GetStatus", ServersAsync)),
+        ("GET datausageinfo", new("GetUsage", UsageAsync)),
+    ];
+
+    private async Task<JsonNode?> ServersAsync(IamCall call, McCall asked)
+    {
+        ClusterStatus cluster = await status(call.Cancel);
+        List<(string Bucket, Usage Used)> buckets = await BucketsAsync(call);
+        StorageStatus[] disks = [.. cluster.Storages.Where(disk => disk.State != DiskStates.Removed)];
+        return new JsonObject
+        {
+            ["mode"] = cluster.Health == ClusterHealth.Down ? "offline" : "online",
+            ["region"] = call.Gate.Region,
+            ["deploymentID"] = cluster.ClusterId,
+            ["buckets"] = new JsonObject { ["count"] = buckets.Count },
+            ["objects"] = new JsonObject { ["count"] = buckets.Sum(one => one.Used.Objects) },
+            ["deletemarkers"] = new JsonObject { ["count"] = buckets.Sum(one => one.Used.DeleteMarkers) },
+            ["usage"] = new JsonObject { ["size"] = buckets.Sum(one => one.Used.Bytes) },
+            ["backend"] = new JsonObject
+            {
+                ["backendType"] = "Erasure",
+                ["onlineDisks"] = disks.Count(IsOnline),
+                ["offlineDisks"] = disks.Count(disk => !IsOnline(disk)),
+                ["standardSCParity"] = cluster.Ring.Parity,
+                ["rrSCParity"] = cluster.Ring.Parity,
+                ["totalSets"] = new JsonArray(1),
+                ["totalDrivesPerSet"] = new JsonArray(disks.Length),
+            },
+            ["servers"] = new JsonArray([.. cluster.Nodes.Select(node => ServerOf(node, cluster, disks))]),
+        };
+    }
+
+    private static JsonObject ServerOf(NodeStatus node, ClusterStatus cluster, StorageStatus[] disks)
+    {
+        using var process = Process.GetCurrentProcess();
+        return new JsonObject
+        {
+            ["state"] = StateOf(node),
+            ["endpoint"] = $"node-{node.Node}",
+            // The status does not say when the other nodes started.
+            ["uptime"] = node.Node == cluster.AnsweredBy ? (long)(DateTime.Now - process.StartTime).TotalSeconds : 0,
+            ["version"] = $"Predastore {node.Version?.Split('+')[0]}",
+            ["poolNumber"] = 1,
+            ["poolNumbers"] = new JsonArray(1),
+            ["network"] = new JsonObject(
+                cluster.Nodes.Select(peer => KeyValuePair.Create<string, JsonNode?>($"node-{peer.Node}", StateOf(peer)))),
+            ["drives"] = new JsonArray([.. disks.Index().Where(one => one.Item.Node == node.Node).Select(one => new JsonObject
+            {
+                ["endpoint"] = $"storage-{one.Item.Id}",
+                ["state"] = IsOnline(one.Item) ? "ok" : "offline",
+                ["healing"] = one.Item.State == DiskStates.Healing,
+                ["totalspace"] = one.Item.BytesTotal ?? 0,
+                ["usedspace"] = one.Item.BytesTotal - one.Item.BytesFree ?? 0,
+                ["availspace"] = one.Item.BytesFree ?? 0,
+                ["pool_index"] = 0,
+                ["set_index"] = 0,
+                ["disk_index"] = one.Index,
+            })]),
+        };
+    }
+
+    private static async Task<JsonNode?> UsageAsync(IamCall call, McCall asked)
+    {
+        List<(string Bucket, Usage Used)> buckets = await BucketsAsync(call);
+        return new JsonObject
+        {
+            ["lastUpdate"] = McCall.Time(call.NowMs),
+            ["bucketsCount"] = buckets.Count,
+            ["objectsCount"] = buckets.Sum(one => one.Used.Objects),
+            ["objectsTotalSize"] = buckets.Sum(one => one.Used.Bytes),
+            ["bucketsUsageInfo"] = new JsonObject(
+                buckets.Select(one => KeyValuePair.Create<string, JsonNode?>(one.Bucket, new JsonObject
+                {
+                    ["size"] = one.Used.Bytes,
+                    ["objectsCount"] = one.Used.Objects,
+                    ["versionsCount"] = one.Used.Objects,
+                    ["deleteMarkersCount"] = one.Used.DeleteMarkers,
+                }))),
+        };
+    }
+
+    private static async Task<List<(string Bucket, Usage Used)>> BucketsAsync(IamCall call)
+    {
+        call.RequireNothing();
+        List<(string, Usage)> all = [];
+        QueryResult page = new() { Truncated = true };
+        while (page.Truncated)
+        {
+            page = await call.Gate.Store.QueryAsync(
+                new Query { ListUsage = new ListUsage { After = page.NextAfter } }, call.Cancel);
+            all.AddRange(page.Usage?.Buckets.Select(row => (row.Bucket, row.Used)) ?? []);
+        }
+
+        return all;
+    }
+
+    private static string StateOf(NodeStatus node) => node.State == NodeStates.Up ? "online" : "offline";
+
+    private static bool IsOnline(StorageStatus disk) => disk.State is not (DiskStates.Unreachable or DiskStates.Fenced);
+}

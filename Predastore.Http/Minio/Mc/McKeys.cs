@@ -1,0 +1,119 @@
+using System.Text.Json.Nodes;
+using Predastore.Actors.Metadata;
+using Predastore.Http.Iam;
+using Predastore.Http.Identity;
+using Predastore.Http.Protocol;
+
+namespace Predastore.Http.Minio.Mc;
+
+/// <summary><c>mc admin user svcacct</c>. A service account is a further key of a user, or of the root.</summary>
+internal static class McKeys
+{
+    private const int DescriptionMax = 1000;
+
+    // A description has no line ends, so the two texts of MinIO share it as after an import.
+    private const string Between = ": ";
+
+    public static readonly (string Route, McAction Action)[] All =
+    [
+        ("PUT add-service-account", new("CreateAccessKey", AddAsync) { IsBodySealed = true, IsAnswerSealed = true }),
+        ("GET list-service-accounts", new("ListAccessKeys", ListAsync) { IsAnswerSealed = true }),
+        ("GET info-service-account", new("GetAccessKey", InfoAsync) { IsAnswerSealed = true }),
+        ("DELETE delete-service-account", new("DeleteAccessKey", RemoveAsync) { Status = 204 }),
+    ];
+
+    private static async Task<JsonNode?> AddAsync(IamCall call, McCall asked)
+    {
+        IdentityRow owner = await OwnerAsync(call, asked.Text("targetUser"));
+        if ((await call.KeysOfAsync(owner.Id)).Count >= KeyActions.KeysMax)
+            throw IamError.Limit($"A user can have {KeyActions.KeysMax} access keys. Remove one first.");
+        (IdentityRow key, string secret) = KeyActions.New(call, owner, asked.Text("accessKey"), asked.Text("secretKey"));
+        KeyActions.CheckImported(call, key.Id, secret);
+        if ((await call.FindAsync(IdentityType.IdentityKey, [key.Id])).Count > 0)
+            throw new IamError("XMinioIAMServiceAccountNotAllowed", 400, $"The access key {key.Id} is already taken.");
+        key.Description = string.Join(
+            Between, new[] { asked.Text("name"), asked.Text("description") ?? asked.Text("comment") }.OfType<string>());
+        if (key.Description.Length > DescriptionMax || key.Description.Any(char.IsControl))
+            throw IamError.Invalid($"Name and description must be one line of at most {DescriptionMax} characters together.");
+        key.ExpiresMs = EndOf(asked.Text("expiration"), call.NowMs);
+        if (asked.Member("policy") is { } policy && !MinioPolicy.IsEmpty(policy))
+            key.Document = McPolicies.Translate(policy);
+        call.RequireNothing($"access key {key.Id} of {owner.Name}");
+        call.Put(key);
+        return new JsonObject
+        {
+            ["credentials"] =
+                new JsonObject { ["accessKey"] = key.Id, ["secretKey"] = secret, ["expiration"] = McCall.Time(key.ExpiresMs) },
+        };
+    }
+
+    private static async Task<JsonNode?> ListAsync(IamCall call, McCall asked)
+    {
+        IdentityRow owner = await OwnerAsync(call, asked.Target["user"]);
+        IEnumerable<IdentityRow> keys = (await call.KeysOfAsync(owner.Id)).Where(key => key.Id != owner.Name);
+        return new JsonObject { ["accounts"] = new JsonArray([.. keys.Select(key => Describe(key, owner))]) };
+    }
+
+    private static async Task<JsonNode?> InfoAsync(IamCall call, McCall asked)
+    {
+        (IdentityRow key, IdentityRow owner) = await FindAsync(call, asked.Parameter("accessKey"));
+        JsonObject answer = Describe(key, owner);
+        answer["policy"] = key.Document.ToStringUtf8();
+        return answer;
+    }
+
+    private static async Task<JsonNode?> RemoveAsync(IamCall call, McCall asked)
+    {
+        call.Delete((await FindAsync(call, asked.Parameter("accessKey"))).Key);
+        return null;
+    }
+
+    private static JsonObject Describe(IdentityRow key, IdentityRow owner)
+    {
+        string[] texts = key.Description.Split(Between, 2);
+        return new JsonObject
+        {
+            ["accessKey"] = key.Id,
+            ["parentUser"] = owner.Name,
+            ["accountStatus"] = key.Inactive ? "off" : "on",
+            ["impliedPolicy"] = key.Document.IsEmpty,
+            ["name"] = texts[0],
+            ["description"] = texts.ElementAtOrDefault(1) ?? "",
+            // mc needs a time here, and takes the year 1970 for no end.
+            ["expiration"] = McCall.Time(key.ExpiresMs),
+        };
+    }
+
+    private static async Task<(IdentityRow Key, IdentityRow Owner)> FindAsync(IamCall call, string id)
+    {
+        call.RequireNothing($"access key {id}");
+        IdentityRow? key = (await call.FindAsync(IdentityType.IdentityKey, [id])).Find(row => row.Account == call.Account);
+        IdentityRow? owner = key is null
+            ? null
+            : (await call.FindAsync(IdentityType.IdentityUser, [key.Owner])).FirstOrDefault() ?? Root(call);
+        return owner is not null && owner.Name != id
+            ? (key!, owner)
+            : throw new IamError("XMinioInvalidIAMCredentials", 404, $"The service account {id} does not exist.");
+    }
+
+    // MinIO calls its root by the root's key.
+    private static async Task<IdentityRow> OwnerAsync(IamCall call, string? name)
+    {
+        call.RequireNothing();
+        return string.IsNullOrEmpty(name) || call.Gate.Identities.File.FindKey(name)?.Account.Id == call.Account
+            ? Root(call)
+            : await McUsers.FindAsync(call, name);
+    }
+
+    private static IdentityRow Root(IamCall call)
+        => new() { Kind = IdentityType.IdentityAccount, Id = call.Account, Name = call.Caller.Key!.Id };
+
+    // Clients write the year 1970, or the year 1, for no end.
+    private static long EndOf(string? text, long nowMs)
+    {
+        long endMs = 0;
+        if (text is not null && !HttpDate.TryParseIso(text, out endMs))
+            throw IamError.Invalid("The expiration must be a time such as 2027-01-31T00:00:00Z.");
+        return endMs <= 0 ? 0 : endMs > nowMs ? endMs : throw IamError.Invalid("The expiration must lie in the future.");
+    }
+}

@@ -1,0 +1,190 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Google.Protobuf;
+using Predastore.Actors.Metadata;
+using Predastore.Http.Iam;
+using Predastore.Http.Identity;
+using Predastore.Http.Policies;
+using Predastore.Http.PolicyRows;
+
+namespace Predastore.Http.Minio.Mc;
+
+/// <summary><c>mc admin policy</c>. Texts are translated as by the import, so they mean here what they meant in MinIO.</summary>
+internal static class McPolicies
+{
+    private const int NameMax = 128;
+
+    public static readonly (string Route, McAction Action)[] All =
+    [
+        ("PUT add-canned-policy", new("CreatePolicy", AddAsync)),
+        ("DELETE remove-canned-policy", new("DeletePolicy", RemoveAsync)),
+        ("GET list-canned-policies", new("ListPolicies", ListAsync)),
+        ("GET info-canned-policy", new("GetPolicy", InfoAsync)),
+        ("POST idp/builtin/policy/attach", new("AttachPolicy", (call, asked) => ChangeAsync(call, asked, attaches: true))
+        {
+            IsBodySealed = true, IsAnswerSealed = true,
+        }),
+        ("POST idp/builtin/policy/detach", new("DetachPolicy", (call, asked) => ChangeAsync(call, asked, attaches: false))
+        {
+            IsBodySealed = true, IsAnswerSealed = true,
+        }),
+        // 'mc admin policy set' of the versions before 2023.
+        ("PUT set-user-or-group-policy", new("AttachPolicy", SetAsync)),
+    ];
+
+    // Every MinIO has these. Here each becomes a policy of the account when somebody gets it.
+    private static readonly Dictionary<string, string> Stock = new()
+    {
+        ["readonly"] = "\"s3:GetBucketLocation\", \"s3:GetObject\"",
+        ["readwrite"] = "\"s3:*\"",
+        ["writeonly"] = "\"s3:PutObject\"",
+    };
+
+    /// <summary>The text of a policy here.</summary>
+    /// <exception cref="IamError">A part of it would have no effect, or another one.</exception>
+    public static ByteString Translate(JsonElement policy)
+    {
+        var conversion = new MinioPolicy();
+        string? text = conversion.Convert(policy);
+        return text is not null && conversion.Losses.Count == 0
+            ? PolicyActions.Checked(text, PolicyKind.Identity)
+            : throw new IamError(
+                "XMinioMalformedIAMPolicy", 400, "The policy would not work here as it does in MinIO, so nothing was changed. "
+                + string.Join(". ", conversion.Losses.DefaultIfEmpty("It has no statement")));
+    }
+
+    private static async Task<JsonNode?> AddAsync(IamCall call, McCall asked)
+    {
+        string name = asked.Parameter("name");
+        call.RequireNothing($"policy {name}");
+        if (!IamCall.IsName(name, NameMax))
+            throw IamError.Invalid($"The name of a policy has 1 to {NameMax} letters, digits or characters of _+=,.@-");
+        ByteString text = Translate(asked.Body);
+        IdentityRow policy = await call.PeekAsync(IdentityType.IdentityPolicy, name) ?? New(call, name);
+        if (policy.Name != name)
+            throw IamError.Exists($"Names have no case here, and the policy {policy.Name}");
+        PolicyActions.Renew(policy, text, call.NowMs);
+        call.Put(policy);
+        return null;
+    }
+
+    private static async Task<JsonNode?> RemoveAsync(IamCall call, McCall asked)
+    {
+        (IdentityRow policy, bool isNew) = await FindAsync(call, asked.Parameter("name"));
+        call.RequireNothing($"policy {policy.Name}");
+        if (isNew || BuiltInPolicies.Find(policy.Id) is not null)
+            throw IamError.Invalid($"The policy {policy.Name} is built in, so it cannot be removed.");
+        if ((await PolicyActions.UsersAsync(call, policy.Id)).Count > 0)
+            throw new IamError("XMinioIAMPolicyInUse", 400, $"The policy {policy.Name} is in use. Detach it first.");
+        call.Delete(policy);
+        return null;
+    }
+
+    private static async Task<JsonNode?> ListAsync(IamCall call, McCall asked)
+    {
+        call.RequireNothing();
+        IEnumerable<IdentityRow> all = (await call.ReferringAsync(IdentityType.IdentityPolicy, ""))
+            .Concat(Stock.Keys.Select(name => OfStock(call, name)));
+        return new JsonObject(
+            all.DistinctBy(policy => policy.Name).Select(policy => KeyValuePair.Create(policy.Name, TextOf(policy))));
+    }
+
+    private static async Task<JsonNode?> InfoAsync(IamCall call, McCall asked)
+    {
+        call.RequireNothing();
+        (IdentityRow policy, _) = await FindAsync(call, asked.Parameter("name"));
+        return asked.Target["v"] != "2" ? TextOf(policy) : new JsonObject
+        {
+            ["PolicyName"] = policy.Name,
+            ["Policy"] = TextOf(policy),
+            ["CreateDate"] = McCall.Time(policy.CreatedMs),
+            ["UpdateDate"] = McCall.Time(PolicyTexts.Default(policy).CreatedMs),
+        };
+    }
+
+    private static async Task<JsonNode?> ChangeAsync(IamCall call, McCall asked, bool attaches)
+    {
+        IdentityRow holder = (asked.Text("user"), asked.Text("group")) switch
+        {
+            ({ } user, null) => await McUsers.FindAsync(call, user),
+            (null, { } group) => await McUsers.FindGroupAsync(call, group),
+            _ => throw IamError.Invalid("Name either a user or a group."),
+        };
+        if (asked.Member("policies") is not { ValueKind: JsonValueKind.Array } names)
+            throw IamError.Invalid("Name at least one policy.");
+        var changed = new JsonArray();
+        foreach (string name in names.EnumerateArray().Select(name => name.ToString()).Distinct())
+        {
+            if (attaches
+                ? await AttachAsync(call, holder, name)
+                : holder.Policies.Remove((await FindAsync(call, name)).Policy.Id))
+                changed.Add((JsonNode)name);
+        }
+
+        // mc takes this code for a success, so that a job can run again.
+        if (changed.Count == 0)
+            throw new IamError("XMinioAdminPolicyChangeAlreadyApplied", 400, "The policy change is already in effect.");
+        call.Put(holder);
+        return new JsonObject
+        {
+            [attaches ? "policiesAttached" : "policiesDetached"] = changed,
+            ["updatedAt"] = McCall.Time(call.NowMs)
+        };
+    }
+
+    private static async Task<JsonNode?> SetAsync(IamCall call, McCall asked)
+    {
+        string name = asked.Parameter("userOrGroup");
+        IdentityRow holder = await (
+            asked.Target["isGroup"] == "true" ? McUsers.FindGroupAsync(call, name) : McUsers.FindAsync(call, name));
+        holder.Policies.Clear();
+        foreach (string policy in (asked.Target["policyName"] ?? "").Split(',', StringSplitOptions.RemoveEmptyEntries).Distinct())
+            await AttachAsync(call, holder, policy);
+        call.Put(holder);
+        return null;
+    }
+
+    // Returns false if he has it already.
+    private static async Task<bool> AttachAsync(IamCall call, IdentityRow holder, string name)
+    {
+        (IdentityRow policy, bool isNew) = await FindAsync(call, name);
+        if (holder.Policies.Contains(policy.Id))
+            return false;
+        if (holder.Policies.Count >= Attachments.AttachedMax)
+            throw IamError.Limit($"{holder.Name} can have {Attachments.AttachedMax} policies. Put some of them into one.");
+        if (isNew)
+            call.Put(policy);
+        holder.Policies.Add(policy.Id);
+        return true;
+    }
+
+    private static async Task<(IdentityRow Policy, bool IsNew)> FindAsync(IamCall call, string name)
+    {
+        IdentityRow? policy = await call.PeekAsync(IdentityType.IdentityPolicy, name)
+            ?? await Attachments.PeekPolicyAsync(call, Arns.BuiltInPolicy + name);
+        if (policy is not null || Stock.ContainsKey(name))
+            return (policy ?? OfStock(call, name), policy is null);
+        throw new IamError("XMinioAdminNoSuchPolicy", 404, name is "consoleAdmin" or "diagnostics"
+            ? $"There is no policy {name} here, because only the root key manages the store. "
+                + "Attach readwrite, and IAMFullAccess for users."
+            : $"The policy {name} does not exist.");
+    }
+
+    private static IdentityRow OfStock(IamCall call, string name)
+    {
+        IdentityRow policy = New(call, name);
+        string text =
+            $$"""{"Statement": [{"Effect": "Allow", "Action": [{{Stock[name]}}], "Resource": ["{{S3Arn.Everything}}"]}]}""";
+        PolicyActions.Renew(policy, Translate(JsonElement.Parse(text)), call.NowMs);
+        return policy;
+    }
+
+    private static IdentityRow New(IamCall call, string name)
+    {
+        IdentityRow policy = call.New(IdentityType.IdentityPolicy, "ANPA", name);
+        policy.Path = "/";
+        return policy;
+    }
+
+    private static JsonNode? TextOf(IdentityRow policy) => JsonNode.Parse(PolicyTexts.Default(policy).Text.Span);
+}

@@ -1,0 +1,49 @@
+using Microsoft.AspNetCore.Http;
+using Predastore.Actors.Metadata;
+using Predastore.Http.Protocol;
+using Predastore.Http.Requests;
+
+namespace Predastore.Http.Minio;
+
+/// <summary>
+/// Tells MinIO's health checks and admin calls from requests of S3. Their paths begin with <c>/minio/</c>, and a bucket may have
+/// that name. Thread-safe.
+/// </summary>
+internal sealed class MinioPaths(Gate gate, Func<bool> isReady)
+{
+    public const string Health = "/minio/health/", Live = Health + "live";
+
+    private const string Bucket = "minio";
+
+    // A health check must not wait for the metadata.
+    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>True if a request has one of these paths.</summary>
+    public static bool Fit(in ResourceName name) => name is { VirtualHost: false, Bucket: Bucket }
+        && (name.Key.TrimEnd('/') is "health/live" or "health/ready" or "health/cluster" or "health/cluster/read"
+            || name.Key.StartsWith("admin/v", StringComparison.Ordinal));
+
+    /// <summary>False if such a request is about the bucket <c>minio</c>.</summary>
+    public async Task<bool> IsMeantAsync(HttpRequest request, ResourceName name)
+    {
+        bool isHealth = name.Key.StartsWith("health/", StringComparison.Ordinal);
+        if (isHealth && !HttpMethods.IsGet(request.Method) && !HttpMethods.IsHead(request.Method))
+            return false;
+        if (!isHealth && request.Headers.UserAgent.ToString().Contains("madmin", StringComparison.Ordinal))
+            return true;
+        if (!isReady())
+            return isHealth;
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(request.HttpContext.RequestAborted);
+        limit.CancelAfter(Patience);
+        try
+        {
+            QueryResult found = await gate.Store.QueryAsync(
+                new Query { GetVersion = new GetVersion { Bucket = Bucket, Key = name.Key } }, limit.Token);
+            return isHealth ? found.Code != ResultCode.ResultOk : found.Code == ResultCode.ResultNoSuchBucket;
+        }
+        catch (Exception error) when (error is StoreException or OperationCanceledException)
+        {
+            return isHealth;
+        }
+    }
+}

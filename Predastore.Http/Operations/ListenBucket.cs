@@ -1,0 +1,135 @@
+using System.Buffers;
+using System.Diagnostics;
+using System.Globalization;
+using Predastore.Actors.Events;
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Nodes;
+using Predastore.Http.Protocol;
+using Predastore.Http.Requests;
+using Predastore.Http.Requests.Rights;
+
+namespace Predastore.Http.Operations;
+
+/// <summary>
+/// GET bucket?events, MinIO's extension behind <c>mc watch</c>: one line of JSON for each event, until the client goes.
+/// </summary>
+internal static class ListenBucket
+{
+    private const int PingSecondsMax = 3600;
+
+    private static readonly TimeSpan DecideEvery = TimeSpan.FromSeconds(10);
+
+    // 'mc mirror --watch' asks for the last two. The bucket is there already, and its removal ends the answer.
+    private static readonly string[] Known =
+        [.. EventNames.All, .. EventNames.All.Select(EventNames.OfMinio), EventNames.Get, EventNames.Head, "BucketCreated:",
+            "BucketRemoved:"];
+
+    public static async Task RunAsync(S3Request request)
+    {
+        BucketRow bucket = await request.BucketAsync();
+        NotificationRule rule = RuleOf(request);
+        TimeSpan ping = PingOf(request);
+        if (request.Gate.Listeners is not { } listeners || request.Store.FeatureLevel < Feature.Listening)
+            throw S3Error.NotImplemented.Because(
+                "Older nodes cannot tell of events. An administrator runs 's3d admin upgrade finish'.");
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(request.Cancel, request.Gate.Closing);
+        try
+        {
+            await SendAsync(request, bucket, listeners.ListenAsync(bucket.Id, rule, end.Token), ping, end.Token);
+        }
+        catch (OperationCanceledException) when (end.IsCancellationRequested)
+        {
+            // The client has gone, or asks another node now. Both are the usual end of this request.
+        }
+    }
+
+    /// <summary>Tells those who listen that an object was read.</summary>
+    public static void TellRead(S3Request request, BucketRow bucket, VersionRow version)
+    {
+        if (request.Gate.Listeners is not NodeListeners { Local: { Any: true } local })
+            return;
+        local.Tell(bucket, version, new EventRow
+        {
+            Name = request.Route.Operation == S3Operation.HeadObject ? EventNames.Head : EventNames.Get,
+            TimeMs = request.Gate.Time.GetUtcNow().ToUnixTimeMilliseconds(),
+            Bucket = bucket.Name,
+            Owner = bucket.Owner,
+            Origin = EventOrigins.Of(request),
+        });
+    }
+
+    private static async Task SendAsync(
+        S3Request request, BucketRow bucket, IAsyncEnumerable<IReadOnlyList<EventRow>> rounds, TimeSpan ping,
+            CancellationToken cancel)
+    {
+        long? sentAt = null;
+        long decidedAt = Stopwatch.GetTimestamp();
+        await foreach (IReadOnlyList<EventRow> events in rounds)
+        {
+            // A key or a right that was taken away gets no further event.
+            if (events.Count > 0 || Stopwatch.GetElapsedTime(decidedAt) >= DecideEvery)
+            {
+                BucketRow now = await request.BucketAsync();
+                bucket = now.Id == bucket.Id ? now : throw new S3Exception(S3Error.NoSuchBucket);
+                if (request.Auth.Key is { ExpiresMs: > 0 } key
+                    && key.ExpiresMs <= request.Gate.Time.GetUtcNow().ToUnixTimeMilliseconds())
+                    throw new S3Exception(S3Error.ExpiredToken);
+                decidedAt = Stopwatch.GetTimestamp();
+            }
+
+            EventRow[] shown = [.. events.Select(told => Shown(request, bucket, told)).OfType<EventRow>()];
+            if (shown.Length == 0 && sentAt is { } at && Stopwatch.GetElapsedTime(at) < ping)
+                continue;
+            if (sentAt is null)
+                (request.Response.ContentType, request.Response.Headers["X-Accel-Buffering"]) = ("text/event-stream", "no");
+            foreach (EventRow told in shown)
+                EventMessage.WriteLine(request.Response.BodyWriter, told, request.Gate.Region);
+            if (shown.Length == 0)
+                request.Response.BodyWriter.Write(request.Target.Has("ping") ? "{\"Records\":null}\n"u8 : " "u8);
+            await request.Response.BodyWriter.FlushAsync(cancel);
+            sentAt = Stopwatch.GetTimestamp();
+        }
+    }
+
+    // An event shows no key that a policy hides from listings, and no metadata to somebody who may not read the object.
+    private static EventRow? Shown(S3Request request, BucketRow bucket, EventRow told)
+    {
+        var on = new Subject(bucket, told.Key);
+        if (Access.IsDenied(request, on, "s3:ListBucket"))
+            return null;
+        if (!Access.AsksFor(request, bucket, Policies.CostlyFacts.StoredTags) && Access.May(request, on, "s3:GetObject"))
+            return told;
+        EventRow bare = told.Clone();
+        bare.Headers.Clear();
+        return bare;
+    }
+
+    private static NotificationRule RuleOf(S3Request request)
+    {
+        var rule = new NotificationRule
+        {
+            Prefix = request.Query("prefix") ?? "",
+            Suffix = request.Query("suffix") ?? "",
+            MinioForm = true,
+        };
+        if (rule.Prefix.Length + rule.Suffix.Length > 2 * ResourceName.KeyBytesMax)
+            throw S3Error.InvalidArgument.Because("The prefix or the suffix is longer than any key.");
+        foreach (string asked in request.Target.Parameters.Where(one => one.Name == "events").Select(one => one.Value).Distinct())
+        {
+            rule.Events.Add(
+                asked.StartsWith("s3:", StringComparison.Ordinal) && Known.Any(name => EventNames.Covers(asked[3..], name))
+                ? asked[3..]
+                : throw S3Error.InvalidArgument.With(
+                    "ArgumentName", "events", $"There is no event \"{SafeText.Line(asked)}\" here. "
+                    + "Ask for s3:ObjectCreated:*, s3:ObjectRemoved:* or s3:ObjectAccessed:*."));
+        }
+
+        return rule;
+    }
+
+    private static TimeSpan PingOf(S3Request request)
+        => int.TryParse(request.Query("ping") ?? "10", NumberStyles.None, CultureInfo.InvariantCulture, out int seconds)
+            && seconds is > 0 and <= PingSecondsMax
+            ? TimeSpan.FromSeconds(seconds)
+            : throw S3Error.InvalidArgument.With("ArgumentName", "ping", $"ping must be 1 to {PingSecondsMax} seconds.");
+}

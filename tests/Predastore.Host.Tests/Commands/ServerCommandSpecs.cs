@@ -1,0 +1,133 @@
+using System.Net;
+using System.Net.Sockets;
+using Predastore.Host.Config;
+
+namespace Predastore.Host.Tests.Commands;
+
+/// <summary>What <c>s3d server</c> makes of flags, variables and folders. No node runs.</summary>
+public sealed class ServerCommandSpecs : IDisposable
+{
+    private readonly TempFolder _temp = new();
+    private readonly Dictionary<string, string> _variables = [];
+    private readonly string _host = $"127.{Random.Shared.Next(16, 255)}.255.{Random.Shared.Next(1, 255)}";
+    private string _said = "";
+
+    [Theory]
+    [InlineData("", "", "folder")]
+    [InlineData("file", "", "is a file")]
+    [InlineData("minio", "", "s3d admin import minio")]
+    [InlineData("other", "", "has PG_VERSION")]
+    [InlineData("new new", "", "twice")]
+    [InlineData("http://a/d", "", "s3d setup")]
+    [InlineData("new --json", "", "--json")]
+    [InlineData("new --console-address=:0", "", "not an address")]
+    [InlineData("new --tls-cert=c.pem", "", "--tls-key")]
+    [InlineData("new --certs-dir other", "", "neither public.crt")]
+    [InlineData("new", "MINIO_ROOT_USER=admin MINIO_ROOT_PASSWORD=short", "MINIO_ROOT_PASSWORD has 5 characters")]
+    [InlineData("new", "S3D_ROOT_USER=admin", "S3D_ROOT_PASSWORD is missing")]
+    [InlineData("new", "S3D_ROOT_USER=admin S3D_ROOT_PASSWORD_FILE=/none", "cannot read /none")]
+    [InlineData("new", "S3D_BUCKETS=Big_Name", "Big_Name")]
+    [InlineData("new", "MINIO_DEFAULT_BUCKETS=one:all", "no kind of access")]
+    [InlineData("new", "S3D_CORS_ORIGINS=app", "S3D_CORS_ORIGINS")]
+    public async Task Bad_input_should_get_one_line_and_change_nothing(string words, string variables, string why)
+    {
+        _temp.Write("file", "");
+        Directory.CreateDirectory(_temp["minio/.minio.sys"]);
+        Directory.CreateDirectory(_temp["other"]);
+        _temp.Write("other/PG_VERSION", "15");
+        foreach (string[] pair in variables.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(pair => pair.Split('=')))
+            _variables[pair[0]] = pair[1];
+
+        Assert.Contains(why, await RefusalAsync(words));
+    }
+
+    [Fact]
+    public async Task Port_in_use_should_change_nothing()
+    {
+        using var other = new TcpListener(IPAddress.Parse(_host), 9001);
+        other.Start();
+
+        Assert.Contains("--console-address", await RefusalAsync("new"));
+    }
+
+    [Fact]
+    public async Task Store_should_keep_its_keys_and_its_layout()
+    {
+        NodeOptions first = await StartAsync("d{1...4}");
+        byte[] master = File.ReadAllBytes(first.MasterKeyFiles[0]);
+        Assert.Contains(first.Cluster.Auths[0].SecretAccessKey, _said);
+        Assert.Contains("whoever steals that disk", _said);
+        NodeOptions again = await StartAsync("d1 d2 d3 d4 --anonymous");
+
+        Assert.Equal((2, 2, "us-east-1"), (again.Cluster.Rs.Data, again.Cluster.Rs.Parity, again.Cluster.Region));
+        Assert.Equal(first.Cluster.Auths, again.Cluster.Auths);
+        Assert.Equal(master, File.ReadAllBytes(again.MasterKeyFiles[0]));
+        Assert.DoesNotContain(first.Cluster.Auths[0].SecretAccessKey, _said);
+        Assert.NotEqual(first.Cluster.Auths, (await StartAsync("another")).Cluster.Auths);
+        Assert.Contains("was made on 4 folders", await RefusalAsync("d1 d2"));
+        Assert.Contains("two stores", await RefusalAsync("d1 another"));
+    }
+
+    [Fact]
+    public async Task Master_key_in_another_place_should_never_be_made_twice()
+    {
+        await StartAsync("data --encryption-key-file key");
+
+        Assert.False(File.Exists(_temp["data/_predastore/master.key"]));
+        Assert.Contains("is missing", await RefusalAsync("data"));
+        Assert.Contains("is missing", await RefusalAsync("data --encryption-key-file wrong"));
+    }
+
+    [Fact]
+    public async Task Variables_of_MinIO_should_count_or_be_named()
+    {
+        _variables["MINIO_ROOT_USER"] = "minioadmin";
+        _variables["MINIO_ROOT_PASSWORD_FILE"] = _temp.Write("secret", "minioadmin\n");
+        _variables["MINIO_VOLUMES"] = _temp["data"];
+        _variables["MINIO_BROWSER"] = "off";
+        _variables["MINIO_DOMAIN"] = "minio";
+        _variables["MINIO_API_CORS_ALLOW_ORIGIN"] = "https://a.example.com,https://b.example.com";
+        _variables["MINIO_NOTIFY_KAFKA_ENABLE"] = "on";
+
+        NodeOptions node = await StartAsync("");
+
+        Assert.Equal(("minioadmin", null, null), (node.Cluster.Auths[0].SecretAccessKey, node.Console, node.S3));
+        Assert.Equal(["minio"], node.Cluster.S3.Domains);
+        Assert.Equal(["https://a.example.com", "https://b.example.com"], node.Cluster.S3.CorsOrigins);
+        Assert.Contains("is well known", _said);
+        Assert.Contains("warning: MINIO_NOTIFY_KAFKA_ENABLE has no effect here; add event targets", _said);
+    }
+
+    public void Dispose() => _temp.Dispose();
+
+    private async Task<string> RefusalAsync(string words)
+    {
+        string[] before = Files();
+        Assert.Null(await RunAsync(words));
+        Assert.Matches(@"\As3d: [^\n]+\n\z", _said);
+        Assert.Equal(before, Files());
+        return _said;
+
+        string[] Files() => [.. Directory.GetFileSystemEntries(_temp.Path, "*", SearchOption.AllDirectories).Order()];
+    }
+
+    private async Task<NodeOptions> StartAsync(string words)
+        => await RunAsync(words) ?? throw new InvalidOperationException(_said);
+
+    // Words that are no flags are names in the test's folder.
+    private async Task<NodeOptions?> RunAsync(string words)
+    {
+        using var runner = new CommandRunner();
+        foreach ((string name, string value) in _variables)
+            runner.Environment[name] = value;
+        IEnumerable<string> args = words.Split(' ', StringSplitOptions.RemoveEmptyEntries)
+            .Select(word => word[0] == '-' || word.Contains("://") ? word : _temp[word]);
+        Task<int> running = runner.RunAsync(["server", .. args, "--address", $"{_host}:9000"]);
+        while (!running.IsCompleted && !runner.HasSaid("To try it"))
+            await Task.WhenAny(running, Task.Delay(5));
+        runner.Stop();
+        int code = await running;
+        _said = $"{runner.Error}{runner.Out}";
+        return code == 0 ? runner.Launcher.Nodes.Single().Options : null;
+    }
+}
