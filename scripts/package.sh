@@ -3,13 +3,15 @@
 #   scripts/package.sh tarball|deb|image|tool FOLDER
 # tarball: s3d with the .NET runtime, for any Linux with glibc. deb: the same with a systemd unit. image: an archive for "docker load".
 # tool: a .NET tool. PACKAGE_ARCH is x64 or arm64 (default: that of this machine). image needs mmdebstrap, deb needs dpkg-deb.
+# PACKAGE_MSQUIC names a folder with libmsquic.so.2 and its LICENSE. All packages but the tool then take that library along.
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
 DEPLOY=$ROOT/deploy
 IMAGE_SUITE=trixie
-IMAGE_PACKAGES=base-files,ca-certificates,libc6,libgcc-s1,libssl3t64,libstdc++6,tzdata
+# Shells and curl are for the commands and health checks of compose files.
+IMAGE_PACKAGES=base-files,bash,ca-certificates,coreutils,curl,dash,grep,libc6,libgcc-s1,libnuma1,libssl3t64,libstdc++6,sed,tzdata
 # Not root, and not a user that the host knows.
 IMAGE_USER=10001
 OCI=application/vnd.oci
@@ -44,6 +46,9 @@ publish() {
   chmod 0755 "$PROGRAM/s3d"
   cp "$ROOT/LICENSE" "$PROGRAM/"
   third_party > "$PROGRAM/THIRD-PARTY.txt"
+  [[ -n ${PACKAGE_MSQUIC:-} ]] || return 0
+  install -m 0644 "$PACKAGE_MSQUIC/libmsquic.so.2" "$PROGRAM/"
+  printf '\n\nlibmsquic\n\n' | cat - "$PACKAGE_MSQUIC/LICENSE" >> "$PROGRAM/THIRD-PARTY.txt"
 }
 
 # Names all packages in the program with their licences, as their authors state them.
@@ -70,7 +75,7 @@ pack() {
 tarball() {
   local name=predastore-$VERSION-linux-$ARCH
   publish
-  cp "$DEPLOY/predastore.service" "$ROOT"/docs/*.md "$PROGRAM/"
+  cp -r "$DEPLOY/predastore.service" "$DEPLOY/image" "$ROOT"/docs/*.md "$PROGRAM/"
   mv "$PROGRAM" "$WORK/$name"
   pack -C "$WORK" -c "$name" | gzip -n > "$WORK/$name.tar.gz"
   finish "$name.tar.gz"
@@ -108,7 +113,7 @@ Section: net
 Priority: optional
 Installed-Size: $(du -sk "$tree" | cut -f 1)
 Depends: libc6 (>= 2.34), libgcc-s1, libssl3, libstdc++6, systemd | systemd-standalone-sysusers
-Recommends: ca-certificates
+Recommends: ca-certificates, libmsquic, libnuma1
 Description: distributed object store that speaks the S3 API
  Predastore splits each object into erasure-coded, encrypted shards on the
  disks of several hosts, and replicates the metadata with Raft.
@@ -119,42 +124,60 @@ END
   finish "$file"
 }
 
-# An OCI layout in an archive, with the manifest that older versions of Docker read. The first layer is a small Debian without a shell.
+# An OCI layout in an archive, with the manifest that older versions of Docker read. The first layer is a small Debian.
 image() {
   require mmdebstrap
-  local layout=$WORK/image file=predastore-$VERSION-image-$ARCH.tar base program config manifest layers
-  mkdir -p "$layout/blobs/sha256" "$WORK/tree"/{usr/lib,usr/bin,etc/predastore,var/lib/predastore}
+  local layout=$WORK/image file=predastore-$VERSION-image-$ARCH.tar base program layers user root
+  mkdir -p "$layout/blobs/sha256" "$WORK/tree"/{data,usr/lib,usr/bin,etc/predastore,var/lib/predastore}
   base_layer
   publish
   mv "$PROGRAM" "$WORK/tree/usr/lib/predastore"
   ln -s ../lib/predastore/s3d "$WORK/tree/usr/bin/s3d"
+  install "$DEPLOY"/image/* "$WORK/tree/usr/bin/"
+  ln -s docker-entrypoint.sh "$WORK/tree/usr/bin/minio"
   find "$WORK/tree" -type d -exec chmod 0755 {} +
-  pack -C "$WORK/tree" -cf "$WORK/program.tar" usr
+  # Every user id may make its store there. The store itself is a private folder.
+  chmod 0777 "$WORK/tree/data"
+  pack -C "$WORK/tree" -cf "$WORK/program.tar" data usr
   # A new volume takes the owner of the folder that it covers.
   pack -C "$WORK/tree" --owner="$IMAGE_USER" --group="$IMAGE_USER" -rf "$WORK/program.tar" etc/predastore var/lib/predastore
   base=$(digest "$WORK/base.tar") program=$(digest "$WORK/program.tar")
   gzip -n "$WORK/base.tar" "$WORK/program.tar"
-  cat > "$WORK/config" << END
-{"architecture": "$DEB_ARCH", "os": "linux", "created": "$(date -u -d "@$SOURCE_DATE_EPOCH" +%FT%TZ)",
- "config": {"User": "$IMAGE_USER:$IMAGE_USER", "WorkingDir": "/var/lib/predastore", "Entrypoint": ["s3d"],
-  "Env": ["PATH=/usr/bin", "HOME=/var/lib/predastore", "ENCRYPTION_KEY_FILE=/etc/predastore/master.key"],
-  "ExposedPorts": {"8443/tcp": {}, "8444/tcp": {}, "6660/tcp": {}, "9991/tcp": {}, "9991/udp": {}, "9464/tcp": {}}, "Volumes": {"/var/lib/predastore": {}},
-  "Labels": {"org.opencontainers.image.title": "Predastore", "org.opencontainers.image.version": "$VERSION",
-   "org.opencontainers.image.revision": "$(git -C "$ROOT" rev-parse HEAD 2> /dev/null || true)", "org.opencontainers.image.licenses": "Apache-2.0"}},
- "rootfs": {"type": "layers", "diff_ids": ["sha256:$base", "sha256:$program"]}}
-END
-  config=$(blob image.config.v1+json "$WORK/config")
   layers="$(blob image.layer.v1.tar+gzip "$WORK/base.tar.gz"), $(blob image.layer.v1.tar+gzip "$WORK/program.tar.gz")"
-  echo "{\"schemaVersion\": 2, \"mediaType\": \"$OCI.image.manifest.v1+json\", \"config\": $config, \"layers\": [$layers]}" > "$WORK/manifest"
-  manifest=$(blob image.manifest.v1+json "$WORK/manifest")
-  echo "{\"schemaVersion\": 2, \"manifests\": [$(tagged "$manifest" "$VERSION"), $(tagged "$manifest" latest)]}" > "$layout/index.json"
+  user=$(image_config "$IMAGE_USER:$IMAGE_USER" /var/lib/predastore '"/data": {}, "/var/lib/predastore": {}')
+  # For volumes that belong to root, as MinIO's image needs them.
+  root=$(image_config 0:0 / '"/data": {}')
+  cat > "$layout/index.json" << END
+{"schemaVersion": 2, "manifests": [$(tagged "$user" "$VERSION"), $(tagged "$user" latest),
+ $(tagged "$root" "$VERSION-root"), $(tagged "$root" root)]}
+END
   echo '{"imageLayoutVersion": "1.0.0"}' > "$layout/oci-layout"
-  echo "[{\"Config\": $(path_of "$config"), \"RepoTags\": [\"predastore:$VERSION\", \"predastore:latest\"], \"Layers\": [$(path_of "$layers")]}]" > "$layout/manifest.json"
+  cat > "$layout/manifest.json" << END
+[{"Config": $(path_of "$user"), "RepoTags": ["predastore:$VERSION", "predastore:latest"], "Layers": [$(path_of "$layers")]},
+ {"Config": $(path_of "$root"), "RepoTags": ["predastore:$VERSION-root", "predastore:root"], "Layers": [$(path_of "$layers")]}]
+END
   pack -C "$layout" -cf "$WORK/$file" oci-layout index.json manifest.json blobs
   finish "$file"
 }
 
-# Only what s3d needs. The list of packages is for programs that look for known holes.
+# Prints the descriptor of a configuration.
+#   image_config USER HOME VOLUMES
+image_config() {
+  cat > "$WORK/config" << END
+{"architecture": "$DEB_ARCH", "os": "linux", "created": "$(date -u -d "@$SOURCE_DATE_EPOCH" +%FT%TZ)",
+ "config": {"User": "$1", "WorkingDir": "$2", "Entrypoint": ["docker-entrypoint.sh"], "Cmd": ["server", "/data"],
+  "Env": ["PATH=/usr/bin", "HOME=$2", "ENCRYPTION_KEY_FILE=/etc/predastore/master.key", "S3D_ENDPOINT_FILE=/dev/shm/s3d-endpoint"],
+  "Healthcheck": {"Test": ["CMD", "mc", "ready", "local"], "Interval": 5000000000, "Timeout": 5000000000, "StartPeriod": 3600000000000},
+  "ExposedPorts": {"9000/tcp": {}, "9001/tcp": {}, "8443/tcp": {}, "8444/tcp": {}, "6660/tcp": {}, "9991/tcp": {}, "9991/udp": {}, "9464/tcp": {}},
+  "Volumes": {$3},
+  "Labels": {"org.opencontainers.image.title": "Predastore", "org.opencontainers.image.version": "$VERSION",
+   "org.opencontainers.image.revision": "$(git -C "$ROOT" rev-parse HEAD 2> /dev/null || true)", "org.opencontainers.image.licenses": "Apache-2.0"}},
+ "rootfs": {"type": "layers", "diff_ids": ["sha256:$base", "sha256:$program"]}}
+END
+  blob image.config.v1+json "$WORK/config"
+}
+
+# The list of packages is for programs that look for known holes.
 base_layer() {
   # shellcheck disable=SC2016 # $1 is that of the hook
   mmdebstrap --quiet --variant=extract --architectures="$DEB_ARCH" --include="$IMAGE_PACKAGES" \
@@ -180,9 +203,12 @@ blob() {
   echo "{\"mediaType\": \"$OCI.$1\", \"digest\": \"sha256:$hash\", \"size\": $size}"
 }
 
-# A descriptor with a tag: for tools that read OCI layouts, and for Docker.
+# The descriptor of the manifest of a configuration, with a tag: for tools that read OCI layouts, and for Docker.
 tagged() {
-  echo "${1%\}}, \"annotations\": {\"org.opencontainers.image.ref.name\": \"$2\", \"io.containerd.image.name\": \"docker.io/library/predastore:$2\"}}"
+  local manifest
+  echo "{\"schemaVersion\": 2, \"mediaType\": \"$OCI.image.manifest.v1+json\", \"config\": $1, \"layers\": [$layers]}" > "$WORK/manifest"
+  manifest=$(blob image.manifest.v1+json "$WORK/manifest")
+  echo "${manifest%\}}, \"annotations\": {\"org.opencontainers.image.ref.name\": \"$2\", \"io.containerd.image.name\": \"docker.io/library/predastore:$2\"}}"
 }
 
 # The paths of the files that descriptors name, as JSON strings.
@@ -213,6 +239,8 @@ case ${PACKAGE_ARCH:-$(uname -m)} in
   arm64 | aarch64) ARCH=arm64 DEB_ARCH=arm64 ;;
   *) die "PACKAGE_ARCH must be x64 or arm64" ;;
 esac
+[[ -z ${PACKAGE_MSQUIC:-} || (-f $PACKAGE_MSQUIC/libmsquic.so.2 && -f $PACKAGE_MSQUIC/LICENSE) ]] \
+  || die "PACKAGE_MSQUIC must name a folder with libmsquic.so.2 and LICENSE"
 mkdir -p "$2"
 FOLDER=$(cd "$2" && pwd)
 VERSION=$(dotnet msbuild "$ROOT/Predastore.Host" -getProperty:Version)

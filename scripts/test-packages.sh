@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Builds the packages, installs each one outside this checkout, makes a cluster of three nodes with it, and writes and reads objects before and after
-# the loss of a node.
+# the loss of a node. The same for a kill of "s3d server".
 #   scripts/test-packages.sh [tarball|deb|image|tool]...    without arguments it tests all
 # It needs root, and these packages of Debian: curl iproute2 jq mmdebstrap runc skopeo systemd-container umoci. The .deb is installed on three systems
 # with a network of their own, which systemd-nspawn boots. PACKAGES names a folder with packages that are built already.
@@ -13,6 +13,11 @@ READY_SECONDS=${READY_SECONDS:-120}
 NETWORK=127.$((RANDOM % 200 + 20)).$((RANDOM % 250 + 1))
 # The network of the booted systems, which exists only in their namespaces.
 HOSTS=10.99.0
+SERVER=(S3D_ROOT_USER=packages S3D_ROOT_PASSWORD=a-long-secret S3D_BUCKETS=packages "S3D_ADDRESS=$NETWORK.9:9000")
+# shellcheck disable=SC2016 # a variable of jq
+PLAIN_CONTAINER='.process.terminal = false | .process.capabilities = {} | del(.process.rlimits, .linux.resources)
+  | .root = {path: $root, readonly: true} | .linux.namespaces |= map(select(.type != "network"))
+  | .mounts |= map(select(.destination | startswith("/sys") | not))'
 
 require_tools() {
   local tool
@@ -95,6 +100,24 @@ try_nodes() {
   stop_all
 }
 
+# Runs "s3d server" with the command $2..., which takes the folder $1. The store gets a kill, and must go on in another place.
+try_server() {
+  local data=$1 url=http://$NETWORK.9:9000
+  local request=(curl -sS --fail --noproxy '*' --aws-sigv4 aws:amz:us-east-1:s3 --user packages:a-long-secret
+    -H 'x-amz-content-sha256: UNSIGNED-PAYLOAD')
+  shift
+  start "$@" "$data"
+  eventually "${request[@]}" "$url/minio/health/ready"
+  "${request[@]}" -T "$WORK/object" "$url/packages/object"
+  runc kill "predastore-$$-server" KILL 2> /dev/null || kill -KILL "${STARTED[0]}"
+  wait "${STARTED[0]}" 2> /dev/null || true
+  STARTED=()
+  mv "$data" "$data-moved"
+  start "$@" "$data-moved"
+  eventually "${request[@]}" "$url/minio/health/ready"
+  "${request[@]}" "$url/packages/object" | cmp - "$WORK/object"
+}
+
 test_tarball() {
   local file folder=$WORK/tarball
   file=$(package tarball 'predastore-*-linux-*.tar.gz')
@@ -102,6 +125,8 @@ test_tarball() {
   tar -C "$folder" -xf "$file"
   check_version "$file" "$("$folder"/predastore-*/s3d --version)"
   try_nodes "$(echo "$folder"/predastore-*/s3d)" "$folder/cluster"
+  try_server "$folder/data" env "${SERVER[@]}" "$folder"/predastore-*/s3d server
+  stop_all
 }
 
 test_tool() {
@@ -111,6 +136,8 @@ test_tool() {
   NUGET_PACKAGES=$folder/cache dotnet tool install predastore --tool-path "$folder/bin" --source "$(dirname "$file")" > /dev/null
   check_version "$file" "$("$folder/bin/s3d" --version)"
   try_nodes "$folder/bin/s3d" "$folder/cluster"
+  try_server "$folder/data" env "${SERVER[@]}" "$folder/bin/s3d" server
+  stop_all
 }
 
 test_image() {
@@ -137,6 +164,21 @@ test_image() {
   try_s3 "$cluster" after
   for node in 1 2; do runc kill "predastore-$$-node-$node" TERM; done
   wait_all
+  install -d -m 0777 "$WORK/data"
+  try_server "$WORK/data" default_container
+  runc exec "predastore-$$-server" mc ready local
+  runc kill "predastore-$$-server" TERM
+  wait_all
+}
+
+# The image without a command, as a user that it does not know, with the folder $1 as its volume.
+default_container() {
+  mkdir -p "$WORK/containers/server"
+  jq --arg root "$bundle/rootfs" --arg data "$1" --arg variables "${SERVER[*]}" "$PLAIN_CONTAINER"'
+    | .process.user = {uid: 4321, gid: 4321} | .process.env += ($variables | split(" "))
+    | .mounts += [{destination: "/data", type: "bind", source: $data, options: ["bind"]}]' \
+    "$bundle/config.json" > "$WORK/containers/server/config.json"
+  runc run --bundle "$WORK/containers/server" "predastore-$$-server"
 }
 
 # Runs s3d in a container named $1, with a read-only root and the network of this machine.
@@ -144,10 +186,8 @@ container() {
   local name=$1 folder=$WORK/containers/$1
   shift
   mkdir -p "$folder"
-  jq --argjson words "$(printf '%s\n' "$@" | jq -R . | jq -s .)" --arg root "$bundle/rootfs" --arg cluster "$cluster" --arg data "$WORK/volume" '
-    .process.terminal = false | .process.args += $words | .process.capabilities = {} | del(.process.rlimits, .linux.resources)
-    | .root = {path: $root, readonly: true} | .linux.namespaces |= map(select(.type != "network"))
-    | .mounts |= map(select(.destination | startswith("/sys") | not))
+  jq --argjson words "$(printf '%s\n' "$@" | jq -R . | jq -s .)" --arg root "$bundle/rootfs" --arg cluster "$cluster" --arg data "$WORK/volume" "$PLAIN_CONTAINER"'
+    | .process.args = .process.args[:1] + $words
     | if $words[0] == "--version" then . else .mounts += [
         {destination: "/etc/predastore", type: "bind", source: $cluster, options: ["bind"]},
         {destination: "/var/lib/predastore", type: "bind", source: $data, options: ["bind"]}] end' \
@@ -240,8 +280,8 @@ eventually() {
 }
 
 clean() {
-  local pid number parent
-  for number in 1 2 3; do runc delete --force "predastore-$$-node-$number" 2> /dev/null || true; done
+  local pid name number parent
+  for name in node-{1,2,3} server; do runc delete --force "predastore-$$-$name" 2> /dev/null || true; done
   # SIGTERM lets systemd-nspawn end its system. After SIGKILL that would go on running.
   for pid in ${STARTED[@]+"${STARTED[@]}"}; do kill "$pid" 2> /dev/null || true; done
   wait

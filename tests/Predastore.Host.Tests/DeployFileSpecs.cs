@@ -18,6 +18,8 @@ public sealed partial class DeployFileSpecs
     [InlineData("deploy/compose.yaml", 7)]
     [InlineData("deploy/kubernetes.yaml", 1)]
     [InlineData("docs/installing.md", 4)]
+    [InlineData("docs/server.md", 4)]
+    [InlineData("docs/providers.md", 3)]
     public void Command_lines_should_have_flags_that_exist(string file, int atLeast)
     {
         using var runner = new CommandRunner();
@@ -54,8 +56,9 @@ public sealed partial class DeployFileSpecs
 
         Assert.Equal(ports, Ports("deploy/kubernetes.yaml", ContainerPort()));
         Assert.Equal(ports, Ports("deploy/kubernetes.yaml", ServicePort()));
-        Assert.Equal(ports, Ports("scripts/package.sh", ExposedPort()));
-        Assert.Equal(ports, Ports("deploy/Dockerfile", DockerPort()));
+        int[] withServer = [.. ports.Concat([9000, 9001]).Order()];
+        Assert.Equal(withServer, Ports("scripts/package.sh", ExposedPort()));
+        Assert.Equal(withServer, Ports("deploy/Dockerfile", DockerPort()));
         Assert.Equal([file.S3.Port, file.S3.ConsolePort.Value], Ports("deploy/compose.yaml", PublishedPort()));
 
         static int[] Ports(string file, Regex port) =>

@@ -1,0 +1,92 @@
+# A tag such as v0.3.0 runs the tests, and publishes packages, image and chart.
+# The variable REGISTRY names an OCI registry with a path, such as registry.example.com/team. The secrets REGISTRY_USER and
+# REGISTRY_PASSWORD open it; without them the workflow signs in with its own token.
+name: Release
+on:
+  push:
+    tags: ["v*"]
+permissions:
+  contents: read
+defaults:
+  run:
+    shell: bash
+
+jobs:
+  test:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v4
+        # The upgrade tests build older commits.
+        with: {fetch-depth: 0}
+      - uses: actions/setup-dotnet@v4
+        with: {dotnet-version: 10.0.x}
+      - name: Check that the tag is the version
+        run: test "v$(dotnet msbuild Predastore.Host -getProperty:Version)" = "$GITHUB_REF_NAME"
+      - run: scripts/test.sh
+
+  packages:
+    needs: test
+    strategy:
+      matrix:
+        runner: [ubuntu-24.04, ubuntu-24.04-arm]
+    runs-on: ${{ matrix.runner }}
+    container: debian:13
+    timeout-minutes: 45
+    steps:
+      - run: apt-get update && apt-get install -y ca-certificates curl git libicu76 mmdebstrap xz-utils
+      - uses: actions/checkout@v4
+      - uses: actions/setup-dotnet@v4
+        with: {dotnet-version: 10.0.x}
+      - run: for kind in tarball deb image; do scripts/package.sh "$kind" out; done
+      - if: runner.arch == 'X64'
+        run: scripts/package.sh tool out
+      - run: PACKAGES=$PWD/out scripts/test-packages.sh tarball
+      - uses: actions/upload-artifact@v4
+        with:
+          name: packages-${{ runner.arch }}
+          path: out
+
+  publish:
+    needs: packages
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    permissions:
+      contents: write
+      packages: write
+    env:
+      REGISTRY: ${{ vars.REGISTRY }}
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/download-artifact@v4
+        with: {path: out, merge-multiple: true}
+      - name: Sign in
+        env:
+          NAME: ${{ secrets.REGISTRY_USER || github.actor }}
+          PASSWORD: ${{ secrets.REGISTRY_PASSWORD || github.token }}
+        run: |
+          : "${REGISTRY:?Set the variable REGISTRY of this repository}"
+          docker login --username "$NAME" --password-stdin "${REGISTRY%%/*}" <<< "$PASSWORD"
+          helm registry login --username "$NAME" --password-stdin "${REGISTRY%%/*}" <<< "$PASSWORD"
+      - name: Publish the image
+        run: |
+          version=${GITHUB_REF_NAME#v} image=$REGISTRY/predastore
+          for names in "$version latest" "$version-root root"; do
+            read -r tag moving <<< "$names"
+            for arch in x64 arm64; do
+              skopeo copy "oci-archive:out/predastore-$version-image-$arch.tar:$tag" "docker://$image:$tag-$arch"
+            done
+            docker buildx imagetools create --tag "$image:$tag" --tag "$image:$moving" "$image:$tag-x64" "$image:$tag-arm64"
+          done
+      - name: Publish the chart
+        run: |
+          sed -i "s|repository: predastore|repository: $REGISTRY/predastore|" deploy/helm/predastore/values.yaml
+          helm package deploy/helm/predastore --destination out
+          helm push "out/predastore-${GITHUB_REF_NAME#v}.tgz" "oci://$REGISTRY/charts"
+      - name: Publish the packages
+        env:
+          GH_TOKEN: ${{ github.token }}
+        run: |
+          cd out
+          sha256sum -- * > ../SHA256SUMS
+          gh release create "$GITHUB_REF_NAME" --verify-tag --notes 'docs/upgrading.md has the steps of an upgrade.' ./* ../SHA256SUMS

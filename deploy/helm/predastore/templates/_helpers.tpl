@@ -1,0 +1,75 @@
+{{/* Leaves room for the ends of the names of pods and jobs. */}}
+{{- define "name" -}}
+{{ ternary .Release.Name (printf "%s-predastore" .Release.Name) (contains "predastore" .Release.Name) | trunc 45 | trimSuffix "-" }}
+{{- end }}
+
+{{- define "isCluster" }}{{ if gt (int .Values.nodes) 1 }}true{{ end }}{{ end }}
+
+{{- define "selector" -}}
+app.kubernetes.io/name: predastore
+app.kubernetes.io/instance: {{ .Release.Name }}
+{{- end }}
+
+{{- define "labels" -}}
+{{ include "selector" . }}
+app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
+app.kubernetes.io/managed-by: {{ .Release.Service }}
+{{- end }}
+
+{{- define "image" -}}
+image: {{ printf "%s:%s" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
+imagePullPolicy: {{ .Values.image.pullPolicy }}
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: {drop: [ALL]}
+{{- end }}
+
+{{- define "pod" -}}
+enableServiceLinks: false
+securityContext:
+  runAsNonRoot: true
+  runAsUser: {{ int .Values.userId }}
+  runAsGroup: {{ int .Values.userId }}
+  fsGroup: {{ int .Values.userId }}
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
+nodeSelector: {{ toJson .Values.nodeSelector }}
+tolerations: {{ toJson .Values.tolerations }}
+{{- with .Values.image.pullSecrets }}
+imagePullSecrets:
+  {{- range . }}
+  - name: {{ quote . }}
+  {{- end }}
+{{- end }}
+{{- end }}
+
+{{/* The volume with keys, certificates and the cluster file. */}}
+{{- define "secrets" -}}
+name: secrets
+projected:
+  defaultMode: 0400
+  sources:
+    {{- if .Values.existingSecret }}
+    - secret: {name: {{ quote .Values.existingSecret }}}
+    {{- else }}
+    - secret: {name: {{ include "name" . }}}
+    - secret: {name: {{ include "name" . }}-master-key}
+    {{- end }}
+{{- end }}
+
+{{- define "rootKey" -}}
+- {name: S3D_ROOT_USER_FILE, value: /etc/predastore/root-user}
+- {name: S3D_ROOT_PASSWORD_FILE, value: /etc/predastore/root-password}
+{{- end }}
+
+{{/* The ports that clients use, as NAME: NUMBER. */}}
+{{- define "clientPorts" -}}
+{{- if include "isCluster" . -}}
+{s3: 8443, console: 8444{{ if .Values.service.plainHttp }}, s3-http: 9000{{ end }}}
+{{- else -}}
+{s3: 9000, console: 9001}
+{{- end }}
+{{- end }}
+
+{{- define "scheme" }}{{ if or (include "isCluster" .) .Values.tlsSecret }}https{{ else }}http{{ end }}{{ end }}
