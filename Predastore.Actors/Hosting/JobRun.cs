@@ -95,7 +95,7 @@ internal sealed partial class JobRun(Job job, BackgroundJobs host, ILogger log, 
         if (!_state.IsFailing || time.GetElapsedTime(_loggedAt) >= LogAgainAfter)
         {
             _loggedAt = time.GetTimestamp();
-            LogFails(log, error, job.Name, _state.LastFault);
+            LogFails(log, error is ExpectedFault ? null : error, job.Name, _state.LastFault);
         }
 
         _state = _state with { IsFailing = true };
@@ -111,7 +111,7 @@ internal sealed partial class JobRun(Job job, BackgroundJobs host, ILogger log, 
     }
 
     [LoggerMessage(40, LogLevel.Error, "The {Job} failed, and is tried again: {Reason}")]
-    private static partial void LogFails(ILogger log, Exception error, string job, string reason);
+    private static partial void LogFails(ILogger log, Exception? error, string job, string reason);
 
     [LoggerMessage(41, LogLevel.Information, "The {Job} works again")]
     private static partial void LogWorks(ILogger log, string job);

@@ -50,11 +50,11 @@ internal sealed class NodeReplica : IDisposable
             HasRoom = () => _space.HasRoom,
             Metrics = _raftMetrics,
         };
-        // A node that never has a peer need not wait for one.
+        // A node that never has a peer need not wait for one, and sends no heartbeats.
         Raft = RaftReplica.Open(settings.System.Timing != Hosting.TimingProfile.Alone ? raft : raft with
         {
             BootstrapInterval = TimeSpan.FromMilliseconds(50),
-            Shell = shell => shell with { Core = shell.Core with { ElectionTicks = 2 } },
+            Shell = shell => shell with { TickInterval = TimeSpan.FromMilliseconds(400), Core = new() { ElectionTicks = 1 } },
         });
         _watch.Start(Raft, TimeProvider.System);
         Local = new MetadataReplica(Raft.Group, Machine);

@@ -20,13 +20,19 @@ internal sealed class Restorer(CommandContext context, uint node, bool accepted)
     public Task<ExitCode> FillAsync(IBackupPlace place, EmptyNode empty, CancellationToken cancel) => FillAsync(
         place, empty, _ => () => TellNext("Run this command with the same backup for every other node, on its machine.", empty.Founder), cancel);
 
-    /// <summary>Fills the empty folders of <c>s3d server</c>.</summary>
+    /// <summary>Fills the empty folders of <c>s3d server</c>, or makes the metadata for those that have objects.</summary>
     public async Task<ExitCode> FillServerAsync(IBackupPlace place, string[] words, NodeFlags flags, CancellationToken cancel)
     {
         StoreFolders found = StoreFolders.Look(ServerWords.Folders(words));
         if (found.Note is not null)
             throw new StartupException($"{found.Home} has a store, and a restore overwrites nothing; name empty folders", ExitCode.Usage);
         StoreNote store = StoreNote.For(found.Disks.Count, null);
+        if (found.LacksMetadata)
+        {
+            PrivateFile.CreateFolder(found.Home);
+            return await SeedAsync(place, Path.Combine(found.Home, $"node-{node}", "db"), Check, cancel);
+        }
+
         using var empty = new EmptyNode(store.ToCluster(found.NoteFile, found.Disks), node, flags with { BasePath = found.Home }, context.Environment);
         return await FillAsync(place, empty, Check, cancel);
 
@@ -74,17 +80,22 @@ internal sealed class Restorer(CommandContext context, uint node, bool accepted)
     }
 
     /// <summary>Makes a metadata folder from a backup, for a cluster that still has its disks.</summary>
-    public async Task<ExitCode> SeedAsync(IBackupPlace place, string folder, CancellationToken cancel)
+    public Task<ExitCode> SeedAsync(IBackupPlace place, string folder, CancellationToken cancel)
+        => SeedAsync(place, folder, _ => TellOthersToBeginAnew, cancel);
+
+    private async Task<ExitCode> SeedAsync(
+        IBackupPlace place, string folder, Func<BackupRows, Action> check, CancellationToken cancel)
     {
         BackupNote note = await BackupNote.ReadAsync(place, cancel);
         await using FileStream file = PrivateFile.CreateTemporary();
         using SnapshotFile snapshot = await FetchAsync(place, note, file, cancel);
+        Action finish = check(new BackupRows(snapshot));
         await AskAsync($"""
             {Describe(note)}
             Only the metadata is restored. Objects that were deleted or overwritten since are listed again, and most of them cannot be read.
             The nodes need the master key {string.Join(" and ", note.MasterKeys)}.
             """, cancel);
-        return SeedAlone(snapshot, folder, note.Began.ToUnixTimeMilliseconds());
+        return SeedAlone(snapshot, folder, note.Began.ToUnixTimeMilliseconds(), finish);
     }
 
     /// <summary>Makes a metadata folder from those that are left.</summary>
@@ -100,7 +111,7 @@ internal sealed class Restorer(CommandContext context, uint node, bool accepted)
             If one of the missing nodes may still be found, stop here and look for its disk. Once the group has begun anew, the old metadata folders must not be started again.
             """, cancel);
         using ISnapshotSource rows = best.TakeState();
-        return SeedAlone(rows, folder, best.NewestMs);
+        return SeedAlone(rows, folder, best.NewestMs, TellOthersToBeginAnew);
     }
 
     private static string Describe(BackupNote note) => $"""
@@ -129,7 +140,7 @@ internal sealed class Restorer(CommandContext context, uint node, bool accepted)
             ? answer : throw new StartupException($"Nothing was changed. Type '{Consent}', or end this command with Ctrl+C."), cancel);
     }
 
-    private ExitCode SeedAlone(ISnapshotSource rows, string folder, long untilMs)
+    private ExitCode SeedAlone(ISnapshotSource rows, string folder, long untilMs, Action finish)
     {
         try
         {
@@ -140,9 +151,12 @@ internal sealed class Restorer(CommandContext context, uint node, bool accepted)
             throw Unfinished(error, [folder]);
         }
 
-        TellNext("Stop all nodes. On every other node with a [[db]] entry, move the old metadata folder away.", node);
+        finish();
         return ExitCode.Ok;
     }
+
+    private void TellOthersToBeginAnew()
+        => TellNext("Stop all nodes. On every other node with a [[db]] entry, move the old metadata folder away.", node);
 
     private void Seed(ISnapshotSource rows, string folder, long untilMs)
     {

@@ -28,7 +28,8 @@ internal sealed class StatusClient(TimeProvider time)
                 using HttpResponseMessage response = await http.SendAsync(request, cancellation);
                 if (!response.IsSuccessStatusCode)
                 {
-                    reasons.Add($"{endpoint.Authority}: {(int)response.StatusCode} {response.ReasonPhrase}");
+                    reasons.Add($"{endpoint.Authority}: {(int)response.StatusCode} {response.ReasonPhrase}"
+                        + ((int)response.StatusCode == 403 ? ", so the key is wrong or may not manage the store" : ""));
                     continue;
                 }
                 await using Stream body = await response.Content.ReadAsStreamAsync(cancellation);

@@ -18,7 +18,7 @@ internal static class RestoreCommand
         Option<uint> node = new("--node") { Description = "The node that gets the folders.", HelpName = "N" };
         Option<string[]> server = new("--server")
         {
-            Description = "Fill the empty folders of an 's3d server', as many as it had. It needs no --node and no --config.",
+            Description = "The folders of an 's3d server', as many as it had. If some still have objects, only the metadata is restored.",
             HelpName = "DIR", AllowMultipleArgumentsPerToken = true,
         };
         Option<string?> config = new("--config", "-c") { Description = "Fill all empty folders that this cluster file gives the node, with the data of objects.", HelpName = "FILE" };

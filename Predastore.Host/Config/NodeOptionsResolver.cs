@@ -162,7 +162,7 @@ public static class NodeOptionsResolver
     {
         IEnumerable<string> given = flags.EncryptionKeyFiles.Count > 0 ? flags.EncryptionKeyFiles
             : environment(KeyFileVariable) is { Length: > 0 } variable ? [variable]
-            : throw new StartupException($"no master key; give --encryption-key-file FILE or set {KeyFileVariable} (s3d keygen --out FILE makes one)");
+            : throw new StartupException($"no master key; give --encryption-key-file FILE or set {KeyFileVariable} (s3d keygen --out FILE makes one for a new store)");
         return [.. given.Select(Path.GetFullPath)];
     }
 

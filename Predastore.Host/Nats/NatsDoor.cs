@@ -25,7 +25,7 @@ internal sealed partial class NatsDoor(NatsTable table, InnerDoor door, Uri endp
 
     private static readonly TimeSpan Look = TimeSpan.FromSeconds(1), Patience = TimeSpan.FromSeconds(10);
 
-    public Job Job => Job.Loop("requests from NATS", RunAsync);
+    public Job Job => Job.Loop("connection to NATS", RunAsync);
 
     private async Task RunAsync(CancellationToken cancel)
     {
@@ -33,8 +33,15 @@ internal sealed partial class NatsDoor(NatsTable table, InnerDoor door, Uri endp
         {
             while (!door.IsReady)
                 await Task.Delay(Look / 10, cancel);
-            await using var connection = new NatsConnection(Options());
-            await ServeAsync(connection, cancel);
+            try
+            {
+                await using var connection = new NatsConnection(Options());
+                await ServeAsync(connection, cancel);
+            }
+            catch (Exception error) when (error is NatsException or IOException or TimeoutException)
+            {
+                throw new ExpectedFault(error.GetBaseException().Message);
+            }
         }
     }
 

@@ -23,7 +23,7 @@ internal static class ServerGuide
             Root key    {key}
             Region      {node.Cluster.Region}
             Data        {string.Join(' ', start.Folders)}: {Safety(node)}
-            Master key  {node.MasterKeyFiles[0]}: {Secrecy(node, start.Folders)}
+            Master key  {string.Join(" and ", node.MasterKeyFiles)}: {Secrecy(node, start.Folders)}
 
             To try it, in a shell:
               export AWS_ENDPOINT_URL={Url(address)} AWS_DEFAULT_REGION={node.Cluster.Region}

@@ -31,6 +31,12 @@ internal sealed record ServerStart(
         ServerSettings settings, List<string> warnings, CommandContext context, CancellationToken cancel)
     {
         StoreFolders found = StoreFolders.Look(settings.Folders);
+        if (found.LacksMetadata)
+        {
+            throw new StartupException("these folders have objects, but none has the metadata; mount and name the folder that "
+                + "was the first one, or run 's3d restore --from BACKUP --server' with these folders");
+        }
+
         StoreNote note = found.Note ?? StoreNote.For(found.Disks.Count, settings.Region);
         if (settings.Region is { } region && region != note.Region)
             warnings.Add($"the store keeps its region {note.Region}, and serves clients that sign for {region} as well");
@@ -51,6 +57,8 @@ internal sealed record ServerStart(
         {
             PrivateFile.CreateFolder(found.Home);
             string[] masters = keys.Masters(settings.MasterKeyFiles, isNew: found.Note is null);
+            if (settings.Root is null && found.Note is not null && !keys.HasRoot)
+                warnings.Add($"{RootKey.User} is not set any more, so a new root key takes the place of the old one");
             RootKey root = settings.Root ?? keys.Root();
             if (found.Note is null)
                 note.Write(found.NoteFile);
@@ -139,6 +147,18 @@ internal sealed record ServerStart(
             await Preflight.CheckPortAsync(
                 console, SocketType.Stream, "the console", "--console-address", "--console-address", cancel);
         if (node.Metrics.Listen is { } metrics)
+        {
+            if (metrics.Port == node.Door.Address.Port || metrics.Port == node.Console?.Port)
+                throw new StartupException($"--metrics: port {metrics.Port} is taken; give metrics their own", ExitCode.Usage);
             await Preflight.CheckPortAsync(metrics, SocketType.Stream, "metrics", "--metrics", "--metrics", cancel);
+        }
+
+        // A log with a relative path lies in the node's folder, which a new store does not have yet.
+        foreach (string? folder in new[] { node.AccessLog, node.AuditLog }.Select(Path.GetDirectoryName))
+        {
+            if (folder is { Length: > 0 } && !Directory.Exists(folder)
+                && !node.Db!.Folder.StartsWith(folder, StringComparison.Ordinal))
+                throw new StartupException($"the folder {folder} of a log is missing; make it, or name another file");
+        }
     }
 }

@@ -25,6 +25,9 @@ internal sealed partial record StoreFolders(string Home, IReadOnlyList<string> D
 
     public string NoteFile => Path.Combine(Home, StoreNote.FileName);
 
+    /// <summary>True if some folders have objects, and the one with the metadata is lost.</summary>
+    public bool LacksMetadata { get; private init; }
+
     /// <exception cref="StartupException">They are not those of one store, and cannot become one.</exception>
     public static StoreFolders Look(IReadOnlyList<string> folders)
     {
@@ -43,11 +46,8 @@ internal sealed partial record StoreFolders(string Home, IReadOnlyList<string> D
             return new StoreFolders(home, InOrder(disks, ids, note), note);
         }
 
-        return Array.FindIndex(ids, id => id is not null) is >= 0 and int used
-            ? throw new StartupException(
-                $"{folders[used]} is a disk of a store, but none of these folders has its metadata; "
-                + "mount and name the folder that was the first one, or restore a backup")
-            : new StoreFolders(owns[0], disks, null);
+        string fresh = owns[Math.Max(0, Array.IndexOf(ids, null))];
+        return new StoreFolders(fresh, disks, null) { LacksMetadata = ids.Any(id => id is not null) };
     }
 
     // An empty folder takes the place of a lost disk.

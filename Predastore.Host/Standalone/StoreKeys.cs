@@ -15,6 +15,9 @@ internal sealed class StoreKeys(string home)
 
     public string MasterFile => Path.Combine(home, "master.key");
 
+    /// <summary>True if the store has made a root key.</summary>
+    public bool HasRoot => File.Exists(RootFile);
+
     private string RootFile => Path.Combine(home, "root.key");
 
     /// <summary>The master key files of the store. Only a new store gets a new key.</summary>
@@ -42,7 +45,7 @@ internal sealed class StoreKeys(string home)
     /// <exception cref="StartupException">The file is damaged.</exception>
     public RootKey Root()
     {
-        if (!File.Exists(RootFile))
+        if (!HasRoot)
         {
             string id = RandomNumberGenerator.GetString("ABCDEFGHIJKLMNOPQRSTUVWXYZ234567", 20);
             string secret = RandomNumberGenerator.GetHexString(40, lowercase: true);

@@ -38,8 +38,8 @@ internal static class StatusWarnings
         if (inputs.Members.Voters is [var only] && (inputs.LastSeen?.Geometry.M ?? file.Rs.Parity) > 0)
         {
             yield return $"The metadata has a single copy, on node {only.Node}, and no object can be read without it: "
-                + "keep its folder on mirrored disks and run 's3d admin backup' regularly, "
-                + "or add metadata replicas on other hosts.";
+                + "keep its folder on mirrored disks and run 's3d admin backup' regularly"
+                + (file.IsAlone ? "." : ", or add metadata replicas on other hosts.");
         }
     }
 

@@ -58,6 +58,8 @@ internal static class McKeys
     {
         (IdentityRow key, IdentityRow owner) = await FindAsync(call, asked.Parameter("accessKey"));
         JsonObject answer = Describe(key, owner);
+        if (key.ExpiresMs == 0)
+            answer.Remove("expiration");
         answer["policy"] = key.Document.ToStringUtf8();
         return answer;
     }
@@ -79,7 +81,7 @@ internal static class McKeys
             ["impliedPolicy"] = key.Document.IsEmpty,
             ["name"] = texts[0],
             ["description"] = texts.ElementAtOrDefault(1) ?? "",
-            // mc needs a time here, and takes the year 1970 for no end.
+            // In a list mc needs a time, and takes the year 1970 for no end.
             ["expiration"] = McCall.Time(key.ExpiresMs),
         };
     }

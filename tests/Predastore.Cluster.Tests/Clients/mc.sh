@@ -59,7 +59,7 @@ says 'PolicyName: of-two' mc admin user info root ann
 says of-two mc admin policy list root
 says 'two/*' mc admin policy info root of-two
 says service mc admin user svcacct list root ann
-says 'ParentUser: ann' mc admin user svcacct info root service
+says 'no-expiry' mc admin user svcacct info root service
 says '1 drive online' mc admin info root
 refuses "s3d admin group" mc admin group list root
 

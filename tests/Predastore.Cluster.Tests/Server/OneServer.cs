@@ -18,9 +18,8 @@ internal sealed class OneServer : IDisposable
     private S3dProcess? _process;
     private int _starts;
 
-    public Dictionary<string,
-        string> Variables
-    { get; } = new() { ["MINIO_ROOT_USER"] = User, ["MINIO_ROOT_PASSWORD"] = Password };
+    public Dictionary<string, string> Variables { get; } =
+        new() { ["MINIO_ROOT_USER"] = User, ["MINIO_ROOT_PASSWORD"] = Password };
 
     /// <summary>Each start has another one.</summary>
     public string Host => _network.Host(_starts);

@@ -47,11 +47,16 @@ public sealed class ServerSpecs(ITestOutputHelper output) : IDisposable
         await _server.AskAsync("admin", "backup", "--out", _server["backup"]);
         Assert.Equal(0, await _server.Process.TerminateAsync());
         string[] master = ["--encryption-key-file", _server["new/d1/_predastore/master.key"]];
-        CommandResult restored = await S3dProcess.RunAsync(
-            ["restore", "--from", _server["backup"], "--accept-loss", .. master, "--server", _server["third/d{1...3}"]]);
-        Assert.True(restored.ExitCode == 0, restored.Error);
-        await _server.StartAsync([_server["third/d{1...3}"], .. master]);
-        await AllAreThereAsync();
+        // All disks are lost, or only the one with the metadata.
+        foreach (string[] folders in new string[][] { ["third/d{1...3}"], ["new/d2", "fourth", "new/d3"] })
+        {
+            string[] words = [.. folders.Select(name => _server[name]), .. master];
+            CommandResult restored = await S3dProcess.RunAsync(
+                ["restore", "--from", _server["backup"], "--accept-loss", "--server", .. words]);
+            Assert.True(restored.ExitCode == 0, restored.Error);
+            await _server.StartAsync(words);
+            await AllAreThereAsync();
+        }
     }
 
     // A store of three folders with the objects of the test above, and the user ann with a service account.

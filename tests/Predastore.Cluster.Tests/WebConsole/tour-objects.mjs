@@ -64,6 +64,8 @@ export default {
     for (const [name, bytes] of [['empty', 0], ['día 1/beach.jpg', 3_000_000], ['día 2/hills.jpg', 70_000]]) file(`holiday/${name}`, randomBytes(bytes));
     await choose('Upload folder', join(scratch, 'holiday'));
     await see('Uploaded holiday');
+    // A drop is lost while the list is drawn anew.
+    await role('link', 'holiday/').waitFor();
     file('drafts/old/plan.txt', 'plan');
     const devtools = await context.newCDPSession(page);
     for (const type of ['dragEnter', 'dragOver', 'drop']) {
@@ -149,7 +151,7 @@ export default {
     await visit('objects/sensors');
     await see('2,200 items');
     assert(await page.getByRole('row').count() < 50);
-    await role('searchbox', 'Search by prefix').focus();
+    await role('button', 'Sort by changed').focus();
     for (const key of ['Tab', 'ArrowRight', 'ArrowDown']) await page.keyboard.press(key);
     await focused(keyOf(1));
     await page.keyboard.press('End');
@@ -206,6 +208,30 @@ export default {
     await click(/^Delete budget/);
     await answer('Delete');
     assert.equal(await s3('GET', '/reports/budget.txt'), 'second');
+  },
+
+  async 'tag and lock a PDF of a public bucket'() {
+    await s3('PUT', '/papers', { headers: { 'x-amz-bucket-object-lock-enabled': 'true' } });
+    const open = { Effect: 'Allow', Principal: '*', Action: 's3:GetObject', Resource: 'arn:aws:s3:::papers/*' };
+    await s3('PUT', '/papers', { query: { policy: '' }, body: JSON.stringify({ Version: '2012-10-17', Statement: [open] }) });
+    await s3('PUT', '/papers/deed.pdf', { headers: { 'content-type': 'application/pdf' }, body: '%PDF-1.4' });
+    await visit('objects/papers');
+    await see(/^public$/i);
+    await click('deed.pdf');
+    await dialog.getByTitle('Preview of deed.pdf').waitFor();
+    await click('Tags', dialog);
+    await enter({ 'Name 1': 'year', 'Value 1': '2026' });
+    await look('tags');
+    await click('Save', dialog);
+    await see('year: 2026');
+    await click('Lock', dialog);
+    await enter({ Retention: ['GOVERNANCE'], 'Until the end of': '2099-01-02', 'Legal hold': true });
+    await look('lock');
+    await click('Save', dialog);
+    await see('Locked until');
+    assert.match(await s3('GET', '/papers/deed.pdf', { query: { retention: '' } }), /GOVERNANCE.*2099-01-02T23:59:59/);
+    assert.match(await s3('GET', '/papers/deed.pdf', { query: { 'legal-hold': '' } }), />ON</);
+    await escape();
   },
 
   async 'empty and delete a bucket'() {

@@ -21,6 +21,8 @@ public sealed class ServerCommandSpecs : IDisposable
     [InlineData("http://a/d", "", "s3d setup")]
     [InlineData("new --json", "", "--json")]
     [InlineData("new --console-address=:0", "", "not an address")]
+    [InlineData("new --metrics=9000", "", "is taken")]
+    [InlineData("new --access-log=/none/log", "", "/none of a log")]
     [InlineData("new --tls-cert=c.pem", "", "--tls-key")]
     [InlineData("new --certs-dir other", "", "neither public.crt")]
     [InlineData("new", "MINIO_ROOT_USER=admin MINIO_ROOT_PASSWORD=short", "MINIO_ROOT_PASSWORD has 5 characters")]

@@ -12,8 +12,7 @@ public sealed class ServerInputSpecs
 {
     private static readonly Gen<string> Words = Mixed(
         ":", "9000", "0", "65536", "[", "]", "::1", "host", "\"", "{", "}", "1", "04", "...", "/", "-", "\0", "\n", " ", "ü",
-            "public",
-        "predastore-store 1 ", "999999", "{1...9}");
+        "public", "predastore-store 1 ", "999999", "{1...9}");
 
     private static readonly Gen<string> Json = Mixed(
         "{", "}", "[]", ",", ":", "null", "1e99", "\"bucket\":\"one\"", "\"key\":\"k\"", "\"body\":", "\"metadata\":{", "\"a\"",

@@ -1,13 +1,13 @@
 {{/* What a cluster keeps from its first day, as "s3d setup" chooses it. */}}
-{{- define "layout" -}}
+{{- define "predastore.layout" -}}
 {{- $nodes := int .Values.nodes }}
 {{- $shards := .Values.shards | default (eq $nodes 3 | ternary "2+1" (le $nodes 10 | ternary (printf "%d+2" (sub $nodes 2)) "8+3")) }}
 {{- toJson (dict "shards" $shards "replicas" (le $nodes 4 | ternary 3 5) "region" .Values.region) }}
 {{- end }}
 
-{{- define "clusterFile" -}}
+{{- define "predastore.clusterFile" -}}
 {{- $values := .chart.Values }}
-{{- $name := include "name" .chart }}
+{{- $name := include "predastore.name" .chart }}
 {{- $shards := splitList "+" .layout.shards -}}
 version = 1
 region = {{ toJson .layout.region }}

@@ -1,22 +1,22 @@
 {{/* Leaves room for the ends of the names of pods and jobs. */}}
-{{- define "name" -}}
+{{- define "predastore.name" -}}
 {{ ternary .Release.Name (printf "%s-predastore" .Release.Name) (contains "predastore" .Release.Name) | trunc 45 | trimSuffix "-" }}
 {{- end }}
 
-{{- define "isCluster" }}{{ if gt (int .Values.nodes) 1 }}true{{ end }}{{ end }}
+{{- define "predastore.isCluster" }}{{ if gt (int .Values.nodes) 1 }}true{{ end }}{{ end }}
 
-{{- define "selector" -}}
+{{- define "predastore.selector" -}}
 app.kubernetes.io/name: predastore
 app.kubernetes.io/instance: {{ .Release.Name }}
 {{- end }}
 
-{{- define "labels" -}}
-{{ include "selector" . }}
+{{- define "predastore.labels" -}}
+{{ include "predastore.selector" . }}
 app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- end }}
 
-{{- define "image" -}}
+{{- define "predastore.image" -}}
 image: {{ printf "%s:%s" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
 imagePullPolicy: {{ .Values.image.pullPolicy }}
 securityContext:
@@ -25,7 +25,7 @@ securityContext:
   capabilities: {drop: [ALL]}
 {{- end }}
 
-{{- define "pod" -}}
+{{- define "predastore.pod" -}}
 enableServiceLinks: false
 securityContext:
   runAsNonRoot: true
@@ -45,7 +45,7 @@ imagePullSecrets:
 {{- end }}
 
 {{/* The volume with keys, certificates and the cluster file. */}}
-{{- define "secrets" -}}
+{{- define "predastore.secrets" -}}
 name: secrets
 projected:
   defaultMode: 0400
@@ -53,23 +53,23 @@ projected:
     {{- if .Values.existingSecret }}
     - secret: {name: {{ quote .Values.existingSecret }}}
     {{- else }}
-    - secret: {name: {{ include "name" . }}}
-    - secret: {name: {{ include "name" . }}-master-key}
+    - secret: {name: {{ include "predastore.name" . }}}
+    - secret: {name: {{ include "predastore.name" . }}-master-key}
     {{- end }}
 {{- end }}
 
-{{- define "rootKey" -}}
+{{- define "predastore.rootKey" -}}
 - {name: S3D_ROOT_USER_FILE, value: /etc/predastore/root-user}
 - {name: S3D_ROOT_PASSWORD_FILE, value: /etc/predastore/root-password}
 {{- end }}
 
 {{/* The ports that clients use, as NAME: NUMBER. */}}
-{{- define "clientPorts" -}}
-{{- if include "isCluster" . -}}
+{{- define "predastore.clientPorts" -}}
+{{- if include "predastore.isCluster" . -}}
 {s3: 8443, console: 8444{{ if .Values.service.plainHttp }}, s3-http: 9000{{ end }}}
 {{- else -}}
 {s3: 9000, console: 9001}
 {{- end }}
 {{- end }}
 
-{{- define "scheme" }}{{ if or (include "isCluster" .) .Values.tlsSecret }}https{{ else }}http{{ end }}{{ end }}
+{{- define "predastore.scheme" }}{{ if or (include "predastore.isCluster" .) .Values.tlsSecret }}https{{ else }}http{{ end }}{{ end }}

@@ -1,9 +1,9 @@
 {{- /* One template makes all of them, because each call of a random function gives another value. */}}
-{{- $name := include "name" . }}
+{{- $name := include "predastore.name" . }}
 {{- if eq (int .Values.nodes) 2 }}
 {{- fail "nodes: two nodes stop when one of them fails; use 1, or 3 and more" }}
 {{- end }}
-{{- if not (include "isCluster" .) }}
+{{- if not (include "predastore.isCluster" .) }}
 {{- if or .Values.shards .Values.lost.metadata }}
 {{- fail "shards and lost.metadata are for a cluster; leave them out, or set nodes to 3 or more" }}
 {{- end }}
@@ -12,7 +12,7 @@
 {{- if or .Values.root.user .Values.root.password }}
 {{- fail "existingSecret has the root key; leave root.user and root.password out" }}
 {{- end }}
-{{- if and (include "isCluster" .) (or .Values.shards .Values.buckets .Values.settings .Values.s3Settings) }}
+{{- if and (include "predastore.isCluster" .) (or .Values.shards .Values.buckets .Values.settings .Values.s3Settings) }}
 {{- fail "existingSecret has the cluster file; write shards, buckets and settings into that file" }}
 {{- end }}
 {{- else }}
@@ -21,11 +21,11 @@
 {{- $user := .Values.root.user | default (get $kept "root-user" | b64dec) | default (randAlphaNum 20 | upper) }}
 {{- $password := .Values.root.password | default (get $kept "root-password" | b64dec) | default (randAlphaNum 40) }}
 {{- $files := dict "root-user" $user "root-password" $password }}
-{{- $layout := get $fixed "layout" | b64dec | default (include "isCluster" . | empty | ternary "{}" (include "layout" .)) }}
-{{- if ne (eq $layout "{}") (empty (include "isCluster" .)) }}
+{{- $layout := get $fixed "layout" | b64dec | default (include "predastore.isCluster" . | empty | ternary "{}" (include "predastore.layout" .)) }}
+{{- if ne (eq $layout "{}") (empty (include "predastore.isCluster" .)) }}
 {{- fail "nodes: one node and a cluster cannot become each other; install another release, and copy the objects" }}
 {{- end }}
-{{- if include "isCluster" . }}
+{{- if include "predastore.isCluster" . }}
 {{- $first := fromJson $layout }}
 {{- if or (ne $first.region .Values.region) (ne $first.shards (.Values.shards | default $first.shards)) }}
 {{- fail (printf "this cluster has the region %s and the shards %s, and keeps them" $first.region $first.shards) }}
@@ -50,14 +50,14 @@
 {{- $_ := set $files (printf "%s-key.pem" $file) $pair.Key }}
 {{- end }}
 {{- $token := get $kept "metrics-token" | b64dec | default (randAlphaNum 40) }}
-{{- $text := include "clusterFile" (dict "chart" . "layout" $first "user" $user "password" $password "token" $token) }}
+{{- $text := include "predastore.clusterFile" (dict "chart" . "layout" $first "user" $user "password" $password "token" $token) }}
 {{- $files = merge $files (dict "ca.pem" $ca.Cert "metrics-token" $token "cluster.toml" $text) }}
 # No pod gets the key of the CA.
 apiVersion: v1
 kind: Secret
 metadata:
   name: {{ $name }}-ca
-  labels: {{- include "labels" . | nindent 4 }}
+  labels: {{- include "predastore.labels" . | nindent 4 }}
   annotations: {helm.sh/resource-policy: keep}
 immutable: true
 data:
@@ -70,7 +70,7 @@ apiVersion: v1
 kind: Secret
 metadata:
   name: {{ $name }}-master-key
-  labels: {{- include "labels" . | nindent 4 }}
+  labels: {{- include "predastore.labels" . | nindent 4 }}
   annotations: {helm.sh/resource-policy: keep}
 immutable: true
 data:
@@ -81,20 +81,20 @@ apiVersion: v1
 kind: Secret
 metadata:
   name: {{ $name }}
-  labels: {{- include "labels" . | nindent 4 }}
+  labels: {{- include "predastore.labels" . | nindent 4 }}
   annotations: {helm.sh/resource-policy: keep}
 data:
   {{- range $file, $text := $files }}
   {{ $file }}: {{ b64enc $text }}
   {{- end }}
 {{- end }}
-{{- if not (include "isCluster" .) }}
+{{- if not (include "predastore.isCluster" .) }}
 ---
 apiVersion: v1
 kind: Secret
 metadata:
   name: {{ $name }}-settings
-  labels: {{- include "labels" . | nindent 4 }}
+  labels: {{- include "predastore.labels" . | nindent 4 }}
 data:
   settings.toml: {{ printf "[s3]\n%s\n\n%s\n" .Values.s3Settings .Values.settings | b64enc }}
 {{- end }}

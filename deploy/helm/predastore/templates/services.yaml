@@ -1,14 +1,14 @@
-{{- $name := include "name" . -}}
+{{- $name := include "predastore.name" . -}}
 apiVersion: v1
 kind: Service
 metadata:
   name: {{ $name }}
-  labels: {{- include "labels" . | nindent 4 }}
+  labels: {{- include "predastore.labels" . | nindent 4 }}
 spec:
   type: {{ .Values.service.type }}
-  selector: {{- include "selector" . | nindent 4 }}
+  selector: {{- include "predastore.selector" . | nindent 4 }}
   ports:
-    {{- range $port, $number := include "clientPorts" . | fromYaml }}
+    {{- range $port, $number := include "predastore.clientPorts" . | fromYaml }}
     - {name: {{ $port }}, port: {{ $number }}, targetPort: {{ $port }}}
     {{- end }}
 ---
@@ -17,12 +17,12 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ $name }}-nodes
-  labels: {{- include "labels" . | nindent 4 }}
+  labels: {{- include "predastore.labels" . | nindent 4 }}
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
-  selector: {{- include "selector" . | nindent 4 }}
-{{- if include "isCluster" . }}
+  selector: {{- include "predastore.selector" . | nindent 4 }}
+{{- if include "predastore.isCluster" . }}
   ports:
     - {name: metrics, port: 9464, targetPort: metrics}
 ---
@@ -30,9 +30,9 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: {{ $name }}
-  labels: {{- include "labels" . | nindent 4 }}
+  labels: {{- include "predastore.labels" . | nindent 4 }}
 spec:
   maxUnavailable: 1
   selector:
-    matchLabels: {{- include "selector" . | nindent 6 }}
+    matchLabels: {{- include "predastore.selector" . | nindent 6 }}
 {{- end }}

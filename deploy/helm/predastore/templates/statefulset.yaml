@@ -1,7 +1,7 @@
-{{- $name := include "name" . }}
-{{- $isCluster := include "isCluster" . }}
+{{- $name := include "predastore.name" . }}
+{{- $isCluster := include "predastore.isCluster" . }}
 {{- $disks := untilStep 1 (add1 .Values.disks | int) 1 }}
-{{- $scheme := include "scheme" . | upper }}
+{{- $scheme := include "predastore.scheme" . | upper }}
 {{- $volumes := dict }}
 {{- range $disks }}
 {{- $_ := set $volumes (printf "disk-%d" .) (dict "path" (printf "/disks/%d" .) "size" $.Values.storage.size) }}
@@ -13,7 +13,7 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: {{ $name }}
-  labels: {{- include "labels" . | nindent 4 }}
+  labels: {{- include "predastore.labels" . | nindent 4 }}
 spec:
   serviceName: {{ $name }}-nodes
   replicas: {{ int .Values.nodes }}
@@ -24,15 +24,15 @@ spec:
   # Kubernetes would stop the next node of a cluster before all is healed. The job "update" waits for that.
   updateStrategy: {type: {{ if $isCluster }}OnDelete{{ else }}RollingUpdate{{ end }}}
   selector:
-    matchLabels: {{- include "selector" . | nindent 6 }}
+    matchLabels: {{- include "predastore.selector" . | nindent 6 }}
   template:
     metadata:
-      labels: {{- include "labels" . | nindent 8 }}
+      labels: {{- include "predastore.labels" . | nindent 8 }}
       annotations:
         # A node reads these at its start.
         checksum/settings: {{ pick .Values "root" "buckets" "settings" "s3Settings" | toJson | sha256sum }}
     spec:
-      {{- include "pod" . | nindent 6 }}
+      {{- include "predastore.pod" . | nindent 6 }}
       automountServiceAccountToken: false
       # Longer than a stop takes.
       terminationGracePeriodSeconds: 60
@@ -42,11 +42,11 @@ spec:
           requiredDuringSchedulingIgnoredDuringExecution:
             - topologyKey: kubernetes.io/hostname
               labelSelector:
-                matchLabels: {{- include "selector" . | nindent 18 }}
+                matchLabels: {{- include "predastore.selector" . | nindent 18 }}
       {{- end }}
       containers:
         - name: s3d
-          {{- include "image" . | nindent 10 }}
+          {{- include "predastore.image" . | nindent 10 }}
           {{- if $isCluster }}
           # All pods have one command, and each takes the flags for its own lost volumes.
           command:
@@ -76,7 +76,7 @@ spec:
             {{- end }}
           {{- end }}
           env:
-            {{- include "rootKey" . | nindent 12 }}
+            {{- include "predastore.rootKey" . | nindent 12 }}
             {{- if $isCluster }}
             - name: NODE
               valueFrom:
@@ -88,7 +88,7 @@ spec:
             - {name: S3D_BUCKETS, value: "{{ range .Values.buckets }}{{ .name }}{{ if .public }}:download{{ end }} {{ end }}"}
             {{- end }}
           ports:
-            {{- range $port, $number := include "clientPorts" . | fromYaml }}
+            {{- range $port, $number := include "predastore.clientPorts" . | fromYaml }}
             - {name: {{ $port }}, containerPort: {{ $number }}}
             {{- end }}
             {{- if $isCluster }}
@@ -127,7 +127,7 @@ spec:
             - {name: tls, mountPath: /etc/predastore-tls, readOnly: true}
             {{- end }}
       volumes:
-        - {{ include "secrets" . | indent 10 | trim }}
+        - {{ include "predastore.secrets" . | indent 10 | trim }}
         - {name: tmp, emptyDir: {}}
         {{- if not $isCluster }}
         - {name: settings, secret: {secretName: {{ $name }}-settings, defaultMode: 0400}}

@@ -1,16 +1,16 @@
-{{- if include "isCluster" . }}
-{{- $name := include "name" . -}}
+{{- if include "predastore.isCluster" . }}
+{{- $name := include "predastore.name" . -}}
 apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: {{ $name }}-update
-  labels: {{- include "labels" . | nindent 4 }}
+  labels: {{- include "predastore.labels" . | nindent 4 }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
   name: {{ $name }}-update
-  labels: {{- include "labels" . | nindent 4 }}
+  labels: {{- include "predastore.labels" . | nindent 4 }}
 rules:
   - {apiGroups: [apps], resources: [statefulsets], resourceNames: [{{ $name }}], verbs: [get]}
   - apiGroups: [""]
@@ -25,7 +25,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
   name: {{ $name }}-update
-  labels: {{- include "labels" . | nindent 4 }}
+  labels: {{- include "predastore.labels" . | nindent 4 }}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $name }}-update}
 subjects:
   - {kind: ServiceAccount, name: {{ $name }}-update, namespace: {{ .Release.Namespace }}}
@@ -34,7 +34,7 @@ apiVersion: batch/v1
 kind: Job
 metadata:
   name: {{ $name }}-update
-  labels: {{- include "labels" . | nindent 4 }}
+  labels: {{- include "predastore.labels" . | nindent 4 }}
   annotations:
     helm.sh/hook: post-upgrade,post-rollback
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
@@ -42,12 +42,12 @@ spec:
   backoffLimit: 0
   template:
     spec:
-      {{- include "pod" . | nindent 6 }}
+      {{- include "predastore.pod" . | nindent 6 }}
       serviceAccountName: {{ $name }}-update
       restartPolicy: Never
       containers:
         - name: update
-          {{- include "image" . | nindent 10 }}
+          {{- include "predastore.image" . | nindent 10 }}
           # Kubernetes would take $(...) for its own variables.
           command: [sh, -c, {{ .Files.Get "files/update.sh" | replace "$" "$$" | toJson }}]
           env:

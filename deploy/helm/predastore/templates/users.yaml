@@ -1,10 +1,10 @@
 {{- if .Values.users }}
-{{- $name := include "name" . -}}
+{{- $name := include "predastore.name" . -}}
 apiVersion: v1
 kind: Secret
 metadata:
   name: {{ $name }}-users
-  labels: {{- include "labels" . | nindent 4 }}
+  labels: {{- include "predastore.labels" . | nindent 4 }}
 data:
   {{- range $at, $user := .Values.users }}
   {{- with $user.secretKey }}
@@ -16,7 +16,7 @@ apiVersion: batch/v1
 kind: Job
 metadata:
   name: {{ $name }}-users
-  labels: {{- include "labels" . | nindent 4 }}
+  labels: {{- include "predastore.labels" . | nindent 4 }}
   annotations:
     helm.sh/hook: post-install,post-upgrade,post-rollback
     helm.sh/hook-weight: "1"
@@ -26,13 +26,13 @@ spec:
   backoffLimit: 10
   template:
     spec:
-      {{- include "pod" . | nindent 6 }}
+      {{- include "predastore.pod" . | nindent 6 }}
       automountServiceAccountToken: false
       restartPolicy: OnFailure
       containers:
         {{- range $at, $user := .Values.users }}
         - name: user-{{ $at }}
-          {{- include "image" $ | nindent 10 }}
+          {{- include "predastore.image" $ | nindent 10 }}
           args:
             - admin
             - user
@@ -44,7 +44,7 @@ spec:
             - {{ printf "--%s=%s" $flag . | replace "$" "$$" | toJson }}
             {{- end }}
             {{- end }}
-            {{- if include "isCluster" $ }}
+            {{- if include "predastore.isCluster" $ }}
             - --config=/etc/predastore/cluster.toml
             {{- else if $.Values.tlsSecret }}
             - --endpoint={{ required "tlsUrl: the job that adds users needs an address that the certificate names" $.Values.tlsUrl }}
@@ -52,7 +52,7 @@ spec:
             - --endpoint=http://{{ $name }}:9000
             {{- end }}
           env:
-            {{- include "rootKey" $ | nindent 12 }}
+            {{- include "predastore.rootKey" $ | nindent 12 }}
             # The authorities of the system count as well.
             - {name: SSL_CERT_FILE, value: /etc/predastore-tls/ca.crt}
           volumeMounts:
@@ -63,7 +63,7 @@ spec:
             {{- end }}
         {{- end }}
       volumes:
-        - {{ include "secrets" . | indent 10 | trim }}
+        - {{ include "predastore.secrets" . | indent 10 | trim }}
         {{- with .Values.tlsSecret }}
         - {name: tls, secret: {secretName: {{ quote . }}, optional: true, items: [{key: ca.crt, path: ca.crt}]}}
         {{- end }}
