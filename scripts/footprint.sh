@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Measures what "PROGRAM server DIR" costs: until its first PUT, when idle, and at its stop. Each program runs five times, in turn.
+# Measures what "PROGRAM server DIR" costs: until its first PUT, when idle, and at its stop. Each runs five times.
 #   scripts/footprint.sh PROGRAM...     such as the s3d of the tarball, and minio
 # The idle time is that of the last round: 30 s, a minute after the start. It needs Linux and curl.
 set -euo pipefail
