@@ -9,7 +9,7 @@ using Predastore.Cluster.Tests.Harness;
 namespace Predastore.Cluster.Tests.Server;
 
 /// <summary>Requests through a real nats-server, as a user with limited rights.</summary>
-public sealed class NatsDoorSpecs : IAsyncLifetime
+public sealed class NatsDoorSpecs : IAsyncLifetime, IDisposable
 {
     private readonly OneServer _server = new();
     private readonly BrokerProcess _broker = new();
@@ -56,9 +56,10 @@ public sealed class NatsDoorSpecs : IAsyncLifetime
     {
         if (_nats is not null)
             await _nats.DisposeAsync();
-        _server.Dispose();
         await _broker.DisposeAsync();
     }
+
+    public void Dispose() => _server.Dispose();
 
     private async Task BucketsAndSmallObjectsAsync()
     {
