@@ -10,6 +10,7 @@
 #   scripts/bench.sh features                  what metrics with the access log cost, and what 10,000 users with a bucket policy cost
 #   scripts/bench.sh disk                      raw writes with fsync
 #   scripts/bench.sh listing                   pages of buckets with 10,000 and with 1,000,000 keys; fails if the large one costs over 1.5 times as much
+#   scripts/bench.sh scale [--share P] [N...]  the limits of scale of docs/sizing.md, or some of them, at a part of their size; fails if one is missed
 #   scripts/bench.sh policies                  decisions of the policy engine; fails if one costs over 10 us
 # BENCH_DIR (default $PREDA_DIR/bench) is a folder on the disk to measure. BENCH_CELLS is a regular expression that chooses cells.
 # BENCH_SECONDS and BENCH_ROUNDS are the time and the number of rounds of each cell.
@@ -127,7 +128,7 @@ if [[ $# -gt 1 && ${!#} == --quick ]]; then
   set -- "${@:1:$#-1}"
 fi
 case ${1:-}/$# in
-  against/2 | minio/2 | other/3) ;;
+  against/2 | minio/2 | other/3 | scale/*) ;;
   against/* | other/* | -*) usage ;;
   */1) ;;
   *) usage ;;
@@ -142,6 +143,10 @@ trap tidy EXIT
 case $1 in
   listing)
     dotnet "$BENCHMARKS" listing --folder "$WORK"
+    exit
+    ;;
+  scale)
+    dotnet "$BENCHMARKS" scale --folder "$WORK" "${@:2}"
     exit
     ;;
   policies)

@@ -1,4 +1,5 @@
 using Predastore.Actors.Metadata;
+using Predastore.Shards.Disk;
 using Predastore.Shards.Placement;
 using Predastore.Shards.Striping;
 
@@ -16,11 +17,28 @@ public sealed record ClusterView(
     /// <summary>How many shards of an object may be in one place.</summary>
     public Spread Spread { get; } = new(Ring, Geometry);
 
+    /// <summary>Steers new shards away from disks that are fuller than the others.</summary>
+    public SpaceBalance Balance { get; } = new(Storages.Values
+        .Where(disk => disk.Space is { BytesTotal: > 0 } && Ring.Nodes.ContainsKey(disk.Id))
+        .ToDictionary(disk => disk.Id, disk => new DiskSpace((long)disk.Space.BytesTotal, (long)disk.Space.BytesFree)));
+
+    /// <summary>Nodes that have a disk in the ring.</summary>
+    public int StorageNodes { get; } = Math.Max(1, Ring.Nodes.Values.Distinct().Count());
+
+    /// <summary>The counters of the metadata.</summary>
+    public Counters Counters { get; init; } = new();
+
+    /// <summary>The data rows by their shape; null until all are counted.</summary>
+    public IReadOnlyList<ShapeCount>? Shapes { get; init; }
+
     /// <summary>Feature level in force when it was read: it only ever rises.</summary>
     public uint FeatureLevel { get; init; } = 1;
 
     /// <summary>True if the rows are older than what the disks hold: they were restored.</summary>
-    public bool WasRestored { get; init; }
+    public bool WasRestored => RestoredMs != 0;
+
+    /// <summary>When they were restored last, in Unix milliseconds; 0 for never.</summary>
+    public long RestoredMs { get; init; }
 
     /// <summary>Fingerprint of the master key in force.</summary>
     public ReadOnlyMemory<byte> MasterKey { get; init; }
@@ -66,13 +84,25 @@ public sealed record ClusterView(
             answer.Storages.ToDictionary(storage => storage.Id))
         {
             FeatureLevel = cluster.FeatureLevel,
-            WasRestored = cluster.RestoredMs != 0,
+            RestoredMs = cluster.RestoredMs,
             MasterKey = cluster.KeyFingerprint.Memory,
             MasterKeys = cluster.MasterKeys,
             Use = answer.StorageUse.ToDictionary(use => use.StorageId, use => use.DataRows),
-        };
+        }.WithCounts(answer);
     }
+
+    /// <summary>This view with the counters and shapes of a newer answer.</summary>
+    public ClusterView WithCounts(QueryResult answer) => this with
+    {
+        Counters = answer.Counters ?? new(),
+        Shapes = answer.Counters is { HasAllShapes: true }
+            ? [.. answer.Shapes.Select(row => new ShapeCount(DataShape.Parse(row.Shape), (long)row.Rows, (long)row.Bytes))]
+            : null,
+    };
 }
+
+/// <summary>How many data rows have a shape, and their plain bytes.</summary>
+public sealed record ShapeCount(DataShape Shape, long Rows, long Bytes);
 
 /// <summary>Where the newest <see cref="ClusterView"/> of this process stands. Thread-safe.</summary>
 public sealed class ClusterViewHolder

@@ -13,7 +13,6 @@ public sealed class ClusterWatch : ReceiveActor, IWithTimers
 {
     private static readonly TimeSpan ReadInterval = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(300);
-    private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(5);
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private ulong _epoch;
@@ -25,6 +24,7 @@ public sealed class ClusterWatch : ReceiveActor, IWithTimers
     /// <summary>Creates the actor.</summary>
     public ClusterWatch(IMetadata metadata, ClusterViewHolder holder, ITopology topology)
     {
+        var reader = new ClusterReader(metadata, TimeProvider.System);
         ReceiveAsync<Read>(async _ =>
         {
             MetadataNews? news = metadata.News;
@@ -37,9 +37,7 @@ public sealed class ClusterWatch : ReceiveActor, IWithTimers
             TimeSpan next = RetryInterval;
             try
             {
-                QueryResult answer = await metadata.QueryAsync(
-                    new Query { GetCluster = new GetCluster { RingHistory = 1 } }, ReadTimeout, CancellationToken.None);
-                if (ClusterView.From(answer, holder.Current) is { } view)
+                if (await reader.ReadAsync(holder.Current, CancellationToken.None) is { } view)
                 {
                     Publish(view, holder, topology);
                     if (view.FeatureLevel == FeatureLevels.Max || --_earlyReads <= 0)

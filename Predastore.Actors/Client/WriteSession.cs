@@ -9,7 +9,8 @@ namespace Predastore.Actors.Client;
 /// <param name="id">Session id.</param>
 /// <param name="openedAt">Log index at which it was opened: the first floor of its reads.</param>
 /// <param name="first">Its first counter.</param>
-public sealed class WriteSession(uint id, ulong openedAt, uint first = 1)
+/// <param name="time">Measures how long clients wait.</param>
+public sealed class WriteSession(uint id, ulong openedAt, uint first = 1, TimeProvider? time = null)
 {
     /// <summary>Undecided write ids at once. More are refused, because each holds a request.</summary>
     public const int OpenWritesMax = 4096;
@@ -19,11 +20,13 @@ public sealed class WriteSession(uint id, ulong openedAt, uint first = 1)
     /// </summary>
     public const uint SpentFrom = 0xF000_0000;
 
+    private readonly TimeProvider _time = time ?? TimeProvider.System;
     private readonly Lock _lock = new();
     private readonly SortedSet<uint> _undecided = [];
     private readonly SortedDictionary<ulong, int> _reads = [];
     private uint _next = first;
-    private ulong _begun;
+    private long _waitingSince;
+    private TimeSpan _waited;
     private ulong _floor = openedAt;
     private volatile bool _closed;
 
@@ -75,13 +78,13 @@ public sealed class WriteSession(uint id, ulong openedAt, uint first = 1)
         }
     }
 
-    /// <summary>Reads and writes open now, and the number begun so far.</summary>
-    public (int Open, ulong Begun) Activity
+    /// <summary>For how long, in all, at least one read or write was open.</summary>
+    public TimeSpan Waited
     {
         get
         {
             lock (_lock)
-                return (_undecided.Count + _reads.Values.Sum(), _begun);
+                return IsIdle ? _waited : _waited + _time.GetElapsedTime(_waitingSince);
         }
     }
 
@@ -96,7 +99,7 @@ public sealed class WriteSession(uint id, ulong openedAt, uint first = 1)
             if (_undecided.Count >= OpenWritesMax)
                 throw new StoreException(StoreFailure.Busy, $"This node is already handling {OpenWritesMax} writes.");
             uint counter = _next++;
-            _begun++;
+            Begin();
             _undecided.Add(counter);
             return ((ulong)Id << 32) | counter;
         }
@@ -106,7 +109,10 @@ public sealed class WriteSession(uint id, ulong openedAt, uint first = 1)
     public void Decide(ulong writeId)
     {
         lock (_lock)
-            _undecided.Remove((uint)writeId);
+        {
+            if (_undecided.Remove((uint)writeId))
+                End();
+        }
     }
 
     /// <summary>Marks the session as closed in Raft.</summary>
@@ -124,7 +130,7 @@ public sealed class WriteSession(uint id, ulong openedAt, uint first = 1)
     {
         lock (_lock)
         {
-            _begun++;
+            Begin();
             _reads[_floor] = _reads.GetValueOrDefault(_floor) + 1;
             return _floor;
         }
@@ -139,6 +145,21 @@ public sealed class WriteSession(uint id, ulong openedAt, uint first = 1)
                 _reads.Remove(token);
             else
                 _reads[token]--;
+            End();
         }
+    }
+
+    private bool IsIdle => _undecided.Count + _reads.Count == 0;
+
+    private void Begin()
+    {
+        if (IsIdle)
+            _waitingSince = _time.GetTimestamp();
+    }
+
+    private void End()
+    {
+        if (IsIdle)
+            _waited += _time.GetElapsedTime(_waitingSince);
     }
 }

@@ -16,8 +16,11 @@ internal sealed class AwayClock(Func<uint, bool> usable, TimeProvider time)
 
     private static readonly TimeSpan AskInterval = TimeSpan.FromSeconds(10);
 
+    private static readonly TimeSpan AskAllInterval = TimeSpan.FromMinutes(4);
+
     private readonly ConcurrentDictionary<uint, long> _since = [];
     private readonly ConcurrentDictionary<uint, long> _asked = [];
+    private long _askedAll = time.GetTimestamp() - (long)(AskAllInterval.TotalSeconds * time.TimestampFrequency);
 
     /// <summary>
     /// True for a storage id that is avoided only because of its node: another disk there is slow, or the node stops. That can
@@ -51,23 +54,44 @@ internal sealed class AwayClock(Func<uint, bool> usable, TimeProvider time)
             if (!usable(storageId) && (waited || !MayAnswer(storageId) || !IsDue(storageId, since)))
                 continue;
             _asked[storageId] = time.GetTimestamp();
-            using var limit = new Deadline(AnswerMax, time, cancel);
-            try
-            {
-                await shards.ListAsync(
-                    new ListShardsRequest(storageId, ObjectHash.First, ObjectHash.Last, ReadOnlyMemory<byte>.Empty, 1), limit.Token)
-                    .ConfigureAwait(false);
+            bool? answers = await AnswersAsync(storageId, shards, cancel).ConfigureAwait(false);
+            waited |= answers is null;
+            if (answers == true)
                 _since.TryRemove(storageId, out _);
-            }
-            catch (Exception error) when (error is ShardException or IOException)
-            {
-                // The disk is still out of reach and now suspect. It is asked again after the suspicion has ended.
-            }
-            catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
-            {
-                shards.Suspect(storageId);
-                waited = true;
-            }
+        }
+    }
+
+    /// <summary>Asks every disk now and then, so that a dead one is noticed even if nobody writes to it.</summary>
+    public async Task AskAllAsync(Func<IReadOnlyDictionary<uint, uint>> disks, IShardAccess shards, CancellationToken cancel)
+    {
+        long last = Interlocked.Read(ref _askedAll);
+        if (time.GetElapsedTime(last) < AskAllInterval || Interlocked.CompareExchange(ref _askedAll, time.GetTimestamp(), last) != last)
+            return;
+        foreach (uint storageId in disks().Keys.Order())
+        {
+            if (Look(storageId) == TimeSpan.Zero && await AnswersAsync(storageId, shards, cancel).ConfigureAwait(false) != true)
+                Look(storageId);
+        }
+    }
+
+    // Null if the disk is silent. One that does not answer is suspect then, and is asked again after the suspicion has ended.
+    private async Task<bool?> AnswersAsync(uint storageId, IShardAccess shards, CancellationToken cancel)
+    {
+        using var limit = new Deadline(AnswerMax, time, cancel);
+        try
+        {
+            var request = new ListShardsRequest(storageId, ObjectHash.First, ObjectHash.Last, ReadOnlyMemory<byte>.Empty, 1);
+            await shards.ListAsync(request, limit.Token).ConfigureAwait(false);
+            return true;
+        }
+        catch (Exception error) when (error is ShardException or IOException)
+        {
+            return false;
+        }
+        catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
+        {
+            shards.Suspect(storageId);
+            return null;
         }
     }
 

@@ -14,24 +14,38 @@ namespace Predastore.Actors.Maintenance;
 internal sealed class GarbageWork(MaintenanceParts parts, ILogger log)
 {
     private const uint PartsPerStep = 500;
+    private const uint PagesOfBatch = 32;
+
+    // Commits on that disk wait for a delete, and all writes of the cluster for a command.
+    private const int ShardsOfRequest = 512;
+    private const int RowsOfCommand = 512;
 
     private readonly ConcurrentDictionary<uint, ByteString> _after = [];
 
-    /// <summary>One round over a partition.</summary>
-    public async Task RunAsync(uint partition, CancellationToken cancel)
+    /// <summary>One round over a partition. True if the time ran out.</summary>
+    public async Task<bool> RunAsync(uint partition, CancellationToken cancel)
     {
         long started = parts.Time.GetTimestamp();
         QueryResult page;
         do
         {
+            // Each request to a disk costs a sync, so a batch has many rows.
+            List<GarbageRow> batch = [];
             ByteString after = _after.GetValueOrDefault(partition, ByteString.Empty);
-            page = await parts.QueryAsync(
-                new Query { WalkGarbage = new WalkGarbage { Partition = partition, Limit = parts.Settings.PageRows, After = after } }, cancel)
-                .ConfigureAwait(false);
-            await CollectAsync(page.Garbage, cancel).ConfigureAwait(false);
-            _after[partition] = page.Truncated ? page.NextCursor : ByteString.Empty;
+            do
+            {
+                var walk = new WalkGarbage { Partition = partition, Limit = parts.Settings.PageRows, After = after };
+                page = await parts.QueryAsync(new Query { WalkGarbage = walk }, cancel).ConfigureAwait(false);
+                batch.AddRange(page.Garbage);
+                after = page.Truncated ? page.NextCursor : ByteString.Empty;
+            }
+            while (page.Truncated && batch.Count < PagesOfBatch * parts.Settings.PageRows && !parts.IsOver(started));
+
+            await CollectAsync(batch, cancel).ConfigureAwait(false);
+            _after[partition] = after;
         }
-        while (page.Truncated && parts.Time.GetElapsedTime(started) <= parts.Settings.RoundMax);
+        while (page.Truncated && !parts.IsOver(started));
+        return page.Truncated;
     }
 
     private async Task CollectAsync(IReadOnlyList<GarbageRow> garbage, CancellationToken cancel)
@@ -42,13 +56,12 @@ internal sealed class GarbageWork(MaintenanceParts parts, ILogger log)
         if (rows.Length == 0)
             return;
         HashSet<ByteString> kept = await DeleteShardsAsync(rows, cancel).ConfigureAwait(false);
-        var collect = new CollectGarbage();
-        collect.Rows.AddRange(rows.Where(row => !kept.Contains(row.Data.ObjectHash))
-            .Select(row => new GarbageKey { Index = row.Index, Id = row.Id }));
-        if (collect.Rows.Count == 0)
-            return;
-        await parts.Proposer.RunAsync(new Command { CollectGarbage = collect }, cancel).ConfigureAwait(false);
-        parts.Progress.CollectedGarbage(collect.Rows.Count);
+        foreach (GarbageRow[] done in rows.Where(row => !kept.Contains(row.Data.ObjectHash)).Chunk(RowsOfCommand))
+        {
+            var collect = new CollectGarbage { Rows = { done.Select(row => new GarbageKey { Index = row.Index, Id = row.Id }) } };
+            await parts.Proposer.RunAsync(new Command { CollectGarbage = collect }, cancel).ConfigureAwait(false);
+            parts.Progress.CollectedGarbage(done.Length);
+        }
     }
 
     private async Task ExpandAsync(GarbageRow upload, CancellationToken cancel)
@@ -63,39 +76,39 @@ internal sealed class GarbageWork(MaintenanceParts parts, ILogger log)
             },
             cancel).ConfigureAwait(false);
 
-    // One request for each storage id; returns the object hashes of which some shard may still be there.
+    // All disks at once. Returns the object hashes of which some shard may still be there. A removed disk holds nothing, and a lost
+    // one finds its orphans if it returns.
     private async Task<HashSet<ByteString>> DeleteShardsAsync(GarbageRow[] rows, CancellationToken cancel)
     {
-        HashSet<ByteString> kept = [];
-        var byStorage = rows
-            .SelectMany(row => row.Data.Placement.Select((storageId, shard) => (Storage: storageId, Row: row.Data, Shard: (uint)shard)))
-            .GroupBy(item => item.Storage)
-            .Where(group => !IsRemoved(group.Key));
-        foreach (var group in byStorage)
+        IEnumerable<Task<List<ByteString>>> disks = rows
+            .SelectMany(row => row.Data.Placement.Select((storageId, shard) => (Storage: storageId, row.Data.ObjectHash, Shard: (uint)shard)))
+            .GroupBy(item => item.Storage, item => (item.ObjectHash, item.Shard))
+            .Where(disk => parts.ConditionOf(disk.Key) is not (StorageCondition.Removed or StorageCondition.Lost))
+            .Select(disk => DeleteShardsAsync(disk.Key, [.. disk], cancel));
+        return [.. (await Task.WhenAll(disks).ConfigureAwait(false)).SelectMany(kept => kept)];
+    }
+
+    private async Task<List<ByteString>> DeleteShardsAsync(uint storageId, (ByteString Hash, uint Shard)[] shards, CancellationToken cancel)
+    {
+        List<ByteString> kept = [];
+        int asked = 0;
+        try
         {
-            var items = group.ToArray();
-            try
+            foreach ((ByteString Hash, uint Shard)[] some in shards.Chunk(ShardsOfRequest))
             {
-                IReadOnlyList<DeleteOutcome> outcomes = await parts.Shards.DeleteAsync(
-                    new DeleteShardsRequest(group.Key, [.. items.Select(item => new ShardToDelete(
-                        new ShardKey(new ObjectHash(item.Row.ObjectHash.Span), item.Shard), null))]),
-                    cancel).ConfigureAwait(false);
-                for (int i = 0; i < items.Length; i++)
-                    if (outcomes[i] == DeleteOutcome.Failed)
-                        kept.Add(items[i].Row.ObjectHash);
+                ShardToDelete[] doomed = [.. some.Select(item => new ShardToDelete(new ShardKey(new ObjectHash(item.Hash.Span), item.Shard), null))];
+                IReadOnlyList<DeleteOutcome> outcomes = await parts.Shards.DeleteAsync(new DeleteShardsRequest(storageId, doomed), cancel)
+                    .ConfigureAwait(false);
+                kept.AddRange(some.Where((_, i) => outcomes[i] == DeleteOutcome.Failed).Select(item => item.Hash));
+                asked += some.Length;
             }
-            catch (Exception error) when (error is ShardException or IOException)
-            {
-                Log.GarbageKept(log, group.Key, error.Message);
-                foreach (var item in items)
-                    kept.Add(item.Row.ObjectHash);
-            }
+        }
+        catch (Exception error) when (error is ShardException or IOException)
+        {
+            Log.GarbageKept(log, storageId, error.Message);
+            kept.AddRange(shards.Skip(asked).Select(item => item.Hash));
         }
 
         return kept;
     }
-
-    // Ignore a removed disk. It holds nothing and never answers, so the row would stay for ever.
-    private bool IsRemoved(uint storageId)
-        => parts.Cluster.Require().Storages.TryGetValue(storageId, out StorageRow? row) && row.State == StorageState.StorageRemoved;
 }

@@ -1,54 +1,72 @@
 using System.Collections.Concurrent;
 using Google.Protobuf;
-using Microsoft.Extensions.Logging;
+using Predastore.Actors.Client;
 using Predastore.Actors.Metadata;
 
 namespace Predastore.Actors.Maintenance;
 
 /// <summary>
-/// Works through the heal queue of a partition: shards that writes, reads or the scrub found missing or damaged, and objects that were written with
-/// fewer shards. If a row cannot be healed now, it is skipped until the next pass, so that it does not delay others.
+/// Works through the heal queue of a partition: shards that writes, reads or the scrub found missing or damaged, and objects that were
+/// written with fewer shards. Rows that lack several shards go first. A row that cannot be healed now waits for the next pass.
 /// </summary>
 internal sealed class HealWork(MaintenanceParts parts, RowKeeper keeper, RewriteWork rewrite)
 {
-    private readonly ConcurrentDictionary<uint, ByteString> _after = [];
+    private const uint PagesOfBatch = 4;
 
-    /// <summary>One round over a partition's queue, from where the one before stood.</summary>
-    public async Task RunAsync(uint partition, CancellationToken cancel)
+    private readonly ConcurrentDictionary<(uint Partition, uint ShardsMin), ByteString> _after = [];
+
+    /// <summary>One round over a partition's queue, from where the one before stood. True if the time ran out.</summary>
+    public async Task<bool> RunAsync(uint partition, CancellationToken cancel)
     {
-        long started = parts.Time.GetTimestamp();
-        ByteString after = _after.GetValueOrDefault(partition, ByteString.Empty);
-        QueryResult page;
-        do
+        ClusterView cluster = parts.Cluster.Require();
+        int lacksMax = cluster.Shapes?.Select(rows => rows.Shape).Where(shape => shape.HostsSpared >= 0)
+            .Select(shape => shape.Lacks).DefaultIfEmpty().Max() ?? 0;
+        for (int shardsMin = lacksMax; shardsMin > 1; shardsMin--)
         {
-            page = await parts.QueryAsync(
-                new Query { WalkHeals = new WalkHeals { Partition = partition, Limit = parts.Settings.PageRows, After = after } }, cancel)
-                .ConfigureAwait(false);
-            after = page.NextCursor;
-            foreach (HealRow heal in page.Heals)
-            {
-                _after[partition] = heal.DataId;
-                using (await parts.Pace.EnterAsync(cancel).ConfigureAwait(false))
-                    await HealAsync(heal, cancel).ConfigureAwait(false);
-                if (parts.Time.GetElapsedTime(started) > parts.Settings.RoundMax)
-                    return;
-            }
+            if (await PassAsync(partition, (uint)shardsMin, cancel).ConfigureAwait(false))
+                return true;
         }
-        while (page.Truncated);
-        _after[partition] = ByteString.Empty;
+
+        return await PassAsync(partition, 0, cancel).ConfigureAwait(false);
     }
 
-    private async Task HealAsync(HealRow heal, CancellationToken cancel)
+    private async Task<bool> PassAsync(uint partition, uint shardsMin, CancellationToken cancel)
     {
-        QueryResult found = await parts.QueryAsync(new Query { GetData = new GetData { DataId = heal.DataId } }, cancel)
-            .ConfigureAwait(false);
-        if (found.Data is not { } row || await parts.BucketAsync(row, cancel).ConfigureAwait(false) is not { } bucket)
-            return;
+        long started = parts.Time.GetTimestamp();
+        int parity = parts.Cluster.Require().Geometry.M;
+        while (true)
+        {
+            var walk = new WalkHeals { Partition = partition, Limit = PagesOfBatch * parts.Settings.PageRows, ShardsMin = shardsMin };
+            walk.After = _after.GetValueOrDefault((partition, shardsMin), ByteString.Empty);
+            QueryResult page = await parts.QueryAsync(new Query { WalkHeals = walk }, cancel).ConfigureAwait(false);
+
+            // A rewrite needs the row as the heal has left it, so it follows in a batch of its own.
+            ConcurrentQueue<RowTask> rewrites = [];
+            IEnumerable<RowTask> heals = page.Heals.Select(
+                heal => new RowTask(heal.DataId, parity - heal.Shards.Count, turn => HealAsync(heal, turn, rewrites, cancel)));
+            int begun = (await RowBatch.RunAsync(parts, heals, started, cancel).ConfigureAwait(false)).Length;
+            await RowBatch.RunAsync(parts, rewrites, parts.Time.GetTimestamp(), cancel).ConfigureAwait(false);
+
+            bool hasMore = begun < page.Heals.Count || page.Truncated;
+            _after[(partition, shardsMin)] = begun < page.Heals.Count ? page.Heals[begun - 1].DataId
+                : hasMore ? page.NextCursor : ByteString.Empty;
+            if (!hasMore || parts.IsOver(started))
+                return hasMore;
+        }
+    }
+
+    private async Task<bool> HealAsync(HealRow heal, RowTurn turn, ConcurrentQueue<RowTask> rewrites, CancellationToken cancel)
+    {
+        DataRow row = turn.Row!;
+        if (await parts.BucketAsync(row, cancel).ConfigureAwait(false) is not { } bucket)
+            return true;
         uint[] wanted = [.. row.Missing.Concat(heal.Shards).Distinct().Where(shard => shard < row.Placement.Count)];
-        bool contradicts = false;
-        if (wanted.Length > 0)
-            (row, _, contradicts) = await keeper.HealAsync(row, bucket, wanted, queued: true, cancel).ConfigureAwait(false);
+        if (wanted.Length == 0)
+            return !heal.Rewrite || await rewrite.RunAsync(row, bucket, contradicts: false, cancel).ConfigureAwait(false);
+
+        (row, bool done, bool contradicts) = await keeper.HealAsync(turn, bucket, wanted, queued: true, cancel).ConfigureAwait(false);
         if (contradicts || (heal.Rewrite && row.Missing.Count == 0))
-            await rewrite.RunAsync(row, bucket, contradicts, cancel).ConfigureAwait(false);
+            rewrites.Enqueue(new RowTask(row.DataId, (int)row.ParityShards, _ => rewrite.RunAsync(row, bucket, contradicts, cancel)));
+        return done;
     }
 }

@@ -57,8 +57,8 @@ internal static partial class Log
     [LoggerMessage(17, LogLevel.Warning, "Scrub of storage {StorageId} failed: {Why}")]
     public static partial void ScrubFailed(ILogger log, uint storageId, string why);
 
-    [LoggerMessage(18, LogLevel.Debug, "Could not save the position of the scrub of storage {StorageId}: {Why}")]
-    public static partial void ScrubNotSaved(ILogger log, uint storageId, string why);
+    [LoggerMessage(18, LogLevel.Debug, "Could not save the position of a job of storage {StorageId}: {Why}")]
+    public static partial void PositionNotSaved(ILogger log, uint storageId, string why);
 
     [LoggerMessage(19, LogLevel.Warning, "This node's clock is {Ahead} ahead of the median of the cluster, so old uploads and sessions are not removed: set the clock right")]
     public static partial void ClockHeld(ILogger log, TimeSpan ahead);

@@ -1,70 +1,136 @@
+using System.Collections.Concurrent;
+using Predastore.Actors.Client;
 using Predastore.Actors.Hosting;
+using Predastore.Shards.Protocol;
 
 namespace Predastore.Actors.Maintenance;
 
 /// <summary>
-/// Slows down the background work of a node while the cluster serves requests. One token bucket limits the bytes, and one gate the rows at a time.
-/// While requests are served, the work also rests after every row, in proportion to the time that the row took, because it shares the cores with
-/// them. Thread-safe.
+/// Gives the background work of a node its share of the cluster's disks: rows at once, and bytes of each disk. Both grow with the
+/// number of disks, and shrink while clients wait. The work then also rests after every row, because it shares the cores with them.
+/// Rows with the fewest spare shards go first. Thread-safe.
 /// </summary>
-/// <param name="settings">Rates.</param>
-/// <param name="busy">True while a gate serves requests.</param>
+/// <param name="settings">The budgets of one disk.</param>
+/// <param name="busy">True while clients wait.</param>
 /// <param name="time">Clock of the rates.</param>
 internal sealed class MaintenancePace(MaintenanceSettings settings, Func<bool> busy, TimeProvider time)
 {
-    private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(50);
-
+    // Each row holds about a megabyte.
+    private const int RowsMax = 64;
+    private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ActiveFor = TimeSpan.FromSeconds(5);
 
     // A row of many bytes is slowed down by their rate instead.
     private static readonly TimeSpan RestMax = TimeSpan.FromSeconds(2);
 
+    private readonly Lock _lock = new();
+    private readonly PriorityQueue<TaskCompletionSource, (int Spare, long Number)> _waiting = new();
+    private readonly ConcurrentDictionary<uint, TokenBucket> _disks = [];
     private readonly TokenBucket _bytes = new(time);
-    private long _restSince = time.GetTimestamp();
-    private long _restTicks;
-    private long _entered = time.GetTimestamp();
+    private long _used = time.GetTimestamp();
+    private long _number;
+    private int _places;
     private int _rows;
 
-    /// <summary>True while requests are served.</summary>
+    /// <summary>Says how many disks and nodes share the work.</summary>
+    public Func<ClusterView?> Cluster { get; init; } = static () => null;
+
+    /// <summary>True while clients wait.</summary>
     public bool IsBusy => busy();
 
-    /// <summary>The rate in force, in bytes a second; 0 is no bound.</summary>
-    public long BytesPerSecond => busy() ? settings.BytesPerSecondBusy : settings.BytesPerSecondIdle;
+    /// <summary>The rate in force for this node, in bytes a second; 0 is no bound.</summary>
+    public long BytesPerSecond => (long)(BytesOfDisk * DisksPerNode);
 
     /// <summary>Rows being worked on.</summary>
     public int Rows => Volatile.Read(ref _rows);
 
-    /// <summary>True while rows are worked on, and for a moment after the last one.</summary>
-    public bool IsActive => Rows > 0 || time.GetElapsedTime(Interlocked.Read(ref _entered)) < ActiveFor;
+    /// <summary>True while rows are worked on, and for a moment after the last use.</summary>
+    public bool IsActive => Rows > 0 || time.GetElapsedTime(Interlocked.Read(ref _used)) < ActiveFor;
 
-    /// <summary>Waits until some bytes may be read or written.</summary>
+    private long BytesOfDisk => busy() ? settings.BytesPerSecondBusy : settings.BytesPerSecondIdle;
+
+    private double DisksPerNode => Cluster() is { } cluster ? (double)cluster.Ring.Members.Count / cluster.StorageNodes : 1;
+
+    /// <summary>Says that work without rows goes on, so that this node keeps asking the others whether their clients wait.</summary>
+    public void Touch() => Interlocked.Exchange(ref _used, time.GetTimestamp());
+
+    /// <summary>Waits until some bytes may be read or written, on disks that the caller does not know.</summary>
     public Task TakeAsync(long bytes, CancellationToken cancel) => _bytes.TakeAsync(bytes, BytesPerSecond, cancel);
 
-    /// <summary>Waits until a row may be worked on; dispose the result when it is done.</summary>
-    public async Task<IDisposable> EnterAsync(CancellationToken cancel)
+    /// <summary>Waits until some bytes may be read from, or written to, each of these disks.</summary>
+    public Task TakeAsync(IEnumerable<(uint StorageId, long Bytes)> disks, CancellationToken cancel)
     {
-        Interlocked.Exchange(ref _entered, time.GetTimestamp());
-        while (!TryEnter())
-            await Task.Delay(LookInterval, time, cancel).ConfigureAwait(false);
+        // Every node works on every disk, so each has an equal part of its budget.
+        double rate = (double)BytesOfDisk / (Cluster()?.StorageNodes ?? 1);
+        (TimeSpan wait, long all) = (TimeSpan.Zero, 0);
+        foreach ((uint storageId, long bytes) in disks)
+        {
+            all += bytes;
+            if (!IsFilled(storageId) && _disks.GetOrAdd(storageId, _ => new TokenBucket(time)).Take(bytes, rate) is var own && own > wait)
+                wait = own;
+        }
+
+        wait = TimeSpan.FromTicks(Math.Max(wait.Ticks, _bytes.Take(all, BytesPerSecond).Ticks));
+        return wait > TimeSpan.Zero ? Task.Delay(wait, time, cancel) : Task.CompletedTask;
+    }
+
+    /// <summary>Waits until a row may be worked on; dispose the result when it is done.</summary>
+    /// <param name="spare">How many more shards the row can lose. Lower numbers go first.</param>
+    /// <param name="cancel">Ends the wait.</param>
+    public async Task<IDisposable> EnterAsync(int spare, CancellationToken cancel)
+    {
+        Touch();
+        var turn = new TaskCompletionSource(AnswerOptions.Current);
+        lock (_lock)
+            _waiting.Enqueue(turn, (spare, _number++));
+        Admit();
+        if (!turn.Task.IsCompleted)
+        {
+            // More rows may begin once clients have stopped waiting, also if no row ends.
+            using ITimer look = time.CreateTimer(_ => Admit(), null, LookInterval, LookInterval);
+            using CancellationTokenRegistration end = cancel.Register(() => turn.TrySetCanceled(cancel));
+            await turn.Task.ConfigureAwait(false);
+        }
+
+        Interlocked.Increment(ref _rows);
         return new Row(this, time.GetTimestamp());
     }
 
-    private bool TryEnter()
+    // A new disk has few shards that clients could want, and the budgets of its sources bound the work.
+    private bool IsFilled(uint storageId) => Cluster()?.Storages.GetValueOrDefault(storageId)?.State == Metadata.StorageState.StorageHealing;
+
+    private void Admit()
     {
-        bool isBusy = busy();
-        if (isBusy && time.GetElapsedTime(Interlocked.Read(ref _restSince)).Ticks < Interlocked.Read(ref _restTicks))
-            return false;
-        int rows = Volatile.Read(ref _rows);
-        int most = Math.Max(1, isBusy ? settings.RowsAtOnceBusy : settings.RowsAtOnceIdle);
-        return rows < most && Interlocked.CompareExchange(ref _rows, rows + 1, rows) == rows;
+        int most = Math.Max(1, busy() ? settings.RowsAtOnceBusy : settings.RowsAtOnceIdle);
+        most = Math.Max(most, Math.Min(RowsMax, (int)(most * DisksPerNode)));
+        while (true)
+        {
+            TaskCompletionSource? next;
+            lock (_lock)
+            {
+                if (_places >= most || !_waiting.TryDequeue(out next, out _))
+                    return;
+                _places++;
+            }
+
+            if (!next.TrySetResult())
+                GiveBack();
+        }
     }
 
-    private void Leave(long entered)
+    private void GiveBack()
     {
-        TimeSpan rest = time.GetElapsedTime(entered) * settings.RestBusy;
-        Interlocked.Exchange(ref _restTicks, (rest < RestMax ? rest : RestMax).Ticks);
-        Interlocked.Exchange(ref _restSince, time.GetTimestamp());
+        lock (_lock)
+            _places--;
+    }
+
+    private async Task LeaveAsync(long entered)
+    {
         Interlocked.Decrement(ref _rows);
+        if (busy() && time.GetElapsedTime(entered) * settings.RestBusy is { Ticks: > 0 } rest)
+            await Task.Delay(rest < RestMax ? rest : RestMax, time).ConfigureAwait(false);
+        GiveBack();
+        Admit();
     }
 
     private sealed class Row(MaintenancePace pace, long entered) : IDisposable
@@ -74,7 +140,7 @@ internal sealed class MaintenancePace(MaintenanceSettings settings, Func<bool> b
         public void Dispose()
         {
             if (Interlocked.Exchange(ref _left, 1) == 0)
-                pace.Leave(entered);
+                _ = pace.LeaveAsync(entered);
         }
     }
 }

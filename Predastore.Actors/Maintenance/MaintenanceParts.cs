@@ -1,4 +1,5 @@
 using Predastore.Actors.Client;
+using Predastore.Actors.Hosting;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Stores;
 
@@ -38,6 +39,20 @@ internal sealed record MaintenanceParts(
 
     /// <summary>True for storage ids that are worth a new shard now.</summary>
     public bool TakesWrites(uint storageId) => Usable(storageId) && !IsFull(storageId);
+
+    /// <summary>Keeps the positions of walks.</summary>
+    public IJobCursors Cursors => new JobCursors(Metadata, () => Cluster.Require().FeatureLevel, Time);
+
+    /// <summary>True once a round that began at a timestamp has had its time.</summary>
+    public bool IsOver(long started) => Time.GetElapsedTime(started) > Settings.RoundMax;
+
+    /// <summary>How a storage id stands, as its row and this process see it. One in maintenance is never lost.</summary>
+    public StorageCondition ConditionOf(uint storageId)
+    {
+        ClusterView cluster = Cluster.Require();
+        bool isExpected = cluster.Storages.GetValueOrDefault(storageId)?.MaintenanceUntilMs > Time.GetUtcNow().ToUnixTimeMilliseconds();
+        return PlacementPlan.ConditionOf(cluster, storageId, Away.Look(storageId), isExpected ? TimeSpan.MaxValue : Settings.RelocateAfter);
+    }
 
     /// <summary>Asks the metadata group.</summary>
     public Task<QueryResult> QueryAsync(Query query, CancellationToken cancel) => Metadata.QueryAsync(query, QueryTimeout, cancel);

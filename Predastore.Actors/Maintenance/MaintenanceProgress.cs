@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+
 namespace Predastore.Actors.Maintenance;
 
 /// <summary>What the background work of this process has done since it started, for status and metrics. Thread-safe.</summary>
@@ -5,9 +7,9 @@ internal sealed class MaintenanceProgress(TimeProvider time)
 {
     private static readonly TimeSpan Window = TimeSpan.FromSeconds(10);
 
-    private readonly Lock _lock = new();
-    private readonly Queue<(long At, long Bytes)> _recent = new();
-    private long _recentBytes;
+    private static readonly TimeSpan LongWindow = TimeSpan.FromMinutes(1);
+
+    private readonly RecentRate _written = new(Window, Window, time);
     private long _healedShards, _healedBytes, _movedShards, _movedBytes, _rewritten, _orphans, _collected;
     private long _scrubbedBytes, _scrubFaults, _failures;
 
@@ -42,33 +44,41 @@ internal sealed class MaintenanceProgress(TimeProvider time)
     public long Failures => Volatile.Read(ref _failures);
 
     /// <summary>Bytes a second written by heal and moves, over the last ten seconds.</summary>
-    public long BytesPerSecond
-    {
-        get
-        {
-            lock (_lock)
-            {
-                Drop(time.GetTimestamp());
-                return (long)(_recentBytes / Window.TotalSeconds);
-            }
-        }
-    }
+    public long BytesPerSecond => (long)_written.PerSecond;
+
+    /// <summary>Shards rebuilt in a second.</summary>
+    public RecentRate HealedRate { get; } = new(LongWindow, Window, time);
+
+    /// <summary>Shards copied in a second.</summary>
+    public RecentRate MovedRate { get; } = new(LongWindow, Window, time);
+
+    /// <summary>Objects written anew in a second.</summary>
+    public RecentRate RewrittenRate { get; } = new(LongWindow, Window, time);
+
+    /// <summary>For each partition of this node, about how many rows still have shards to move after a change of the ring.</summary>
+    public ConcurrentDictionary<uint, long> MovesLeft { get; } = [];
 
     public void Healed(long bytes)
     {
         Interlocked.Increment(ref _healedShards);
         Interlocked.Add(ref _healedBytes, bytes);
-        Wrote(bytes);
+        _written.Add(bytes);
+        HealedRate.Add(1);
     }
 
     public void Moved(long bytes)
     {
         Interlocked.Increment(ref _movedShards);
         Interlocked.Add(ref _movedBytes, bytes);
-        Wrote(bytes);
+        _written.Add(bytes);
+        MovedRate.Add(1);
     }
 
-    public void Rewrote() => Interlocked.Increment(ref _rewritten);
+    public void Rewrote()
+    {
+        Interlocked.Increment(ref _rewritten);
+        RewrittenRate.Add(1);
+    }
 
     public void DeletedOrphans(int count) => Interlocked.Add(ref _orphans, count);
 
@@ -79,24 +89,4 @@ internal sealed class MaintenanceProgress(TimeProvider time)
     public void FoundFault() => Interlocked.Increment(ref _scrubFaults);
 
     public void Failed() => Interlocked.Increment(ref _failures);
-
-    private void Wrote(long bytes)
-    {
-        lock (_lock)
-        {
-            long now = time.GetTimestamp();
-            Drop(now);
-            _recent.Enqueue((now, bytes));
-            _recentBytes += bytes;
-        }
-    }
-
-    private void Drop(long now)
-    {
-        while (_recent.TryPeek(out (long At, long Bytes) oldest) && time.GetElapsedTime(oldest.At, now) > Window)
-        {
-            _recent.Dequeue();
-            _recentBytes -= oldest.Bytes;
-        }
-    }
 }

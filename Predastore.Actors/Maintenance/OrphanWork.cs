@@ -17,65 +17,25 @@ namespace Predastore.Actors.Maintenance;
 /// </remarks>
 internal sealed class OrphanWork(MaintenanceParts parts, ILogger log)
 {
-    private const int PageRows = 500;
-    private const int PartitionBits = 6;
+    /// <summary>Extents in one page.</summary>
+    public const int PageRows = 900;
 
-    /// <summary>One round over a partition.</summary>
-    /// <param name="partition">The partition.</param>
-    /// <param name="only">Storage ids to look at; null for all.</param>
+    /// <summary>Checks one page of a disk's listing.</summary>
+    /// <param name="request">Names the disk and the page.</param>
+    /// <param name="before">The last extent of the page before, because the attempts of a shard follow each other.</param>
     /// <param name="cancel">Ends it.</param>
-    /// <returns>Those that were out of reach.</returns>
-    public async Task<IReadOnlyList<uint>> RunAsync(int partition, IReadOnlyList<uint>? only, CancellationToken cancel)
+    /// <returns>The page, and how many extents were deleted.</returns>
+    /// <exception cref="ShardException">A disk does not answer.</exception>
+    public async Task<(ShardPage Page, int Deleted)> RunAsync(ListShardsRequest request, ShardRow? before, CancellationToken cancel)
     {
-        (ObjectHash from, ObjectHash to) = RangeOf(partition);
-        List<uint> missed = [];
-        foreach (uint storageId in parts.Cluster.Require().NodesOfStorages().Keys.Order())
-        {
-            if (only?.Contains(storageId) == false)
-                continue;
-            if (parts.Away.Look(storageId) > TimeSpan.Zero)
-            {
-                missed.Add(storageId);
-                continue;
-            }
-
-            try
-            {
-                await RunAsync(storageId, from, to, cancel).ConfigureAwait(false);
-            }
-            catch (Exception error) when (error is ShardException or IOException)
-            {
-                // This asks every disk now and then. So a dead disk is noticed even if nobody writes to it.
-                parts.Away.Look(storageId);
-                missed.Add(storageId);
-                Log.GarbageKept(log, storageId, error.Message);
-            }
-        }
-
-        return missed;
+        ShardPage page = await parts.Shards.ListAsync(request, cancel).ConfigureAwait(false);
+        if (page.Rows.Count == 0)
+            return (page, 0);
+        IReadOnlyList<ShardRow> rows = before is { } last && last.Key == page.Rows[0].Key ? [last, .. page.Rows] : page.Rows;
+        return (page, await CheckAsync(request.StorageId, rows, cancel).ConfigureAwait(false));
     }
 
-    private async Task RunAsync(uint storageId, ObjectHash from, ObjectHash to, CancellationToken cancel)
-    {
-        ReadOnlyMemory<byte> cursor = ReadOnlyMemory<byte>.Empty;
-        ShardRow? last = null;
-        do
-        {
-            ShardPage page = await parts.Shards.ListAsync(
-                new ListShardsRequest(storageId, from, to, cursor, PageRows), cancel).ConfigureAwait(false);
-            cursor = page.Next;
-            if (page.Rows.Count == 0)
-                continue;
-
-            // The attempts of a shard follow each other, over the end of a page too.
-            IReadOnlyList<ShardRow> rows = last is { } before && before.Key == page.Rows[0].Key ? [before, .. page.Rows] : page.Rows;
-            last = page.Rows[^1];
-            await CheckAsync(storageId, rows, cancel).ConfigureAwait(false);
-        }
-        while (!cursor.IsEmpty);
-    }
-
-    private async Task CheckAsync(uint storageId, IReadOnlyList<ShardRow> rows, CancellationToken cancel)
+    private async Task<int> CheckAsync(uint storageId, IReadOnlyList<ShardRow> rows, CancellationToken cancel)
     {
         var check = new CheckExtents { StorageId = storageId };
         check.Extents.AddRange(rows.Select(row => new ExtentName
@@ -86,7 +46,7 @@ internal sealed class OrphanWork(MaintenanceParts parts, ILogger log)
         }));
         QueryResult answer = await parts.QueryAsync(new Query { CheckExtents = check }, cancel).ConfigureAwait(false);
         if (answer.Extents.Count != rows.Count)
-            return;
+            return 0;
         HashSet<ShardRow> kept = [];
         if (parts.Cluster.Require().WasRestored)
         {
@@ -98,10 +58,11 @@ internal sealed class OrphanWork(MaintenanceParts parts, ILogger log)
         ShardToDelete[] superseded = await SupersededAsync(
             storageId, [.. rows.Where((_, i) => answer.Extents[i] == ExtentState.ExtentNamed)], cancel).ConfigureAwait(false);
         if (orphans.Length + superseded.Length == 0)
-            return;
+            return 0;
         await parts.Shards.DeleteAsync(new DeleteShardsRequest(storageId, [.. orphans, .. superseded]), cancel).ConfigureAwait(false);
         parts.Progress.DeletedOrphans(orphans.Length + superseded.Length);
         Log.Orphans(log, orphans.Length + superseded.Length, storageId);
+        return orphans.Length + superseded.Length;
     }
 
     // Of several attempts in a named place, those that were listed and are not the newest.
@@ -117,13 +78,4 @@ internal sealed class OrphanWork(MaintenanceParts parts, ILogger log)
     }
 
     private static ShardToDelete Delete(ShardRow row) => new(row.Key, row.AttemptId);
-
-    private static (ObjectHash From, ObjectHash To) RangeOf(int partition)
-    {
-        byte[] from = new byte[ObjectHash.SizeBytes];
-        from[0] = (byte)(partition << (8 - PartitionBits));
-        byte[] to = Enumerable.Repeat((byte)0xFF, ObjectHash.SizeBytes).ToArray();
-        to[0] = (byte)(from[0] | ((1 << (8 - PartitionBits)) - 1));
-        return (new ObjectHash(from), new ObjectHash(to));
-    }
 }

@@ -42,7 +42,7 @@ internal static class PlacementPlan
         StorageState? state = cluster.Storages.TryGetValue(storageId, out StorageRow? row) ? row.State : null;
         if (state == StorageState.StorageRemoved)
             return StorageCondition.Removed;
-        bool inRing = cluster.Ring.Members.Any(member => member.StorageId == storageId);
+        bool inRing = cluster.Ring.Nodes.ContainsKey(storageId);
         if (away >= relocateAfter)
             return StorageCondition.Lost;
         if (state == StorageState.StorageDraining || !inRing)
@@ -64,13 +64,26 @@ internal static class PlacementPlan
         if (!oldEpoch && !row.Placement.Any(id => MustLeave(condition(id))) && !cluster.Spread.IsCrowded(row.Placement))
             return [];
 
-        uint[] ideal = [.. cluster.Ring.Place(
-            new ObjectHash(row.ObjectHash.Span), row.Placement.Count,
-            id => !MustLeave(condition(id)) && (isFull?.Invoke(id) != true || row.Placement.Contains(id)))];
+        var hash = new ObjectHash(row.ObjectHash.Span);
+        Func<uint, bool>? fuller = cluster.Balance.AvoidedBy(hash);
+        uint[] ideal = Ideal(id => true);
         List<ShardMove> forced = MovesTo(ideal, row, condition, all: false), all = MovesTo(ideal, row, condition, all: true);
+
+        // A lost shard does not wait for a place that is away, if another one is as far from the rest.
+        if (forced.Count < row.Placement.Count(id => condition(id) == StorageCondition.Lost)
+            && MovesTo(Ideal(id => condition(id) == StorageCondition.Good), row, condition, all: false) is var sooner
+            && sooner.Count > forced.Count && !IsCrowdedAfter(sooner))
+        {
+            return sooner;
+        }
 
         // Only a shard that cannot stay may crowd a host. It moves on when there is a better place.
         return (oldEpoch || IsCrowdedAfter(forced)) && !IsCrowdedAfter(all) ? all : forced;
+
+        uint[] Ideal(Func<uint, bool> takes) => [.. cluster.Ring.Place(
+            hash, row.Placement.Count,
+            id => !MustLeave(condition(id)) && (row.Placement.Contains(id) || (isFull?.Invoke(id) != true && takes(id))),
+            fuller is null ? null : id => fuller(id) && !row.Placement.Contains(id))];
 
         bool IsCrowdedAfter(List<ShardMove> moves)
             => cluster.Spread.IsCrowded(row.Placement.Except(moves.Select(move => move.From)).Concat(moves.Select(move => move.To)));
@@ -102,6 +115,7 @@ internal static class PlacementPlan
         return moves;
     }
 
-    private static bool MustLeave(StorageCondition condition)
+    /// <summary>True for a disk whose shards belong elsewhere.</summary>
+    public static bool MustLeave(StorageCondition condition)
         => condition is StorageCondition.Lost or StorageCondition.Leaving or StorageCondition.Removed;
 }

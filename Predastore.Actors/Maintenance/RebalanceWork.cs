@@ -1,118 +1,105 @@
 using System.Collections.Concurrent;
-using Google.Protobuf;
 using Predastore.Actors.Client;
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Objects;
 
 namespace Predastore.Actors.Maintenance;
 
 /// <summary>
-/// Moves shards to their places on the ring: those of crowded rows and rows with an older epoch, and those of draining or lost disks. If a walk over a
-/// partition finds nothing, the partition is skipped until the ring or the condition of a disk changes.
+/// Brings rows to the places and the code of the ring, in two walks. The first takes only rows that name a lost or leaving disk. The
+/// second takes all rows, once after each change of the ring: it moves shards to new disks and apart, and rewrites rows of another code.
+/// A disk that is briefly away starts neither of them.
 /// </summary>
-internal sealed class RebalanceWork(MaintenanceParts parts, RowKeeper keeper)
+internal sealed class RebalanceWork(MaintenanceParts parts, RowKeeper keeper, RewriteWork rewrite)
 {
-    private readonly ConcurrentDictionary<uint, State> _partitions = [];
+    // Nothing new is written to a lost disk, so rows that still name one have found no other place.
+    private static readonly TimeSpan LostRest = TimeSpan.FromMinutes(10);
 
-    /// <summary>One round over a partition. True if shards were moved: their old extents are orphans soon.</summary>
+    private readonly ConcurrentDictionary<uint, PartitionWalk> _empties = [];
+    private readonly ConcurrentDictionary<uint, PartitionWalk> _tidies = [];
+
+    /// <summary>One round over a partition. True if the time ran out.</summary>
     public async Task<bool> RunAsync(uint partition, CancellationToken cancel)
     {
         ClusterView cluster = parts.Cluster.Require();
-        string picture = Picture(cluster, out bool mustEmpty);
-        State state = _partitions.GetOrAdd(partition, _ => new State());
-        if (state.Picture != picture)
-        {
-            state.Picture = picture;
-            state.After = ByteString.Empty;
-            state.Settled = false;
-            state.Left = false;
-        }
+        ILookup<StorageCondition, uint> disks = cluster.Storages.Keys.Order().ToLookup(parts.ConditionOf);
+        bool rewrites = cluster.FeatureLevel >= Feature.NewCodes && UploadPlan.IsFullWidth(cluster, parts.TakesWrites);
+        PlanRows plan = rows => Task.FromResult(rows.Select(row => Plan(row, rewrites, cancel)).OfType<RowTask>());
 
-        // While rows still name a leaving disk, walk again, because a gate with the previous ring may have committed late.
-        return (!state.Settled || mustEmpty) && await WalkAsync(partition, cluster, state, cancel).ConfigureAwait(false);
-    }
-
-    private async Task<bool> WalkAsync(uint partition, ClusterView cluster, State state, CancellationToken cancel)
-    {
-        long started = parts.Time.GetTimestamp();
-        bool moved = false;
-        while (true)
-        {
-            QueryResult page = await parts.QueryAsync(
-                new Query { WalkData = new WalkData { Partition = partition, After = state.After, Limit = parts.Settings.PageRows } }, cancel)
-                .ConfigureAwait(false);
-            foreach (DataRow row in page.DataRows)
-            {
-                if (CanMove(row, cluster, state))
-                {
-                    using IDisposable turn = await parts.Pace.EnterAsync(cancel).ConfigureAwait(false);
-                    if (await MoveAsync(row.DataId, cluster, cancel).ConfigureAwait(false))
-                        moved = true;
-                    else
-                        state.Left = true;
-                }
-
-                // Check the time after each row. A page of large objects can take longer than a round, and the work after the moves would never run.
-                state.After = row.DataId;
-                if (parts.Time.GetElapsedTime(started) > parts.Settings.RoundMax)
-                    return moved;
-            }
-
-            if (!page.Truncated)
-                break;
-            state.After = page.NextCursor;
-        }
-
-        state.Settled = !state.Left;
-        state.After = ByteString.Empty;
-        state.Left = false;
-        return moved;
-    }
-
-    // If the place of a shard is full, the walk is repeated, because nothing else tells when that disk has room again.
-    private bool CanMove(DataRow row, ClusterView cluster, State state)
-    {
-        IReadOnlyList<ShardMove> wanted = PlacementPlan.Moves(row, cluster, keeper.ConditionOf);
-        if (!wanted.Any(move => keeper.IsFull(move.To)))
-            return wanted.Count > 0;
-        state.Left = true;
-        return PlacementPlan.Moves(row, cluster, keeper.ConditionOf, keeper.IsFull).Count > 0;
-    }
-
-    private async Task<bool> MoveAsync(ByteString dataId, ClusterView cluster, CancellationToken cancel)
-    {
-        // Read the row again, because the page may be minutes old and the shard may have moved.
-        QueryResult now = await parts.QueryAsync(new Query { GetData = new GetData { DataId = dataId } }, cancel).ConfigureAwait(false);
-        if (now.Data is not { } row)
+        PartitionWalk tidy = _tidies.GetOrAdd(partition, _ => new PartitionWalk(parts, "tidy", partition));
+        await tidy.AimAsync($"{cluster.Epoch}/{string.Join(',', disks[StorageCondition.Lost])}", 1, cancel).ConfigureAwait(false);
+        if (await EmptyAsync(partition, cluster, disks, plan, cancel).ConfigureAwait(false))
             return true;
-        IReadOnlyList<ShardMove> moves = PlacementPlan.Moves(row, cluster, keeper.ConditionOf, keeper.IsFull);
-        return moves.Count == 0 || await keeper.MoveAsync(row, moves, cancel).ConfigureAwait(false);
-    }
 
-    // What the decisions of a walk rest on, besides the rows.
-    private string Picture(ClusterView cluster, out bool mustEmpty)
-    {
-        mustEmpty = false;
-        List<string> gone = [];
-        foreach (uint id in cluster.Storages.Keys.Order())
+        bool allHere = !disks[StorageCondition.Away].Any();
+        if ((!tidy.IsWhole && allHere) || (rewrites && HasOtherCodes(cluster))
+            || (allHere && !disks[StorageCondition.Lost].Any() && HasCrowdedRows(cluster)))
         {
-            StorageCondition condition = keeper.ConditionOf(id);
-            // Include disks that are briefly out of reach. When one returns, shards that waited for it can move.
-            if (condition != StorageCondition.Good)
-                gone.Add($"{id}:{condition}");
-            mustEmpty |= condition == StorageCondition.Leaving && cluster.Use.GetValueOrDefault(id) > 0;
+            tidy.Repeat(TimeSpan.Zero);
         }
 
-        return $"{cluster.Epoch}/{string.Join(',', gone)}";
+        await tidy.RunAsync([], plan, cancel).ConfigureAwait(false);
+        parts.Progress.MovesLeft[partition] = rewrites && HasOtherCodes(cluster) ? 0 : tidy.RowsLeft;
+        return !tidy.HasEnded;
     }
 
-    private sealed class State
+    /// <summary>Forgets the walks of a partition, because another node may go on with them.</summary>
+    public void Forget(uint partition)
     {
-        public string Picture { get; set; } = "";
-
-        public ByteString After { get; set; } = ByteString.Empty;
-
-        public bool Settled { get; set; }
-
-        public bool Left { get; set; }
+        _empties.TryRemove(partition, out _);
+        _tidies.TryRemove(partition, out _);
+        parts.Progress.MovesLeft.TryRemove(partition, out _);
     }
+
+    // The heal queue has the rows that got fewer shards while hosts were away.
+    private static bool HasOtherCodes(ClusterView cluster) => Redundancy.OfOtherCodes(cluster).Rows > (long)cluster.Counters.HealRows;
+
+    private static bool HasCrowdedRows(ClusterView cluster) => Redundancy.CrowdedRows(cluster) > (long)cluster.Counters.HealRows;
+
+    private async Task<bool> EmptyAsync(
+        uint partition, ClusterView cluster, ILookup<StorageCondition, uint> disks, PlanRows plan, CancellationToken cancel)
+    {
+        uint[] lost = [.. disks[StorageCondition.Lost].Where(IsNamed)], leaving = [.. disks[StorageCondition.Leaving].Where(IsNamed)];
+        if (lost.Length + leaving.Length == 0)
+        {
+            _empties.TryRemove(partition, out _);
+            return false;
+        }
+
+        PartitionWalk walk = _empties.GetOrAdd(partition, _ => new PartitionWalk(parts, "empty", partition));
+        string about = $"{cluster.Epoch}/{string.Join(',', disks[StorageCondition.Lost])}/{string.Join(',', disks[StorageCondition.Leaving])}";
+        await walk.AimAsync(about, Redundancy.ShardsOn(cluster, lost), cancel).ConfigureAwait(false);
+        // A gate with the previous ring may have committed a shard on a leaving disk late.
+        walk.Repeat(leaving.Length > 0 || !walk.IsWhole ? TimeSpan.Zero : LostRest);
+        await walk.RunAsync([.. lost, .. leaving], plan, cancel).ConfigureAwait(false);
+        return !walk.HasEnded;
+
+        bool IsNamed(uint storageId) => cluster.Use.GetValueOrDefault(storageId) > 0;
+    }
+
+    private RowTask? Plan(DataRow row, bool rewrites, CancellationToken cancel)
+    {
+        bool isRecoded = rewrites && !DataShape.Follows(row, parts.Cluster.Require().Geometry);
+        if (!isRecoded && Wanted(row).Count == 0)
+            return null;
+        int lacks = row.Placement.Where((id, shard) => row.Missing.Contains((uint)shard) || parts.ConditionOf(id) == StorageCondition.Lost).Count();
+        int spare = (int)row.ParityShards - lacks + (lacks == 0 ? RowTask.Whole : 0);
+        return new RowTask(row.DataId, spare, turn => isRecoded ? RewriteAsync(turn.Row!, cancel) : MoveAsync(turn, cancel));
+    }
+
+    // The moves if no disk were full or briefly away. A row is not done before it has them.
+    private IReadOnlyList<ShardMove> Wanted(DataRow row) => PlacementPlan.Moves(
+        row, parts.Cluster.Require(), id => parts.ConditionOf(id) is var at && at == StorageCondition.Away ? StorageCondition.Good : at);
+
+    private async Task<bool> MoveAsync(RowTurn turn, CancellationToken cancel)
+    {
+        IReadOnlyList<ShardMove> moves = PlacementPlan.Moves(turn.Row!, parts.Cluster.Require(), parts.ConditionOf, keeper.IsFull);
+        int wanted = Wanted(turn.Row!).Count;
+        return (moves.Count == 0 || await keeper.MoveAsync(turn, moves, cancel).ConfigureAwait(false)) && moves.Count >= wanted;
+    }
+
+    private async Task<bool> RewriteAsync(DataRow row, CancellationToken cancel)
+        => DataShape.Follows(row, parts.Cluster.Require().Geometry)
+            || await parts.BucketAsync(row, cancel).ConfigureAwait(false) is not { } bucket
+            || await rewrite.RunAsync(row, bucket, contradicts: false, cancel).ConfigureAwait(false);
 }

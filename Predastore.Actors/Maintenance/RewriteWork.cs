@@ -9,22 +9,22 @@ using Predastore.Shards.Striping;
 namespace Predastore.Actors.Maintenance;
 
 /// <summary>
-/// Rewrites objects that were written with fewer shards while nodes were down, or whose shards contradict each other. The new data has the same
+/// Rewrites objects that have another code than the ring, or whose shards contradict each other. The new data has the same
 /// bytes, another write id and key, and all its shards. The row changes by compare-and-set, and the old shards become garbage.
 /// </summary>
 internal sealed class RewriteWork(
     MaintenanceParts parts, ObjectUploader uploader, ReadContext reads, ILogger log)
 {
-    /// <summary>Rewrites the data of one heal row, if enough storage ids are usable for full width now.</summary>
+    /// <summary>Rewrites the data of one row, if enough storage ids are usable for full width now. True if it did.</summary>
     /// <param name="row">The row as just read.</param>
     /// <param name="bucket">A bucket that refers to it.</param>
     /// <param name="contradicts">True if its shards are known not to fit together: only its data shards are read then, all of them.</param>
     /// <param name="cancel">Ends the work.</param>
-    public async Task RunAsync(DataRow row, BucketRow bucket, bool contradicts, CancellationToken cancel)
+    public async Task<bool> RunAsync(DataRow row, BucketRow bucket, bool contradicts, CancellationToken cancel)
     {
         var cluster = parts.Cluster.Require();
         if (!UploadPlan.IsFullWidth(cluster, parts.TakesWrites))
-            return;
+            return false;
         string name = Convert.ToHexStringLower(row.ObjectHash.Span);
         try
         {
@@ -32,10 +32,12 @@ internal sealed class RewriteWork(
             if (result.Code == ResultCode.ResultOk)
                 parts.Progress.Rewrote();
             Log.Rewritten(log, name, cluster.Geometry.ToString(), result.Code.ToString());
+            return result.Code == ResultCode.ResultOk;
         }
         catch (Exception error) when (error is StoreException or ShardException or IOException)
         {
             Log.NotRewritten(log, name, error.Message);
+            return false;
         }
     }
 

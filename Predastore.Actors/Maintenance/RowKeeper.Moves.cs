@@ -11,8 +11,9 @@ internal sealed partial class RowKeeper
     /// Moves shards: commits each on its new disk, then names all of them in the row at once. The old extents stay for running reads until orphan
     /// collection. Returns true if all shards moved.
     /// </summary>
-    public async Task<bool> MoveAsync(DataRow row, IReadOnlyList<ShardMove> moves, CancellationToken cancel)
+    public async Task<bool> MoveAsync(RowTurn turn, IReadOnlyList<ShardMove> moves, CancellationToken cancel)
     {
+        DataRow row = turn.Row!;
         string name = NameOf(row);
         try
         {
@@ -20,15 +21,14 @@ internal sealed partial class RowKeeper
             if (await parts.BucketAsync(row, cancel).ConfigureAwait(false) is not { } bucket)
                 return false;
             using DataKey key = parts.Keys.Unwrap(bucket, row.Keys);
-            using var write = new HealWrite(parts.Proposer);
             List<PutShardRequest> puts = [];
             List<ShardTask> rebuild = [];
             foreach (ShardMove move in moves)
             {
-                if (await TryCopyAsync(row, key, move, write.Id, name, cancel).ConfigureAwait(false) is { } put)
+                if (await TryCopyAsync(row, key, move, turn.WriteId, name, cancel).ConfigureAwait(false) is { } put)
                     puts.Add(put);
                 else
-                    rebuild.Add(new ShardTask(move.Shard, move.To, write.Id));
+                    rebuild.Add(new ShardTask(move.Shard, move.To, turn.WriteId));
             }
 
             int copied = puts.Count;
@@ -39,7 +39,7 @@ internal sealed partial class RowKeeper
                 puts.AddRange(Judge(outcomes, name).Select(outcome => outcome.Put));
             }
 
-            if (puts.Count == 0 || await PlaceAsync(row, [.. puts], write, name, cancel).ConfigureAwait(false) is null)
+            if (puts.Count == 0 || await PlaceAsync(row, [.. puts], turn, name, cancel).ConfigureAwait(false) is null)
                 return false;
             for (int i = 0; i < puts.Count; i++)
             {

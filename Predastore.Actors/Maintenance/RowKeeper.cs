@@ -26,10 +26,6 @@ internal sealed partial class RowKeeper(MaintenanceParts parts, ILogger log)
     private readonly ConcurrentDictionary<uint, long> _full = [];
     private readonly HealBackoff _backoff = new(parts.Time);
 
-    /// <summary>How a storage id stands, as rows and this process's view of it say.</summary>
-    public StorageCondition ConditionOf(uint storageId) => PlacementPlan.ConditionOf(
-        parts.Cluster.Require(), storageId, parts.Away.Look(storageId), parts.Settings.RelocateAfter);
-
     /// <summary>True if a storage id has lately refused a shard for lack of space.</summary>
     public bool IsFull(uint storageId)
         => parts.IsFull(storageId)
@@ -38,17 +34,18 @@ internal sealed partial class RowKeeper(MaintenanceParts parts, ILogger log)
     /// <summary>
     /// Rebuilds shards where the row has them, or elsewhere if that place is gone for good, leaving, or full.
     /// </summary>
-    /// <param name="row">The row as just read.</param>
+    /// <param name="turn">Has the row.</param>
     /// <param name="bucket">A bucket that refers to it.</param>
     /// <param name="shards">What to rebuild.</param>
     /// <param name="queued">True if the heal queue has the row: the metadata group has to hear of the end.</param>
     /// <param name="cancel">Ends the work.</param>
     public async Task<HealOutcome> HealAsync(
-        DataRow row, BucketRow bucket, IReadOnlyList<uint> shards, bool queued, CancellationToken cancel)
+        RowTurn turn, BucketRow bucket, IReadOnlyList<uint> shards, bool queued, CancellationToken cancel)
     {
+        DataRow row = turn.Row!;
         if (_backoff.IsPaused(row.DataId))
             return new HealOutcome(row, false);
-        HealOutcome? healed = await TryHealAsync(row, bucket, shards, queued, cancel).ConfigureAwait(false);
+        HealOutcome? healed = await TryHealAsync(turn, row, bucket, shards, queued, cancel).ConfigureAwait(false);
         if (healed is not { } result)
             return new HealOutcome(row, false);
         _backoff.Note(row.DataId, result.Done);
@@ -57,13 +54,12 @@ internal sealed partial class RowKeeper(MaintenanceParts parts, ILogger log)
 
     // Null if there was nothing to try, because a disk is only briefly out of reach.
     private async Task<HealOutcome?> TryHealAsync(
-        DataRow row, BucketRow bucket, IReadOnlyList<uint> shards, bool queued, CancellationToken cancel)
+        RowTurn turn, DataRow row, BucketRow bucket, IReadOnlyList<uint> shards, bool queued, CancellationToken cancel)
     {
         string name = NameOf(row);
         try
         {
-            using var write = new HealWrite(parts.Proposer);
-            List<ShardTask> tasks = Tasks(row, shards, write);
+            List<ShardTask> tasks = Tasks(row, shards, turn);
             if (tasks.Count == 0)
                 return null;
             List<(uint StorageId, ShardToDelete[] Shards)> older = await OlderAsync(row, tasks, cancel).ConfigureAwait(false);
@@ -76,7 +72,7 @@ internal sealed partial class RowKeeper(MaintenanceParts parts, ILogger log)
             bool tell = queued || good.Any(outcome => row.Missing.Contains(outcome.Task.Shard)
                 || row.Placement[(int)outcome.Task.Shard] != outcome.Task.StorageId);
             DataRow? placed = !tell ? row
-                : await PlaceAsync(row, [.. good.Select(outcome => outcome.Put)], write, name, cancel).ConfigureAwait(false);
+                : await PlaceAsync(row, [.. good.Select(outcome => outcome.Put)], turn, name, cancel).ConfigureAwait(false);
             if (placed is null)
                 return new HealOutcome(row, false);
             foreach (ShardOutcome outcome in good)
@@ -97,7 +93,7 @@ internal sealed partial class RowKeeper(MaintenanceParts parts, ILogger log)
         }
     }
 
-    private List<ShardTask> Tasks(DataRow row, IReadOnlyList<uint> shards, HealWrite write)
+    private List<ShardTask> Tasks(DataRow row, IReadOnlyList<uint> shards, RowTurn turn)
     {
         List<ShardTask> tasks = [];
         uint[] placement = [.. row.Placement];
@@ -107,7 +103,7 @@ internal sealed partial class RowKeeper(MaintenanceParts parts, ILogger log)
             if (TargetOf(row, (int)shard, placement) is not { } storageId)
                 continue;
             placement[shard] = storageId;
-            tasks.Add(new ShardTask(shard, storageId, storageId == own ? row.WriteId : write.Id));
+            tasks.Add(new ShardTask(shard, storageId, storageId == own ? row.WriteId : turn.WriteId));
         }
 
         return tasks;
@@ -117,17 +113,21 @@ internal sealed partial class RowKeeper(MaintenanceParts parts, ILogger log)
     private uint? TargetOf(DataRow row, int shard, uint[] placement)
     {
         uint own = row.Placement[shard];
-        StorageCondition at = ConditionOf(own);
+        StorageCondition at = parts.ConditionOf(own);
         if (at == StorageCondition.Away || (at == StorageCondition.Good && !IsFull(own)))
             return at == StorageCondition.Good ? own : null;
         ClusterView cluster = parts.Cluster.Require();
-        uint other = cluster.Ring.Place(
-                new ObjectHash(row.ObjectHash.Span), cluster.Ring.Members.Count,
-                id => ConditionOf(id) == StorageCondition.Good && !IsFull(id))
-            .Except([.. row.Placement, .. placement]).OrderByDescending(id => cluster.Spread.Allows(placement, shard, id)).FirstOrDefault();
+        var hash = new ObjectHash(row.ObjectHash.Span);
+        uint other = FirstOf(id => cluster.Spread.Allows(placement, shard, id)) ?? FirstOf(_ => true) ?? 0;
 
         // If there is no other place, a leaving disk is better than none.
         return other != 0 ? other : at == StorageCondition.Leaving && parts.Usable(own) ? own : null;
+
+        uint? FirstOf(Func<uint, bool> fits) => cluster.Ring.Place(
+            hash, 1,
+            id => !placement.Contains(id) && !row.Placement.Contains(id) && parts.ConditionOf(id) == StorageCondition.Good && !IsFull(id)
+                && fits(id),
+            cluster.Balance.AvoidedBy(hash)) is [uint found] ? found : null;
     }
 
     private ShardOutcome[] Judge(IReadOnlyList<ShardOutcome> outcomes, string name)
@@ -169,7 +169,7 @@ internal sealed partial class RowKeeper(MaintenanceParts parts, ILogger log)
     // Returns null if the row changed meanwhile. Leave the new extents to orphan collection and do not delete them: the row may name their places by
     // now, and then the older copies there may be deleted at any moment.
     private async Task<DataRow?> PlaceAsync(
-        DataRow row, PutShardRequest[] puts, HealWrite write, string name, CancellationToken cancel)
+        DataRow row, PutShardRequest[] puts, RowTurn turn, string name, CancellationToken cancel)
     {
         ClusterView cluster = parts.Cluster.Require();
         uint[] placement = [.. row.Placement];
@@ -182,11 +182,22 @@ internal sealed partial class RowKeeper(MaintenanceParts parts, ILogger log)
 
         if (PlacementPlan.Follows(placement, cluster, row))
             place.Epoch = cluster.Epoch;
-        CommandResult result = await write.ProposeAsync(new Command { PlaceShards = place }, cancel).ConfigureAwait(false);
-        if (result.Code == ResultCode.ResultOk)
-            return result.Data;
+        ResultCode code = await turn.PlaceAsync(place, cancel).ConfigureAwait(false);
+        if (code == ResultCode.ResultOk)
+        {
+            DataRow placed = row.Clone();
+            placed.Generation++;
+            foreach (ShardPlace shard in place.Places)
+            {
+                placed.Placement[(int)shard.Shard] = shard.StorageId;
+                placed.Missing.Remove(shard.Shard);
+            }
+
+            return placed;
+        }
+
         parts.Progress.Failed();
-        Log.NotHealed(log, string.Join(',', puts.Select(put => put.ShardIndex)), name, result.Code.ToString());
+        Log.NotHealed(log, string.Join(',', puts.Select(put => put.ShardIndex)), name, code.ToString());
         return null;
     }
 

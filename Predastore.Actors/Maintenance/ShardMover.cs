@@ -37,7 +37,7 @@ internal sealed class ShardMover(MaintenanceParts parts)
             while (verifier.NextStep is { Length: > 0 } step)
             {
                 Memory<byte> bytes = buffer.AsMemory(0, step.Length);
-                await parts.Pace.TakeAsync(2L * bytes.Length, cancel).ConfigureAwait(false);
+                await parts.Pace.TakeAsync([(move.From, bytes.Length), (move.To, bytes.Length)], cancel).ConfigureAwait(false);
                 await ReadAsync(move.From, put.Key, step.Offset, bytes, cancel).ConfigureAwait(false);
                 Require(verifier.Take(bytes.Span));
                 await sink.WriteAsync(bytes, cancel).ConfigureAwait(false);

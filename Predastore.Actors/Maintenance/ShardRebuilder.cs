@@ -60,7 +60,8 @@ internal sealed class ShardRebuilder(MaintenanceParts parts)
         {
             foreach (ShardTask task in tasks)
                 targets.Add(await OpenAsync(row, task, reader.Layout.ShardBytes, cancel).ConfigureAwait(false));
-            await CopyAsync(reader, sealer, targets, cancel).ConfigureAwait(false);
+            uint[] from = [.. row.Placement.Where((_, shard) => !sources.Missing.Contains((uint)shard))];
+            await CopyAsync(reader, from, sealer, targets, cancel).ConfigureAwait(false);
             foreach (Target target in targets)
                 await target.CommitAsync(row.Digests[(int)target.Put.ShardIndex].Memory, cancel).ConfigureAwait(false);
             return [.. targets.Select(target => new ShardOutcome(target.Task, target.Put, target.Failure))];
@@ -83,7 +84,7 @@ internal sealed class ShardRebuilder(MaintenanceParts parts)
         return target;
     }
 
-    private async Task CopyAsync(DataReader reader, FragmentSealer sealer, List<Target> targets, CancellationToken cancel)
+    private async Task CopyAsync(DataReader reader, uint[] from, FragmentSealer sealer, List<Target> targets, CancellationToken cancel)
     {
         StripeLayout layout = reader.Layout;
         var shape = new BatchShape(layout.Geometry);
@@ -99,7 +100,9 @@ internal sealed class ShardRebuilder(MaintenanceParts parts)
                 if (alive.Length == 0)
                     return;
                 long bytes = FragmentLayout.SealedRange(layout.ShardBytes, range).Length;
-                await parts.Pace.TakeAsync(bytes * (layout.Geometry.K + alive.Length), cancel).ConfigureAwait(false);
+                // The reader chooses K of the sources, each about as often.
+                IEnumerable<(uint, long)> reads = from.Select(disk => (disk, bytes * layout.Geometry.K / from.Length));
+                await parts.Pace.TakeAsync(reads.Concat(alive.Select(target => (target.Put.StorageId, bytes))), cancel).ConfigureAwait(false);
                 Dictionary<int, ShardRun> runs = await reader.ReadShardsAsync(
                     alive.ToDictionary(target => (int)target.Put.ShardIndex, _ => range), cancel).ConfigureAwait(false);
                 try

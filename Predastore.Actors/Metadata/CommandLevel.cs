@@ -18,13 +18,17 @@ public static class CommandLevel
 
     private static uint OfOperation(Command command, IReadOnlyDictionary<string, uint>? settings) => command.OpCase switch
     {
-        Op.InitCluster or Op.SetRing or Op.RegisterStorage or Op.RegisterReplica or Op.RemoveStorage => 1,
+        Op.InitCluster or Op.SetRing or Op.RegisterReplica or Op.RemoveStorage => 1,
+        Op.RegisterStorage => From(Feature.DiskSpace, command.RegisterStorage.Space is not null),
         Op.OpenSession or Op.ReportSession or Op.CloseSession or Op.DeleteBucket or Op.AbortUpload => 1,
         Op.PlaceShards or Op.QueueHeal or Op.CollectGarbage or Op.ExpandGarbage or Op.HealedPartition => 1,
         Op.UseMasterKey or Op.WrapAnew or Op.RetireMasterKeys => Feature.MasterKeys,
         Op.CountUsage or Op.SetAccountQuota => Feature.Quotas,
         Op.PutTarget or Op.RemoveTarget or Op.SettleEvents or Op.MoveOutbox => Feature.Events,
         Op.SetJobCursor => Feature.JobCursors,
+        Op.PlaceMany => Feature.RowBatches,
+        Op.CountShapes => Feature.Shapes,
+        Op.SetMaintenance => Feature.Maintenance,
         Op.ReplaceData => Of(command.ReplaceData.Data),
         Op.RaiseLevel => command.RaiseLevel.Level,
         Op.CreateBucket => Of(command.CreateBucket, settings),
@@ -60,7 +64,8 @@ public static class CommandLevel
     private static uint Of(PutVersion put) => Highest(
         From(Feature.Events, put.Origin is not null), From(Feature.QuickWrites, put.DecidedOn is not null), Of(put.Version), Of(put.Data));
 
-    private static uint Of(DataRow? data) => From(Feature.Copies, data is { Copies: true });
+    private static uint Of(DataRow? data)
+        => Highest(From(Feature.Copies, data is { Copies: true }), From(Feature.Shapes, data is { Shape.IsEmpty: false }));
 
     private static uint Of(DeleteVersions delete)
         => Highest(From(Feature.Events, delete.Origin is not null), From(Feature.QuickWrites, delete.DecidedOn is not null));

@@ -2,7 +2,7 @@ using Google.Protobuf;
 
 namespace Predastore.Actors.Metadata;
 
-/// <content>How far the count of usage is.</content>
+/// <content>How far the counts of usage and of shapes are.</content>
 public sealed partial class Counters
 {
     /// <summary>The mark after the count. It is above every key.</summary>
@@ -10,4 +10,7 @@ public sealed partial class Counters
 
     /// <summary>True if the usage rows hold every version and every open upload.</summary>
     public bool IsAllCounted => UsageCounted == AllCounted;
+
+    /// <summary>True if the shape rows hold every data row.</summary>
+    public bool HasAllShapes => ShapesCounted == AllCounted;
 }

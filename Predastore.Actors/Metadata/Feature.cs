@@ -107,4 +107,31 @@ public static class Feature
 
     /// <summary>Questions to other nodes for the events that a client listens to.</summary>
     public const uint Listening = 3;
+
+    /// <summary>The count of data rows by their shape.</summary>
+    public const uint Shapes = 3;
+
+    /// <summary>A ring whose erasure code differs from that of the ring before.</summary>
+    public const uint NewCodes = 3;
+
+    /// <summary>Commands and queries for many data rows at once, and short questions about the load of a node.</summary>
+    public const uint RowBatches = 3;
+
+    /// <summary>The size and the free space of a disk in its row.</summary>
+    public const uint DiskSpace = 3;
+
+    /// <summary>Nodes whose absence moves no shard.</summary>
+    public const uint Maintenance = 3;
+
+    /// <summary>The usage row decides whether a bucket is empty.</summary>
+    public const uint EmptyByUsage = 3;
+
+    /// <summary>The log of a replica on disk, and snapshots that go on where they were cut.</summary>
+    public const uint CatchUp = 3;
+
+    /// <summary>One replica whose folder stands on several disks.</summary>
+    public const uint Mirrors = 3;
+
+    /// <summary>The totals of segments in the index of a disk.</summary>
+    public const uint SegmentTotals = 3;
 }

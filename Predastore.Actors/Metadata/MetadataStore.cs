@@ -19,6 +19,7 @@ public sealed class MetadataStore : IDisposable
 {
     private readonly HotRowsKv _database;
     private readonly uint _levelMax;
+    private readonly RingHosts _hosts = new();
 
     /// <summary>Takes over an open database, also if it throws, and writes the schema version into an empty one.</summary>
     /// <param name="database">The database.</param>
@@ -66,7 +67,7 @@ public sealed class MetadataStore : IDisposable
     {
         var results = new CommandResult[entries.Count];
         using IKvView view = _database.View();
-        var rows = new MetadataWriter(view) { Listeners = Listeners };
+        var rows = new MetadataWriter(view) { Listeners = Listeners, Hosts = _hosts };
         ulong index = AppliedIndex;
         ulong term = AppliedTerm;
         for (int i = 0; i < entries.Count; i++)

@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Logging;
-using Predastore.Actors.Client;
 using Predastore.Actors.Hosting;
+using Predastore.Actors.Maintenance.Wire;
 
 namespace Predastore.Actors.Nodes;
 
@@ -33,7 +33,7 @@ internal sealed class ClockWatch(NodePeers peers, ILogger log)
     private async Task<(uint Node, TimeSpan? Ahead)> ReadClockAsync(uint node, CancellationToken cancel)
     {
         long asked = TimeProvider.System.GetTimestamp();
-        NodeReport? report = await peers.ReportOfAsync(node, cancel).ConfigureAwait(false);
+        LoadReport? report = await peers.LoadOfAsync(node, cancel).ConfigureAwait(false);
         if (report is not { ClockMs: not 0 })
             return (node, null);
         DateTimeOffset answered = TimeProvider.System.GetUtcNow() - (TimeProvider.System.GetElapsedTime(asked) / 2);

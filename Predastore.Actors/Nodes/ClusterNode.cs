@@ -80,7 +80,7 @@ public sealed class ClusterNode : IAsyncDisposable
         _keeper = new ActorSystemKeeper(_settings.System, Compose, loggers);
         var client = new ShardClient(_transport);
         var service = new ShardService();
-        peers = new NodePeers(Node, _addresses.Peers, Topology, client, service);
+        peers = new NodePeers(Node, _addresses.Peers, Topology, client, service) { FeatureLevel = () => Store.FeatureLevel };
         peers.Serve(QuestionKinds.Topology, () => _keeper.DescribeTopology());
         Traces = new NodeTraces(peers, settings.StorageFolders.ContainsKey, () => Store.FeatureLevel);
         _guard = new ShardGuard(service, Traces.Tracer);
@@ -317,7 +317,10 @@ public sealed class ClusterNode : IAsyncDisposable
             _ = _replica?.Raft.Refused.ContinueWith(
                 refused => _ended.TrySetException(new NodeRefusedException(refused.Result)),
                 cancel, TaskContinuationOptions.OnlyOnRanToCompletion, TaskScheduler.Default);
-            var registrar = new Registrar(_settings, _disk, _objects.Metadata, _others, _log);
+            var registrar = new Registrar(_settings, _disk, _objects.Metadata, _others, _log)
+            {
+                FeatureLevel = () => Store.FeatureLevel,
+            };
             Guid clusterId = await new NodeJoin(_settings, registrar, Masters, _log).RunAsync(_replica?.Raft, cancel)
                 .ConfigureAwait(false);
             if (_replica is { MadeClusterNow: true } || _readiness.LacksLevel)

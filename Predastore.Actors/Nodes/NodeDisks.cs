@@ -130,7 +130,8 @@ internal sealed class NodeDisks(
             store, storageId, scrubs.CheckOf(storageId), trouble => RunAside(() => ReopenAsync(storageId, trouble)));
         IActorRef actor = disk.Start(
             system, (StoreActor.NameOf(storageId), owner),
-            ($"scrub-{storageId}", JobActor.Props(jobs, scrubs.Of(storageId, store).Job)));
+            ($"scrub-{storageId}", JobActor.Props(jobs, scrubs.Of(storageId, store).Job)),
+            ($"orphans-{storageId}", JobActor.Props(jobs, scrubs.OrphansOf(storageId, store).Job)));
         service.Serve(new StoreHandle(storageId, store, actor), system);
     }
 

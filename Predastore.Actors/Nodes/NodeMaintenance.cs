@@ -1,10 +1,12 @@
 using Akka.Hosting;
+using Google.Protobuf;
 using Microsoft.Extensions.Logging;
 using Predastore.Actors.Client;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Hosting.Partitions;
 using Predastore.Actors.Lifecycle;
 using Predastore.Actors.Maintenance;
+using Predastore.Actors.Maintenance.Wire;
 using Predastore.Actors.Metadata;
 
 namespace Predastore.Actors.Nodes;
@@ -22,16 +24,21 @@ public sealed class NodeMaintenance
     internal NodeMaintenance(ObjectLayer objects, NodePeers peers, ILogger log)
     {
         (_objects, _peers, _log) = (objects, peers, log);
-        _load = new GateLoad(objects.Sessions, Parts.Settings.QuietAfter, TimeProvider.System);
+        _load = new GateLoad(objects.Sessions, Parts.Settings, TimeProvider.System);
         _clusterLoad = new ClusterLoad(_load);
+        peers.Serve(QuestionKinds.Load, () => new LoadReport
+        {
+            ClientsWait = _load.ClientsWait,
+            ClockMs = TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds(),
+        }.ToByteArray());
     }
 
     /// <summary>Changes which storage ids take part.</summary>
     public StorageAdmin Storages => new(Parts.Metadata, TimeProvider.System);
 
-    internal bool GateServes => _load.IsServing;
+    internal bool GateServes => _load.ClientsWait;
 
-    internal bool ClusterServes => _clusterLoad.IsServing;
+    internal bool ClusterServes => _clusterLoad.ClientsWait;
 
     private MaintenanceParts Parts => _objects.Maintenance;
 
@@ -83,14 +90,18 @@ public sealed class NodeMaintenance
             RateMax = (ulong)Parts.Pace.BytesPerSecond,
             Rows = (uint)Parts.Pace.Rows,
             Yields = Parts.Pace.IsBusy,
+            MovesLeft = (ulong)done.MovesLeft.Values.Sum(),
+            HealedRate = done.HealedRate.PerSecond,
+            MovedRate = done.MovedRate.PerSecond,
+            RewrittenRate = done.RewrittenRate.PerSecond,
         };
     }
 
     private async Task<bool> OthersServeAsync(CancellationToken cancel)
-        => Parts.Pace.IsActive && (await _peers.OtherReportsAsync(cancel).ConfigureAwait(false)).Any(report => report.Serving);
+        => Parts.Pace.IsActive && (await _peers.OtherLoadsAsync(cancel).ConfigureAwait(false)).Any(report => report.ClientsWait);
 
     // Leave out nodes that do not report a clock.
     private async Task<IEnumerable<DateTimeOffset>> OtherClocksAsync(CancellationToken cancel)
-        => (await _peers.OtherReportsAsync(cancel).ConfigureAwait(false))
+        => (await _peers.OtherLoadsAsync(cancel).ConfigureAwait(false))
             .Where(report => report.ClockMs != 0).Select(report => DateTimeOffset.FromUnixTimeMilliseconds(report.ClockMs));
 }

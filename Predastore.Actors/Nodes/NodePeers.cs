@@ -1,5 +1,7 @@
 using Google.Protobuf;
 using Predastore.Actors.Client;
+using Predastore.Actors.Maintenance.Wire;
+using Predastore.Actors.Metadata;
 using Predastore.Actors.Serialization;
 using Predastore.Actors.Stores;
 using Predastore.Actors.Topology;
@@ -15,6 +17,8 @@ internal sealed class NodePeers(uint self, IReadOnlyDictionary<uint, Peer> peers
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
+
+    public Func<uint> FeatureLevel { get; init; } = static () => 0;
 
     public uint Self => self;
 
@@ -42,6 +46,17 @@ internal sealed class NodePeers(uint self, IReadOnlyDictionary<uint, Peer> peers
     /// <summary>The reports of the other nodes that answer.</summary>
     public async Task<IEnumerable<NodeReport>> OtherReportsAsync(CancellationToken cancel)
         => (await Task.WhenAll(Others.Select(node => ReportOfAsync(node, cancel))).ConfigureAwait(false)).OfType<NodeReport>();
+
+    /// <summary>The load and the clock of another node; null if it does not answer. Older programs tell them only in a whole report.</summary>
+    public async Task<LoadReport?> LoadOfAsync(uint node, CancellationToken cancel) => FeatureLevel() >= Feature.RowBatches
+        ? await AskAsync(node, QuestionKinds.Load, [], LoadReport.Parser, cancel).ConfigureAwait(false)
+        : await ReportOfAsync(node, cancel).ConfigureAwait(false) is { } report
+            ? new LoadReport { ClientsWait = report.Serving, ClockMs = report.ClockMs }
+            : null;
+
+    /// <summary>The same of all other nodes that answer.</summary>
+    public async Task<IEnumerable<LoadReport>> OtherLoadsAsync(CancellationToken cancel)
+        => (await Task.WhenAll(Others.Select(node => LoadOfAsync(node, cancel))).ConfigureAwait(false)).OfType<LoadReport>();
 
     /// <summary>Asks another node; returns null if it does not answer within <see cref="Timeout"/>. It may get the question several times.</summary>
     public async Task<T?> AskAsync<T>(uint node, uint kind, byte[] question, MessageParser<T> parser, CancellationToken cancel)

@@ -1,7 +1,6 @@
 using Google.Protobuf;
 using Microsoft.Extensions.Logging;
 using Predastore.Actors.Client;
-using Predastore.Actors.Hosting.Partitions;
 using Predastore.Actors.Maintenance;
 using Predastore.Actors.Maintenance.Scrub;
 using Predastore.Actors.Maintenance.Wire;
@@ -43,6 +42,10 @@ public sealed class NodeScrubs
     /// <summary>Verifies single extents of a disk for its compaction.</summary>
     internal ExtentCheck CheckOf(uint storageId) => new(_maintenance, storageId, _log);
 
+    /// <summary>The search of a disk for orphans. It goes on from its file.</summary>
+    internal OrphanSearch OrphansOf(uint storageId, SegmentStore store)
+        => new(_maintenance, storageId, () => store.Shards, new(_disk, _folders[storageId], OrphanSearch.FileName), _log);
+
     internal void IndexRebuilt(uint storageId)
     {
         lock (_scrubs)
@@ -63,7 +66,7 @@ public sealed class NodeScrubs
             if (_scrubs.TryGetValue(storageId, out ScrubWork? scrub))
                 return scrub;
             scrub = new ScrubWork(
-                _maintenance, storageId, store, new ScrubCursor(_disk, _folders[storageId]), _log);
+                _maintenance, storageId, store, new(_disk, _folders[storageId], ScrubWork.FileName), _log);
 
             // A rebuilt index trusts the extent headers, so verify every fragment now.
             if (_rebuilt.Contains(storageId))
@@ -82,7 +85,7 @@ public sealed class NodeScrubs
         return new ScrubReport
         {
             Running = state.Running,
-            Percent = state.Running ? state.Partition * 100 / PartitionProtocol.Partitions : 0,
+            Percent = state.Running ? (uint)(ScrubWork.ShareOf(state) * 100) : 0,
             BeganMs = state.BeganMs,
             EndedMs = state.EndedMs,
             Faults = state.Running ? state.Faults : state.LastFaults,

@@ -20,7 +20,7 @@ internal sealed record ObjectLayerBase(
     /// <summary>Hears of each shard that a read finds missing or damaged.</summary>
     public required Action<ShardFault> Fault { get; init; }
 
-    /// <summary>True while any gate of the cluster serves requests. Maintenance then yields.</summary>
+    /// <summary>True while clients wait at any gate of the cluster. Maintenance then yields.</summary>
     public Func<bool> IsServing { get; init; } = static () => false;
 
     /// <inheritdoc cref="Proposer.SettingLevels"/>
@@ -56,7 +56,7 @@ internal sealed class ObjectLayer : IDisposable
             below.Metadata, new Proposer(below.Metadata, MaintenanceSessions, below.Time), below.Shards, Cluster, Keys, Topology.IsStorageUsable, below.Time)
         {
             Settings = below.Maintenance,
-            Pace = new MaintenancePace(below.Maintenance, below.IsServing, below.Time),
+            Pace = new MaintenancePace(below.Maintenance, below.IsServing, below.Time) { Cluster = () => Cluster.Current },
             Progress = new MaintenanceProgress(below.Time),
             Away = new AwayClock(Topology.IsStorageUsable, below.Time) { MayAnswer = Topology.MayStorageAnswer },
             IsFull = Topology.IsStorageFull,

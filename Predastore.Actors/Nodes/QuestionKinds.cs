@@ -10,5 +10,6 @@ internal static class QuestionKinds
     public const uint Traffic = 24;
     public const uint Watch = 40;
     public const uint DiskTrace = 41;
-    public const uint Listen = 42;
+    public const uint Listen = 43;
+    public const uint Load = 44;
 }

@@ -20,6 +20,8 @@ internal sealed class Registrar(ClusterNodeSettings settings, IDisk disk, IMetad
 
     private readonly byte[] _process = RandomNumberGenerator.GetBytes(16);
 
+    public Func<uint> FeatureLevel { get; init; } = static () => 0;
+
     public Task RegisterAsync(RaftReplica replica, ReplicaIdentity identity, CancellationToken cancel) => RegisterAsync(
         new Command
         {
@@ -48,6 +50,9 @@ internal sealed class Registrar(ClusterNodeSettings settings, IDisk disk, IMetad
                     Replaces = settings.NewDisks.Contains(identity.Number),
                     Boots = identity.Boots,
                     Nonce = ByteString.CopyFrom(_process),
+                    Space = FeatureLevel() >= Feature.DiskSpace && disk.Space(folder) is var space
+                        ? new SpaceRow { BytesTotal = (ulong)space.TotalBytes, BytesFree = (ulong)space.FreeBytes }
+                        : null,
                 },
             },
             $"the disk {folder} of storage id {identity.Number}",

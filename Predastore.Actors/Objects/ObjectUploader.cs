@@ -225,9 +225,9 @@ internal sealed class ObjectUploader(
         private readonly UploadTries _tries;
         private readonly uint[] _placed;
         private readonly uint[] _tried;
-        private readonly List<uint> _spares;
         private readonly Spread _spread;
         private readonly HashSet<StoreFailure> _failures = [];
+        private List<uint>? _spares;
         private string _lastError = "";
 
         public Write(BucketRow bucket, WriteSession session, ClusterView cluster, KeyCache keys, Func<uint, bool> usable, UploadTries tries, bool small)
@@ -249,7 +249,6 @@ internal sealed class ObjectUploader(
 
             _placed = [.. Plan.Placement];
             _tried = [.. Plan.Placement];
-            _spares = [.. Plan.Spares];
             _spread = cluster.Spread;
         }
 
@@ -269,15 +268,16 @@ internal sealed class ObjectUploader(
 
         public void Place(int shard, uint storageId)
         {
-            lock (_spares)
+            lock (_tried)
                 _placed[shard] = storageId;
         }
 
         /// <summary>Another disk for a shard, which does not make the placement crowded.</summary>
         public uint? NextSpare(int shard, Func<uint, bool> usable)
         {
-            lock (_spares)
+            lock (_tried)
             {
+                _spares ??= [.. Plan.Spares()];
                 bool isCrowded = _spread.IsCrowded(_tried);
                 int found = _spares.FindIndex(spare => usable(spare) && (isCrowded || _spread.Allows(_tried, shard, spare)));
                 if (found < 0)
@@ -290,7 +290,7 @@ internal sealed class ObjectUploader(
 
         public void Refused(uint storageId, Exception error)
         {
-            lock (_spares)
+            lock (_tried)
             {
                 _tries.Avoid([storageId]);
                 _lastError = error.Message;

@@ -9,12 +9,12 @@ namespace Predastore.Actors.Objects;
 /// <summary>Where the shards of one write go.</summary>
 /// <param name="Geometry">K and M; narrower than the ring's while nodes are down.</param>
 /// <param name="Placement">Storage id of every shard.</param>
-/// <param name="Spares">Usable storage ids left, nearest on the ring first.</param>
+/// <param name="Spares">Finds the usable storage ids that are left, nearest on the ring first. It ranks all disks.</param>
 /// <param name="Narrow">True if the geometry is narrower than the ring's, or the placement is crowded: to be rewritten later.</param>
 /// <param name="Epoch">Ring epoch placed with.</param>
 /// <param name="ShardsPerNode">Shards on the node that gets most of them.</param>
 internal sealed record UploadPlan(
-    Geometry Geometry, IReadOnlyList<uint> Placement, IReadOnlyList<uint> Spares, bool Narrow, ulong Epoch,
+    Geometry Geometry, IReadOnlyList<uint> Placement, Func<IEnumerable<uint>> Spares, bool Narrow, ulong Epoch,
     int ShardsPerNode)
 {
     /// <summary>True if the object is small, and gets one data shard for that reason.</summary>
@@ -48,6 +48,11 @@ internal sealed record UploadPlan(
         bool copies = small && cluster.FeatureLevel >= Feature.Copies;
         Geometry full = copies ? new Geometry(1, cluster.Geometry.M) : cluster.Geometry;
 
+        Func<uint, bool>? fuller = cluster.Balance.AvoidedBy(objectHash);
+        IReadOnlyList<uint> first = cluster.Ring.Place(objectHash, full.Total, IsWanted, fuller);
+        if (first.Count == full.Total && !cluster.Spread.IsCrowded(first))
+            return Plan(full, first, () => cluster.Ring.Place(objectHash, int.MaxValue, IsWanted, fuller).Except(first), narrow: false);
+
         // Read the usable disks only once. If a disk became suspect between counting and placing, the placement would be shorter than the geometry.
         HashSet<uint> ready = [.. cluster.Ring.Members.Select(member => member.StorageId).Where(usable)];
         if (ready.Count(id => !avoid.Contains(id)) > cluster.Geometry.M)
@@ -56,15 +61,18 @@ internal sealed record UploadPlan(
         Geometry geometry = GeometryFor(count, full) ?? throw new StoreException(
             StoreFailure.Unavailable,
             $"Only {count} disks are usable now, and an upload needs at least {cluster.Geometry.M + 1}.");
-        IReadOnlyList<uint> chosen = cluster.Ring.Place(objectHash, count, ready.Contains);
+        IReadOnlyList<uint> chosen = cluster.Ring.Place(objectHash, count, ready.Contains, fuller);
         List<uint> apart = Apart(cluster, chosen, full);
 
         // Fewer shards far apart survive the loss of another host. All shards on few hosts do not, so they are the last choice.
         Geometry? safe = GeometryFor(apart.Count, full);
         List<uint> placement = safe is null ? [.. chosen.Take(geometry.Total)] : apart;
-        return new UploadPlan(
-            safe ?? geometry, placement, [.. chosen.Except(placement)], safe != full, cluster.Epoch,
-            placement.CountBy(storageId => cluster.Ring.Nodes[storageId]).Max(node => node.Value))
+        return Plan(safe ?? geometry, placement, () => chosen.Except(placement), narrow: safe != full);
+
+        bool IsWanted(uint storageId) => usable(storageId) && !avoid.Contains(storageId);
+
+        UploadPlan Plan(Geometry code, IReadOnlyList<uint> places, Func<IEnumerable<uint>> spares, bool narrow) => new(
+            code, places, spares, narrow, cluster.Epoch, places.CountBy(id => cluster.Ring.Nodes[id]).Max(node => node.Value))
         {
             IsCopies = copies,
         };
@@ -79,7 +87,9 @@ internal sealed record UploadPlan(
         List<uint> apart = [];
         foreach (uint storageId in candidates)
         {
-            if (apart.Count < full.Total && !cluster.Spread.IsCrowded(apart.Append(storageId)))
+            if (apart.Count == full.Total)
+                break;
+            if (!cluster.Spread.IsCrowded(apart.Append(storageId)))
                 apart.Add(storageId);
         }
 

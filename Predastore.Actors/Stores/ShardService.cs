@@ -43,7 +43,12 @@ public sealed class ShardService(TimeProvider? time = null) : IShardService
     public void Withdraw(uint storageId) => _stores.TryRemove(storageId, out _);
 
     /// <summary>Handles a kind of message.</summary>
-    public void Handle(uint kind, MessageHandler handler) => _handlers[kind] = handler;
+    /// <exception cref="ArgumentException">The kind has a handler already.</exception>
+    public void Handle(uint kind, MessageHandler handler)
+    {
+        if (!_handlers.TryAdd(kind, handler))
+            throw new ArgumentException($"Two parts of the node handle messages of kind {kind}.", nameof(kind));
+    }
 
     /// <inheritdoc/>
     public async ValueTask<IShardSink> BeginPutAsync(PutShardRequest request, PeerIdentity peer, CancellationToken cancel)

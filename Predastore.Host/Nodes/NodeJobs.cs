@@ -29,6 +29,7 @@ internal static class NodeJobs
         if (node.LeaderRows is not { } rows)
             yield break;
         yield return UsageCount.JobOf(rows);
+        yield return ShapeCounting.JobOf(rows);
         yield return new EventDispatcher(
             rows, TargetAccess.Opener(node.Masters.Keys), TimeProvider.System, loggers.CreateLogger<EventDispatcher>()).Job;
     }

@@ -34,6 +34,7 @@ public sealed class Ring
     private readonly ulong[] _points;
     private readonly ushort[] _owners;
     private readonly RingMember[] _members;
+    private readonly RingPlaces _places;
 
     /// <summary>Builds the ring: sorts all points.</summary>
     /// <exception cref="ArgumentException">A storage id twice, a weight out of range, or too many members or points.</exception>
@@ -66,6 +67,7 @@ public sealed class Ring
             at += vnodes;
         }
         Nodes = _members.ToDictionary(member => member.StorageId, member => member.Node);
+        _places = new RingPlaces(_members);
         Array.Sort(_points, _owners);
         // The sort is not stable: put equal points in the order of storage ids, or nodes could disagree.
         for (int start = 0, end; start < count; start = end)
@@ -82,7 +84,39 @@ public sealed class Ring
     public IReadOnlyDictionary<uint, uint> Nodes { get; }
 
     /// <summary>All members in the order in which a walk from the object meets them first, each once.</summary>
-    public IEnumerable<RingMember> Walk(ObjectHash objectHash)
+    public IEnumerable<RingMember> Walk(ObjectHash objectHash) => Owners(objectHash).Select(owner => _members[owner]);
+
+    /// <summary>
+    /// Chooses storage ids for a write: distinct, usable, and as far apart as can be. The shards go to as many zones as there are,
+    /// then hosts, then nodes, then disks, as evenly as possible; among equals the first of the walk is taken.
+    /// </summary>
+    /// <param name="objectHash">Where the walk starts.</param>
+    /// <param name="count">How many: K+M.</param>
+    /// <param name="usable">Asked at most once for each storage id; those it denies are skipped. Null: all are usable.</param>
+    /// <param name="avoided">Storage ids that come last in the walk. They are taken only to keep the shards apart.</param>
+    /// <returns>Storage ids by shard index; fewer than <paramref name="count"/> if there are not that many usable.</returns>
+    public IReadOnlyList<uint> Place(ObjectHash objectHash, int count, Func<uint, bool>? usable = null, Func<uint, bool>? avoided = null)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegative(count);
+        return [.. _places.Choose(Candidates(), count).Select(owner => _members[owner].StorageId)];
+
+        IEnumerable<int> Candidates()
+        {
+            List<int> last = [];
+            foreach (int owner in Owners(objectHash).Where(owner => usable?.Invoke(_members[owner].StorageId) != false))
+            {
+                if (avoided?.Invoke(_members[owner].StorageId) == true)
+                    last.Add(owner);
+                else
+                    yield return owner;
+            }
+
+            foreach (int owner in last)
+                yield return owner;
+        }
+    }
+
+    private IEnumerable<int> Owners(ObjectHash objectHash)
     {
         bool[] seen = new bool[_members.Length];
         int left = _members.Length;
@@ -93,46 +127,8 @@ public sealed class Ring
             if (seen[owner]) continue;
             seen[owner] = true;
             left--;
-            yield return _members[owner];
+            yield return owner;
         }
-    }
-
-    /// <summary>
-    /// Chooses storage ids for a write: distinct, usable, and as far apart as can be. The shards go to as many zones as there are,
-    /// then hosts, then nodes, then disks, as evenly as possible; among equals the first of the walk is taken.
-    /// </summary>
-    /// <param name="objectHash">Where the walk starts.</param>
-    /// <param name="count">How many: K+M.</param>
-    /// <param name="usable">Asked at most once for each storage id; those it denies are skipped. Null: all are usable.</param>
-    /// <returns>Storage ids by shard index; fewer than <paramref name="count"/> if there are not that many usable.</returns>
-    public IReadOnlyList<uint> Place(ObjectHash objectHash, int count, Func<uint, bool>? usable = null)
-    {
-        ArgumentOutOfRangeException.ThrowIfNegative(count);
-        List<RingMember> candidates = [.. Walk(objectHash).Where(m => usable is null || usable(m.StorageId))];
-        List<uint> placed = new(Math.Min(count, candidates.Count));
-        Dictionary<string, int> zones = new(StringComparer.Ordinal);
-        Dictionary<(string Zone, string Host), int> hosts = [];
-        Dictionary<(string Zone, string Host, uint Node), int> nodes = [];
-        while (placed.Count < count && candidates.Count > 0)
-        {
-            int best = 0;
-            (int Zone, int Host, int Node) bestLoad = Load(candidates[0]);
-            for (int i = 1; i < candidates.Count && bestLoad != default; i++)
-            {
-                (int Zone, int Host, int Node) load = Load(candidates[i]);
-                if (load.CompareTo(bestLoad) < 0) (best, bestLoad) = (i, load);
-            }
-            RingMember chosen = candidates[best];
-            candidates.RemoveAt(best);
-            placed.Add(chosen.StorageId);
-            zones[chosen.Zone] = bestLoad.Zone + 1;
-            hosts[(chosen.Zone, chosen.Host)] = bestLoad.Host + 1;
-            nodes[(chosen.Zone, chosen.Host, chosen.Node)] = bestLoad.Node + 1;
-        }
-        return placed;
-
-        (int Zone, int Host, int Node) Load(RingMember m) => (zones.GetValueOrDefault(m.Zone),
-            hosts.GetValueOrDefault((m.Zone, m.Host)), nodes.GetValueOrDefault((m.Zone, m.Host, m.Node)));
     }
 
     private static int VnodesOf(RingMember member) => Math.Max(1, (int)Math.Round(member.Weight * VnodesPerWeight));

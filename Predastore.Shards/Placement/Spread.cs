@@ -10,14 +10,13 @@ namespace Predastore.Shards.Placement;
 public sealed class Spread
 {
     private readonly Dictionary<uint, RingMember> _members;
-    private readonly int? _perHost;
 
     public Spread(Ring ring, Geometry geometry)
     {
         _members = ring.Members.ToDictionary(member => member.StorageId);
         // The hash chooses among equal places only, so every hash gives the same counts.
         (int zone, int host, int node) = Most(ring.Place(ObjectHash.First, geometry.Total));
-        (PerZone, _perHost, PerNode) = (Limit(zone), Limit(host), Limit(node));
+        (PerZone, PerHost, PerNode) = (Limit(zone), Limit(host), Limit(node));
 
         // If the whole ring does not survive the loss of such a place, a limit would protect nothing.
         int? Limit(int most) => most <= geometry.M ? most : null;
@@ -26,6 +25,9 @@ public sealed class Spread
     /// <summary>The most shards of one object that a zone may hold; null for any number.</summary>
     public int? PerZone { get; }
 
+    /// <summary>The most shards of one object that a host may hold; null for any number.</summary>
+    public int? PerHost { get; }
+
     /// <summary>The most shards of one object that a node may hold; null for any number.</summary>
     public int? PerNode { get; }
 
@@ -33,7 +35,7 @@ public sealed class Spread
     public bool IsCrowded(IEnumerable<uint> placement)
     {
         (int zone, int host, int node) = Most(placement);
-        return zone > PerZone || host > _perHost || node > PerNode;
+        return zone > PerZone || host > PerHost || node > PerNode;
     }
 
     /// <summary>True if a placement is not crowded after one of its shards went to another storage id.</summary>

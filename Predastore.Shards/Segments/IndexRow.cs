@@ -99,6 +99,16 @@ public sealed record IndexRow(ShardRow Shard, ulong CommitSequence, IReadOnlyLis
         return (BinaryPrimitives.ReadInt64BigEndian(key[5..]), shardKey);
     }
 
+    /// <summary>Reads an extent row; null unless it is the first extent of its shard.</summary>
+    internal static (ShardKey, Guid, uint, long)? DecodeFirstExtent(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
+    {
+        (long offset, byte[] owner) = DecodeExtent(key, value);
+        (ShardKey shard, Guid attemptId) = DecodeKey(owner);
+        return BinaryPrimitives.ReadUInt32BigEndian(value[52..]) == 0
+            ? (shard, attemptId, BinaryPrimitives.ReadUInt32BigEndian(key[1..]), offset)
+            : null;
+    }
+
     /// <summary>Value of the shard row.</summary>
     public byte[] Value()
     {
@@ -142,9 +152,10 @@ public sealed record IndexRow(ShardRow Shard, ulong CommitSequence, IReadOnlyLis
                 BinaryPrimitives.ReadInt64BigEndian(part[4..]),
                 BinaryPrimitives.ReadInt64BigEndian(part[12..]));
         }
+        (ShardKey shardKey, Guid attemptId) = DecodeKey(key);
         var shard = new ShardRow(
-            new ShardKey(new ObjectHash(key.Slice(1, ObjectHash.SizeBytes)), BinaryPrimitives.ReadUInt32BigEndian(key[33..])),
-            new Guid(key.Slice(37, 16), bigEndian: true),
+            shardKey,
+            attemptId,
             BinaryPrimitives.ReadUInt64BigEndian(value[4..]),
             BinaryPrimitives.ReadUInt16BigEndian(value[12..]),
             BinaryPrimitives.ReadUInt16BigEndian(value[14..]),
@@ -152,4 +163,8 @@ public sealed record IndexRow(ShardRow Shard, ulong CommitSequence, IReadOnlyLis
             BinaryPrimitives.ReadUInt128BigEndian(value[24..]));
         return new IndexRow(shard, BinaryPrimitives.ReadUInt64BigEndian(value[40..]), extents);
     }
+
+    private static (ShardKey Shard, Guid AttemptId) DecodeKey(ReadOnlySpan<byte> key) => (
+        new ShardKey(new ObjectHash(key.Slice(1, ObjectHash.SizeBytes)), BinaryPrimitives.ReadUInt32BigEndian(key[33..])),
+        new Guid(key.Slice(37, 16), bigEndian: true));
 }

@@ -142,7 +142,7 @@ public sealed partial class SegmentStore
     {
         long bytes = 0;
         using var view = _index.View();
-        using var at = view.Cursor();
+        using var at = view.CursorBefore(IndexRow.ExtentKey(source.Number + 1, 0));
         var first = IndexRow.ExtentKey(source.Number, _sourceOffset);
         var prefix = first[..^8];
         for (at.Seek(first); at.Valid && at.Key.StartsWith(prefix); at.Next())

@@ -65,7 +65,7 @@ public sealed partial class SegmentStore
         }
         var rows = new List<ShardRow>();
         using var view = _index.View();
-        using var at = view.Cursor();
+        using var at = view.CursorBefore([IndexRow.ExtentPrefix]);
         for (at.Seek(first); at.Valid && at.Key[0] == IndexRow.ShardPrefix; at.Next())
         {
             var row = IndexRow.Decode(at.Key, at.Value);
@@ -76,6 +76,22 @@ public sealed partial class SegmentStore
             rows.Add(row.Shard);
         }
         return new ShardPage(rows, ReadOnlyMemory<byte>.Empty);
+    }
+
+    /// <summary>The shards that begin at or after a place, in the order of the files. Each comes with the place of its first extent.</summary>
+    /// <exception cref="IOException">The index cannot be read.</exception>
+    public IReadOnlyList<(ShardKey Shard, Guid AttemptId, uint Segment, long Offset)> ScanFiles(uint segment, long offset, int limit)
+    {
+        var found = new List<(ShardKey, Guid, uint, long)>();
+        using var view = _index.View();
+        using var at = view.CursorBefore([IndexRow.TailPrefix]);
+        for (at.Seek(IndexRow.ExtentKey(segment, offset)); found.Count < limit && at.Valid && at.Key[0] == IndexRow.ExtentPrefix; at.Next())
+        {
+            if (IndexRow.DecodeFirstExtent(at.Key, at.Value) is { } first)
+                found.Add(first);
+        }
+
+        return found;
     }
 
     /// <summary>Rows of a shard, newest first.</summary>

@@ -70,6 +70,12 @@ public sealed partial class SegmentStore : IDisposable
     /// <summary>Why the store takes no writes until it is opened anew, or null; its shards can be read all the while.</summary>
     public string? Failure => _failure;
 
+    /// <summary>The number that the next segment gets.</summary>
+    public uint NextSegment => Volatile.Read(ref _nextSegment);
+
+    /// <summary>Shards in the index.</summary>
+    public long Shards => Interlocked.Read(ref _shards);
+
     /// <summary>The writer of a live reservation, or null.</summary>
     public ExtentWriter? FindReservation(ulong id)
     {

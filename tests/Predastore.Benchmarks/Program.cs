@@ -1,6 +1,7 @@
 using Predastore.Benchmarks.Listing;
 using Predastore.Benchmarks.Load;
 using Predastore.Benchmarks.Policies;
+using Predastore.Benchmarks.Scale;
 
 // scripts/bench.sh calls these commands. Anything else goes to BenchmarkDotNet.
 if (args is ["load", .. string[] load])
@@ -9,6 +10,8 @@ if (args is ["bare", string address, string certificate, string key, string fold
     return await BareServer.RunAsync(address, certificate, key, folder);
 if (args is ["listing", .. string[] listing])
     return ListingProgram.Run(listing);
+if (args is ["scale", .. string[] scale])
+    return await ScaleProgram.RunAsync(scale);
 if (args is ["policies"])
     return PoliciesProgram.Run();
 BenchmarkDotNet.Running.BenchmarkSwitcher.FromAssembly(typeof(Program).Assembly).Run(args);

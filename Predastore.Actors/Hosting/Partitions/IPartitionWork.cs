@@ -1,6 +1,6 @@
 namespace Predastore.Actors.Hosting.Partitions;
 
-/// <summary>What a partition's keeper does again and again: heal, orphan and garbage collection, rebalance of one part of the hash space.</summary>
+/// <summary>What a partition's keeper does again and again: heal, garbage collection, rebalance of one part of the hash space.</summary>
 public interface IPartitionWork
 {
     /// <summary>
@@ -12,8 +12,11 @@ public interface IPartitionWork
     /// no further round starts before this one has returned.</param>
     Task RunAsync(int partition, CancellationToken cancellation);
 
-    /// <summary>Says that the partition has come to this node. Another node may have worked on it until now.</summary>
-    void TakeOver(int partition)
+    /// <summary>True if the last round ran out of time, so that the next one follows at once.</summary>
+    bool HasMore(int partition) => false;
+
+    /// <summary>Says that the partition has left this node. Another node may work on it from now on.</summary>
+    void HandOver(int partition)
     {
     }
 }

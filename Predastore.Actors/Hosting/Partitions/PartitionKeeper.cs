@@ -62,15 +62,12 @@ internal sealed class PartitionKeeper : UntypedActor, IWithTimers
     public static Props Props(int partition, IPartitionWork work, PartitionTimes times, PartitionStates? states = null) =>
         Akka.Actor.Props.Create(() => new PartitionKeeper(partition, work, times, states));
 
-    protected override void PreStart()
-    {
-        _work.TakeOver(_partition);
-        Self.Tell(Tick.Instance);
-    }
+    protected override void PreStart() => Self.Tell(Tick.Instance);
 
     protected override void PostStop()
     {
         _stopped.Cancel();
+        _work.HandOver(_partition);
         _states?.Stopped(this);
     }
 
@@ -103,7 +100,10 @@ internal sealed class PartitionKeeper : UntypedActor, IWithTimers
         _failures = error is null ? 0 : _failures + 1;
         if (error is not null)
             _log.Warning(error, "Maintenance of partition {0} failed {1} times in a row: {2}", _partition, _failures, error.Message);
-        Timers.StartSingleTimer(Tick.Instance, Tick.Instance, error is null ? _times.UntilBeat(Context.System.Scheduler.MonotonicClock) : _times.After(_failures));
+        if (error is null && _work.HasMore(_partition))
+            Self.Tell(Tick.Instance);
+        else
+            Timers.StartSingleTimer(Tick.Instance, Tick.Instance, error is null ? _times.UntilBeat(Context.System.Scheduler.MonotonicClock) : _times.After(_failures));
     }
 
     private static async Task<RoundEnded> RunAsync(IPartitionWork work, int partition, TimeSpan deadline, CancellationToken stopped)

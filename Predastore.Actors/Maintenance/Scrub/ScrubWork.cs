@@ -5,18 +5,24 @@ using Predastore.Actors.Hosting.Partitions;
 using Predastore.Actors.Maintenance.Wire;
 using Predastore.Actors.Metadata;
 using Predastore.Shards.Crypto;
+using Predastore.Shards.Protocol;
 using Predastore.Shards.Segments;
 
 namespace Predastore.Actors.Maintenance.Scrub;
 
 /// <summary>
-/// Verifies one disk, on its own node. It walks the data rows that name the disk, partition by partition, and opens every fragment of their shards.
-/// Bad and missing shards are queued for healing, except those that a new disk has not received yet. One step at a time. The position survives a
-/// restart.
+/// Verifies one disk, on its own node. A pass reads the disk's shards in the order of its files, and opens every fragment. If shards may be
+/// missing, it then walks the data rows that name the disk. Bad and missing shards are queued for healing, except those that a new disk
+/// has not received yet. One step at a time. The position survives a restart.
 /// </summary>
-internal sealed class ScrubWork(MaintenanceParts parts, uint storageId, SegmentStore store, ScrubCursor cursor, ILogger log)
+internal sealed class ScrubWork(MaintenanceParts parts, uint storageId, SegmentStore store, CursorFile<ScrubState> cursor, ILogger log)
 {
-    private const uint PageRows = 32;
+    /// <summary>Name of the file with the position.</summary>
+    public const string FileName = "scrub";
+
+    // A walk reads the rows of the whole cluster. That is cheap if the disk has a shard of so many of them.
+    private const ulong RowsPerShardMax = 2;
+    private const int PagesOfStep = 2;
     private const string Missing = "missing";
     private static readonly TimeSpan SaveInterval = TimeSpan.FromSeconds(20);
 
@@ -38,7 +44,7 @@ internal sealed class ScrubWork(MaintenanceParts parts, uint storageId, SegmentS
         }
     }
 
-    /// <summary>Rate of the pass under way, in bytes a second.</summary>
+    /// <summary>Rate of the pass under way, in bytes a second. The scrub takes half of it while clients wait.</summary>
     public long BytesPerSecond
     {
         get
@@ -58,10 +64,13 @@ internal sealed class ScrubWork(MaintenanceParts parts, uint storageId, SegmentS
         if (await StepAsync(round.Cancel).ConfigureAwait(false))
             round.Pause = TimeSpan.Zero;
         ScrubState state = State;
-        double share = state.Running ? (double)state.Partition / PartitionProtocol.Partitions : state.EndedMs == 0 ? 0 : 1;
+        double share = state.Running ? ShareOf(state) : state.EndedMs == 0 ? 0 : 1;
         round.Progress = new(state.Running ? $"{(int)(share * 100)} % done" : "", share);
     })
     { Tolerates = error => error is StoreException or OperationCanceledException };
+
+    /// <summary>How much of a running pass is done, from 0 to below 1.</summary>
+    public static double ShareOf(ScrubState state) => Math.Min(0.99, (double)state.Shards / Math.Max(1, state.ShardsBegun));
 
     /// <summary>Begins a pass now, at the highest rate: what is under way begins anew.</summary>
     public void BeginNow()
@@ -82,42 +91,83 @@ internal sealed class ScrubWork(MaintenanceParts parts, uint storageId, SegmentS
             return false;
         }
 
-        uint partition;
-        ByteString after;
+        ScrubState at;
         lock (_lock)
         {
             if (!_state.Running && !IsDue())
                 return false;
             if (!_state.Running)
                 Begin(urgent: false);
-            (partition, after) = (_state.Partition, _state.After);
+            at = _state.Clone();
         }
 
-        QueryResult page = await parts.QueryAsync(
-            new Query { WalkData = new WalkData { Partition = partition, StorageId = storageId, After = after, Limit = PageRows } }, cancel)
-            .ConfigureAwait(false);
-        long rate = BytesPerSecond;
-        bool filling = storage.State == StorageState.StorageHealing && ((storage.Healed >> (int)partition) & 1) == 0;
-        foreach (DataRow row in page.DataRows)
-        {
-            int shard = row.Placement.IndexOf(storageId);
-            if (shard >= 0 && !row.Missing.Contains((uint)shard))
-                await CheckAsync(row, (uint)shard, rate, filling, cancel).ConfigureAwait(false);
-        }
-
+        parts.Pace.Touch();
+        Action advance = at.Reads
+            ? await ReadAsync(at, cancel).ConfigureAwait(false)
+            : await WalkAsync(at, storage, cancel).ConfigureAwait(false);
         lock (_lock)
         {
             // A pass that was begun anew meanwhile stands at its start.
-            if (_state.Partition != partition || _state.After != after)
-                return true;
-            _state.After = page.NextCursor;
-            if (!page.Truncated)
-                NextPartition();
+            if ((_state.Reads, _state.Segment, _state.Offset, _state.Partition) == (at.Reads, at.Segment, at.Offset, at.Partition))
+                advance();
         }
 
         if (!State.Running || parts.Time.GetElapsedTime(_saved) > SaveInterval)
             Save();
         return true;
+    }
+
+    // Checks the next shards of the files, and returns what moves the position past them.
+    private async Task<Action> ReadAsync(ScrubState at, CancellationToken cancel)
+    {
+        var page = store.ScanFiles(at.Segment, at.Offset, PagesOfStep * (int)parts.Settings.PageRows)
+            .TakeWhile(shard => shard.Segment < at.SegmentEnd).ToArray();
+        if (page.Length == 0)
+            return await MayLackShardsAsync(at, cancel).ConfigureAwait(false) ? () => _state.Reads = false : End;
+
+        NamedRows named = await NamedRows.ReadAsync(parts, page.Select(shard => shard.Shard.ObjectHash), cancel).ConfigureAwait(false);
+        (long rate, long started, int done) = (BytesPerSecond, parts.Time.GetTimestamp(), 0);
+        do
+        {
+            (ShardKey key, Guid attemptId, _, _) = page[done];
+            if (named.Of(key.ObjectHash) is { } row && Names(row, key.ShardIndex) && named.BucketOf(row) is { } bucket)
+                await CheckAsync(row, bucket, key, attemptId, rate, cancel).ConfigureAwait(false);
+        }
+        while (++done < page.Length && parts.Time.GetElapsedTime(started) < SaveInterval);
+        return () => (_state.Segment, _state.Offset) = (page[done - 1].Segment, page[done - 1].Offset + 1);
+    }
+
+    private bool Names(DataRow row, uint shard)
+        => shard < row.Placement.Count && row.Placement[(int)shard] == storageId && !row.Missing.Contains(shard);
+
+    // Orphans can hide a lack from the count of all shards. So a pass that somebody asked for compares the shards that it has verified.
+    private async Task<bool> MayLackShardsAsync(ScrubState at, CancellationToken cancel)
+    {
+        QueryResult now = await parts.QueryAsync(new Query { GetCluster = new GetCluster { UseOf = storageId } }, cancel).ConfigureAwait(false);
+        ulong named = now.StorageUse.FirstOrDefault(use => use.StorageId == storageId)?.DataRows ?? 0;
+        return named > 0
+            && (now.Counters.DataRows <= named * RowsPerShardMax || (at.Urgent ? at.Shards != named : (ulong)store.Shards < named));
+    }
+
+    // Looks for the shards of the next rows, and returns what moves the position past them.
+    private async Task<Action> WalkAsync(ScrubState at, StorageRow storage, CancellationToken cancel)
+    {
+        var walk = new WalkData { Partition = at.Partition, StorageId = storageId, After = at.After, Limit = parts.Settings.PageRows };
+        QueryResult page = await parts.QueryAsync(new Query { WalkData = walk }, cancel).ConfigureAwait(false);
+        bool filling = storage.State == StorageState.StorageHealing && ((storage.Healed >> (int)at.Partition) & 1) == 0;
+        foreach (DataRow row in filling ? [] : page.DataRows)
+        {
+            uint shard = (uint)row.Placement.IndexOf(storageId);
+            if (Names(row, shard) && store.Stat(new ShardKey(new ObjectHash(row.ObjectHash.Span), shard)) is null)
+                await QueueAsync(row, shard, Missing, cancel).ConfigureAwait(false);
+        }
+
+        return () =>
+        {
+            _state.After = page.Truncated ? page.NextCursor : ByteString.Empty;
+            if (!page.Truncated && ++_state.Partition == PartitionProtocol.Partitions)
+                End();
+        };
     }
 
     private bool IsDue()
@@ -134,13 +184,12 @@ internal sealed class ScrubWork(MaintenanceParts parts, uint storageId, SegmentS
         _state.Partition = 0;
         _state.After = ByteString.Empty;
         _state.Shards = _state.Bytes = _state.Faults = 0;
+        (_state.Reads, _state.Segment, _state.Offset) = (true, 0, 0);
+        (_state.SegmentEnd, _state.ShardsBegun) = (store.NextSegment, (ulong)store.Shards);
     }
 
-    private void NextPartition()
+    private void End()
     {
-        _state.After = ByteString.Empty;
-        if (++_state.Partition < PartitionProtocol.Partitions)
-            return;
         _state.Partition = 0;
         _state.Running = false;
         _state.Urgent = false;
@@ -150,17 +199,18 @@ internal sealed class ScrubWork(MaintenanceParts parts, uint storageId, SegmentS
         Log.Scrubbed(log, storageId, _state.Shards, _state.Bytes, _state.Faults);
     }
 
-    private async Task CheckAsync(DataRow row, uint shard, long rate, bool filling, CancellationToken cancel)
+    private async Task CheckAsync(DataRow row, BucketRow bucket, ShardKey shard, Guid attemptId, long rate, CancellationToken cancel)
     {
         long bytes = 0;
         string? fault;
         try
         {
-            fault = await LookAsync(row, shard, async next =>
-            {
-                bytes += next;
-                await _bucket.TakeAsync(next, rate, cancel).ConfigureAwait(false);
-            }, cancel).ConfigureAwait(false);
+            using ShardReader? reader = store.TryOpenRead(shard);
+            // Reads take only the newest copy. A shard without a reader was deleted since, or its segment is gone.
+            if (reader is null ? store.Stat(shard) is null : reader.Row.Shard.AttemptId != attemptId)
+                return;
+            using DataKey key = parts.Keys.Unwrap(bucket, row.Keys);
+            fault = reader is null ? Missing : await ShardCheck.RunAsync(reader, row, shard.ShardIndex, key, PaceAsync, cancel).ConfigureAwait(false);
         }
         catch (IOException error)
         {
@@ -173,34 +223,23 @@ internal sealed class ScrubWork(MaintenanceParts parts, uint storageId, SegmentS
             return;
         }
 
-        if (filling && fault == Missing)
-            return;
         parts.Progress.Scrubbed(bytes);
         lock (_lock)
-        {
-            _state.Shards++;
-            _state.Bytes += (ulong)bytes;
-            if (fault is not null)
-                _state.Faults++;
-        }
-
+            (_state.Shards, _state.Bytes) = (_state.Shards + 1, _state.Bytes + (ulong)bytes);
         if (fault is not null)
-            await QueueAsync(row, shard, fault, cancel).ConfigureAwait(false);
-    }
+            await QueueAsync(row, shard.ShardIndex, fault, cancel).ConfigureAwait(false);
 
-    private async Task<string?> LookAsync(DataRow row, uint shard, Func<long, Task> pace, CancellationToken cancel)
-    {
-        using ShardReader? reader = store.TryOpenRead(new Predastore.Shards.Protocol.ShardKey(new ObjectHash(row.ObjectHash.Span), shard));
-        if (reader is null)
-            return Missing;
-        if (await parts.BucketAsync(row, cancel).ConfigureAwait(false) is not { } bucket)
-            return null;
-        using DataKey key = parts.Keys.Unwrap(bucket, row.Keys);
-        return await ShardCheck.RunAsync(reader, row, shard, key, pace, cancel).ConfigureAwait(false);
+        Task PaceAsync(long next)
+        {
+            bytes += next;
+            return _bucket.TakeAsync(next, parts.Pace.IsBusy ? rate / 2.0 : rate, cancel);
+        }
     }
 
     private async Task QueueAsync(DataRow row, uint shard, string fault, CancellationToken cancel)
     {
+        lock (_lock)
+            _state.Faults++;
         parts.Progress.FoundFault();
         Log.ScrubFault(log, shard, Convert.ToHexStringLower(row.ObjectHash.Span), storageId, fault);
         await parts.QueueAsync(row, [shard], fault == Missing ? Missing : "damaged", cancel).ConfigureAwait(false);
@@ -215,7 +254,7 @@ internal sealed class ScrubWork(MaintenanceParts parts, uint storageId, SegmentS
         }
         catch (IOException error)
         {
-            Log.ScrubNotSaved(log, storageId, error.Message);
+            Log.PositionNotSaved(log, storageId, error.Message);
         }
     }
 }

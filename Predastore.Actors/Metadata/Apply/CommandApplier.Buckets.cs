@@ -89,20 +89,26 @@ internal sealed partial class CommandApplier
         foreach (KeyValuePair<string, ByteString> document in documents) row.Documents.Add(document.Key, document.Value);
     }
 
+    // A cursor steps over every deleted key that is not compacted yet, and all writes of the cluster would wait for that.
+    private bool HasVersions(BucketRow bucket)
+    {
+        if (_rows.Counters().IsAllCounted && _rows.Cluster()!.FeatureLevel >= Feature.EmptyByUsage)
+            return _rows.BucketUsage(bucket.Id).Used is not { Objects: 0, DeleteMarkers: 0 };
+        byte[] versions = KeySchema.Versions(bucket.Id);
+        using IKvCursor cursor = _rows.View.CursorBefore(KeySchema.After(versions));
+        cursor.Seek(versions);
+        return cursor.Valid && cursor.Key.StartsWith(versions);
+    }
+
     private CommandResult Delete(DeleteBucket delete)
     {
         BucketRow? row = BucketFor(delete.Name, delete.BucketId);
         if (row is null) return Refuse(ResultCode.ResultNoSuchBucket);
-        byte[] versions = KeySchema.Versions(row.Id);
-        using (IKvCursor cursor = _rows.View.Cursor())
-        {
-            cursor.Seek(versions);
-            if (cursor.Valid && cursor.Key.StartsWith(versions)) return Refuse(ResultCode.ResultBucketNotEmpty);
-        }
+        if (HasVersions(row)) return Refuse(ResultCode.ResultBucketNotEmpty);
 
         // As S3 does: open uploads do not keep a bucket alive, they end with it.
         byte[] uploads = KeySchema.OpenUploads(row.Id);
-        using (IKvCursor cursor = _rows.View.Cursor())
+        using (IKvCursor cursor = _rows.View.CursorBefore(KeySchema.After(uploads)))
         {
             for (cursor.Seek(uploads); cursor.Valid && cursor.Key.StartsWith(uploads); cursor.Next())
             {

@@ -58,7 +58,13 @@ internal sealed partial class CommandApplier
             return Refuse(ResultCode.ResultConflict, $"the ring is at epoch {cluster.Epoch}, not {set.ExpectedEpoch}");
         if (CheckRing(set.Ring) is { } wrong) return wrong;
         RingRow ring = Normal(set.Ring, cluster.Epoch + 1);
-        Follow(_rows.Ring(cluster.Epoch)!, ring);
+        RingRow before = _rows.Ring(cluster.Epoch)!;
+        Follow(before, ring);
+        RecountIfRegrouped(before, ring);
+        var former = new CodeRow { DataShards = before.DataShards, ParityShards = before.ParityShards };
+        bool recoded = (before.DataShards, before.ParityShards) != (ring.DataShards, ring.ParityShards);
+        if (recoded && cluster.FeatureLevel >= Feature.NewCodes && !cluster.FormerCodes.Contains(former))
+            cluster.FormerCodes.Add(former);
         cluster.Epoch = ring.Epoch;
         _rows.PutCluster(cluster);
         _rows.PutRing(ring);

@@ -129,7 +129,7 @@ internal sealed partial class CommandApplier
         var kept = new HashSet<uint>(parts.Select(p => p.Number));
         List<PartRow> dropped = [];
         byte[] prefix = KeySchema.Parts(uploadId.Span);
-        using (IKvCursor cursor = _rows.View.Cursor())
+        using (IKvCursor cursor = _rows.View.CursorBefore(KeySchema.After(prefix)))
         {
             for (cursor.Seek(prefix); cursor.Valid && cursor.Key.StartsWith(prefix); cursor.Next())
             {

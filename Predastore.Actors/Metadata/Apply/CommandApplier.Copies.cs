@@ -79,7 +79,7 @@ internal sealed partial class CommandApplier
         var changed = new SortedDictionary<uint, DataRow>();
         var seen = new HashSet<ByteString>();
         byte[] prefix = KeySchema.Parts(uploadId.Span);
-        using IKvCursor cursor = _rows.View.Cursor();
+        using IKvCursor cursor = _rows.View.CursorBefore(KeySchema.After(prefix));
         for (cursor.Seek(prefix); cursor.Valid && cursor.Key.StartsWith(prefix); cursor.Next())
         {
             PartRow part = PartRow.Parser.ParseFrom(cursor.Value);

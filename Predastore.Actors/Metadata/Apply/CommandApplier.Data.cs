@@ -17,6 +17,7 @@ internal sealed partial class CommandApplier
         if (data.DataShards == 0 || shards > ShardsMax) return Refuse(ResultCode.ResultInvalidArgument, "number of shards");
         if (data.Placement.Count != shards || data.Digests.Count != shards)
             return Refuse(ResultCode.ResultInvalidArgument, "placement and digests need one entry for each shard");
+        if (!data.Shape.IsEmpty) return Refuse(ResultCode.ResultInvalidArgument, "a new write has no shape");
         if (data.Placement.Distinct().Count() != shards)
             return Refuse(ResultCode.ResultInvalidArgument, "two shards on one storage id");
 
@@ -45,6 +46,7 @@ internal sealed partial class CommandApplier
         data.References = 1;
         data.Generation = 1;
         Assign(data.Missing, Indexes(missing.Concat(data.Missing), data.Placement.Count));
+        Assess(data, null);
         _rows.PutData(data);
         _rows.CountUse(data.Placement, add: true);
         _rows.Counters().DataRows++;
@@ -76,6 +78,7 @@ internal sealed partial class CommandApplier
         }
 
         data.References = 0;
+        _rows.SetShape(data, ByteString.Empty);
         _rows.Delete(KeySchema.Data(dataId.Span));
         if (data.ObjectHash != data.DataId) _rows.Delete(KeySchema.Alias(data.ObjectHash.Span));
         _rows.SetHeal(dataId, null);
@@ -83,6 +86,18 @@ internal sealed partial class CommandApplier
         _rows.Counters().DataRows--;
         _rows.Counters().Bytes -= data.Size;
         _rows.AddGarbage(new GarbageRow { Index = _index, Id = dataId, Data = data });
+    }
+
+    private CommandResult Place(PlaceMany many)
+    {
+        var result = new CommandResult();
+        foreach (PlaceShards place in many.Rows)
+        {
+            bool renewed = place.Places.Any(shard => _rows.Storage(shard.StorageId)?.Renewed > many.Since);
+            result.Placed.Add(renewed ? ResultCode.ResultConflict : Place(place).Code);
+        }
+
+        return result;
     }
 
     private CommandResult Place(PlaceShards place)
@@ -108,13 +123,15 @@ internal sealed partial class CommandApplier
         HashSet<uint> placed = [.. place.Places.Select(p => p.Shard)];
         Assign(data.Missing, data.Missing.Where(s => !placed.Contains(s)).ToList());
         data.Generation++;
-        _rows.PutData(data);
-        if (_rows.Heal(place.DataId) is { } heal)
+        HealRow? heal = _rows.Heal(place.DataId);
+        if (heal is not null)
         {
             Assign(heal.Shards, heal.Shards.Where(s => !placed.Contains(s)).ToList());
             _rows.SetHeal(place.DataId, heal.Shards.Count == 0 && !heal.Rewrite ? null : heal);
         }
 
+        Assess(data, heal);
+        _rows.PutData(data);
         return new CommandResult { Data = data };
     }
 
@@ -130,12 +147,14 @@ internal sealed partial class CommandApplier
             return Refuse(ResultCode.ResultConflict, "a bucket refers to the data whose key does not wrap the new data key");
 
         if (old.ObjectHash != old.DataId) _rows.Delete(KeySchema.Alias(old.ObjectHash.Span));
+        _rows.SetShape(old, ByteString.Empty);
         _rows.AddGarbage(new GarbageRow { Index = _index, Id = old.DataId, Data = old });
         _rows.CountUse(old.Placement, add: false);
         data.DataId = old.DataId;
         data.References = old.References;
         data.Generation = old.Generation + 1;
         Assign(data.Missing, Indexes([.. data.Missing], data.Placement.Count));
+        Assess(data, null);
         _rows.PutData(data);
         _rows.PutRaw(KeySchema.Alias(data.ObjectHash.Span), data.DataId.ToByteArray());
         _rows.CountUse(data.Placement, add: true);
@@ -165,6 +184,7 @@ internal sealed partial class CommandApplier
             ?? new HealRow { DataId = queue.DataId, Reason = queue.Reason, QueuedMs = TimeMs };
         Assign(heal.Shards, Indexes([.. heal.Shards, .. wanted], data.Placement.Count));
         _rows.SetHeal(queue.DataId, heal);
+        if (Assess(data, heal)) _rows.PutData(data);
         return Ok();
     }
 }

@@ -35,7 +35,7 @@ internal sealed partial class CommandApplier
         int limit = expand.Limit == 0 ? ExpandDefault : (int)Math.Min(expand.Limit, ExpandMax);
         List<PartRow> parts = [];
         byte[] prefix = KeySchema.Parts(row.UploadId.Span);
-        using (IKvCursor cursor = _rows.View.Cursor())
+        using (IKvCursor cursor = _rows.View.CursorBefore(KeySchema.After(prefix)))
         {
             for (cursor.Seek(prefix); parts.Count < limit && cursor.Valid && cursor.Key.StartsWith(prefix); cursor.Next())
                 parts.Add(PartRow.Parser.ParseFrom(cursor.Value));

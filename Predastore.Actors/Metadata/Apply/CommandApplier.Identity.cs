@@ -34,6 +34,7 @@ internal sealed partial class CommandApplier
                 DiskUuid = register.DiskUuid,
                 Boots = register.Boots,
                 Nonce = register.Nonce,
+                Space = register.Space,
             };
             _rows.PutStorage(row);
             return new CommandResult { Storage = row };
@@ -63,6 +64,7 @@ internal sealed partial class CommandApplier
         if (!register.Replaces && ReplacementRefusal(row) is { } refusal) return refusal;
         row.FormerUuids.Add(row.DiskUuid);
         row.DiskUuid = register.DiskUuid;
+        row.Space = register.Space;
         row.Node = register.Node;
         (row.Boots, row.Nonce) = (register.Boots, register.Nonce);
 
@@ -98,7 +100,7 @@ internal sealed partial class CommandApplier
             && row.State is StorageState.StorageNormal or StorageState.StorageHealing && _rows.StorageUse(row.Id) > 0;
         if (lacking) Renew(row, StorageState.StorageHealing);
         row.Node = register.Node;
-
+        row.Space = register.Space ?? row.Space;
         // Continue the copy's count above the recorded one. From now on the original disk counts as the older one.
         (row.Boots, row.Nonce) = (older ? row.Boots + 1 : register.Boots, register.Nonce);
         _rows.PutStorage(row);
@@ -149,6 +151,19 @@ internal sealed partial class CommandApplier
         Renew(row, StorageState.StorageRemoved);
         _rows.PutStorage(row);
         return new CommandResult { Storage = row };
+    }
+
+    private CommandResult Set(SetMaintenance set)
+    {
+        List<StorageRow> disks = _rows.Storages().FindAll(row => row.Node == set.Node && row.State != StorageState.StorageRemoved);
+        if (disks.Count == 0) return Refuse(ResultCode.ResultNotFound, $"node {set.Node} has no disks");
+        foreach (StorageRow row in disks)
+        {
+            row.MaintenanceUntilMs = set.UntilMs;
+            _rows.PutStorage(row);
+        }
+
+        return Ok();
     }
 
     private CommandResult Healed(HealedPartition healed)

@@ -142,7 +142,7 @@ internal sealed partial class CommandApplier
     private bool HasParts(ByteString uploadId)
     {
         byte[] prefix = KeySchema.Parts(uploadId.Span);
-        using IKvCursor cursor = _rows.View.Cursor();
+        using IKvCursor cursor = _rows.View.CursorBefore(KeySchema.After(prefix));
         cursor.Seek(prefix);
         return cursor.Valid && cursor.Key.StartsWith(prefix);
     }

@@ -110,7 +110,7 @@ internal sealed partial class CommandApplier
     {
         (int parts, long bytes) = (0, 0);
         byte[] prefix = KeySchema.Parts(uploadId);
-        using IKvCursor cursor = _rows.View.Cursor();
+        using IKvCursor cursor = _rows.View.CursorBefore(KeySchema.After(prefix));
         for (cursor.Seek(prefix); cursor.Valid && cursor.Key.StartsWith(prefix); cursor.Next())
             (parts, bytes) = (parts + 1, bytes + (long)PartRow.Parser.ParseFrom(cursor.Value).Size);
         return (parts, bytes);

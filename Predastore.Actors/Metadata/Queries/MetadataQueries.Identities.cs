@@ -53,7 +53,7 @@ public sealed partial class MetadataQueries
         if (start.AsSpan().SequenceCompareTo(prefix) < 0)
             start = prefix;
         string last = "";
-        using IKvCursor cursor = _view.Cursor();
+        using IKvCursor cursor = _view.CursorBefore(KeySchema.After(prefix));
         for (cursor.Seek(start); cursor.Valid && cursor.Key.StartsWith(prefix); cursor.Next())
         {
             if (result.Identities.Count == limit || scanned++ == ScanMax)

@@ -27,7 +27,7 @@ public sealed partial class MetadataQueries
         }
 
         int scanned = 0;
-        using IKvCursor cursor = _view.Cursor();
+        using IKvCursor cursor = _view.CursorBefore(KeySchema.After(range));
         cursor.Seek(start);
         while (cursor.Valid && cursor.Key.StartsWith(range))
         {
@@ -135,7 +135,7 @@ public sealed partial class MetadataQueries
             if (marker.AsSpan().SequenceCompareTo(range) > 0) start = marker;
         }
 
-        using IKvCursor cursor = _view.Cursor();
+        using IKvCursor cursor = _view.CursorBefore(KeySchema.After(range));
         cursor.Seek(start);
         while (cursor.Valid && cursor.Key.StartsWith(range))
         {
@@ -221,7 +221,7 @@ public sealed partial class MetadataQueries
         if (wanted == 0) return;
         int limit = Limit(wanted, RowsMax);
         byte[] prefix = KeySchema.Parts(uploadId.Span);
-        using IKvCursor cursor = _view.Cursor();
+        using IKvCursor cursor = _view.CursorBefore(KeySchema.After(prefix));
         for (cursor.Seek([.. KeySchema.PartOf(uploadId.Span, after), 0]); cursor.Valid && cursor.Key.StartsWith(prefix); cursor.Next())
         {
             if (result.Parts.Count == limit)
@@ -242,7 +242,7 @@ public sealed partial class MetadataQueries
         int limit = Limit(query.Limit, RowsMax);
         int scanned = 0;
         byte[] start = query.After.IsEmpty ? [KeySchema.OpenUploadTable] : [.. query.After.Span, 0];
-        using IKvCursor cursor = _view.Cursor();
+        using IKvCursor cursor = _view.CursorBefore(KeySchema.After([KeySchema.OpenUploadTable]));
         for (cursor.Seek(start); cursor.Valid && cursor.Key[0] == KeySchema.OpenUploadTable; cursor.Next())
         {
             if (result.Uploads.Count == limit || scanned++ == ScanMax)

@@ -14,6 +14,7 @@ public sealed partial class MetadataQueries
         if (query.Partition >= KeySchema.Partitions) return Refuse(ResultCode.ResultInvalidArgument, "partition");
         int limit = Limit(query.Limit, RowsMax);
         int scanned = 0;
+        HashSet<uint> disks = [.. query.StorageIds];
         foreach (byte[] value in Partition(KeySchema.DataTable, (int)query.Partition, query.After))
         {
             if (result.DataRows.Count == limit || scanned++ == ScanMax)
@@ -24,9 +25,21 @@ public sealed partial class MetadataQueries
 
             DataRow row = DataRow.Parser.ParseFrom(value);
             result.NextCursor = row.DataId;
+            if (disks.Count > 0 && row.Placement.Count(disks.Contains) < Math.Max(1, query.NamedMin)) continue;
             if (query.StorageId == 0 || row.Missing.Count > 0 || row.Placement.Contains(query.StorageId)) result.DataRows.Add(row);
         }
 
+        return result;
+    }
+
+    private QueryResult Answer(GetDataRows query)
+    {
+        if (query.ObjectHashes.Count > RowsMax) return Refuse(ResultCode.ResultInvalidArgument, $"at most {RowsMax} rows");
+        var result = new QueryResult { DataRows = { query.ObjectHashes.Select(_rows.DataByHash).OfType<DataRow>() } };
+        IEnumerable<ulong> buckets = result.DataRows.SelectMany(row => row.Keys).Select(key => key.BucketId).Distinct();
+        // Only the keys, because the documents of a bucket are large.
+        result.Buckets.AddRange(buckets.Select(_rows.Bucket).OfType<BucketRow>()
+            .Select(bucket => new BucketRow { Id = bucket.Id, Name = bucket.Name, Keys = { bucket.Keys } }));
         return result;
     }
 
@@ -35,16 +48,17 @@ public sealed partial class MetadataQueries
         var result = new QueryResult();
         if (query.Partition >= KeySchema.Partitions) return Refuse(ResultCode.ResultInvalidArgument, "partition");
         int limit = Limit(query.Limit, RowsMax);
+        int scanned = 0;
         foreach (byte[] value in Partition(KeySchema.HealTable, (int)query.Partition, query.After))
         {
-            if (result.Heals.Count == limit)
+            if (result.Heals.Count == limit || scanned++ == ScanMax)
             {
                 result.Truncated = true;
                 break;
             }
 
             HealRow row = HealRow.Parser.ParseFrom(value);
-            result.Heals.Add(row);
+            if (row.Shards.Count >= query.ShardsMin) result.Heals.Add(row);
             result.NextCursor = row.DataId;
         }
 

@@ -36,7 +36,7 @@ public sealed partial class MetadataQueries
     private List<string> AccountsWithUsage()
     {
         List<string> accounts = [];
-        using IKvCursor cursor = _view.Cursor();
+        using IKvCursor cursor = _view.CursorBefore(KeySchema.After([KeySchema.AccountUsageTable]));
         for (cursor.Seek([KeySchema.AccountUsageTable]); cursor.Valid && cursor.Key[0] == KeySchema.AccountUsageTable && accounts.Count < ScanMax; cursor.Next())
             accounts.Add(Encoding.UTF8.GetString(cursor.Key[1..]));
         return accounts;

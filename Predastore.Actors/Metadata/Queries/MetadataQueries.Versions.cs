@@ -81,7 +81,7 @@ public sealed partial class MetadataQueries
     private bool AddParts(QueryResult result, ByteString uploadId, ulong offset, int limit)
     {
         byte[] prefix = KeySchema.PartOffsets(uploadId.Span);
-        using IKvCursor cursor = _view.Cursor();
+        using IKvCursor cursor = _view.CursorBefore(KeySchema.After(prefix));
         cursor.SeekForPrev(KeySchema.PartAt(uploadId.Span, offset, uint.MaxValue));
         if (!cursor.Valid || !cursor.Key.StartsWith(prefix)) cursor.Seek(prefix);
         for (; cursor.Valid && cursor.Key.StartsWith(prefix); cursor.Next())

@@ -39,6 +39,7 @@ public sealed partial class MetadataQueries(IKvView view)
             Query.OpOneofCase.GetUpload => Answer(query.GetUpload),
             Query.OpOneofCase.ListParts => Answer(query.ListParts),
             Query.OpOneofCase.GetData => Answer(query.GetData),
+            Query.OpOneofCase.GetDataRows => Answer(query.GetDataRows),
             Query.OpOneofCase.WalkData => Answer(query.WalkData),
             Query.OpOneofCase.WalkHeals => Answer(query.WalkHeals),
             Query.OpOneofCase.WalkGarbage => Answer(query.WalkGarbage),
@@ -82,7 +83,7 @@ public sealed partial class MetadataQueries(IKvView view)
         byte[] start = KeySchema.Bucket(query.After);
         if (query.After.Length > 0) start = [.. start, 0];
         if (start.AsSpan().SequenceCompareTo(prefix) < 0) start = prefix;
-        using IKvCursor cursor = _view.Cursor();
+        using IKvCursor cursor = _view.CursorBefore(KeySchema.After(prefix));
         for (cursor.Seek(start); cursor.Valid && cursor.Key.StartsWith(prefix); cursor.Next())
         {
             BucketRow row = BucketRow.Parser.ParseFrom(cursor.Value);
@@ -102,26 +103,4 @@ public sealed partial class MetadataQueries(IKvView view)
 
     private QueryResult Answer(GetData query) =>
         (query.ObjectHash.IsEmpty ? _rows.Data(query.DataId) : _rows.DataByHash(query.ObjectHash)) is { } row ? new QueryResult { Data = row } : Refuse(ResultCode.ResultNotFound);
-
-    private QueryResult Answer(GetCluster query)
-    {
-        Counters counters = _rows.Counters();
-        var result = new QueryResult
-        {
-            Cluster = _rows.Cluster(),
-            Counters = counters,
-            HealBacklog = counters.HealRows,
-            GarbageBacklog = counters.GarbageRows,
-        };
-        ulong newest = result.Cluster?.Epoch ?? 0;
-        ulong history = Math.Min(newest, (ulong)Limit(Math.Max(1, query.RingHistory), RowsMax));
-        for (ulong epoch = newest; epoch > newest - history; epoch--)
-            if (_rows.Ring(epoch) is { } ring) result.Rings.Add(ring);
-        result.Storages.AddRange(_rows.Storages());
-        result.StorageUse.AddRange(result.Storages.Select(
-            storage => new StorageUse { StorageId = storage.Id, DataRows = _rows.StorageUse(storage.Id) }));
-        result.Sessions.AddRange(_rows.Sessions());
-        result.Replicas.AddRange(_rows.Replicas());
-        return result;
-    }
 }

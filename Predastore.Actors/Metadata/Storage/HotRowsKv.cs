@@ -59,7 +59,8 @@ internal sealed class HotRowsKv(IOrderedKv database, int bytesMax = 8 << 20) : I
     private static bool IsHot(ReadOnlySpan<byte> key) => key is
     [
         KeySchema.MetaTable or KeySchema.BucketTable or KeySchema.BucketIdTable or KeySchema.BucketUsageTable or KeySchema.AccountUsageTable
-            or KeySchema.SessionTable or KeySchema.RingTable or KeySchema.StorageTable or KeySchema.StorageUseTable or KeySchema.ReplicaTable,
+            or KeySchema.SessionTable or KeySchema.RingTable or KeySchema.StorageTable or KeySchema.StorageUseTable or KeySchema.ReplicaTable
+            or KeySchema.ShapeTable,
         ..,
     ];
 

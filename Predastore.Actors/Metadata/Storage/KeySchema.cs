@@ -30,6 +30,7 @@ namespace Predastore.Actors.Metadata.Storage;
 /// 32 partition 1, index 8, id                       garbage          -> GarbageRow
 /// 33 object hash 32                                 garbage by hash  -> the garbage key
 /// 34 data id 32                                     heal             -> HealRow
+/// 35 shape                                          shape            -> ShapeRow
 /// 40 session 4                                      session          -> SessionRow
 /// 41 session 4, counter 4                           result           -> CommandResult
 /// 50 epoch 8                                        ring             -> RingRow
@@ -73,6 +74,7 @@ public static partial class KeySchema
     internal const byte GarbageTable = 0x32;
     internal const byte GarbageHashTable = 0x33;
     internal const byte HealTable = 0x34;
+    internal const byte ShapeTable = 0x35;
     internal const byte SessionTable = 0x40;
     internal const byte ResultTable = 0x41;
     internal const byte RingTable = 0x50;
@@ -132,6 +134,9 @@ public static partial class KeySchema
 
     /// <summary>Key of a heal row.</summary>
     public static byte[] Heal(ReadOnlySpan<byte> dataId) => [HealTable, .. dataId];
+
+    /// <summary>Key of the count of a shape.</summary>
+    public static byte[] Shape(ReadOnlySpan<byte> shape) => [ShapeTable, .. shape];
 
     /// <summary>First key of a partition in a table keyed by data id.</summary>
     internal static byte[] PartitionStart(byte table, int partition) => [table, (byte)(partition << 2)];

@@ -94,6 +94,9 @@ public class MetadataReader(IKvView view)
     public GarbageRow? GarbageByHash(ByteString objectHash) =>
         View.Get(KeySchema.GarbageByHash(objectHash.Span)) is { } key ? Row(key, GarbageRow.Parser) : null;
 
+    /// <summary>How many data rows have each shape.</summary>
+    public List<ShapeRow> Shapes() => Rows([KeySchema.ShapeTable], ShapeRow.Parser);
+
     /// <summary>A row of the heal queue.</summary>
     public HealRow? Heal(ByteString dataId) => Row(KeySchema.Heal(dataId.Span), HealRow.Parser);
 

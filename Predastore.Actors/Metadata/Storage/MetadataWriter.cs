@@ -31,6 +31,9 @@ internal sealed partial class MetadataWriter : MetadataReader
     /// <summary>Hear of the changes of objects; null for nobody.</summary>
     public BucketListeners? Listeners { get; init; }
 
+    /// <summary>Knows the hosts of the ring. It outlives the batch.</summary>
+    public RingHosts Hosts { get; init; } = new();
+
     /// <summary>True if an outbox was written.</summary>
     public bool ChangedOutbox { get; private set; }
 
@@ -141,6 +144,24 @@ internal sealed partial class MetadataWriter : MetadataReader
         Delete(KeySchema.Garbage(row.Index, row.Id.Span));
         if (row.Data is { } data) Delete(KeySchema.GarbageByHash(data.ObjectHash.Span));
         _counters.GarbageRows--;
+    }
+
+    /// <summary>Counts a data row under another shape; an empty one is none. The caller writes the row.</summary>
+    public void SetShape(DataRow data, ByteString shape)
+    {
+        if (data.Shape == shape) return;
+        Count(data.Shape, add: false);
+        Count(data.Shape = shape, add: true);
+
+        void Count(ByteString of, bool add)
+        {
+            if (of.IsEmpty) return;
+            byte[] key = KeySchema.Shape(of.Span);
+            ShapeRow row = View.Get(key) is { } value ? ShapeRow.Parser.ParseFrom(value) : new ShapeRow { Shape = of };
+            (row.Rows, row.Bytes) = add ? (row.Rows + 1, row.Bytes + data.Size) : (row.Rows - 1, row.Bytes - data.Size);
+            if (row.Rows == 0) Delete(key);
+            else Put(key, row);
+        }
     }
 
     /// <summary>Counts data rows that name the storage ids of a placement, up or down.</summary>

@@ -132,7 +132,7 @@ public sealed class SegmentFlipSpecs(ITestOutputHelper output) : IDisposable
     private async Task<ulong> ScrubAsync(MaintenanceFixture fixture, uint storageId)
     {
         var scrub = new ScrubWork(
-            fixture.Parts, storageId, fixture.Stores[storageId], new ScrubCursor(new FileDisk(), _folder.Path), NullLogger.Instance);
+            fixture.Parts, storageId, fixture.Stores[storageId], new(new FileDisk(), _folder.Path, ScrubWork.FileName), NullLogger.Instance);
         scrub.BeginNow();
         do
             await fixture.StepAsync(scrub);

@@ -57,7 +57,7 @@ public sealed class HealNewsSpecs : IDisposable
     {
         _progress.Healed(1);
         _news.Look();
-        using (await _pace.EnterAsync(CancellationToken.None))
+        using (await _pace.EnterAsync(0, CancellationToken.None))
         {
             Rest();
             Assert.DoesNotContain(Lines(), line => line.Contains("ended", StringComparison.Ordinal));

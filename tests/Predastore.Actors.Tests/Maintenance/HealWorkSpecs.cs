@@ -1,3 +1,4 @@
+using Predastore.Actors.Maintenance;
 using Predastore.Actors.Metadata;
 using Predastore.Shards.Protocol;
 
@@ -91,8 +92,13 @@ public sealed class HealWorkSpecs
         other.Digests[2] = Google.Protobuf.ByteString.CopyFrom(new byte[16]);
         BucketRow bucket = fixture.Bucket;
         fixture.Lose(row, 2);
-        Predastore.Actors.Maintenance.HealOutcome outcome =
-            await fixture.Keeper.HealAsync(other, bucket, [2], queued: true, CancellationToken.None);
+        HealOutcome outcome = default;
+        var task = new RowTask(row.DataId, 0, async turn =>
+        {
+            turn.Row!.Digests[2] = other.Digests[2];
+            return (outcome = await fixture.Keeper.HealAsync(turn, bucket, [2], queued: true, CancellationToken.None)).Done;
+        });
+        await RowBatch.RunAsync(fixture.Parts, [task], fixture.Time.GetTimestamp(), CancellationToken.None);
         Assert.Equal((false, true), (outcome.Done, outcome.Contradicts));
         Assert.Empty(fixture.Stores.Rows(row.Placement[2]));
     }

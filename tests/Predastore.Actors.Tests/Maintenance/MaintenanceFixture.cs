@@ -12,6 +12,7 @@ using Predastore.Actors.Objects;
 using Predastore.Actors.Topology;
 using Predastore.Shards.Crypto;
 using Predastore.Shards.Protocol;
+using Predastore.Testing.Disk;
 using RingMember = Predastore.Actors.Metadata.RingMember;
 
 namespace Predastore.Actors.Tests.Maintenance;
@@ -33,6 +34,8 @@ internal sealed class MaintenanceFixture : IAsyncDisposable
     private readonly Proposer _gateProposer;
     private readonly Proposer _workerProposer;
     private readonly ConcurrentDictionary<uint, long> _refused = [];
+    private readonly Dictionary<uint, OrphanSearch> _searches = [];
+    private readonly MemoryDisk _positions = new();
     private PartitionWork _work;
 
     private readonly int _places;
@@ -57,11 +60,11 @@ internal sealed class MaintenanceFixture : IAsyncDisposable
         _workerProposer = new Proposer(Metadata, _worker, Time);
         OpenSessions();
         Refresh();
-        settings ??= new MaintenanceSettings { RelocateAfter = TimeSpan.FromMinutes(15), PageRows = 3 };
+        settings ??= new MaintenanceSettings { RelocateAfter = TimeSpan.FromMinutes(15), PageRows = 3, OrphanInterval = TimeSpan.FromMinutes(4) };
         Parts = new MaintenanceParts(Metadata, _workerProposer, Stores, _view, Keys, IsUsable, Time)
         {
             Settings = settings,
-            Pace = new MaintenancePace(settings, () => Busy, Time),
+            Pace = new MaintenancePace(settings, () => Busy, Time) { Cluster = () => _view.Current },
             Progress = new MaintenanceProgress(Time),
             Away = new AwayClock(IsUsable, Time),
         };
@@ -128,11 +131,12 @@ internal sealed class MaintenanceFixture : IAsyncDisposable
     {
         OpenSessions();
         _work = NewWork();
+        _searches.Clear();
     }
 
     /// <summary>Reads the cluster's rows, as every node does every few seconds.</summary>
     public ClusterView Refresh() =>
-        _view.Current = ClusterView.From(Metadata.Ask(new Query { GetCluster = new GetCluster() }))! with { WasRestored = Restored };
+        _view.Current = ClusterView.From(Metadata.Ask(new Query { GetCluster = new GetCluster() }))! with { RestoredMs = Restored ? 1 : 0 };
 
     public async Task<DataRow> PutAsync(string key, int size, int seed = 1, BucketRow? bucket = null)
     {
@@ -207,7 +211,38 @@ internal sealed class MaintenanceFixture : IAsyncDisposable
         Refresh();
         for (int partition = 0; partition < 64; partition++)
             await _work.RunAsync(partition, CancellationToken.None);
+        foreach (uint id in Refresh().NodesOfStorages().Keys.Where(id => !Stores.Down.ContainsKey(id) && !Stores.Dead.ContainsKey(id)))
+        {
+            try
+            {
+                while (await SearchOf(id).StepAsync(CancellationToken.None))
+                {
+                }
+            }
+            catch (ShardException)
+            {
+                // Another disk is away. The job tolerates that, and goes on in its next round.
+            }
+        }
+
         Refresh();
+    }
+
+    /// <summary>The search for orphans of a disk. Its position survives <see cref="Restart"/>.</summary>
+    public OrphanSearch SearchOf(uint id)
+    {
+        _positions.CreateDirectory($"/{id}");
+        return _searches.TryGetValue(id, out OrphanSearch? search) ? search
+            : _searches[id] = new(Parts, id, () => Stores[id].Shards, new(_positions, $"/{id}", OrphanSearch.FileName), NullLogger.Instance);
+    }
+
+    /// <summary>Raises the feature level to the highest, and counts the shapes.</summary>
+    public void RaiseLevel()
+    {
+        for (uint level = 2; level <= FeatureLevels.Max; level++)
+            Metadata.Apply(new Command { FeatureLevel = level, RaiseLevel = new RaiseLevel { Level = level } });
+        while (Refresh().Shapes is null)
+            Assert.Equal(ResultCode.ResultOk, Metadata.Apply(new Command { FeatureLevel = 3, CountShapes = new() { Limit = 2 } }).Code);
     }
 
     /// <summary>One round over one partition.</summary>
@@ -221,11 +256,11 @@ internal sealed class MaintenanceFixture : IAsyncDisposable
     public async Task RoundElsewhereAsync()
     {
         PartitionWork own = _work;
+        for (int partition = 0; partition < 64; partition++)
+            own.HandOver(partition);
         _work = NewWork();
         await RoundAsync();
         _work = own;
-        for (int partition = 0; partition < 64; partition++)
-            own.TakeOver(partition);
     }
 
     /// <summary>The partition with the most data rows.</summary>

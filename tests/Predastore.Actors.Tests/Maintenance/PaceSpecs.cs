@@ -54,10 +54,10 @@ public sealed class PaceSpecs
         var pace = new MaintenancePace(new MaintenanceSettings { RowsAtOnceIdle = 3, RowsAtOnceBusy = 1 }, () => busy, time);
         List<IDisposable> rows = [];
         for (int i = 0; i < 3; i++)
-            rows.Add(await pace.EnterAsync(CancellationToken.None));
+            rows.Add(await pace.EnterAsync(0, CancellationToken.None));
         Assert.Equal(3, pace.Rows);
         busy = true;
-        Task<IDisposable> next = pace.EnterAsync(CancellationToken.None);
+        Task<IDisposable> next = pace.EnterAsync(0, CancellationToken.None);
         rows[0].Dispose();
         rows[0].Dispose();
         rows[1].Dispose();
@@ -75,11 +75,11 @@ public sealed class PaceSpecs
         bool busy = true;
         var time = new FakeTimeProvider();
         var pace = new MaintenancePace(new MaintenanceSettings { RestBusy = 2 }, () => busy, time);
-        IDisposable row = await pace.EnterAsync(CancellationToken.None);
+        IDisposable row = await pace.EnterAsync(0, CancellationToken.None);
         time.Advance(TimeSpan.FromMilliseconds(300));
         row.Dispose();
 
-        Task<IDisposable> next = pace.EnterAsync(CancellationToken.None);
+        Task<IDisposable> next = pace.EnterAsync(0, CancellationToken.None);
         time.Advance(TimeSpan.FromMilliseconds(550));
         Assert.False(next.IsCompleted);
         await time.UntilAsync(next, TimeSpan.FromMilliseconds(100));
@@ -87,9 +87,9 @@ public sealed class PaceSpecs
         (await next).Dispose();
 
         // Nobody is served any more: no rest.
-        Assert.False(pace.EnterAsync(CancellationToken.None).IsCompleted);
+        Assert.False(pace.EnterAsync(0, CancellationToken.None).IsCompleted);
         busy = false;
-        Assert.True(pace.EnterAsync(CancellationToken.None).IsCompleted);
+        Assert.True(pace.EnterAsync(0, CancellationToken.None).IsCompleted);
     }
 
     [Fact]

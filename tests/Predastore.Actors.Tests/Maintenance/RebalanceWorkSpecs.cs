@@ -1,3 +1,4 @@
+using Predastore.Actors.Maintenance;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
 using Predastore.Actors.Topology;
@@ -176,7 +177,7 @@ public sealed class RebalanceWorkSpecs
     [Fact]
     public async Task Round_should_end_in_the_middle_of_a_page_and_the_next_one_go_on_there()
     {
-        await using MaintenanceFixture fixture = await FilledAsync(2, 1, 4);
+        await using MaintenanceFixture fixture = await FilledAsync(2, 1, 4, settings: new() { RowsAtOnceIdle = 1, PageRows = 3 });
         int partition = fixture.FullestPartition(out int rows);
         fixture.SetRing(1, 2, 3);
         fixture.Metadata.Before = command =>
@@ -248,9 +249,9 @@ public sealed class RebalanceWorkSpecs
         fixture.AssertCensus();
     }
 
-    private static async Task<MaintenanceFixture> FilledAsync(int k, int m, int storages, int inRing = 0)
+    private static async Task<MaintenanceFixture> FilledAsync(int k, int m, int storages, int inRing = 0, MaintenanceSettings? settings = null)
     {
-        var fixture = new MaintenanceFixture(k, m, storages, inRing);
+        var fixture = new MaintenanceFixture(k, m, storages, inRing, settings: settings);
         for (int i = 0; i < Objects; i++)
             await fixture.PutAsync($"k{i}", 4097 + (i * 100), i);
         return fixture;

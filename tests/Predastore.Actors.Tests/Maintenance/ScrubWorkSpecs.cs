@@ -1,5 +1,7 @@
 using Microsoft.Extensions.Logging.Abstractions;
+using Predastore.Actors.Maintenance;
 using Predastore.Actors.Maintenance.Scrub;
+using Predastore.Actors.Maintenance.Wire;
 using Predastore.Actors.Metadata;
 using Predastore.Testing.Disk;
 
@@ -92,7 +94,7 @@ public sealed class ScrubWorkSpecs
         for (int i = 0; i < 40; i++)
             await fixture.PutAsync($"k{i}", 5000, i);
         ScrubWork first = Scrub(fixture, 2);
-        for (int i = 0; i < 30; i++)
+        for (int i = 0; i < 3; i++)
         {
             fixture.Time.Advance(TimeSpan.FromSeconds(30));
             Assert.True(await first.StepAsync(CancellationToken.None));
@@ -100,7 +102,7 @@ public sealed class ScrubWorkSpecs
 
         ScrubWork second = Scrub(fixture, 2);
         Assert.True(second.State.Running);
-        Assert.InRange(second.State.Partition, 28u, 31u);
+        Assert.Equal(18ul, second.State.Shards);
         await PassAsync(second, fixture);
         Assert.Equal(40ul, second.State.LastShards);
     }
@@ -112,9 +114,9 @@ public sealed class ScrubWorkSpecs
         await fixture.PutAsync("key", 5000);
         ScrubWork scrub = Scrub(fixture, 1);
         await PassAsync(scrub, fixture);
-        Assert.NotEqual(0, new ScrubCursor(_disk, "/scrub").Read().EndedMs);
+        Assert.NotEqual(0, Cursor.Read().EndedMs);
         _disk.FlipBit("/scrub/scrub", 77);
-        Assert.Equal(0, new ScrubCursor(_disk, "/scrub").Read().EndedMs);
+        Assert.Equal(0, Cursor.Read().EndedMs);
     }
 
     [Fact]
@@ -188,8 +190,10 @@ public sealed class ScrubWorkSpecs
         fixture.AssertCensus();
     }
 
+    private CursorFile<ScrubState> Cursor => new(_disk, "/scrub", ScrubWork.FileName);
+
     private ScrubWork Scrub(MaintenanceFixture fixture, uint storageId) => new(
-        fixture.Parts, storageId, fixture.Stores[storageId], new ScrubCursor(_disk, "/scrub"), NullLogger.Instance);
+        fixture.Parts, storageId, fixture.Stores[storageId], Cursor, NullLogger.Instance);
 
     private static async Task PassAsync(ScrubWork scrub, MaintenanceFixture fixture)
     {

@@ -49,7 +49,7 @@ internal sealed partial class ClusterSimulation
             foreach (int partition in Queued(heals: false))
                 await keeper.Garbage.RunAsync((uint)partition, CancellationToken.None);
             foreach (int partition in orphans ? Unnamed() : [])
-                await keeper.Orphans.RunAsync(partition, only: null, CancellationToken.None);
+                await SearchAsync(keeper, partition);
         }
         catch (Exception error) when (error is StoreException or IOException or ShardException or OperationCanceledException)
         {
@@ -62,6 +62,26 @@ internal sealed partial class ClusterSimulation
         finally
         {
             keeper.Keeps = false;
+        }
+    }
+
+    // Each disk's own node searches it in the product. Here any node does, so searches also meet each other.
+    private static async Task SearchAsync(SimProcess keeper, int partition)
+    {
+        byte[] from = ObjectHash.First.ToArray(), to = ObjectHash.Last.ToArray();
+        (from[0], to[0]) = ((byte)(partition << 2), (byte)((partition << 2) | 3));
+        foreach (uint storageId in keeper.Cluster.Require().NodesOfStorages().Keys.Order())
+        {
+            try
+            {
+                var request = new ListShardsRequest(storageId, new ObjectHash(from), new ObjectHash(to), default, OrphanWork.PageRows);
+                if (keeper.Maintenance.Away.Look(storageId) == TimeSpan.Zero)
+                    await keeper.Orphans.RunAsync(request, null, CancellationToken.None);
+            }
+            catch (Exception error) when (error is ShardException or IOException)
+            {
+                keeper.Maintenance.Away.Look(storageId);
+            }
         }
     }
 

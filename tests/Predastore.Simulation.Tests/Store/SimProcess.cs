@@ -63,15 +63,16 @@ internal sealed class SimProcess
         var remote = new SimRemoteMetadata(this, simulation.Network);
         Metadata = new ObservedMetadata(
             new NodeMetadata(local, () => Replica?.Door.Status is { Readable: true, Leader: not null }, remote, Time), this, simulation);
-        var settings = new MaintenanceSettings { RowsAtOnceIdle = 1, OrphanInterval = TimeSpan.Zero };
+        var settings = new MaintenanceSettings { RowsAtOnceIdle = 2 };
         Objects = new ObjectLayer(new ObjectLayerBase(Node, Metadata, Shards, Topology, simulation.Masters, settings, Time)
         {
             Streams = NoStreams, Fault = Report, CopiesBytesMax = ClusterSettings.CopiesBytesMax,
         });
         var keeper = new RowKeeper(Maintenance, NullLogger.Instance);
-        Heal = new HealWork(Maintenance, keeper, Objects.MakeRewrite(NullLogger.Instance));
+        RewriteWork rewrite = Objects.MakeRewrite(NullLogger.Instance);
+        Heal = new HealWork(Maintenance, keeper, rewrite);
         Disks = new DiskHealWork(Maintenance, keeper, NullLogger.Instance);
-        Rebalance = new RebalanceWork(Maintenance, keeper);
+        Rebalance = new RebalanceWork(Maintenance, keeper, rewrite);
         Garbage = new GarbageWork(Maintenance, NullLogger.Instance);
         Orphans = new OrphanWork(Maintenance, NullLogger.Instance);
         if (Replica is not null)

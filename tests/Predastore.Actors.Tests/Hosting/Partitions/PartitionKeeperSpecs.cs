@@ -26,7 +26,6 @@ public sealed class PartitionKeeperSpecs() : TestKit(StrictMessages.Setup("akka.
         await work.RoundsAsync(10);
 
         Assert.Equal(1, work.AtOnceMax);
-        Assert.Equal(5, work.TakenOver);
         Assert.All(work.Partitions, partition => Assert.Equal(5, partition));
     }
 
@@ -145,11 +144,7 @@ public sealed class PartitionKeeperSpecs() : TestKit(StrictMessages.Setup("akka.
 
         public int AtOnceMax { get; private set; }
 
-        public int? TakenOver { get; private set; }
-
         public IReadOnlyCollection<int> Partitions => _partitions;
-
-        public void TakeOver(int partition) => TakenOver = partition;
 
         public async Task RunAsync(int partition, CancellationToken cancellation)
         {

@@ -1,0 +1,83 @@
+using Predastore.Actors.Client;
+using Predastore.Actors.Metadata;
+using Predastore.Shards.Crypto;
+using Predastore.Shards.Placement;
+
+namespace Predastore.Actors.Maintenance;
+
+/// <summary>So many objects and parts can lose so many more hosts; -1 for those that cannot be read now.</summary>
+public sealed record RedundancyLevel(int Hosts, long Objects);
+
+/// <summary>What the stored data survives, from the counts of its shapes. It reads no row.</summary>
+public static class Redundancy
+{
+    /// <summary>
+    /// The levels that have objects, the worst first; null until the rows are counted. They are exact while no disk lacks shards.
+    /// Else they are an estimate that never leaves out a level that may have an object.
+    /// </summary>
+    /// <param name="cluster">Has the counts.</param>
+    /// <param name="lacking">How many of its shards each disk cannot give now.</param>
+    public static IReadOnlyList<RedundancyLevel>? Levels(ClusterView cluster, IReadOnlyDictionary<uint, long> lacking)
+    {
+        if (cluster.Shapes is not { } shapes)
+            return null;
+        long all = shapes.Sum(rows => rows.Rows);
+        IEnumerable<(DataShape Shape, double Rows)> groups = shapes.Select(rows => (rows.Shape, (double)rows.Rows));
+        foreach (var host in lacking.Where(disk => disk.Value > 0).GroupBy(disk => HostOf(cluster, disk.Key)))
+        {
+            double hit = Math.Min(1, (double)host.Sum(disk => disk.Value) / all);
+            groups = [.. groups.SelectMany(group => Split(group.Shape, group.Rows, hit, host.Count()))
+                .Where(group => group.Rows > 0)
+                .GroupBy(group => group.Shape.ToBytes(), (_, same) => (same.First().Shape, same.Sum(group => group.Rows)))];
+        }
+
+        return [.. groups.GroupBy(group => group.Shape.HostsSpared, group => group.Rows).OrderBy(level => level.Key)
+            .Select(level => new RedundancyLevel(level.Key, Math.Max(1, (long)Math.Round(level.Sum()))))];
+    }
+
+    /// <summary>How many hosts a new object of a code could lose on this ring.</summary>
+    public static int HostsSpared(Ring ring, Shards.Striping.Geometry code)
+    {
+        string[] hosts =
+            [.. ring.Place(ObjectHash.First, code.Total).Select(id => HostOf(ring.Members.First(disk => disk.StorageId == id)))];
+        return DataShape.Of(code, isCopies: false, hosts.Select(host => (long)Array.IndexOf(hosts, host))).HostsSpared;
+    }
+
+    /// <summary>The hosts that have a disk in a ring.</summary>
+    public static int Hosts(Ring ring) => ring.Members.Select(HostOf).Distinct().Count();
+
+    /// <summary>The rows that have another code than a new write would get, and their plain bytes.</summary>
+    public static (long Rows, long Bytes) OfOtherCodes(ClusterView cluster)
+    {
+        ShapeCount[] others = [.. cluster.Shapes?.Where(rows => !rows.Shape.Follows(cluster.Geometry)) ?? []];
+        return (others.Sum(rows => rows.Rows), others.Sum(rows => rows.Bytes));
+    }
+
+    /// <summary>The rows that have more shards on one host than the ring gives it.</summary>
+    public static long CrowdedRows(ClusterView cluster)
+        => cluster.Shapes?.Where(rows => rows.Shape.OnHosts is [int most, ..] && most > cluster.Spread.PerHost)
+            .Sum(rows => rows.Rows) ?? 0;
+
+    /// <summary>The most shards of one object that these disks hold together, but no more than it can lose.</summary>
+    internal static int ShardsOn(ClusterView cluster, IEnumerable<uint> disks) => Math.Min(
+        cluster.Geometry.M, disks.CountBy(id => HostOf(cluster, id))
+            .Sum(host => Math.Min(host.Value, cluster.Spread.PerHost ?? host.Value)));
+
+    // Nobody knows on which of its hosts a row loses shards, so take the one that has most.
+    private static (DataShape Shape, double Rows)[] Split(DataShape shape, double rows, double hit, int disks)
+    {
+        IEnumerable<int> left = shape.OnHosts.Select((shards, host) => host == 0 ? shards - disks : shards)
+            .Where(shards => shards > 0);
+        return [(shape with { OnHosts = [.. left.OrderDescending()] }, rows * hit), (shape, rows * (1 - hit))];
+    }
+
+    private static string HostOf(ClusterView cluster, uint storageId)
+    {
+        uint? node = cluster.Storages.GetValueOrDefault(storageId)?.Node;
+        return cluster.Ring.Members.Where(disk => disk.StorageId == storageId || disk.Node == node).Select(HostOf)
+            .FirstOrDefault()
+            ?? $"{node}";
+    }
+
+    private static string HostOf(Shards.Placement.RingMember disk) => $"{disk.Zone}/{disk.Host}";
+}

@@ -1,0 +1,92 @@
+using Google.Protobuf;
+using Predastore.Actors.Metadata;
+using Predastore.Shards.Protocol;
+
+namespace Predastore.Actors.Maintenance;
+
+/// <summary>What is to be done for one data row.</summary>
+/// <param name="DataId">Names the row.</param>
+/// <param name="Spare">How many more shards it can lose, or <see cref="Whole"/>. Lower numbers go first.</param>
+/// <param name="Run">Does the work, and returns true if nothing is left of it.</param>
+internal sealed record RowTask(ByteString DataId, int Spare, Func<RowTurn, Task<bool>> Run)
+{
+    /// <summary>Added to the spare shards of a row that lacks none, so that all healing goes before it.</summary>
+    public const int Whole = 100;
+}
+
+/// <summary>
+/// Works on many rows at once, as the pace allows, and names the new places of all their shards in one command.
+/// </summary>
+internal sealed class RowBatch : IDisposable
+{
+    private readonly List<(PlaceShards Place, ulong Since, TaskCompletionSource<ResultCode> Answer)> _places = [];
+
+    private RowBatch(MaintenanceParts parts)
+        => Write = parts.Cluster.Require().FeatureLevel >= Feature.RowBatches ? new HealWrite(parts.Proposer) : null;
+
+    /// <summary>The write id of all rows; null in a cluster that takes one command for each.</summary>
+    public HealWrite? Write { get; }
+
+    /// <summary>Begins tasks in their order, until the round that began at <paramref name="started"/> has had its time.</summary>
+    /// <returns>The results of those that were begun: at least one.</returns>
+    public static async Task<bool[]> RunAsync(
+        MaintenanceParts parts, IEnumerable<RowTask> tasks, long started, CancellationToken cancel)
+    {
+        using var batch = new RowBatch(parts);
+        List<(RowTurn Turn, Task<bool> Done)> begun = [];
+        try
+        {
+            foreach (RowTask task in tasks)
+            {
+                IDisposable permit = await parts.Pace.EnterAsync(task.Spare, cancel).ConfigureAwait(false);
+                if (begun.Count > 0 && (parts.IsOver(started) || begun.Exists(row => row.Done.IsFaulted)))
+                {
+                    permit.Dispose();
+                    break;
+                }
+
+                var turn = new RowTurn(parts, batch, permit);
+                begun.Add((turn, turn.RunAsync(task)));
+            }
+        }
+        finally
+        {
+            await Task.WhenAll(begun.Select(row => row.Turn.Arrived)).ConfigureAwait(false);
+            await batch.CommitAsync(cancel).ConfigureAwait(false);
+            await ((Task)Task.WhenAll(begun.Select(row => row.Done))).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        return await Task.WhenAll(begun.Select(row => row.Done)).ConfigureAwait(false);
+    }
+
+    /// <summary>Adds the change of a row that was read at a log index. The task ends when the whole batch is decided.</summary>
+    public Task<ResultCode> Add(PlaceShards place, ulong since)
+    {
+        var answer = new TaskCompletionSource<ResultCode>(AnswerOptions.Current);
+        lock (_places)
+            _places.Add((place, since, answer));
+        return answer.Task;
+    }
+
+    /// <inheritdoc/>
+    public void Dispose() => Write?.Dispose();
+
+    private async Task CommitAsync(CancellationToken cancel)
+    {
+        if (_places.Count == 0)
+            return;
+        var many = new PlaceMany { Since = _places.Min(row => row.Since), Rows = { _places.Select(row => row.Place) } };
+        try
+        {
+            CommandResult result = await Write!.ProposeAsync(new Command { PlaceMany = many }, cancel).ConfigureAwait(false);
+            for (int i = 0; i < _places.Count; i++)
+                _places[i].Answer.SetResult(result.Code == ResultCode.ResultOk ? result.Placed[i] : result.Code);
+        }
+        catch (Exception error)
+        {
+            // Each row deals with the failure as if it had proposed alone.
+            foreach (var row in _places)
+                row.Answer.TrySetException(error);
+        }
+    }
+}

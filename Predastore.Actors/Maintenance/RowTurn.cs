@@ -1,0 +1,60 @@
+using Predastore.Actors.Metadata;
+using Predastore.Shards.Protocol;
+
+namespace Predastore.Actors.Maintenance;
+
+/// <summary>
+/// The part of one row in a <see cref="RowBatch"/>. It holds a permit of the pace until its shards are written.
+/// </summary>
+internal sealed class RowTurn(MaintenanceParts parts, RowBatch batch, IDisposable permit)
+{
+    private readonly TaskCompletionSource _arrived = new(AnswerOptions.Current);
+    private HealWrite? _own;
+    private ulong _readAt;
+
+    /// <summary>Ends when the row has told the batch its new places, or has none.</summary>
+    public Task Arrived => _arrived.Task;
+
+    /// <summary>The write id of extents in new places.</summary>
+    public ulong WriteId => Write.Id;
+
+    /// <summary>The row as it stood when the turn began; null if it is gone.</summary>
+    public DataRow? Row { get; private set; }
+
+    private HealWrite Write => batch.Write ?? (_own ??= new HealWrite(parts.Proposer));
+
+    /// <summary>
+    /// Reads the row again, because the page that named it may be minutes old, and runs the task unless it is gone.
+    /// </summary>
+    public async Task<bool> RunAsync(RowTask task)
+    {
+        try
+        {
+            var query = new Query { GetData = new GetData { DataId = task.DataId } };
+            QueryResult now = await parts.QueryAsync(query, CancellationToken.None).ConfigureAwait(false);
+            (Row, _readAt) = (now.Data, now.ReadIndex);
+            return Row is null || await task.Run(this).ConfigureAwait(false);
+        }
+        finally
+        {
+            _own?.Dispose();
+            Arrive();
+        }
+    }
+
+    /// <summary>Names the new places, once. It waits for the other rows of the batch.</summary>
+    public async Task<ResultCode> PlaceAsync(PlaceShards place, CancellationToken cancel)
+    {
+        if (batch.Write is null)
+            return (await Write.ProposeAsync(new Command { PlaceShards = place }, cancel).ConfigureAwait(false)).Code;
+        Task<ResultCode> answer = batch.Add(place, _readAt);
+        Arrive();
+        return await answer.ConfigureAwait(false);
+    }
+
+    private void Arrive()
+    {
+        permit.Dispose();
+        _arrived.TrySetResult();
+    }
+}

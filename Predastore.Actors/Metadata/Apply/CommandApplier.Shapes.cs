@@ -1,0 +1,60 @@
+using Google.Protobuf;
+using Predastore.Actors.Metadata.Storage;
+using Predastore.Shards.Disk;
+using Predastore.Shards.Striping;
+
+namespace Predastore.Actors.Metadata.Apply;
+
+/// <content>
+/// The count of data rows by their <see cref="DataShape"/>. Each row names the shape under which it is counted. From the first
+/// <see cref="CountShapes"/> on, every change of a row gives it its shape, and the count reaches the others.
+/// </content>
+internal sealed partial class CommandApplier
+{
+    private CommandResult Count(CountShapes count)
+    {
+        Counters counters = _rows.Counters();
+        if (counters.HasAllShapes) return Ok();
+        if (counters.ShapesCounted.IsEmpty) counters.ShapesCounted = ByteString.CopyFrom(KeySchema.DataTable);
+
+        List<DataRow> page = [];
+        using (IKvCursor cursor = _rows.View.CursorBefore(KeySchema.After([KeySchema.DataTable])))
+        {
+            long limit = Math.Clamp(count.Limit, 1, CountedRowsMax);
+            for (cursor.Seek(counters.ShapesCounted.Span); IsData(cursor) && page.Count < limit; cursor.Next())
+                page.Add(DataRow.Parser.ParseFrom(cursor.Value));
+            counters.ShapesCounted = IsData(cursor) ? ByteString.CopyFrom(cursor.Key) : Counters.AllCounted;
+        }
+
+        foreach (DataRow data in page.Where(data => Assess(data, _rows.Heal(data.DataId))))
+            _rows.PutData(data);
+        return Ok();
+
+        static bool IsData(IKvCursor cursor) => cursor.Valid && cursor.Key[0] == KeySchema.DataTable;
+    }
+
+    /// <summary>
+    /// Counts a row under the shape that it has now. True if that changed the row, which the caller then writes.
+    /// </summary>
+    private bool Assess(DataRow data, HealRow? heal)
+    {
+        if (_rows.Counters().ShapesCounted.IsEmpty) return false;
+        IEnumerable<uint> good = data.Placement
+            .Where((_, shard) => !data.Missing.Contains((uint)shard) && heal?.Shards.Contains((uint)shard) != true);
+        var code = new Geometry((int)data.DataShards, (int)data.ParityShards);
+        ByteString before = data.Shape;
+        _rows.SetShape(data, DataShape.Of(code, data.Copies, _rows.Hosts.Of(_rows, good)).ToBytes());
+        return data.Shape != before;
+    }
+
+    // A disk that is on another host now changes the shape of every row that names it.
+    private void RecountIfRegrouped(RingRow before, RingRow ring)
+    {
+        Dictionary<uint, RingMember> was = before.Members.ToDictionary(member => member.StorageId);
+        bool regrouped = ring.Members.Any(
+            member => was.TryGetValue(member.StorageId, out RingMember? old)
+                && (old.Zone, old.Host) != (member.Zone, member.Host));
+        if (regrouped && !_rows.Counters().ShapesCounted.IsEmpty)
+            _rows.Counters().ShapesCounted = ByteString.CopyFrom(KeySchema.DataTable);
+    }
+}

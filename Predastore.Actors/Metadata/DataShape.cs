@@ -1,0 +1,54 @@
+using Google.Protobuf;
+using Predastore.Shards.Striping;
+
+namespace Predastore.Actors.Metadata;
+
+/// <summary>
+/// What decides how many losses a data row survives: its code, and how its good shards lie on hosts. A cluster has few shapes, so
+/// the metadata can count the rows of each.
+/// <code>
+/// offset size
+///      0    1  K
+///      1    1  M
+///      2    1  1 for the copies of a small object, else 0
+///      3    n  good shards on each host that has one, the most first
+/// </code>
+/// </summary>
+/// <param name="Code">The code of the row.</param>
+/// <param name="IsCopies">True if K is 1 because the object is small.</param>
+/// <param name="OnHosts">Good shards on each host that has one, the most first.</param>
+public sealed record DataShape(Geometry Code, bool IsCopies, IReadOnlyList<int> OnHosts)
+{
+    /// <summary>Shards that are known to be missing or damaged.</summary>
+    public int Lacks => Code.Total - OnHosts.Sum();
+
+    /// <summary>How many hosts may be lost, whichever they are; -1 if the row cannot be read now.</summary>
+    public int HostsSpared
+    {
+        get
+        {
+            int spare = Code.M - Lacks;
+            return spare < 0 ? -1 : OnHosts.TakeWhile(shards => (spare -= shards) >= 0).Count();
+        }
+    }
+
+    /// <summary>The shape of a row whose good shards are on these hosts, one entry for each shard.</summary>
+    public static DataShape Of(Geometry code, bool isCopies, IEnumerable<long> hosts)
+        => new(code, isCopies, [.. hosts.CountBy(host => host).Select(host => host.Value).OrderDescending()]);
+
+    /// <summary>Reads the bytes of a shape.</summary>
+    public static DataShape Parse(ByteString shape)
+        => new(new Geometry(shape[0], shape[1]), shape[2] == 1, [.. shape.Skip(3).Select(shards => (int)shards)]);
+
+    /// <summary>True if a row has the code that a new write would get.</summary>
+    public static bool Follows(DataRow row, Geometry code)
+        => row.ParityShards == code.M && (row.Copies || row.DataShards == code.K);
+
+    /// <summary>True if rows of this shape have the code that a new write would get.</summary>
+    public bool Follows(Geometry code) => Code.M == code.M && (IsCopies || Code.K == code.K);
+
+    /// <summary>The bytes of the shape.</summary>
+    public ByteString ToBytes()
+        => ByteString.CopyFrom(
+            [(byte)Code.K, (byte)Code.M, IsCopies ? (byte)1 : (byte)0, .. OnHosts.Select(shards => (byte)shards)]);
+}
