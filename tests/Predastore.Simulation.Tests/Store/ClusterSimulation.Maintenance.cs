@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Predastore.Actors.Client;
+using Predastore.Actors.Maintenance;
 using Predastore.Actors.Metadata;
 using Predastore.Shards.Crypto;
 using Predastore.Shards.Protocol;
