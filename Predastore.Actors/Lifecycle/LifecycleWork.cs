@@ -160,7 +160,7 @@ internal sealed partial class LifecycleWork(MaintenanceParts parts, LifecycleClo
                 return;
             var delete = new DeleteVersions { Bucket = bucket.Name, BucketId = bucket.Id, Owner = bucket.Owner, Items = { _deletes }, Origin = Origin };
             _deletes.Clear();
-            using IDisposable turn = await parts.Pace.EnterAsync(RowTask.Whole, cancel).ConfigureAwait(false);
+            using IDisposable turn = await parts.Pace.EnterAsync(spare: 0, cancel).ConfigureAwait(false);
             CommandResult result = await parts.Proposer.RunAsync(new Command { DeleteVersions = delete }, cancel).ConfigureAwait(false);
             _deleted += result.Deletes.Count(outcome => outcome.Code == ResultCode.ResultOk);
         }
@@ -174,7 +174,7 @@ internal sealed partial class LifecycleWork(MaintenanceParts parts, LifecycleClo
                 Bucket = bucket.Name, BucketId = bucket.Id, Key = row.Key, VersionId = VersionId.Format(row), Position = row.Position, StorageClass = storageClass,
                 Origin = Origin,
             };
-            using IDisposable turn = await parts.Pace.EnterAsync(RowTask.Whole, cancel).ConfigureAwait(false);
+            using IDisposable turn = await parts.Pace.EnterAsync(spare: 0, cancel).ConfigureAwait(false);
             CommandResult result = await parts.Proposer.RunAsync(new Command { UpdateVersion = update }, cancel).ConfigureAwait(false);
             _moved += result.Code == ResultCode.ResultOk ? 1 : 0;
         }

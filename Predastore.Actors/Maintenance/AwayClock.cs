@@ -44,6 +44,9 @@ internal sealed class AwayClock(Func<uint, bool> usable, TimeProvider time)
         return away > TimeSpan.Zero ? away : TimeSpan.FromTicks(1);
     }
 
+    /// <summary>True if a storage id was seen out of reach, and has not answered since. This starts no clock.</summary>
+    public bool IsAway(uint storageId) => _since.ContainsKey(storageId);
+
     /// <summary>Asks disks that were out of reach and look usable again for a row of their index. A disk that answers is back.</summary>
     public async Task AskAsync(IShardAccess shards, CancellationToken cancel)
     {

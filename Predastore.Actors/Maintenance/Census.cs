@@ -12,40 +12,47 @@ namespace Predastore.Actors.Maintenance;
 
 /// <summary>
 /// Compares the shards on all disks with the data rows, in both directions: it looks up every shard that a row names on its disk, and asks the
-/// metadata group about every shard on every disk. It holds one page of each in memory.
+/// metadata group about every shard on every disk. It holds one page of each in memory. With <paramref name="from"/> it counts from that
+/// partition on, and stops after the first one that makes the count long.
 /// </summary>
 /// <param name="node">This node.</param>
 /// <param name="metadata">Way to the metadata group.</param>
 /// <param name="shards">Shards wherever they are.</param>
 /// <param name="cluster">Ring and storage ids.</param>
-internal sealed class Census(uint node, IMetadata metadata, IShardAccess shards, ClusterView cluster)
+internal sealed class Census(uint node, IMetadata metadata, IShardAccess shards, ClusterView cluster, uint? from = null)
 {
     /// <summary>Problems told in words; the numbers count all of them.</summary>
     public const int ProblemsMax = 50;
 
-    private const int Partitions = 64;
+    private const uint Partitions = 64;
     private const uint PageRows = 500;
 
     private readonly List<string> _problems = [];
     private readonly HashSet<uint> _silent = [];
+    private uint _next;
     private long _rows, _named, _present, _missing, _wrong, _unreachable, _narrow, _crowded;
 
-    /// <summary>Counts all of it.</summary>
+    /// <summary>A count that may stop does so once it has this many rows.</summary>
+    public long RowsOfStep { get; init; } = 10_000;
+
+    /// <summary>Counts.</summary>
     /// <exception cref="StoreException">The metadata group does not answer.</exception>
     public async Task<CensusResult> RunAsync(CancellationToken cancel)
     {
         long started = Stopwatch.GetTimestamp();
-        for (uint partition = 0; partition < Partitions; partition++)
-            await WalkRowsAsync(partition, cancel).ConfigureAwait(false);
+        for (_next = from ?? 0; _next < Partitions && (from is null || _rows < RowsOfStep); _next++)
+            await WalkRowsAsync(_next, cancel).ConfigureAwait(false);
         List<CensusOfDisk> disks = [];
         foreach (uint storageId in Storages())
             disks.Add(await ListDiskAsync(storageId, cancel).ConfigureAwait(false));
         QueryResult backlog = await QueryAsync(new Query { GetCluster = new GetCluster { RingHistory = 1 } }, cancel).ConfigureAwait(false);
         if (_crowded > 0)
-            Tell($"{_crowded} rows have too many shards on one host or in one zone. The cluster moves them apart when all hosts are there.");
+            Tell("Some rows have too many shards on one host or in one zone. The cluster moves them apart when all hosts are there.");
         return new CensusResult
         {
             AnsweredBy = node,
+            From = from ?? 0,
+            Next = _next < Partitions ? _next : null,
             Seconds = Math.Round(Stopwatch.GetElapsedTime(started).TotalSeconds, 3),
             Rows = _rows,
             Named = _named,
@@ -204,9 +211,11 @@ internal sealed class Census(uint node, IMetadata metadata, IShardAccess shards,
     private Task<QueryResult> QueryAsync(Query query, CancellationToken cancel)
         => metadata.QueryAsync(query, MaintenanceParts.QueryTimeout, cancel);
 
-    private static ObjectHash First => new(new byte[ObjectHash.SizeBytes]);
+    private ObjectHash First => Bound((byte)((from ?? 0) << 2), 0);
 
-    private static ObjectHash Last => new(Enumerable.Repeat((byte)0xFF, ObjectHash.SizeBytes).ToArray());
+    private ObjectHash Last => Bound((byte)((_next << 2) - 1), 0xFF);
+
+    private static ObjectHash Bound(byte first, byte rest) => new([first, .. Enumerable.Repeat(rest, ObjectHash.SizeBytes - 1)]);
 
     private static ShardKey KeyOf(DataRow row, int shard) => new(new ObjectHash(row.ObjectHash.Span), (uint)shard);
 

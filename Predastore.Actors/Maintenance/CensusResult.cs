@@ -9,6 +9,12 @@ public sealed record CensusResult
     /// <summary>The node that counted.</summary>
     public required uint AnsweredBy { get; init; }
 
+    /// <summary>The first partition that it has counted, of 64.</summary>
+    public uint From { get; init; }
+
+    /// <summary>The first partition that is still to be counted; null if none is.</summary>
+    public uint? Next { get; init; }
+
     /// <summary>How long it took.</summary>
     public required double Seconds { get; init; }
 
@@ -53,6 +59,25 @@ public sealed record CensusResult
 
     /// <summary>Complete, and the disks have nothing else: neither orphans nor leftovers of any kind.</summary>
     public bool Exact => Complete && Disks.All(disk => disk.Listed == disk.Named);
+
+    /// <summary>This census together with that of the following partitions.</summary>
+    public CensusResult Plus(CensusResult more) => more with
+    {
+        From = From,
+        Seconds = Math.Round(Seconds + more.Seconds, 3),
+        Rows = Rows + more.Rows,
+        Named = Named + more.Named,
+        Present = Present + more.Present,
+        Missing = Missing + more.Missing,
+        Wrong = Wrong + more.Wrong,
+        Unreachable = Unreachable + more.Unreachable,
+        Narrow = Narrow + more.Narrow,
+        Crowded = Crowded + more.Crowded,
+        Disks = [.. Disks.Concat(more.Disks).GroupBy(disk => disk.Storage, (_, parts) => parts.Aggregate((a, b) => new CensusOfDisk(
+            a.Storage, a.Listed + b.Listed, a.Named + b.Named, a.Duplicates + b.Duplicates, a.Undecided + b.Undecided,
+            a.Garbage + b.Garbage, a.Orphans + b.Orphans, a.Error ?? b.Error)))],
+        Problems = [.. Problems.Union(more.Problems).Take(Census.ProblemsMax)],
+    };
 }
 
 /// <summary>What one storage id has in its index.</summary>

@@ -68,7 +68,7 @@ internal sealed class DiskHealWork(MaintenanceParts parts, RowKeeper keeper, ILo
                where shards.Length > 0 || !isKnown
                select new RowTask(
                    row.DataId, (int)row.ParityShards - shards.Union(row.Missing).Count(),
-                   async turn => await HealAsync(row, shards, turn, cancel).ConfigureAwait(false) && isKnown);
+                   async turn => await HealAsync(row, shards, turn, turn.Cancel).ConfigureAwait(false) && isKnown);
     }
 
     // Returns the shards that are missing on a disk, or null if the disk does not answer.

@@ -48,9 +48,9 @@ internal sealed class HealWork(MaintenanceParts parts, RowKeeper keeper, Rewrite
             await RowBatch.RunAsync(parts, rewrites, parts.Time.GetTimestamp(), cancel).ConfigureAwait(false);
 
             bool hasMore = begun < page.Heals.Count || page.Truncated;
-            _after[(partition, shardsMin)] = begun < page.Heals.Count ? page.Heals[begun - 1].DataId
+            _after[(partition, shardsMin)] = begun < page.Heals.Count ? (begun == 0 ? walk.After : page.Heals[begun - 1].DataId)
                 : hasMore ? page.NextCursor : ByteString.Empty;
-            if (!hasMore || parts.IsOver(started))
+            if (!hasMore || begun < page.Heals.Count || parts.IsOver(started))
                 return hasMore;
         }
     }

@@ -54,6 +54,9 @@ internal sealed record MaintenanceParts(
         return PlacementPlan.ConditionOf(cluster, storageId, Away.Look(storageId), isExpected ? TimeSpan.MaxValue : Settings.RelocateAfter);
     }
 
+    /// <summary>True if background work has given a storage id up.</summary>
+    public bool IsLost(uint storageId) => Away.IsAway(storageId) && ConditionOf(storageId) == StorageCondition.Lost;
+
     /// <summary>Asks the metadata group.</summary>
     public Task<QueryResult> QueryAsync(Query query, CancellationToken cancel) => Metadata.QueryAsync(query, QueryTimeout, cancel);
 

@@ -30,11 +30,13 @@ internal sealed class PartitionWalk(MaintenanceParts parts, string name, uint pa
     private static readonly TimeSpan SaveInterval = TimeSpan.FromSeconds(30);
 
     private readonly List<ByteString> _failed = [];
+    private readonly List<RowTask> _planned = [];
     private readonly string _cursor = $"{name}-{partition}";
     private WalkState? _state;
     private bool _isStored;
     private long _savedAt = parts.Time.GetTimestamp();
     private long _endedAt = parts.Time.GetTimestamp();
+    private (ByteString After, bool IsEnd) _read;
     private (long At, TimeSpan Reading) _retried;
     private (TimeSpan Reading, int Pages, long Tasks, double From) _lap;
 
@@ -110,35 +112,40 @@ internal sealed class PartitionWalk(MaintenanceParts parts, string name, uint pa
         (state.Start, state.Wrapped, state.NamedMin) = (state.After, false, (uint)Math.Max(1, namedMin));
         (state.Left, state.Ended, _lap) = (false, false, default);
         _failed.Clear();
+        _planned.Clear();
     }
 
     private async Task StepAsync(IReadOnlyCollection<uint> disks, PlanRows plan, long started, CancellationToken cancel)
     {
         WalkState state = _state!;
-        List<RowTask> tasks = [];
-        (ByteString after, bool isEnd) = (state.After, false);
+        if (_planned.Count == 0)
+            await ReadAsync(disks, plan, started, cancel).ConfigureAwait(false);
+        int begun = await WorkAsync(_planned, started, cancel).ConfigureAwait(false);
+        state.After = begun == _planned.Count ? _read.After : begun > 0 ? _planned[begun - 1].DataId : state.After;
+        _lap.Tasks += begun;
+        _planned.RemoveRange(0, begun);
+        if (_planned.Count == 0 && _read.IsEnd)
+            Turn(state);
+    }
+
+    // Plans a batch. What a round does not get to stays for the next one, so no row is read twice.
+    private async Task ReadAsync(IReadOnlyCollection<uint> disks, PlanRows plan, long started, CancellationToken cancel)
+    {
+        WalkState state = _state!;
         long reading = parts.Time.GetTimestamp();
+        _read = (state.After, false);
         do
         {
-            var walk =
-                new WalkData { Partition = partition, After = after, Limit = parts.Settings.PageRows, NamedMin = state.NamedMin };
+            var walk = new WalkData { Partition = partition, After = _read.After, Limit = parts.Settings.PageRows };
             walk.StorageIds.AddRange(disks);
+            walk.NamedMin = state.NamedMin;
             QueryResult page = await parts.QueryAsync(new Query { WalkData = walk }, cancel).ConfigureAwait(false);
-            (after, isEnd) = (page.NextCursor, !page.Truncated || IsPastStart(page.NextCursor));
-            tasks.AddRange(await plan([.. page.DataRows.Where(row => !IsPastStart(row.DataId))]).ConfigureAwait(false));
+            _planned.AddRange(await plan([.. page.DataRows.Where(row => !IsPastStart(row.DataId))]).ConfigureAwait(false));
+            _read = (page.NextCursor, !page.Truncated || IsPastStart(page.NextCursor));
             _lap.Pages++;
         }
-        while (!isEnd && tasks.Count < PagesOfBatch * parts.Settings.PageRows && !parts.IsOver(started));
-
+        while (!_read.IsEnd && _planned.Count < PagesOfBatch * parts.Settings.PageRows && !parts.IsOver(started));
         _lap.Reading += parts.Time.GetElapsedTime(reading);
-        int begun = await WorkAsync(tasks, started, cancel).ConfigureAwait(false);
-        _lap.Tasks += begun;
-        if (begun < tasks.Count)
-            state.After = tasks[begun - 1].DataId;
-        else if (!isEnd)
-            state.After = after;
-        else
-            Turn(state);
 
         bool IsPastStart(ByteString dataId) => state.Wrapped && dataId.Span.SequenceCompareTo(state.Start.Span) > 0;
     }

@@ -24,7 +24,7 @@ internal sealed class RebalanceWork(MaintenanceParts parts, RowKeeper keeper, Re
         ClusterView cluster = parts.Cluster.Require();
         ILookup<StorageCondition, uint> disks = cluster.Storages.Keys.Order().ToLookup(parts.ConditionOf);
         bool rewrites = cluster.FeatureLevel >= Feature.NewCodes && UploadPlan.IsFullWidth(cluster, parts.TakesWrites);
-        PlanRows plan = rows => Task.FromResult(rows.Select(row => Plan(row, rewrites, cancel)).OfType<RowTask>());
+        PlanRows plan = rows => Task.FromResult(rows.Select(row => Plan(row, rewrites)).OfType<RowTask>());
 
         PartitionWalk tidy = _tidies.GetOrAdd(partition, _ => new PartitionWalk(parts, "tidy", partition));
         await tidy.AimAsync($"{cluster.Epoch}/{string.Join(',', disks[StorageCondition.Lost])}", 1, cancel).ConfigureAwait(false);
@@ -77,14 +77,14 @@ internal sealed class RebalanceWork(MaintenanceParts parts, RowKeeper keeper, Re
         bool IsNamed(uint storageId) => cluster.Use.GetValueOrDefault(storageId) > 0;
     }
 
-    private RowTask? Plan(DataRow row, bool rewrites, CancellationToken cancel)
+    private RowTask? Plan(DataRow row, bool rewrites)
     {
         bool isRecoded = rewrites && !DataShape.Follows(row, parts.Cluster.Require().Geometry);
         if (!isRecoded && Wanted(row).Count == 0)
             return null;
         int lacks = row.Placement.Where((id, shard) => row.Missing.Contains((uint)shard) || parts.ConditionOf(id) == StorageCondition.Lost).Count();
         int spare = (int)row.ParityShards - lacks + (lacks == 0 ? RowTask.Whole : 0);
-        return new RowTask(row.DataId, spare, turn => isRecoded ? RewriteAsync(turn.Row!, cancel) : MoveAsync(turn, cancel));
+        return new RowTask(row.DataId, spare, turn => isRecoded ? RewriteAsync(turn.Row!, turn.Cancel) : MoveAsync(turn, turn.Cancel));
     }
 
     // The moves if no disk were full or briefly away. A row is not done before it has them.

@@ -28,7 +28,7 @@ internal sealed class RowBatch : IDisposable
     public HealWrite? Write { get; }
 
     /// <summary>Begins tasks in their order, until the round that began at <paramref name="started"/> has had its time.</summary>
-    /// <returns>The results of those that were begun: at least one.</returns>
+    /// <returns>The results of those that were begun; none if more urgent rows took all turns.</returns>
     public static async Task<bool[]> RunAsync(
         MaintenanceParts parts, IEnumerable<RowTask> tasks, long started, CancellationToken cancel)
     {
@@ -38,14 +38,14 @@ internal sealed class RowBatch : IDisposable
         {
             foreach (RowTask task in tasks)
             {
-                IDisposable permit = await parts.Pace.EnterAsync(task.Spare, cancel).ConfigureAwait(false);
-                if (begun.Count > 0 && (parts.IsOver(started) || begun.Exists(row => row.Done.IsFaulted)))
+                IDisposable? permit = await TryEnterAsync(parts, task.Spare, cancel).ConfigureAwait(false);
+                if (permit is null || (begun.Count > 0 && parts.IsOver(started)) || begun.Exists(row => row.Done.IsFaulted))
                 {
-                    permit.Dispose();
+                    permit?.Dispose();
                     break;
                 }
 
-                var turn = new RowTurn(parts, batch, permit);
+                var turn = new RowTurn(parts, batch, permit, cancel);
                 begun.Add((turn, turn.RunAsync(task)));
             }
         }
@@ -70,6 +70,20 @@ internal sealed class RowBatch : IDisposable
 
     /// <inheritdoc/>
     public void Dispose() => Write?.Dispose();
+
+    // The other work of the partition may be more urgent than this row, so it does not wait for long.
+    private static async Task<IDisposable?> TryEnterAsync(MaintenanceParts parts, int spare, CancellationToken cancel)
+    {
+        using var limit = new Deadline(parts.Settings.RoundMax, parts.Time, cancel);
+        try
+        {
+            return await parts.Pace.EnterAsync(spare, limit.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
+        {
+            return null;
+        }
+    }
 
     private async Task CommitAsync(CancellationToken cancel)
     {

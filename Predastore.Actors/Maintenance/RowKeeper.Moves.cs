@@ -39,7 +39,7 @@ internal sealed partial class RowKeeper
                 puts.AddRange(Judge(outcomes, name).Select(outcome => outcome.Put));
             }
 
-            if (puts.Count == 0 || await PlaceAsync(row, [.. puts], turn, name, cancel).ConfigureAwait(false) is null)
+            if (puts.Count == 0 || await PlaceAsync(row, [.. puts], turn, name).ConfigureAwait(false) is null)
                 return false;
             for (int i = 0; i < puts.Count; i++)
             {

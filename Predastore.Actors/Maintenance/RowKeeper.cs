@@ -72,7 +72,7 @@ internal sealed partial class RowKeeper(MaintenanceParts parts, ILogger log)
             bool tell = queued || good.Any(outcome => row.Missing.Contains(outcome.Task.Shard)
                 || row.Placement[(int)outcome.Task.Shard] != outcome.Task.StorageId);
             DataRow? placed = !tell ? row
-                : await PlaceAsync(row, [.. good.Select(outcome => outcome.Put)], turn, name, cancel).ConfigureAwait(false);
+                : await PlaceAsync(row, [.. good.Select(outcome => outcome.Put)], turn, name).ConfigureAwait(false);
             if (placed is null)
                 return new HealOutcome(row, false);
             foreach (ShardOutcome outcome in good)
@@ -169,7 +169,7 @@ internal sealed partial class RowKeeper(MaintenanceParts parts, ILogger log)
     // Returns null if the row changed meanwhile. Leave the new extents to orphan collection and do not delete them: the row may name their places by
     // now, and then the older copies there may be deleted at any moment.
     private async Task<DataRow?> PlaceAsync(
-        DataRow row, PutShardRequest[] puts, RowTurn turn, string name, CancellationToken cancel)
+        DataRow row, PutShardRequest[] puts, RowTurn turn, string name)
     {
         ClusterView cluster = parts.Cluster.Require();
         uint[] placement = [.. row.Placement];
@@ -182,7 +182,7 @@ internal sealed partial class RowKeeper(MaintenanceParts parts, ILogger log)
 
         if (PlacementPlan.Follows(placement, cluster, row))
             place.Epoch = cluster.Epoch;
-        ResultCode code = await turn.PlaceAsync(place, cancel).ConfigureAwait(false);
+        ResultCode code = await turn.PlaceAsync(place).ConfigureAwait(false);
         if (code == ResultCode.ResultOk)
         {
             DataRow placed = row.Clone();

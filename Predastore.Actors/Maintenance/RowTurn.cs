@@ -6,7 +6,7 @@ namespace Predastore.Actors.Maintenance;
 /// <summary>
 /// The part of one row in a <see cref="RowBatch"/>. It holds a permit of the pace until its shards are written.
 /// </summary>
-internal sealed class RowTurn(MaintenanceParts parts, RowBatch batch, IDisposable permit)
+internal sealed class RowTurn(MaintenanceParts parts, RowBatch batch, IDisposable permit, CancellationToken cancel)
 {
     private readonly TaskCompletionSource _arrived = new(AnswerOptions.Current);
     private HealWrite? _own;
@@ -14,6 +14,9 @@ internal sealed class RowTurn(MaintenanceParts parts, RowBatch batch, IDisposabl
 
     /// <summary>Ends when the row has told the batch its new places, or has none.</summary>
     public Task Arrived => _arrived.Task;
+
+    /// <summary>Ends the work.</summary>
+    public CancellationToken Cancel => cancel;
 
     /// <summary>The write id of extents in new places.</summary>
     public ulong WriteId => Write.Id;
@@ -31,7 +34,7 @@ internal sealed class RowTurn(MaintenanceParts parts, RowBatch batch, IDisposabl
         try
         {
             var query = new Query { GetData = new GetData { DataId = task.DataId } };
-            QueryResult now = await parts.QueryAsync(query, CancellationToken.None).ConfigureAwait(false);
+            QueryResult now = await parts.QueryAsync(query, cancel).ConfigureAwait(false);
             (Row, _readAt) = (now.Data, now.ReadIndex);
             return Row is null || await task.Run(this).ConfigureAwait(false);
         }
@@ -43,7 +46,7 @@ internal sealed class RowTurn(MaintenanceParts parts, RowBatch batch, IDisposabl
     }
 
     /// <summary>Names the new places, once. It waits for the other rows of the batch.</summary>
-    public async Task<ResultCode> PlaceAsync(PlaceShards place, CancellationToken cancel)
+    public async Task<ResultCode> PlaceAsync(PlaceShards place)
     {
         if (batch.Write is null)
             return (await Write.ProposeAsync(new Command { PlaceShards = place }, cancel).ConfigureAwait(false)).Code;

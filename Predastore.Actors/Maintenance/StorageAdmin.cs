@@ -69,11 +69,31 @@ public sealed class StorageAdmin(IMetadata metadata, TimeProvider time)
             throw new StorageChangeException(refused: true, result.Message);
     }
 
+    /// <summary>Gives new objects another erasure code. The others are then rewritten.</summary>
+    /// <param name="code">The new code.</param>
+    /// <param name="acceptFewer">True if objects may then survive fewer losses than now.</param>
+    /// <param name="cancel">Ends the wait for the metadata group.</param>
+    public Task<RingRow> SetCodeAsync(Geometry code, bool acceptFewer, CancellationToken cancel) => ChangeAsync(
+        rows => CodeCheck.WhyNot(ClusterView.From(rows)!, code, acceptFewer) is { } why
+            ? throw new StorageChangeException(refused: true, why)
+            : rows.Rings[0].Members,
+        cancel, code);
+
+    /// <summary>Says that the absence of a node moves no shard until a time; null ends that.</summary>
+    public async Task SetMaintenanceAsync(uint node, DateTimeOffset? until, CancellationToken cancel)
+    {
+        if ((await RowsAsync(cancel).ConfigureAwait(false)).Cluster is not { FeatureLevel: >= Feature.Maintenance })
+            throw new StorageChangeException(refused: true, CodeCheck.NeedsLevel("Maintenance", Feature.Maintenance));
+        var set = new SetMaintenance { Node = node, UntilMs = until?.ToUnixTimeMilliseconds() ?? 0 };
+        if ((await ProposeAsync(new Command { SetMaintenance = set }, cancel).ConfigureAwait(false)).Code != ResultCode.ResultOk)
+            throw new StorageChangeException(refused: false, $"Node {node} has no disks in this cluster, so its absence moves nothing.");
+    }
+
     /// <summary>The rows that all of this is decided on.</summary>
     public Task<QueryResult> RowsAsync(CancellationToken cancel)
         => metadata.QueryAsync(new Query { GetCluster = new GetCluster { RingHistory = 1 } }, Timeout, cancel);
 
-    private async Task<RingRow> ChangeAsync(Func<QueryResult, IReadOnlyList<RingMember>> change, CancellationToken cancel)
+    private async Task<RingRow> ChangeAsync(Func<QueryResult, IReadOnlyList<RingMember>> change, CancellationToken cancel, Geometry? newCode = null)
     {
         for (int attempt = 1; ; attempt++)
         {
@@ -82,10 +102,11 @@ public sealed class StorageAdmin(IMetadata metadata, TimeProvider time)
                 throw new StorageChangeException(refused: true, "The cluster has no ring yet.");
             IReadOnlyList<RingMember> members = change(rows);
             RingRow now = rows.Rings[0];
-            if (members.OrderBy(member => member.StorageId).SequenceEqual(now.Members.OrderBy(member => member.StorageId)))
+            Geometry code = newCode ?? cluster.Geometry;
+            if (code == cluster.Geometry && members.OrderBy(member => member.StorageId).SequenceEqual(now.Members.OrderBy(member => member.StorageId)))
                 return now;
-            Check(cluster.Geometry, members);
-            var ring = new RingRow { DataShards = now.DataShards, ParityShards = now.ParityShards };
+            Check(code, members);
+            var ring = new RingRow { DataShards = (uint)code.K, ParityShards = (uint)code.M };
             ring.Members.AddRange(members);
             CommandResult result = await ProposeAsync(
                 new Command { SetRing = new SetRing { ExpectedEpoch = now.Epoch, Ring = ring } }, cancel).ConfigureAwait(false);

@@ -14,6 +14,7 @@ public sealed record FileDifference(string Key, string InFile, string InForce, u
     /// <summary>How the difference ends.</summary>
     public string Remedy => Storage is uint id
         ? $"run 's3d admin storage add --id {id}' to use the value of the file, or correct the file"
+        : Key is FileKeys.Data or FileKeys.Parity ? "correct the file, or change the code with 's3d admin code set'"
         : "correct the file";
 
     /// <inheritdoc/>
@@ -38,7 +39,11 @@ public static class FileKeys
     /// <summary>What a file says otherwise than the cluster. Disks that only the file or only the ring has are no difference: a cluster grows.</summary>
     public static IEnumerable<FileDifference> Compare(IReadOnlyDictionary<string, string> file, ClusterRow cluster, RingRow ring)
     {
+        // The file gives the first code. A command has changed it since, and need not be followed by an edit on every host.
+        bool isFormer = cluster.FormerCodes.Any(
+            code => file.GetValueOrDefault(Data) == Text(code.DataShards) && file.GetValueOrDefault(Parity) == Text(code.ParityShards));
         return InForce(cluster, ring)
+            .Where(key => !isFormer || key.Key is not (Data or Parity))
             .Where(key => file.TryGetValue(key.Key, out string? said) && CanonicalText.Compose(said) != CanonicalText.Compose(key.Value))
             .Select(key => new FileDifference(key.Key, Shown(file[key.Key]), Shown(key.Value), key.Storage));
     }

@@ -42,15 +42,15 @@ public sealed class NodeMaintenance
 
     private MaintenanceParts Parts => _objects.Maintenance;
 
-    /// <summary>Counts the shards on all disks against the data rows; one census at a time on a node.</summary>
+    /// <summary>Counts the shards of some partitions, or of all, against the data rows; one census at a time on a node.</summary>
     /// <exception cref="StoreException">The metadata group does not answer, or a census runs already.</exception>
-    public async Task<CensusResult> CensusAsync(CancellationToken cancel)
+    public async Task<CensusResult> CensusAsync(uint? from, CancellationToken cancel)
     {
         if (Interlocked.Exchange(ref _counting, 1) != 0)
             throw new StoreException(StoreFailure.Busy, "This node is already running a census; try again later.");
         try
         {
-            return await new Census(_peers.Self, Parts.Metadata, Parts.Shards, Parts.Cluster.Require()).RunAsync(cancel).ConfigureAwait(false);
+            return await new Census(_peers.Self, Parts.Metadata, Parts.Shards, Parts.Cluster.Require(), from).RunAsync(cancel).ConfigureAwait(false);
         }
         finally
         {
@@ -91,6 +91,7 @@ public sealed class NodeMaintenance
             Rows = (uint)Parts.Pace.Rows,
             Yields = Parts.Pace.IsBusy,
             MovesLeft = (ulong)done.MovesLeft.Values.Sum(),
+            LostDisks = { Parts.Cluster.Current?.Storages.Keys.Where(Parts.IsLost) ?? [] },
             HealedRate = done.HealedRate.PerSecond,
             MovedRate = done.MovedRate.PerSecond,
             RewrittenRate = done.RewrittenRate.PerSecond,

@@ -37,6 +37,7 @@ internal sealed class NodeMetrics(ClusterNode node, ClusterNodeSettings settings
         {
             ObserveRaft(meter);
             ObserveCluster(meter);
+            new WorkWatch(node.Reports, RowsOfLeader).Observe(meter);
         }
 
         return meter;
@@ -110,7 +111,7 @@ internal sealed class NodeMetrics(ClusterNode node, ClusterNodeSettings settings
         Cluster("heal.backlog.objects", null, "Objects with missing or damaged shards that wait to be healed.", rows => rows.HealBacklog);
         Cluster("garbage.backlog.rows", null, "Deleted data that waits to be removed from the disks.", rows => rows.GarbageBacklog);
         Cluster("open_uploads", null, "Multipart uploads that were begun and neither completed nor aborted.", rows => rows.Counters.OpenUploads);
-        Cluster("at_risk.objects", null, "Objects that wait to be healed, and cannot lose another shard.", rows => rows.HealBacklog == 0 ? 0 : CountAtRisk());
+        Cluster("at_risk.objects", null, "Objects that wait to be healed, and cannot lose another shard.", rows => rows.HealBacklog == 0 ? 0 : CountAtRisk(rows));
         Gauge(meter, "predastore.move.remaining.rows", null, "Shards that still have to leave a draining disk.", () => RowsOfLeader() is not { } rows ? []
             : rows.Storages.Zip(rows.StorageUse, (disk, use) => Of("storage", disk.Id, disk.State == StorageState.StorageDraining ? use.DataRows : 0)));
 
@@ -118,7 +119,10 @@ internal sealed class NodeMetrics(ClusterNode node, ClusterNodeSettings settings
             Gauge(meter, $"predastore.{name}", unit, what, () => RowsOfLeader() is { Counters: not null } rows ? One(value(rows)) : []);
     }
 
-    private int CountAtRisk() => Enumerable.Range(0, Metadata.Storage.KeySchema.Partitions)
+    private double CountAtRisk(QueryResult rows) => !rows.Counters.HasAllShapes ? SampleAtRisk()
+        : rows.Shapes.Where(row => DataShape.Parse(row.Shape) is { Lacks: > 0 } shape && shape.Lacks >= shape.Code.M).Sum(row => (double)row.Rows);
+
+    private int SampleAtRisk() => Enumerable.Range(0, Metadata.Storage.KeySchema.Partitions)
         .SelectMany(partition => replica!.Machine.Answer(new Query { WalkHeals = new WalkHeals { Partition = (uint)partition, Limit = HealsPerPartitionMax } }).Heals)
         .Count(heal => replica!.Machine.Answer(new Query { GetData = new GetData { DataId = heal.DataId } }).Data is { } row
             && row.Missing.Union(heal.Shards).Count() >= row.ParityShards);

@@ -23,6 +23,8 @@ internal static class StatusTable
         console.MarkupLineInterpolated($"ring {epoch}, RS({status.Ring.Data},{status.Ring.Parity}), {status.Sessions.Count} sessions{level}");
         console.MarkupLineInterpolated(
             $"heal backlog {status.Maintenance.HealBacklog}, garbage {status.Maintenance.GarbageBacklog}, open uploads {status.Maintenance.OpenUploads}");
+        foreach (string line in RedundancyLines.Of(status))
+            console.WriteLine(line);
         console.Write(Nodes(status));
         if (status.Nodes.Any(node => node.LevelMax is not null))
             console.Write(Programs(status));
@@ -50,7 +52,7 @@ internal static class StatusTable
         {
             PeerTransportStatus? transport = status.Transports.FirstOrDefault(peer => peer.Peer == node.Node);
             string via = node.Node == status.AnsweredBy ? "-" : transport is null ? "" : transport.Kind + (transport.Why is null ? "" : $" ({transport.Why})");
-            Tables.Row(table, Number(node.Node), node.Host, node.Stopping ? "stopping" : node.State, string.Join(' ', node.Roles), node.Replica?.Role ?? "-",
+            Tables.Row(table, Number(node.Node), node.Host, (node.Stopping ? "stopping" : node.State) + (node.MaintenanceUntil is null ? "" : ", maintenance"), string.Join(' ', node.Roles), node.Replica?.Role ?? "-",
                 Number(node.Replica?.Term), Number(node.Replica?.CommitIndex), Number(node.Replica?.AppliedIndex), via);
         }
         return table;

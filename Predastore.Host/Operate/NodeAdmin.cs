@@ -21,6 +21,7 @@ internal static class NodeAdmin
         .. new MemberAdmin(current, node).Actions(),
         .. new ReplicaAdmin(current, node).Actions(),
         .. new RingAdmin(current, node).Actions(),
+        .. new RedundancyAdmin(node).Actions(),
         .. new UpgradeAdmin(node).Actions(),
         .. new MasterKeyAdmin(node).Actions(),
         .. new BackupAdmin(node).Actions(),

@@ -1,4 +1,6 @@
 using Google.Protobuf;
+using Predastore.Actors.Maintenance;
+using Predastore.Actors.Metadata.Storage;
 using Predastore.Actors.Nodes;
 using Predastore.Actors.Tracing;
 using Predastore.Host.Files;
@@ -15,10 +17,14 @@ internal sealed class ReportAdmin(CurrentFile current, ClusterNode node, LiveTra
 {
     public IEnumerable<AdminAction> Actions() =>
     [
-        CensusActions.Count.By(node.Maintenance.CensusAsync),
+        CensusActions.Count.By(CountAsync),
         TraceActions.Watch.By(WatchAsync),
         TrafficActions.Show.By(cancel => Task.WhenAll(current.Now.Nodes.Select(number => TrafficAsync(number, cancel)))),
     ];
+
+    private Task<CensusResult> CountAsync(CensusStep step, CancellationToken cancel) => step.From is null or < KeySchema.Partitions
+        ? node.Maintenance.CensusAsync(step.From, cancel)
+        : throw new AdminException(AdminFault.Invalid, $"There is no partition {step.From}: they are numbered from 0 to 63.");
 
     private async Task WatchAsync(TraceFilter filter, Stream output, CancellationToken cancel)
     {

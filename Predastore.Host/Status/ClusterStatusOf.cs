@@ -28,7 +28,8 @@ internal static class ClusterStatusOf
         Nodes = [.. file.Nodes.Select(number => Node(file, number, inputs))],
         Storages = [.. StorageIds(file, inputs).Select(id => Storage(file, id, inputs))],
         Transports = [.. file.Nodes.Where(number => number != inputs.Node).Select(number => Transport(number, transports))],
-        Maintenance = MaintenanceStatusOf.Make(inputs.Rows, inputs.Reports),
+        Maintenance = MaintenanceStatusOf.Make(inputs.Rows, inputs.Reports) with { Work = RedundancyStatusOf.Work(inputs) },
+        Redundancy = RedundancyStatusOf.Make(inputs),
         Sessions = [.. (inputs.Rows?.Sessions ?? []).Where(session => !session.Closed)
             .Select(session => new SessionStatus(session.Id, session.Node, session.Low, session.Epoch))],
         Warnings = [.. StatusWarnings.Of(file, inputs)],
@@ -79,6 +80,7 @@ internal static class ClusterStatusOf
             LevelMin = report is null ? null : Math.Max(report.LevelMin, 1),
             LevelMax = report is null ? null : Math.Max(report.LevelMax, 1),
             Stopping = report?.Stopping == true,
+            MaintenanceUntil = RedundancyStatusOf.MaintenanceUntil(number, inputs),
             ClockAheadMs = inputs.ClocksAheadMs.TryGetValue(number, out long ahead) ? ahead : null,
             CertificateEnds = report?.CertificateEndsMs is > 0 and var ends ? DateTimeOffset.FromUnixTimeMilliseconds(ends) : null,
             Jobs = report?.Jobs is { Count: > 0 } jobs ? [.. jobs.Select(Job)] : null,

@@ -18,6 +18,9 @@ internal sealed record StatusInputs
     /// <summary>The cluster as this node last saw it.</summary>
     public required ClusterView? LastSeen { get; init; }
 
+    /// <summary>The cluster as <see cref="Rows"/> have it.</summary>
+    public ClusterView? View => field ??= Rows is null ? null : ClusterView.From(Rows, LastSeen);
+
     /// <summary>What the nodes say of themselves; those that do not answer are missing.</summary>
     public required IReadOnlyDictionary<uint, NodeReport> Reports { get; init; }
 

@@ -36,26 +36,37 @@ public static class ClusterHealth
         int lacking = ShardsOn(disks.Where(Lacks), status.Ring);
         if (raft.Leader is null || raft.VotersReachable < quorum || away > status.Ring.Parity)
             return Down;
+
+        // Objects of an earlier code may survive less than the ring says.
+        int? spared = status.Redundancy is { Irregular: > 0, Levels: [var worst, ..] } ? worst.Hosts : null;
+        if (spared < 0 && away > 0)
+            return Down;
         bool votersAway = raft.VotersReachable < raft.Voters;
         if ((votersAway && raft.VotersReachable == quorum) || (lacking > 0 && lacking >= status.Ring.Parity))
             return Critical;
         bool lacks = votersAway || lacking > 0 || status.Nodes.Any(node => node.State is not NodeStates.Up)
-            || status.Maintenance.HealBacklog > 0 || disks.Any(disk => disk.State is DiskStates.Full);
+            || spared < status.Redundancy?.HostsSpared || status.Maintenance.HealBacklog > 0
+            || disks.Any(disk => disk.State is DiskStates.Full);
         return lacks ? Degraded : status.Warnings.Count > 0 ? Warning : Ok;
     }
 
     /// <summary>True if the cluster would go on serving every request without the node that gave this status.</summary>
     public static bool CanSpareAnswerer(ClusterStatus status)
     {
-        // Without the rows the backlog is not known. Shards on the move may be leaving a crowded host.
-        if (status.FeatureLevel is null || status.Maintenance.HealBacklog > 0 || status.Maintenance.Nodes.Any(node => node.Rate > 0))
+        // Without the rows the backlog is not known.
+        if (status.FeatureLevel is null)
             return false;
         NodeStatus[] leaving = [.. status.Nodes.Where(node => node.Stopping || node.Node == status.AnsweredBy)];
         int voters = status.Raft.VotersReachable - leaving.Count(node => ReplicaRoles.Votes(node.Replica?.Role));
         StorageStatus[] gone = [.. status.Storages.Where(disk => Lacks(disk)
             || (disk.State is not DiskStates.Removed && leaving.Any(node => node.Node == disk.Node)))];
         int writable = status.Storages.Except(gone).Count(disk => disk.State is DiskStates.Ok or DiskStates.Low);
-        return voters > status.Raft.Voters / 2 && ShardsOn(gone, status.Ring) <= status.Ring.Parity && writable > status.Ring.Parity;
+        // The counts go by hosts, so they cannot tell what one of several nodes of a host holds. The ring can, if all objects follow it.
+        // Without counts, shards on the move may be leaving a crowded host.
+        bool allFollow = status.Maintenance.HealBacklog == 0
+            && (status.Redundancy is { } counts ? counts.Irregular == 0 : !status.Maintenance.Nodes.Any(node => node.Rate > 0));
+        bool readable = status.Redundancy?.SparesAnswerer == true || (allFollow && ShardsOn(gone, status.Ring) <= status.Ring.Parity);
+        return voters > status.Raft.Voters / 2 && readable && writable > status.Ring.Parity;
     }
 
     private static bool Lacks(StorageStatus disk)

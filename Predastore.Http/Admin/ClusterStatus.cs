@@ -49,6 +49,9 @@ public sealed record ClusterStatus
 
     /// <summary>The master keys, and where a change of them stands.</summary>
     public MasterKeyList? MasterKeys { get; init; }
+
+    /// <summary>What the stored objects survive; null until the cluster has counted them, and below feature level 3.</summary>
+    public RedundancyStatus? Redundancy { get; init; }
 }
 
 /// <summary>The metadata quorum. <see cref="Leader"/> is null while there is none or it is not known.</summary>
@@ -82,6 +85,9 @@ public sealed record NodeStatus(uint Node, string Host, IReadOnlyList<string> Ro
 
     /// <summary>True while it stops in order: it takes no new requests.</summary>
     public bool Stopping { get; init; }
+
+    /// <summary>Until then its absence moves no shard; null if it is not in maintenance.</summary>
+    public DateTimeOffset? MaintenanceUntil { get; init; }
 
     /// <summary>Milliseconds by which its clock is ahead of that of the node that answered; null for that node, and when it cannot be asked.</summary>
     public long? ClockAheadMs { get; init; }
@@ -146,6 +152,9 @@ public sealed record MaintenanceStatus(long HealBacklog, long GarbageBacklog, lo
 
     /// <summary>Disks whose shards are being rebuilt, or that are being emptied; by storage id.</summary>
     public IReadOnlyList<StorageProgress> Storages { get; set; } = [];
+
+    /// <summary>What is left to heal, to move and to rewrite; empty if nothing is.</summary>
+    public IReadOnlyList<WorkStatus> Work { get; set; } = [];
 }
 
 /// <summary>Background work of one node. Counts are since it started, rates are bytes a second.</summary>

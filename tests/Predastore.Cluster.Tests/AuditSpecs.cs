@@ -102,6 +102,8 @@ public sealed class AuditSpecs(ITestOutputHelper output)
     private static IEnumerable<(string, string, Func<Task>)> Members(S3Cluster cluster, Administrator admin)
     {
         yield return ("storage/scrub", "admin storage/scrub", Type(admin, "storage scrub --id 1"));
+        yield return ("code/set", "admin code/set", Type(admin, "code set --data 1 --parity 1"));
+        yield return ("node/maintenance", "admin node/maintenance", Type(admin, "node maintenance --node 2 --end"));
         yield return ("storage/drain", "admin storage/drain ids=101", Type(admin, "storage drain --id 101"));
         yield return (
             "storage/replace", "admin storage/replace old=102 by=101", Type(admin, "storage replace --id 102 --by 101"));

@@ -14,6 +14,7 @@ internal static class AdminCommand
             NodeCommands.Create(context),
             ReplicaCommands.Create(context),
             StorageCommands.Create(context),
+            CodeCommands.Create(context),
             CensusCommand.Create(context),
             TraceCommand.Create(context),
             UpgradeCommand.Create(context),

@@ -41,6 +41,9 @@ internal sealed record AdminVerb<TRequest, TAnswer>(AdminContract<TRequest, TAns
     /// <summary>True for an answer after which the same request is sent again, until <c>--timeout</c>; null where one request does it.</summary>
     public Func<TAnswer, bool>? IsUnderWay { get; init; }
 
+    /// <summary>Makes the answer out of several requests, which it sends with its first argument; null where one request does it.</summary>
+    public Func<Func<TRequest, Task<TAnswer>>, TRequest, CancellationToken, Task<TAnswer>>? InSteps { get; init; }
+
     public Command Create(CommandContext context)
     {
         var command = new Command(Verb, Description);
@@ -62,12 +65,13 @@ internal sealed record AdminVerb<TRequest, TAnswer>(AdminContract<TRequest, TAns
             StatusTarget whom = target.Read(result, context);
             TRequest request = Read(result);
             long started = context.Time.GetTimestamp();
-            TAnswer answer = await client.RunAsync(whom, Action, request, Timeout, cancel);
+            Task<TAnswer> AskAsync(TRequest one) => client.RunAsync(whom, Action, one, Timeout, cancel);
+            TAnswer answer = await (InSteps?.Invoke(AskAsync, request, cancel) ?? AskAsync(request));
             while (IsUnderWay is not null && IsUnderWay(answer)
                 && context.Time.GetElapsedTime(started).TotalSeconds < result.GetValue(timeout))
             {
                 await Task.Delay(Pause, context.Time, cancel);
-                answer = await client.RunAsync(whom, Action, request, Timeout, cancel);
+                answer = await AskAsync(request);
             }
 
             if (result.GetValue(json))

@@ -12,21 +12,57 @@ namespace Predastore.Host.Commands.Admin;
 /// <summary><c>s3d admin census</c>: shards on disks against data rows. Exit code 1 unless it is exact.</summary>
 internal static class CensusCommand
 {
-    // A census reads every row and every index, which takes hours on a large cluster.
+    // One step may be a whole census, if a node of an older version answers.
     private static readonly TimeSpan Timeout = TimeSpan.FromHours(12);
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(5);
 
-    public static Command Create(CommandContext context) => new AdminVerb<NoArguments, CensusResult>(CensusActions.Count)
+    public static Command Create(CommandContext context)
     {
-        Description = $"{CensusActions.Count.Description} The exit code is 1 if anything is.",
-        Timeout = Timeout,
-        Read = _ => new NoArguments(),
-        Show = Show,
-        Exit = census => census.Exact ? ExitCode.Ok : ExitCode.Failed,
-    }.Create(context);
+        Option<uint> from = new("--from") { Description = "Begin at this partition, where an earlier census stopped.", HelpName = "N" };
+        return new AdminVerb<CensusStep, CensusResult>(CensusActions.Count)
+        {
+            Description = $"{CensusActions.Count.Description} The exit code is 1 if anything is.",
+            Timeout = Timeout,
+            Options = [from],
+            Read = result => new CensusStep(result.GetValue(from)),
+            InSteps = (ask, first, cancel) => CountAsync(ask, first, context, cancel),
+            Show = Show,
+            Exit = census => census.Exact ? ExitCode.Ok : ExitCode.Failed,
+        }.Create(context);
+    }
+
+    // A node that ends costs only the step that it was counting.
+    internal static async Task<CensusResult> CountAsync(
+        Func<CensusStep, Task<CensusResult>> ask, CensusStep first, CommandContext context, CancellationToken cancel)
+    {
+        CensusResult census = await ask(first);
+        long answered = context.Time.GetTimestamp();
+        while (census.Next is uint next)
+        {
+            try
+            {
+                CensusResult more = await ask(new CensusStep(next));
+                // An older node ignores the partition and counts all.
+                census = more.From == next ? census.Plus(more) : more;
+                answered = context.Time.GetTimestamp();
+                if (census.Next is not null)
+                    context.Error.WriteLine($"{census.Rows} rows so far, {census.Missing + census.Wrong} bad shards; next is --from {census.Next}");
+            }
+            catch (StartupException away) when (away.ExitCode == ExitCode.Unreachable && context.Time.GetElapsedTime(answered) < Patience)
+            {
+                await Task.Delay(Pause, context.Time, cancel);
+            }
+        }
+
+        return census;
+    }
 
     private static void Show(IAnsiConsole console, CensusResult census)
     {
         string verdict = census.Exact ? "exact" : census.Complete ? "complete, with leftovers on disks" : "NOT COMPLETE";
+        if (census.From > 0)
+            verdict += $", from partition {census.From} on";
         console.MarkupLineInterpolated(
             $"{verdict}: {census.Rows} rows name {census.Named} shards: {census.Present} there, {census.Missing} missing, {census.Wrong} wrong, {census.Unreachable} unreachable");
         console.MarkupLineInterpolated(

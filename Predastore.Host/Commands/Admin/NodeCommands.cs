@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Predastore.Host.Config;
 using Predastore.Host.Terminal;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Nodes;
@@ -19,7 +20,25 @@ internal static class NodeCommands
                 + "says where it is. Start it with --new-replica first.",
         }).Create(context),
         Remove().Create(context),
+        Maintenance().Create(context),
     };
+
+    private static AdminVerb<NodeMaintenanceChange, NodeChange> Maintenance()
+    {
+        Option<uint> node = Node();
+        Option<TimeSpan?> length = DurationOption.Create("--for", "How long the node may be away, like 30m or 4h. At most 24h.");
+        Option<bool> end = new("--end") { Description = "End the maintenance now." };
+        return new(NodeActions.Maintenance)
+        {
+            Options = [node, length, end],
+            Read = result => result.GetValue(length) is null == result.GetValue(end)
+                ? new NodeMaintenanceChange(result.GetValue(node), (uint)Math.Ceiling(result.GetValue(length)?.TotalSeconds ?? 0))
+                : throw new StartupException("give either --for TIME or --end", ExitCode.Usage),
+            Show = (console, change) => console.WriteLine(change.Message),
+        };
+    }
+
+    private static Option<uint> Node() => new("--node") { Description = "The number of the node.", HelpName = "N", Required = true };
 
     private static AdminVerb<NodeTarget, NodeChange> Remove()
     {
@@ -29,7 +48,7 @@ internal static class NodeCommands
 
     private static AdminVerb<NodeTarget, NodeChange> Change(AdminContract<NodeTarget, NodeChange> action, Option<bool>? fewer = null)
     {
-        Option<uint> node = new("--node") { Description = "The number of the node.", HelpName = "N", Required = true };
+        Option<uint> node = Node();
         return new(action)
         {
             Options = fewer is null ? [node] : [node, fewer],

@@ -6,12 +6,17 @@ namespace Predastore.Http.Admin.Census;
 /// <summary>Counts the shards on all disks against the data rows.</summary>
 public static class CensusActions
 {
-    public static readonly AdminContract<NoArguments, CensusResult> Count = new(
-        "census", AdminEffect.Reads, NoArguments.Form, CensusJson.Default.CensusResult,
+    public static readonly AdminContract<CensusStep, CensusResult> Count = new(
+        "census", AdminEffect.Reads, CensusJson.Default.CensusStep, CensusJson.Default.CensusResult,
         "Compare the data on all disks with the metadata, and list what is missing, wrong or left over.");
 }
 
+/// <summary>What <c>census</c> takes.</summary>
+/// <param name="From">A partition from 0 to 63. The answer then counts one or more from there on. Without it, the answer counts all.</param>
+public sealed record CensusStep(uint? From = null);
+
 /// <summary>The JSON form of what the census takes and gives, made without reflection.</summary>
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, WriteIndented = true)]
+[JsonSerializable(typeof(CensusStep))]
 [JsonSerializable(typeof(CensusResult))]
 public sealed partial class CensusJson : JsonSerializerContext;

@@ -13,7 +13,16 @@ public static class NodeActions
     public static readonly AdminContract<NodeTarget, NodeChange> Remove = new(
         "node/remove", AdminEffect.Changes, NodeJson.Default.NodeTarget, NodeJson.Default.NodeChange,
         "Move the data of a node elsewhere, and remove the node for ever. Its disks and its replica cannot come back.");
+
+    public static readonly AdminContract<NodeMaintenanceChange, NodeChange> Maintenance = new(
+        "node/maintenance", AdminEffect.Changes, NodeJson.Default.NodeMaintenanceChange, NodeJson.Default.NodeChange,
+        "Say that a node will be away for a while. The cluster then does not rebuild its shards on other disks.");
 }
+
+/// <summary>What <c>node/maintenance</c> takes.</summary>
+/// <param name="Node">The number of the node.</param>
+/// <param name="Seconds">How long it may be away from now on, at most a day; 0 ends the maintenance.</param>
+public sealed record NodeMaintenanceChange([property: JsonRequired] uint Node, [property: JsonRequired] uint Seconds);
 
 /// <summary>What the node actions take.</summary>
 /// <param name="Node">Its number.</param>
@@ -29,4 +38,5 @@ public sealed record NodeChange(bool Done, string Message);
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, WriteIndented = true)]
 [JsonSerializable(typeof(NodeTarget))]
 [JsonSerializable(typeof(NodeChange))]
+[JsonSerializable(typeof(NodeMaintenanceChange))]
 public sealed partial class NodeJson : JsonSerializerContext;

@@ -14,14 +14,14 @@ const HEALTH = {
   critical: ['bad', 'The state is critical', 'Everything is served. One more loss may end that.'],
   down: ['bad', 'The cluster is down', 'Some or all requests fail.'],
 };
-const TONES = { up: 'good', ok: 'good', removed: 'plain', joining: 'warn', stopping: 'warn', low: 'warn', healing: 'warn', draining: 'warn' };
+const TONES = { up: 'good', ok: 'good', removed: 'plain', joining: 'warn', stopping: 'warn', maintenance: 'warn', low: 'warn', healing: 'warn', draining: 'warn' };
 const state = word => badge(word, TONES[word] ?? 'bad');
 
 export async function healthView(page) {
   let status;
   const { pause, content } = await live(page, REFRESH_MS, async () => {
     status = (await send('GET', '/_/status', { signal: page.signal })).json();
-    return [verdict(status), tiles(status), nodes(status), disks(status), healing(status.maintenance)];
+    return [verdict(status), tiles(status), nodes(status), disks(status), redundancy(status), healing(status.maintenance)];
   });
   return [heading('Health', { about: `Cluster ${status.cluster}, as node ${status.answeredBy} sees it.`, actions: pause }), content];
 }
@@ -47,7 +47,7 @@ function tiles(status) {
 
 const nodes = status => card('Nodes', null, table('Nodes', [
   ['Node', node => named('server', `Node ${node.node}`)],
-  ['State', node => state(node.stopping ? 'stopping' : node.state)],
+  ['State', node => state(node.stopping ? 'stopping' : node.maintenanceUntil ? 'maintenance' : node.state)],
   ['Address', node => node.host, 'extra'],
   ['Metadata', node => node.replica?.role],
   ['Version', node => node.version?.split('+')[0], 'extra.soft'],
@@ -65,6 +65,18 @@ const disks = status => card('Disks', null, table('Disks', [
   ], 'extra.soft.number'],
 ], status.storages));
 
+const workFact = ({ kind, left, ends }) => [
+  { healing: 'Left to heal', moving: 'Left to move', rewriting: 'Left to rewrite' }[kind] ?? kind,
+  `${count(left, kind === 'rewriting' ? 'object' : 'shard')}, ${ends ? `ends about ${time(ends)}` : 'none done in the last minute'}`,
+];
+
+const levelName = hosts => hosts < 0 ? 'May not be readable now' : hosts === 0 ? 'Cannot lose a host' : `Can lose ${count(hosts, 'host')}`;
+
+const redundancy = ({ ring, redundancy: counts }) => counts && card('Redundancy', null, el('div.padded.stack', {}, facts([
+  ['New objects', `${ring.data}+${ring.parity} shards, can lose ${counts.hostsSpared} of ${count(counts.hosts, 'host')}`],
+  ...counts.levels.map(({ hosts, objects }) => [levelName(hosts), `${counts.exact ? '' : 'about '}${count(objects, 'object')}`]),
+])));
+
 function healing(work) {
   const total = name => sum(work.nodes, node => node[name]);
   return card('Healing', null, el('div.padded.stack', {},
@@ -72,6 +84,7 @@ function healing(work) {
       el('strong', {}, `Disk ${storage} is ${kind}: ${percent === null ? `${count(dataRows, 'object')} left` : `${percent} %`}`),
       percent !== null && meter(`Healing of disk ${storage}`, percent, 100, false))),
     facts([
+      ...(work.work ?? []).map(workFact),
       ['Waiting to be healed', count(work.healBacklog, 'object')],
       ['Speed now', `${size(total('rate'))}/s`],
       ['Healed since the start', `${count(total('healedShards'), 'shard')}, ${size(total('healedBytes'))}`],

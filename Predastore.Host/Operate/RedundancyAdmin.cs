@@ -1,0 +1,61 @@
+using System.Globalization;
+using Predastore.Actors.Client;
+using Predastore.Actors.Maintenance;
+using Predastore.Actors.Nodes;
+using Predastore.Http.Admin;
+using Predastore.Http.Admin.Codes;
+using Predastore.Http.Admin.Nodes;
+using Predastore.Shards.Striping;
+
+namespace Predastore.Host.Operate;
+
+/// <summary>The operator's say in how much redundancy objects have: the erasure code, and nodes that may be away.</summary>
+internal sealed class RedundancyAdmin(ClusterNode node)
+{
+    private const int ShardsMax = 32;
+
+    public IEnumerable<AdminAction> Actions() =>
+    [
+        CodeActions.Show.By(ShowAsync),
+        CodeActions.Set.By(SetAsync),
+        NodeActions.Maintenance.By(MaintainAsync),
+    ];
+
+    private async Task<CodeState> ShowAsync(CancellationToken cancel)
+    {
+        ClusterView cluster = ClusterView.From(await node.Maintenance.Storages.RowsAsync(cancel), node.Reports.LastSeen)
+            ?? throw new AdminException(AdminFault.Unavailable, "The cluster has no ring yet: its nodes are still starting.");
+        (long Rows, long Bytes)? left = cluster.Shapes is null ? null : Redundancy.OfOtherCodes(cluster);
+        return new CodeState(
+            cluster.Geometry.K, cluster.Geometry.M, Redundancy.Hosts(cluster.Ring),
+            Redundancy.HostsSpared(cluster.Ring, cluster.Geometry), left?.Rows, left?.Bytes);
+    }
+
+    private async Task<CodeState> SetAsync(CodeChange change, CancellationToken cancel)
+    {
+        if (change.Data < 1 || change.Parity < 0 || (long)change.Data + change.Parity > ShardsMax)
+        {
+            throw new AdminException(
+                AdminFault.Invalid,
+                $"{change.Data}+{change.Parity} is no code: it needs at least 1 data shard, 0 or more parity shards, "
+                + $"and at most {ShardsMax} in all.");
+        }
+
+        await node.Maintenance.Storages.SetCodeAsync(new Geometry(change.Data, change.Parity), change.AcceptFewer, cancel);
+        return await ShowAsync(cancel);
+    }
+
+    private async Task<NodeChange> MaintainAsync(NodeMaintenanceChange change, CancellationToken cancel)
+    {
+        if (change.Seconds > TimeSpan.SecondsPerDay)
+            throw new AdminException(AdminFault.Invalid, "A maintenance lasts at most a day. Run the command again to extend it.");
+        DateTimeOffset? until = change.Seconds == 0 ? null : TimeProvider.System.GetUtcNow().AddSeconds(change.Seconds);
+        await node.Maintenance.Storages.SetMaintenanceAsync(change.Node, until, cancel);
+        return new NodeChange(true, until is null
+            ? $"Node {change.Node} is not in maintenance any more."
+            : string.Create(
+                CultureInfo.InvariantCulture,
+                $"Node {change.Node} is in maintenance until {until:yyyy-MM-dd HH:mm} UTC. Its absence moves no shard until then. "
+                + $"Ask its /_/health/stoppable before you stop it."));
+    }
+}

@@ -1,0 +1,65 @@
+using Predastore.Actors.Client;
+using Predastore.Actors.Maintenance;
+using Predastore.Actors.Metadata;
+using Predastore.Host.Client;
+using Predastore.Http.Admin;
+
+namespace Predastore.Host.Status;
+
+/// <summary>The part of the status that says what objects survive, and what is left to do for that. Pure.</summary>
+internal static class RedundancyStatusOf
+{
+    public static RedundancyStatus? Make(StatusInputs inputs)
+    {
+        if (inputs.View is not { Shapes: not null } cluster)
+            return null;
+        Dictionary<uint, long> lacking = WorkLeft.Lacking(cluster, inputs.Reports.Values);
+        IEnumerable<NodeReport> staying = inputs.Reports.Values.Where(report => report.Node != inputs.Node && !report.Stopping);
+        return new RedundancyStatus(
+            Redundancy.Levels(cluster, lacking)!, Exact: lacking.Count == 0, Redundancy.Hosts(cluster.Ring),
+            Redundancy.HostsSpared(cluster.Ring, cluster.Geometry), Redundancy.OfOtherCodes(cluster).Rows + Redundancy.CrowdedRows(cluster),
+            SparesAnswerer: Redundancy.Levels(cluster, WorkLeft.Lacking(cluster, staying)) is not [{ Hosts: < 0 }, ..]);
+    }
+
+    public static IReadOnlyList<WorkStatus> Work(StatusInputs inputs) => inputs.View is not { } cluster ? [] :
+    [
+        .. WorkLeft.Of(cluster, [.. inputs.Reports.Values]).Where(work => work.Left > 0)
+            .Select(work => new WorkStatus(work.Kind, work.Left, Math.Round(work.PerSecond, 2), inputs.Now + work.Takes)),
+    ];
+
+    /// <summary>Names data that one lost host would take away although the cluster has several, and nodes in maintenance.</summary>
+    public static IEnumerable<string> Warnings(StatusInputs inputs)
+    {
+        if (inputs.View is not { } cluster)
+            yield break;
+        int hosts = Redundancy.Hosts(cluster.Ring);
+        if (hosts > 1 && Redundancy.HostsSpared(cluster.Ring, cluster.Geometry) == 0)
+        {
+            (int data, int parity) = hosts switch { 2 => (1, 1), 3 => (2, 1), <= 10 => (hosts - 2, 2), _ => (8, 3) };
+            yield return $"With the code {cluster.Geometry.K}+{cluster.Geometry.M}, one lost host would take objects away, although the "
+                + $"cluster has {hosts}: run 's3d admin code set --data {data} --parity {parity}'.";
+        }
+        else if (hosts > 1 && cluster is { Shapes: null, FeatureLevel: >= Feature.Shapes } && inputs.Rows!.Cluster.FormerCodes.Count > 0)
+        {
+            yield return "The cluster still counts how many objects have an earlier code. Those may not survive the loss of a host.";
+        }
+        else if (hosts > 1 && cluster.Shapes?.Where(rows => rows.Shape.HostsSpared < 1).Sum(rows => rows.Rows) is > 0 and long weak)
+        {
+            yield return $"One lost host may take {RedundancyLines.Count(weak, "object")} away, until the cluster has healed, moved or "
+                + "rewritten them: keep all hosts running.";
+        }
+
+        foreach (uint node in cluster.Storages.Values.Select(disk => disk.Node).Distinct().Order())
+        {
+            if (MaintenanceUntil(node, inputs) is { } until)
+            {
+                yield return $"Node {node} is in maintenance until {until:yyyy-MM-dd HH:mm} UTC, so its shards are not rebuilt while it is "
+                    + $"away: 's3d admin node maintenance --node {node} --end' ends that.";
+            }
+        }
+    }
+
+    public static DateTimeOffset? MaintenanceUntil(uint node, StatusInputs inputs)
+        => inputs.Rows?.Storages.Where(disk => disk.Node == node).Max(disk => (long?)disk.MaintenanceUntilMs) is long until
+            && until > inputs.Now.ToUnixTimeMilliseconds() ? DateTimeOffset.FromUnixTimeMilliseconds(until) : null;
+}

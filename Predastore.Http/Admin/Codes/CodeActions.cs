@@ -1,0 +1,36 @@
+using System.Text.Json.Serialization;
+
+namespace Predastore.Http.Admin.Codes;
+
+/// <summary>The erasure code of the cluster.</summary>
+public static class CodeActions
+{
+    public static readonly AdminContract<NoArguments, CodeState> Show = new(
+        "code/show", AdminEffect.Reads, NoArguments.Form, CodeJson.Default.CodeState,
+        "Show the erasure code of new objects, and how many objects still have another one.");
+
+    public static readonly AdminContract<CodeChange, CodeState> Set = new(
+        "code/set", AdminEffect.Changes, CodeJson.Default.CodeChange, CodeJson.Default.CodeState,
+        "Give new objects another erasure code. The cluster rewrites the others in the background; their ids, ETags and times stay.");
+}
+
+/// <summary>What <c>code/set</c> takes.</summary>
+/// <param name="Data">Data shards of an object.</param>
+/// <param name="Parity">Parity shards of an object.</param>
+/// <param name="AcceptFewer">True if objects may then survive fewer losses than now.</param>
+public sealed record CodeChange([property: JsonRequired] int Data, [property: JsonRequired] int Parity, bool AcceptFewer = false);
+
+/// <summary>The code in force.</summary>
+/// <param name="Data">Data shards of a new object.</param>
+/// <param name="Parity">Parity shards of a new object.</param>
+/// <param name="Hosts">Hosts that have a disk in the ring.</param>
+/// <param name="HostsSpared">Hosts that a new object can lose.</param>
+/// <param name="ObjectsLeft">Objects and parts that still have another code; null while they are being counted.</param>
+/// <param name="BytesLeft">Their size as clients wrote them.</param>
+public sealed record CodeState(int Data, int Parity, int Hosts, int HostsSpared, long? ObjectsLeft, long? BytesLeft);
+
+/// <summary>The JSON form of what the code actions take and give, made without reflection.</summary>
+[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, WriteIndented = true)]
+[JsonSerializable(typeof(CodeChange))]
+[JsonSerializable(typeof(CodeState))]
+public sealed partial class CodeJson : JsonSerializerContext;
