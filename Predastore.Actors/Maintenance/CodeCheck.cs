@@ -40,10 +40,12 @@ internal static class CodeCheck
 
     private static string? WhyTooLarge(ClusterView cluster, Geometry code)
     {
-        SpaceRow?[] disks = [.. cluster.Ring.Members.Select(member => cluster.Storages.GetValueOrDefault(member.StorageId)?.Space)];
+        SpaceRow?[] disks =
+            [.. cluster.Ring.Members.Select(member => cluster.Storages.GetValueOrDefault(member.StorageId)?.Space)];
         if (cluster.Shapes is not { } shapes || disks.Contains(null))
             return null;
-        double more = shapes.Sum(rows => rows.Bytes * ((rows.Shape.IsCopies ? 1 + code.M : Factor(code)) - Factor(rows.Shape.Code)));
+        double more = shapes.Sum(
+            rows => rows.Bytes * ((rows.Shape.IsCopies ? 1 + code.M : Factor(code)) - Factor(rows.Shape.Code)));
         double room = disks.Sum(disk => Math.Max(0, disk!.BytesFree - (disk.BytesTotal * (1 - FullShare))));
         return more <= room ? null : string.Create(
             CultureInfo.InvariantCulture,
@@ -55,5 +57,6 @@ internal static class CodeCheck
 
     private static string Name(Geometry code) => $"{code.K}+{code.M}";
 
-    private static string Losses(int disks, int hosts) => $"{disks} {(disks == 1 ? "disk" : "disks")} or {hosts} {(hosts == 1 ? "host" : "hosts")}";
+    private static string Losses(int disks, int hosts)
+        => $"{disks} {(disks == 1 ? "disk" : "disks")} or {hosts} {(hosts == 1 ? "host" : "hosts")}";
 }

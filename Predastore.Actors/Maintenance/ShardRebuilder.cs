@@ -35,6 +35,9 @@ internal sealed class WrongDigestException(string message) : IOException(message
 /// </summary>
 internal sealed class ShardRebuilder(MaintenanceParts parts)
 {
+    // Each read costs a hard disk a seek, so it is long.
+    private const long StepBytes = 512 << 10;
+
     private readonly HedgeDelay _hedge = new(parts.Time);
 
     /// <summary>Rebuilds; a storage id that fails fails its shard only.</summary>
@@ -87,12 +90,11 @@ internal sealed class ShardRebuilder(MaintenanceParts parts)
     private async Task CopyAsync(DataReader reader, uint[] from, FragmentSealer sealer, List<Target> targets, CancellationToken cancel)
     {
         StripeLayout layout = reader.Layout;
-        var shape = new BatchShape(layout.Geometry);
-        byte[] sealedBytes = TransferArrays.Pool.Rent(shape.ShardArrayBytes);
+        long step = StepBytes / FragmentLayout.BodyBytesMax;
+        byte[] sealedBytes = TransferArrays.Pool.Rent((int)FragmentLayout.SealedBytes(Math.Min(StepBytes, layout.ShardBytes)));
         try
         {
             long count = FragmentLayout.FragmentCount(layout.ShardBytes);
-            long step = shape.Stripes * BatchShape.FragmentsPerCell;
             for (long first = 0; first < count; first += step)
             {
                 var range = new IndexRange(first, Math.Min(step, count - first));

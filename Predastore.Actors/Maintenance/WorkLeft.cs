@@ -28,8 +28,10 @@ public sealed record WorkLeft(string Kind, long Left, double PerSecond)
         // The heal queue also has objects that only wait for a rewrite.
         long queued = cluster.Shapes?.Sum(rows => rows.Rows * rows.Shape.Lacks) ?? (long)cluster.Counters.HealRows;
         long unhealed = Lacking(cluster, nodes)
-            .Where(disk => lost.Contains(disk.Key) || cluster.Storages[disk.Key].State == StorageState.StorageHealing).Sum(disk => disk.Value);
-        long draining = cluster.Storages.Values.Where(disk => disk.State == StorageState.StorageDraining && !lost.Contains(disk.Id))
+            .Where(disk => lost.Contains(disk.Key) || cluster.Storages[disk.Key].State == StorageState.StorageHealing)
+                .Sum(disk => disk.Value);
+        long draining = cluster.Storages.Values.Where(
+            disk => disk.State == StorageState.StorageDraining && !lost.Contains(disk.Id))
             .Sum(disk => (long)cluster.Use.GetValueOrDefault(disk.Id));
         long moves = draining + Math.Max(Redundancy.CrowdedRows(cluster), work.Sum(node => (long)node.MovesLeft));
         return
@@ -40,7 +42,9 @@ public sealed record WorkLeft(string Kind, long Left, double PerSecond)
         ];
     }
 
-    /// <summary>How many of the shards that rows name each disk cannot give: all if it is away, else what it has not received yet.</summary>
+    /// <summary>
+    /// How many of the shards that rows name each disk cannot give: all if it is away, else what it has not received yet.
+    /// </summary>
     public static Dictionary<uint, long> Lacking(ClusterView cluster, IEnumerable<NodeReport> nodes)
     {
         // A disk that is out of service has no numbers.

@@ -5,8 +5,8 @@ using Predastore.Actors.Maintenance;
 namespace Predastore.Actors.Nodes;
 
 /// <summary>
-/// The metrics of redundancy and of the work that is left. They need the reports of all nodes, so a scrape waits a moment for those.
-/// Only the leader has them. Thread-safe.
+/// The metrics of redundancy and of the work that is left. They need the reports of all nodes, so a scrape waits a moment for
+/// those. Only the leader has them. Thread-safe.
 /// </summary>
 internal sealed class WorkWatch(NodeReports reports, Func<Metadata.QueryResult?> rowsOfLeader)
 {
@@ -19,15 +19,18 @@ internal sealed class WorkWatch(NodeReports reports, Func<Metadata.QueryResult?>
 
     public void Observe(Meter meter)
     {
-        Gauge("predastore.redundancy.objects", null, "Objects that can lose so many more hosts; -1 if they cannot be read now.", Levels);
+        Gauge("predastore.redundancy.objects", null, "Objects that can lose so many more hosts; -1 if they cannot be read now.",
+            Levels);
         Gauge("predastore.work.left", null, "Shards that are left to heal or to move, and objects that are left to rewrite.",
             (cluster, nodes) => WorkLeft.Of(cluster, nodes).Select(work => Of("work", work.Kind, work.Left)));
-        Gauge("predastore.work.remaining", "s", "How long that work takes at the rate of the last minute. Missing while none gets done.",
+        Gauge("predastore.work.remaining", "s",
+            "How long that work takes at the rate of the last minute. Missing while none gets done.",
             (cluster, nodes) => WorkLeft.Of(cluster, nodes).Where(work => work.Left == 0 || work.Takes is not null)
                 .Select(work => Of("work", work.Kind, work.Takes?.TotalSeconds ?? 0)));
 
         void Gauge(string name, string? unit, string what, Func<ClusterView, NodeReport[], IEnumerable<Measurement<double>>> read)
-            => meter.CreateObservableGauge(name, () => Look() is ({ } cluster, var nodes) ? read(cluster, nodes) : [], unit, what);
+            => meter.CreateObservableGauge(
+                name, () => Look() is ({ } cluster, var nodes) ? read(cluster, nodes) : [], unit, what);
     }
 
     // Every level up to that of a new object has a value, so that an alert sees a level become empty.
@@ -40,7 +43,8 @@ internal sealed class WorkWatch(NodeReports reports, Func<Metadata.QueryResult?>
             .Select(hosts => Of("hosts", hosts, levels.FirstOrDefault(level => level.Hosts == hosts)?.Objects ?? 0));
     }
 
-    private static Measurement<double> Of(string label, object name, double value) => new(value, new KeyValuePair<string, object?>(label, name));
+    private static Measurement<double> Of(string label, object name, double value)
+        => new(value, new KeyValuePair<string, object?>(label, name));
 
     private (ClusterView? Cluster, NodeReport[] Nodes) Look()
     {
@@ -52,7 +56,9 @@ internal sealed class WorkWatch(NodeReports reports, Func<Metadata.QueryResult?>
                 return (null, []);
             Task<IReadOnlyDictionary<uint, NodeReport>> all = Task.Run(() => reports.AllAsync(CancellationToken.None));
             bool answered = all.Wait(WaitMax);
-            _seen = (TimeProvider.System.GetTimestamp(), answered ? ClusterView.From(rows, reports.LastSeen) : null, answered ? [.. all.Result.Values] : []);
+            _seen = (TimeProvider.System.GetTimestamp(), answered
+                ? ClusterView.From(rows, reports.LastSeen)
+                : null, answered ? [.. all.Result.Values] : []);
             return (_seen.Cluster, _seen.Nodes);
         }
     }

@@ -48,7 +48,8 @@ internal sealed class RedundancyAdmin(ClusterNode node)
     private async Task<NodeChange> MaintainAsync(NodeMaintenanceChange change, CancellationToken cancel)
     {
         if (change.Seconds > TimeSpan.SecondsPerDay)
-            throw new AdminException(AdminFault.Invalid, "A maintenance lasts at most a day. Run the command again to extend it.");
+            throw new AdminException(
+                AdminFault.Invalid, "A maintenance lasts at most a day. Run the command again to extend it.");
         DateTimeOffset? until = change.Seconds == 0 ? null : TimeProvider.System.GetUtcNow().AddSeconds(change.Seconds);
         await node.Maintenance.Storages.SetMaintenanceAsync(change.Node, until, cancel);
         return new NodeChange(true, until is null

@@ -22,7 +22,8 @@ internal sealed class ReportAdmin(CurrentFile current, ClusterNode node, LiveTra
         TrafficActions.Show.By(cancel => Task.WhenAll(current.Now.Nodes.Select(number => TrafficAsync(number, cancel)))),
     ];
 
-    private Task<CensusResult> CountAsync(CensusStep step, CancellationToken cancel) => step.From is null or < KeySchema.Partitions
+    private Task<CensusResult> CountAsync(CensusStep step, CancellationToken cancel)
+        => step.From is null or < KeySchema.Partitions
         ? node.Maintenance.CensusAsync(step.From, cancel)
         : throw new AdminException(AdminFault.Invalid, $"There is no partition {step.From}: they are numbered from 0 to 63.");
 

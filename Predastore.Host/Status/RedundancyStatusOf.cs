@@ -17,7 +17,8 @@ internal static class RedundancyStatusOf
         IEnumerable<NodeReport> staying = inputs.Reports.Values.Where(report => report.Node != inputs.Node && !report.Stopping);
         return new RedundancyStatus(
             Redundancy.Levels(cluster, lacking)!, Exact: lacking.Count == 0, Redundancy.Hosts(cluster.Ring),
-            Redundancy.HostsSpared(cluster.Ring, cluster.Geometry), Redundancy.OfOtherCodes(cluster).Rows + Redundancy.CrowdedRows(cluster),
+            Redundancy.HostsSpared(cluster.Ring, cluster.Geometry), Redundancy.OfOtherCodes(cluster).Rows
+                + Redundancy.CrowdedRows(cluster),
             SparesAnswerer: Redundancy.Levels(cluster, WorkLeft.Lacking(cluster, staying)) is not [{ Hosts: < 0 }, ..]);
     }
 
@@ -27,7 +28,9 @@ internal static class RedundancyStatusOf
             .Select(work => new WorkStatus(work.Kind, work.Left, Math.Round(work.PerSecond, 2), inputs.Now + work.Takes)),
     ];
 
-    /// <summary>Names data that one lost host would take away although the cluster has several, and nodes in maintenance.</summary>
+    /// <summary>
+    /// Names data that one lost host would take away although the cluster has several, and nodes in maintenance.
+    /// </summary>
     public static IEnumerable<string> Warnings(StatusInputs inputs)
     {
         if (inputs.View is not { } cluster)
@@ -39,11 +42,13 @@ internal static class RedundancyStatusOf
             yield return $"With the code {cluster.Geometry.K}+{cluster.Geometry.M}, one lost host would take objects away, although the "
                 + $"cluster has {hosts}: run 's3d admin code set --data {data} --parity {parity}'.";
         }
-        else if (hosts > 1 && cluster is { Shapes: null, FeatureLevel: >= Feature.Shapes } && inputs.Rows!.Cluster.FormerCodes.Count > 0)
+        else if (hosts > 1 && cluster is { Shapes: null, FeatureLevel: >= Feature.Shapes }
+            && inputs.Rows!.Cluster.FormerCodes.Count > 0)
         {
             yield return "The cluster still counts how many objects have an earlier code. Those may not survive the loss of a host.";
         }
-        else if (hosts > 1 && cluster.Shapes?.Where(rows => rows.Shape.HostsSpared < 1).Sum(rows => rows.Rows) is > 0 and long weak)
+        else if (
+            hosts > 1 && cluster.Shapes?.Where(rows => rows.Shape.HostsSpared < 1).Sum(rows => rows.Rows) is > 0 and long weak)
         {
             yield return $"One lost host may take {RedundancyLines.Count(weak, "object")} away, until the cluster has healed, moved or "
                 + "rewritten them: keep all hosts running.";

@@ -10,7 +10,8 @@ namespace Predastore.Host.Commands.Admin;
 /// <summary><c>s3d admin code</c>: the erasure code of the cluster.</summary>
 internal static class CodeCommands
 {
-    public static Command Create(CommandContext context) => new("code", "Show and change how many data and parity shards objects have.")
+    public static Command Create(CommandContext context)
+        => new("code", "Show and change how many data and parity shards objects have.")
     {
         new AdminVerb<NoArguments, CodeState>(CodeActions.Show) { Read = _ => new NoArguments(), Show = Show }.Create(context),
         Set().Create(context),
@@ -38,7 +39,8 @@ internal static class CodeCommands
         {
             null => "The cluster has not counted the codes of its objects yet.",
             0 => "All objects have this code.",
-            long left => $"The cluster still rewrites {RedundancyLines.Count(left, "object")} ({StatusTable.Bytes(code.BytesLeft)}). "
+            long left
+                => $"The cluster still rewrites {RedundancyLines.Count(left, "object")} ({StatusTable.Bytes(code.BytesLeft)}). "
                 + "'s3d status' shows when that will end.",
         });
     }

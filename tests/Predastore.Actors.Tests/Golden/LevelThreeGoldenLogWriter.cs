@@ -29,6 +29,7 @@ public sealed class LevelThreeGoldenLogWriter
         (disk.RegisterStorage.LevelMin, disk.RegisterStorage.LevelMax) = (1, 3);
         Run(bench, disk);
 
+        Redundancy(bench);
         if (Environment.GetEnvironmentVariable("GOLDEN_LOGS") is { } folder)
             new GoldenLog(GoldenLog.HashOf(bench.Store), bench.Log).Write(Path.Combine(folder, "level-3.log.gz"));
     }
@@ -98,6 +99,37 @@ public sealed class LevelThreeGoldenLogWriter
         (data.DataShards, data.ParityShards, data.Copies) = (1, (uint)data.Placement.Count - 1, true);
         Run(bench, put);
         Assert.True(bench.Ask(new Query { GetData = new GetData { DataId = data.ObjectHash } }).Data.Copies);
+    }
+
+    private static void Redundancy(Bench bench)
+    {
+        QueryResult Cluster() => bench.Ask(new Query { GetCluster = new GetCluster() });
+        Command put = bench.PutCommand(bench.Ask(new Query { GetBucket = new GetBucket { Name = Bucket } }).Bucket, "shaped");
+        Run(bench, new Command { CountShapes = new CountShapes { Limit = 1 } });
+        Run(bench, put);
+        Run(bench, new Command { CountShapes = new CountShapes { Limit = 1000 } });
+        Assert.Equal((long)Cluster().Counters.DataRows, Cluster().Shapes.Sum(shape => (long)shape.Rows));
+
+        DataRow data = put.PutVersion.Data;
+        var shard = new ShardPlace { Shard = 1, StorageId = data.Placement[1] };
+        Run(bench, new Command { QueueHeal = new QueueHeal { DataId = data.ObjectHash, Places = { shard } } });
+        var place = new PlaceShards { DataId = data.ObjectHash, Generation = 1, Places = { shard } };
+        Run(bench, new Command { PlaceMany = new PlaceMany { Since = Cluster().ReadIndex, Rows = { place, place } } });
+
+        Command disk = Bench.Register(1, "disk 1", empty: false);
+        (disk.RegisterStorage.LevelMin, disk.RegisterStorage.LevelMax) = (1, 3);
+        disk.RegisterStorage.Space = new SpaceRow { BytesTotal = 100, BytesFree = 40 };
+        Run(bench, disk);
+        Run(bench, new Command { SetMaintenance = new SetMaintenance { Node = Cluster().Storages[0].Node, UntilMs = bench.NowMs } });
+
+        RingRow ring = Cluster().Rings[0];
+        (ring.DataShards, ring.ParityShards, ring.Members[0].Host) = (1, 2, "elsewhere");
+        Run(bench, new Command { SetRing = new SetRing { ExpectedEpoch = ring.Epoch, Ring = ring } });
+        Assert.Single(Cluster().Cluster.FormerCodes);
+        Assert.False(Cluster().Counters.HasAllShapes);
+        Run(bench, new Command { CountShapes = new CountShapes { Limit = 1000 } });
+
+        Run(bench, new Command { DeleteBucket = new DeleteBucket { Name = Bucket } }, ResultCode.ResultBucketNotEmpty);
     }
 
     private static AuditRow By(string who) => new() { Who = who, Action = "Change" };

@@ -121,7 +121,7 @@ internal sealed class MaintenanceFixture : IAsyncDisposable
         Stores.Insert(id);
         CommandResult result = Metadata.Apply(new Command
         {
-            RegisterStorage = new RegisterStorage { Id = id, Node = id, DiskUuid = ByteString.CopyFrom(Guid.NewGuid().ToByteArray()), Empty = true },
+            RegisterStorage = new RegisterStorage { Id = id, Node = id, DiskUuid = ByteString.CopyFrom(Guid.NewGuid().ToByteArray()), Empty = true, LevelMin = 1, LevelMax = FeatureLevels.Max },
         });
         Assert.Equal(ResultCode.ResultOk, result.Code);
     }
@@ -380,7 +380,7 @@ internal sealed class MaintenanceFixture : IAsyncDisposable
     {
         CommandResult result = Metadata.Apply(new Command
         {
-            OpenSession = new OpenSession { Node = 1, Kind = kind, Nonce = ByteString.CopyFrom(Guid.NewGuid().ToByteArray()), Epoch = 1 },
+            OpenSession = new OpenSession { Node = 1, Kind = kind, Nonce = ByteString.CopyFrom(Guid.NewGuid().ToByteArray()), Epoch = 1, LevelMin = 1, LevelMax = FeatureLevels.Max },
         });
         return new WriteSession(result.Session, result.Index);
     }

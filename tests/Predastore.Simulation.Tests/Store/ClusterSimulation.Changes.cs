@@ -62,7 +62,11 @@ internal sealed partial class ClusterSimulation
         var admin = new StorageAdmin(process.Metadata, process.Time);
         try
         {
-            if (outside.Length > 0 && _troubleRandom.Chance(600))
+            if (_level >= Feature.NewCodes && _countRandom.Chance(400))
+            {
+                await ChangeCodeAsync(admin);
+            }
+            else if (outside.Length > 0 && _troubleRandom.Chance(600))
             {
                 uint id = _troubleRandom.Pick(outside);
                 Note($"storage id {id} comes into the ring");

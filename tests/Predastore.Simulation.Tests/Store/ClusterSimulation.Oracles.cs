@@ -36,6 +36,8 @@ internal sealed partial class ClusterSimulation
             CheckCollected(command.CollectGarbage, replica);
         else if (command.OpCase is Command.OpOneofCase.PlaceShards or Command.OpOneofCase.ReplaceData)
             CheckGeneration(command, CommandResult.Parser.ParseFrom(result));
+        foreach (PlaceShards place in command.PlaceMany is null ? [] : PlacesOf(command, CommandResult.Parser.ParseFrom(result)))
+            CheckGeneration(new Command { WriteId = command.WriteId, PlaceShards = place }, new CommandResult());
         if (entry.Position.Index <= _appliedTo)
             return;
 
@@ -61,6 +63,12 @@ internal sealed partial class ClusterSimulation
             CheckFilled(command.HealedPartition, replica);
         else if (command.OpCase == Command.OpOneofCase.PlaceShards)
             CheckPlaced(command.PlaceShards, answer.Data);
+        foreach (PlaceShards place in PlacesOf(command, answer))
+        {
+            if (replica.Machine.Peek(new Query { GetData = new GetData { DataId = place.DataId } }).Data is { } row
+                && row.Generation == place.Generation + 1)
+                CheckPlaced(place, row);
+        }
     }
 
     // Where a row names a shard it was durable before.
@@ -264,6 +272,7 @@ internal sealed partial class ClusterSimulation
             try
             {
                 CheckCensus(Newest()!);
+                CheckShapes(Newest()!);
                 return;
             }
             catch (InvariantException) when (Clock.Now < end)

@@ -35,6 +35,7 @@ internal sealed partial class ClusterSimulation
         _ = RaiseLevelAsync(Settings.TroubledMs * raise / 1000);
         for (int i = 0; i < Taggers; i++)
             _ = TaggerAsync();
+        _ = CounterAsync();
         if (Settings.Seed % 8 == 5)
             _ = WalkerAsync();
     }
