@@ -11,6 +11,7 @@
 #   scripts/bench.sh disk                      raw writes with fsync
 #   scripts/bench.sh listing                   pages of buckets with 10,000 and with 1,000,000 keys; fails if the large one costs over 1.5 times as much
 #   scripts/bench.sh scale [--share P] [N...]  the limits of scale of docs/sizing.md, or some of them, at a part of their size; fails if one is missed
+#   scripts/bench.sh real OBJECTS              three nodes with so many objects against a hundredth of them, and 16 nodes with 192 disks
 #   scripts/bench.sh policies                  decisions of the policy engine; fails if one costs over 10 us
 # BENCH_DIR (default $PREDA_DIR/bench) is a folder on the disk to measure. BENCH_CELLS is a regular expression that chooses cells.
 # BENCH_SECONDS and BENCH_ROUNDS are the time and the number of rounds of each cell.
@@ -128,12 +129,17 @@ if [[ $# -gt 1 && ${!#} == --quick ]]; then
   set -- "${@:1:$#-1}"
 fi
 case ${1:-}/$# in
-  against/2 | minio/2 | other/3 | scale/*) ;;
-  against/* | other/* | -*) usage ;;
+  against/2 | minio/2 | other/3 | scale/* | real/2) ;;
+  against/* | other/* | real/* | -*) usage ;;
   */1) ;;
   *) usage ;;
 esac
 require_dotnet
+if [[ $1 == real ]]; then
+  [[ $2 =~ ^[1-9][0-9]{3,8}$ ]] || usage
+  PREDASTORE_SCALE_OBJECTS=$2 exec dotnet test "$ROOT/tests/Predastore.Cluster.Tests" -c Release --filter ManyObjectsSpecs \
+    --logger 'console;verbosity=detailed'
+fi
 BENCH_DIR=${BENCH_DIR:-${PREDA_DIR%/}/bench}
 mkdir -p "$BENCH_DIR"
 WORK=$(mktemp -d "$(cd "$BENCH_DIR" && pwd -P)/run-XXXXXX")

@@ -15,13 +15,16 @@ namespace Predastore.Actors.Maintenance;
 /// <param name="time">Clock of the rates.</param>
 internal sealed class MaintenancePace(MaintenanceSettings settings, Func<bool> busy, TimeProvider time)
 {
-    // Each row holds about a megabyte.
+    // Each row holds up to half a megabyte of each shard.
     private const int RowsMax = 64;
+
+    // Rows meet on a disk by chance, and each would wait for the slowest of its disks.
+    private const double DiskBurstSeconds = 2;
     private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ActiveFor = TimeSpan.FromSeconds(5);
 
-    // A row of many bytes is slowed down by their rate instead.
-    private static readonly TimeSpan RestMax = TimeSpan.FromSeconds(2);
+    // A row that takes longer has waited for disks and not used a core. The rates of bytes slow those down.
+    private static readonly TimeSpan RestMax = TimeSpan.FromMilliseconds(40);
 
     private readonly Lock _lock = new();
     private readonly PriorityQueue<TaskCompletionSource, (int Spare, long Number)> _waiting = new();
@@ -66,12 +69,14 @@ internal sealed class MaintenancePace(MaintenanceSettings settings, Func<bool> b
         foreach ((uint storageId, long bytes) in disks)
         {
             all += bytes;
-            if (!IsFilled(storageId) && _disks.GetOrAdd(storageId, _ => new TokenBucket(time)).Take(bytes, rate) is var own && own > wait)
-                wait = own;
+            if (!IsFilled(storageId))
+                wait = Longer(wait, _disks.GetOrAdd(storageId, _ => new TokenBucket(time)).Take(bytes, rate, DiskBurstSeconds));
         }
 
-        wait = TimeSpan.FromTicks(Math.Max(wait.Ticks, _bytes.Take(all, BytesPerSecond).Ticks));
+        wait = Longer(wait, _bytes.Take(all, BytesPerSecond));
         return wait > TimeSpan.Zero ? Task.Delay(wait, time, cancel) : Task.CompletedTask;
+
+        static TimeSpan Longer(TimeSpan a, TimeSpan b) => a > b ? a : b;
     }
 
     /// <summary>Waits until a row may be worked on; dispose the result when it is done.</summary>

@@ -9,12 +9,12 @@ namespace Predastore.Shards.Placement;
 /// </summary>
 public sealed class SpaceBalance
 {
-    // A disk takes no writes below this share of free space.
-    private const double Reserve = 0.05;
+    // A disk counts as fuller once it is this much of its size ahead of the average. Each further step halves what it gets.
+    private const double Even = 0.01;
+    private const double Step = 0.003;
 
-    // A disk counts as fuller once it has less than this part of the room that disks have on average.
-    private const double Even = 0.9;
-    private const int Steepness = 6;
+    // Even the fullest disks take some writes, or a few new ones would have to take them all.
+    private const double KeptMin = 0.05;
 
     // Of each fuller disk, the share of its objects that it keeps.
     private readonly Dictionary<uint, double> _kept = [];
@@ -22,14 +22,12 @@ public sealed class SpaceBalance
     /// <summary>Compares the disks whose space is known.</summary>
     public SpaceBalance(IReadOnlyDictionary<uint, DiskSpace> disks)
     {
-        double mean = disks.Values.Sum(Room) / disks.Values.Sum(disk => (double)disk.TotalBytes);
+        double meanFree = disks.Values.Sum(disk => (double)disk.FreeBytes) / disks.Values.Sum(disk => (double)disk.TotalBytes);
         foreach ((uint storageId, DiskSpace disk) in disks)
         {
-            if (Room(disk) / disk.TotalBytes / mean / Even is < 1 and double ratio)
-                _kept[storageId] = Math.Pow(ratio, Steepness);
+            if (meanFree - ((double)disk.FreeBytes / disk.TotalBytes) - Even is > 0 and double ahead)
+                _kept[storageId] = Math.Max(KeptMin, Math.Pow(0.5, ahead / Step));
         }
-
-        static double Room(DiskSpace disk) => Math.Max(0, disk.FreeBytes - (disk.TotalBytes * Reserve));
     }
 
     /// <summary>

@@ -73,12 +73,12 @@ groups:
           description: "It is storage id {{ $labels.storage }}, or the disk with the metadata if no id is named. Every upload waits for it."
 
       - alert: PredastoreDataAtRisk
-        expr: predastore_heal_backlog_objects > 0 or time() - predastore_scrub_last_completed_timestamp_seconds > 14 * 86400
+        expr: predastore_heal_backlog_objects > 0 or time() - predastore_scrub_last_completed_timestamp_seconds > 35 * 86400
         for: 1h
         labels:
           severity: warning
         annotations:
-          summary: "Objects have waited for repair for an hour, or a disk was not verified for two weeks"
+          summary: "Objects have waited for repair for an hour, or a disk was not verified for five weeks"
           description: "Objects that wait for repair survive fewer losses than others."
 
       - alert: PredastoreCertificateEnds

@@ -76,14 +76,14 @@ public sealed class PaceSpecs
         var time = new FakeTimeProvider();
         var pace = new MaintenancePace(new MaintenanceSettings { RestBusy = 2 }, () => busy, time);
         IDisposable row = await pace.EnterAsync(0, CancellationToken.None);
-        time.Advance(TimeSpan.FromMilliseconds(300));
+        time.Advance(TimeSpan.FromMilliseconds(15));
         row.Dispose();
 
         Task<IDisposable> next = pace.EnterAsync(0, CancellationToken.None);
-        time.Advance(TimeSpan.FromMilliseconds(550));
+        time.Advance(TimeSpan.FromMilliseconds(25));
         Assert.False(next.IsCompleted);
         await time.UntilAsync(next, TimeSpan.FromMilliseconds(100));
-        time.Advance(TimeSpan.FromMilliseconds(300));
+        time.Advance(TimeSpan.FromMilliseconds(15));
         (await next).Dispose();
 
         // Nobody is served any more: no rest.

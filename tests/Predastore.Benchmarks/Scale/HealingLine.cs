@@ -40,7 +40,10 @@ internal sealed class HealingLine : IScaleLine
         rack.Fill(objects, ObjectBytes, lost, onlyDoomed: true);
         rack.Disks.ClientShare = ClientShare;
         rack.StartKeepers();
-        return (rack.Lose(lost), (double)objects / rack.Metadata.Placings);
+        double rate = rack.Lose(lost);
+        ScaleRun.Note($"shards rebuilt in a second, with {lost.Length} of 192 disks lost", rate);
+        ScaleRun.Note("seeks for each", (double)rack.Disks.Seeks / objects);
+        return (rate, (double)objects / rack.Metadata.Placings);
     }
 
     private static double BesideHeads(ScaleRun run, bool heads)

@@ -54,7 +54,19 @@ public sealed class GoldenClusterSpecs(ITestOutputHelper output)
                 Assert.Contains("admin upgrade/finish", await new Administrator(cluster).AdminAsync("audit", "--json"),
                     StringComparison.Ordinal);
             output.WriteLine($"{Assert.Single((await admin.CheckUsageAsync()).Accounts)}");
+            await ChangeCodeAsync(cluster);
         });
+    }
+
+    // Copies on all three hosts: then one of them has every byte.
+    private static async Task ChangeCodeAsync(S3Cluster cluster)
+    {
+        IReadOnlyList<string> before = await ClusterPicture.TakeAsync(cluster.Client(1));
+        await new Administrator(cluster).AdminAsync("code", "set", "--data", "1", "--parity", "2");
+        await S3Cluster.WaitUntilAsync(
+            async () => await cluster.TryStatusAsync() is { Redundancy.Levels: [{ Hosts: 2 }], Maintenance.Work: [], Health: "ok" },
+            HealLimit, "all objects have the new code");
+        Assert.Equal(before, await ClusterPicture.TakeAsync(cluster.Client(3)));
     }
 
     /// <summary>Makes the file of the program that the tests run; <c>scripts/golden.sh</c> does it once for each release.</summary>

@@ -148,7 +148,7 @@ public sealed class ClusterStatusOfSpecs
         string warning = Assert.Single(Make(new() { [1] = File.SharedKeys(), [2] = other.SharedKeys(), [3] = File.SharedKeys() }).Warnings);
 
         Assert.Equal(
-            "[rs] data is 2 in the cluster file of nodes 1, 3, and is 1 in the cluster file of node 2. The cluster runs with 2: correct the file.", warning);
+            "[rs] data is 2 in the cluster file of nodes 1, 3, and is 1 in the cluster file of node 2. The cluster runs with 2: correct the file, or change the code with 's3d admin code set'.", warning);
     }
 
     [Fact]
@@ -225,6 +225,50 @@ public sealed class ClusterStatusOfSpecs
         Assert.Contains(
             "The clock of node 1 is 2 hours behind those of the other nodes: set it right.",
             Make(clocks: new() { [2] = 7_200_000, [3] = 7_200_900 }).Warnings);
+    }
+
+    [Fact]
+    public void Objects_of_an_earlier_code_should_keep_the_status_from_ok_and_the_node_from_stopping()
+    {
+        Count(([1, 0, 0, 1], 30), ([2, 1, 0, 1, 1, 1], 12));
+        _reports[1].Maintenance = new MaintenanceReport { RewrittenRate = 2 };
+        _reports[2].Maintenance = new MaintenanceReport { RewrittenRate = 1 };
+
+        ClusterStatus status = Make();
+
+        Assert.Equal(("degraded", false), (status.Health, ClusterHealth.CanSpareAnswerer(status)));
+        Assert.StartsWith("One lost host may take 30 objects away", Assert.Single(status.Warnings), StringComparison.Ordinal);
+        Assert.Equal(new WorkStatus("rewriting", 30, 3, Now.AddSeconds(10)), Assert.Single(status.Maintenance.Work));
+        Assert.Equal(
+            ["30 objects cannot lose a host", "12 objects can lose 1 host", "rewriting: 30 objects left, 3 a second, ends about 2026-05-01 00:00 UTC"],
+            Predastore.Host.Client.RedundancyLines.Of(status));
+    }
+
+    [Fact]
+    public void Code_that_survives_no_host_should_be_a_warning_where_there_are_several()
+    {
+        (_rows!.Rings[0].DataShards, _rows.Rings[0].ParityShards) = (1, 0);
+        _rows.Cluster.FormerCodes.Add(new CodeRow { DataShards = 2, ParityShards = 1 });
+
+        Assert.EndsWith("run 's3d admin code set --data 2 --parity 1'.", Assert.Single(Make().Warnings), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(2, true)]
+    [InlineData(1, false)]
+    public void Node_should_be_stoppable_during_healing_if_every_object_can_spare_it(byte goodShards, bool stoppable)
+    {
+        Count(([1, 2, 1, .. Enumerable.Repeat((byte)1, goodShards)], 1), ([2, 1, 0, 1, 1, 1], 41));
+        _rows!.HealBacklog = 1;
+
+        Assert.Equal(stoppable, ClusterHealth.CanSpareAnswerer(Make()));
+    }
+
+    private void Count(params (byte[] Shape, ulong Rows)[] shapes)
+    {
+        _rows!.Counters = new Counters { ShapesCounted = ByteString.CopyFrom(0xFF) };
+        _rows.Shapes.AddRange(shapes.Select(shape => new ShapeRow { Shape = ByteString.CopyFrom(shape.Shape), Rows = shape.Rows }));
+        _rows.StorageUse.AddRange(_rows.Storages.Select(disk => new StorageUse { StorageId = disk.Id, DataRows = 42 }));
     }
 
     private static QueryResult Rows()

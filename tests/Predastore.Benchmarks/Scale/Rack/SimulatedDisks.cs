@@ -28,6 +28,9 @@ internal sealed class SimulatedDisks(SimulatedTime time, DataKey key) : IShardAc
     /// <summary>When each shard was written, and the object that it belongs to.</summary>
     public List<(TimeSpan At, ObjectHash Hash)> Written { get; } = [];
 
+    /// <summary>Reads and writes.</summary>
+    public long Seeks { get; private set; }
+
     public long Syncs { get; private set; }
 
     public SortedSet<(ObjectHash Hash, uint Shard)> this[uint storageId] => Of(storageId).Shards;
@@ -117,6 +120,7 @@ internal sealed class SimulatedDisks(SimulatedTime time, DataKey key) : IShardAc
     private Task WorkAsync(Disk disk, long bytes)
     {
         TimeSpan takes = (Seek + TimeSpan.FromSeconds(bytes / BytesPerSecond)) / (1 - ClientShare);
+        Seeks++;
         disk.FreeAt = (disk.FreeAt > time.Now ? disk.FreeAt : time.Now) + takes;
         return time.WaitAsync(disk.FreeAt - time.Now);
     }

@@ -1,0 +1,173 @@
+using System.Diagnostics;
+using System.Net;
+using Predastore.Cluster.Tests.Harness;
+using Xunit.Abstractions;
+
+namespace Predastore.Cluster.Tests.Scale;
+
+/// <summary>Real processes with many objects or many disks. <c>scripts/bench.sh real OBJECTS</c> runs these.</summary>
+public sealed class ManyObjectsSpecs(ITestOutputHelper output)
+{
+    private const string Bucket = "many";
+    private const int Clients = 96, Samples = 2000, Rounds = 3;
+    private const double GrowthMax = 1.5;
+    private static readonly TimeSpan Idle = TimeSpan.FromSeconds(30), Limit = TimeSpan.FromMinutes(30);
+
+    // A tenth of the objects has shards. The others stand in the metadata.
+    private static readonly byte[] Small = new byte[100], Large = new byte[5000];
+
+    private static int Objects => TestVariables.Number("PREDASTORE_SCALE_OBJECTS", 0);
+
+    [SkippableFact]
+    public async Task Hundred_times_the_objects_should_cost_little_more_and_a_wiped_replica_one_snapshot()
+    {
+        Skip.If(Objects == 0, "scripts/bench.sh real runs it");
+        await using S3Cluster cluster = await S3Cluster.StartAsync(ClusterShape.Three, output);
+        await cluster.RunAsync(async () =>
+        {
+            await cluster.Client().PutBucketAsync(Bucket);
+            // Without signatures the load leaves the cores to the nodes.
+            await cluster.Client().PutBucketPolicyAsync(Bucket, $$"""
+                {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Principal": "*", "Action": "s3:*",
+                  "Resource": ["arn:aws:s3:::{{Bucket}}", "arn:aws:s3:::{{Bucket}}/*"]}]}
+                """);
+            await FillAsync(cluster, 0, Objects / 100);
+            Dictionary<string, double> few = await MeasureAsync(cluster, Objects / 100);
+            await FillAsync(cluster, Objects / 100, Objects);
+            Dictionary<string, double> many = await MeasureAsync(cluster, Objects);
+            foreach (string what in few.Keys)
+                output.WriteLine(
+                    $"{what}: {few[what]:0.00} with {Objects / 100:N0} objects, {many[what]:0.00} with {Objects:N0}");
+
+            await CatchUpAsync(cluster);
+            Assert.All(few.Keys, what => Assert.True(many[what] <= GrowthMax * few[what], what));
+        });
+    }
+
+    [SkippableFact]
+    public async Task Sixteen_nodes_with_twelve_disks_should_become_ready_and_remove_no_member()
+    {
+        Skip.If(Objects == 0, "scripts/bench.sh real runs it");
+        await using S3Cluster cluster = await S3Cluster.CreateAsync(
+            new ClusterShape(16, 8, 3) { Replicas = 5, DisksPerNode = 12 }, output);
+        await cluster.RunAsync(async () =>
+        {
+            var watch = Stopwatch.StartNew();
+            foreach (int node in cluster.Nodes)
+                cluster.StartNode(node);
+            await S3Cluster.WaitUntilAsync(
+                async () => await cluster.TryStatusAsync() is { Health: "ok", Storages.Count: 192 }, Limit, "the status is ok");
+            await cluster.WaitReadyAsync();
+            output.WriteLine($"16 nodes with 192 disks were ready after {watch.Elapsed.TotalSeconds:0} s");
+            Assert.All(cluster.Nodes, node =>
+                Assert.DoesNotContain("left the cluster", cluster.Files.LogOf(node), StringComparison.Ordinal));
+        });
+    }
+
+    // Keys are spread, so that new rows do not simply follow the old ones.
+    private static string KeyOf(int number) => $"{(uint)number * 2654435761:x8}/object-{number}";
+
+    private static async Task SendAsync(HttpClient http, HttpMethod method, string path, byte[]? body = null)
+    {
+        using var request = new HttpRequestMessage(
+            method, $"/{Bucket}{path}") { Content = body is null ? null : new ByteArrayContent(body) };
+        using HttpResponseMessage response = await http.SendAsync(request);
+        Assert.Equal(HttpStatusCode.OK, response.StatusCode);
+    }
+
+    private static Task PutAsync(HttpClient http, int number)
+        => SendAsync(http, HttpMethod.Put, $"/{KeyOf(number)}", number % 10 == 0 ? Large : Small);
+
+    private static double CpuSeconds(S3Cluster cluster) => cluster.Nodes.Sum(node =>
+    {
+        using var process = Process.GetProcessById(cluster.Process(node).Pid);
+        return process.TotalProcessorTime.TotalSeconds;
+    });
+
+    // The best of some rounds, because the first one runs code that is not optimised yet.
+    private static async Task<double> P99Async(Func<Task> request)
+    {
+        List<double> rounds = [];
+        while (rounds.Count < Rounds)
+        {
+            List<double> times = [];
+            while (times.Count < Samples)
+            {
+                long started = Stopwatch.GetTimestamp();
+                await request();
+                times.Add(Stopwatch.GetElapsedTime(started).TotalMilliseconds);
+            }
+
+            rounds.Add(times.Order().ElementAt(Samples * 99 / 100));
+        }
+
+        return rounds.Min();
+    }
+
+    private static async Task<Dictionary<string, double>> MeasureAsync(S3Cluster cluster, int objects)
+    {
+        using HttpClient http = cluster.Http();
+        var random = new Random(1);
+        Dictionary<string, double> figures = new()
+        {
+            ["p99 of GET in ms"] = await P99Async(() => SendAsync(http, HttpMethod.Get, $"/{KeyOf(random.Next(objects))}")),
+            ["p99 of PUT in ms"] = await P99Async(() => PutAsync(http, random.Next(objects))),
+            ["p99 of LIST in ms"] = await P99Async(
+                () => SendAsync(http, HttpMethod.Get, $"?list-type=2&max-keys=20&start-after={random.Next(128):x2}")),
+        };
+
+        await S3Cluster.WaitUntilAsync(
+            async () => await cluster.TryStatusAsync() is { Maintenance.GarbageBacklog: 0 }, Limit, "the garbage is collected");
+        double before = CpuSeconds(cluster);
+        // This is the measurement, and no wait for something.
+        await Task.Delay(Idle);
+        figures["idle CPU of three nodes in % of a core"] = 100 * (CpuSeconds(cluster) - before) / Idle.TotalSeconds;
+
+        await cluster.KillAsync(3);
+        var watch = Stopwatch.StartNew();
+        cluster.StartNode(3);
+        await cluster.WaitReadyAsync(3);
+        figures["seconds until a killed node is ready"] = watch.Elapsed.TotalSeconds;
+        return figures;
+    }
+
+    private async Task FillAsync(S3Cluster cluster, int from, int to)
+    {
+        HttpClient[] nodes = [.. cluster.Nodes.Select(cluster.Http)];
+        var watch = Stopwatch.StartNew();
+        await Parallel.ForAsync(
+            from, to, new ParallelOptions { MaxDegreeOfParallelism = Clients },
+            async (number, _) => await PutAsync(nodes[number % nodes.Length], number));
+        output.WriteLine($"{to - from:N0} objects at {(to - from) / watch.Elapsed.TotalSeconds:N0} a second");
+        Array.ForEach(nodes, http => http.Dispose());
+    }
+
+    private async Task CatchUpAsync(S3Cluster cluster)
+    {
+        await cluster.KillAsync(3);
+        Directory.Delete(cluster.Files.DbFolder(3), recursive: true);
+        await S3Cluster.WaitUntilAsync(
+            async () => await cluster.TryStatusAsync() is { Raft.Leader: 1 or 2 }, Limit, "another node leads");
+        cluster.StartNode(3, "--new-replica");
+        using HttpClient http = cluster.Http();
+        var watch = Stopwatch.StartNew();
+        Task replaced = ReplaceAsync();
+        int puts = 0;
+        await Task.WhenAll(Enumerable.Range(0, 8).Select(async _ =>
+        {
+            while (!replaced.IsCompleted)
+                await PutAsync(http, Objects + (10 * Interlocked.Increment(ref puts)) + 1);
+        }));
+        await replaced;
+
+        output.WriteLine($"a wiped replica voted again after {watch.Elapsed.TotalSeconds:0} s, beside {puts:N0} PUTs");
+        Assert.Single(
+            cluster.Files.LogOf(3).Split('\n'), line => line.Contains("by a received snapshot", StringComparison.Ordinal));
+
+        async Task ReplaceAsync()
+        {
+            await cluster.WaitReadyAsync(3);
+            await new Administrator(cluster).AdminAsync("node", "replace", "--node", "3");
+        }
+    }
+}
