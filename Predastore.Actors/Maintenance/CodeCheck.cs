@@ -32,11 +32,20 @@ internal static class CodeCheck
                 + "add --fewer if you want that. Nothing was changed.";
         }
 
+        if (!acceptFewer && hostsNow > 0 && WritesWithoutAHost(cluster, now) && !WritesWithoutAHost(cluster, code))
+        {
+            return $"With {Name(code)} an upload needs {code.M + 1} disks, so uploads would fail while one host is down: "
+                + "add a host first, or add --fewer if you want that. Nothing was changed.";
+        }
+
         return WhyTooLarge(cluster, code);
     }
 
     public static string NeedsLevel(string what, uint level)
         => $"{what} needs feature level {level}: upgrade all nodes, and run 's3d admin upgrade finish'.";
+
+    private static bool WritesWithoutAHost(ClusterView cluster, Geometry code)
+        => cluster.Ring.Members.Count - cluster.Ring.Members.CountBy(disk => (disk.Zone, disk.Host)).Max(host => host.Value) > code.M;
 
     private static string? WhyTooLarge(ClusterView cluster, Geometry code)
     {

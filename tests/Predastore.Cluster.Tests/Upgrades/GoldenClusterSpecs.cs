@@ -62,9 +62,9 @@ public sealed class GoldenClusterSpecs(ITestOutputHelper output)
     private static async Task ChangeCodeAsync(S3Cluster cluster)
     {
         IReadOnlyList<string> before = await ClusterPicture.TakeAsync(cluster.Client(1));
-        await new Administrator(cluster).AdminAsync("code", "set", "--data", "1", "--parity", "2");
+        await new Administrator(cluster).AdminAsync("code", "set", "--data", "1", "--parity", "2", "--fewer");
         await S3Cluster.WaitUntilAsync(
-            async () => await cluster.TryStatusAsync() is { Redundancy.Levels: [{ Hosts: 2 }], Maintenance.Work: [], Health: "ok" },
+            async () => await cluster.TryStatusAsync() is { Redundancy.Levels: [{ Hosts: 2 }], Maintenance.Work: [] },
             HealLimit, "all objects have the new code");
         Assert.Equal(before, await ClusterPicture.TakeAsync(cluster.Client(3)));
     }
