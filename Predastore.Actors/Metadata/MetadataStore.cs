@@ -18,6 +18,7 @@ namespace Predastore.Actors.Metadata;
 public sealed class MetadataStore : IDisposable
 {
     private readonly HotRowsKv _database;
+    private readonly IOrderedKv _inner;
     private readonly uint _levelMax;
     private readonly RingHosts _hosts = new();
 
@@ -27,7 +28,7 @@ public sealed class MetadataStore : IDisposable
     /// <exception cref="InvalidDataException">The database has a schema version that this program does not know, or rows without one.</exception>
     public MetadataStore(IOrderedKv database, uint levelMax = FeatureLevels.Max)
     {
-        (_database, _levelMax) = (new HotRowsKv(database), levelMax);
+        (_database, _inner, _levelMax) = (new HotRowsKv(database), database, levelMax);
         try
         {
             (AppliedIndex, AppliedTerm) = Begin(database, levelMax);
@@ -51,6 +52,12 @@ public sealed class MetadataStore : IDisposable
 
     /// <summary>What was applied, in brief.</summary>
     public MetadataNews News { get; private set; }
+
+    /// <inheritdoc cref="IOrderedKv.IsStalled"/>
+    public bool IsStalled => _inner.IsStalled;
+
+    /// <inheritdoc cref="IOrderedKv.Scale"/>
+    public int Scale => _inner.Scale;
 
     /// <summary>Log index that the rows stand at.</summary>
     public ulong AppliedIndex { get; private set; }

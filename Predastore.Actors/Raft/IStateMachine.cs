@@ -14,13 +14,20 @@ public readonly record struct ReplicaStart(ulong Boots, ulong Process);
 public readonly record struct CommittedEntry(LogPosition Position, bool IsCommand, ReadOnlyMemory<byte> Command);
 
 /// <summary>
-/// What the group replicates: one per replica, called by one thread at a time, except for the sources and sinks of snapshots, each of
-/// which has a thread of its own. The replica serves no reads while <see cref="Applied"/> is before the log's start.
+/// What the group replicates: one per replica, called by one thread at a time, except for <see cref="Flush"/>
+/// and the sources and sinks of snapshots, each of which has a thread of its own.
+/// The replica serves no reads while <see cref="Applied"/> is before the log's start.
 /// </summary>
 public interface IStateMachine : IDisposable
 {
     /// <summary>Everything up to here is applied and visible to reads; durable only after <see cref="Flush"/>.</summary>
     LogPosition Applied { get; }
+
+    /// <summary>True if <see cref="Apply"/> would have to wait for the disk now.</summary>
+    bool IsStalled => false;
+
+    /// <summary>A large state takes so many times as much between two flushes as a small one.</summary>
+    int Scale => 1;
 
     /// <summary>
     /// Opens the state in the folder that the journal names, and deletes every other folder: what was received and not committed.
@@ -43,7 +50,7 @@ public interface IStateMachine : IDisposable
     /// </summary>
     ReplicaStart StartOf(ReplicaId replica) => default;
 
-    /// <summary>Makes everything applied durable, before the journal in front of it is deleted.</summary>
+    /// <summary>Makes everything durable that was applied before the call. More may be applied meanwhile.</summary>
     /// <exception cref="IOException">It is not durable; the replica stops.</exception>
     void Flush();
 

@@ -12,6 +12,7 @@ namespace Predastore.Actors.Raft;
 public sealed partial class RaftBulk
 {
     private readonly SemaphoreSlim _receiving = new(1);
+    private readonly CutTransfers<Incoming> _cut = new(TimeProvider.System);
 
     /// <summary>Takes a message (kind 1) and hands it to the replica.</summary>
     /// <exception cref="ShardException">It is malformed, too large, or not from the node that it names.</exception>
@@ -42,14 +43,23 @@ public sealed partial class RaftBulk
             throw new ShardException(ShardError.Refused, "the snapshot is meant for another replica");
         if (!await _receiving.WaitAsync(0, CancellationToken.None).ConfigureAwait(false))
             throw new ShardException(ShardError.Busy, "this replica is already receiving a snapshot");
+        byte[] reply = [1];
         try
         {
             if (!await _group.AdmitsAsync(message, MessageTimeout, cancel).ConfigureAwait(false))
                 throw new ShardException(ShardError.Refused, "the sender's folder is a copy or an old backup");
 
-            // This replica chooses the name of the folder itself, and never uses one that the sender gives.
-            message.Snapshot.Folder = await ReceiveAsync(message.Snapshot, input, cancel).ConfigureAwait(false);
-            _group.Received(message);
+            if (message.Resumable is { Asks: true })
+            {
+                reply = new byte[sizeof(ulong)];
+                BinaryPrimitives.WriteUInt64BigEndian(reply, BytesOfCut(message));
+            }
+            else
+            {
+                // This replica chooses the name of the folder itself, and never uses one that the sender gives.
+                message.Snapshot.Folder = await ReceiveAsync(message, input, cancel).ConfigureAwait(false);
+                _group.Received(message);
+            }
         }
         catch (InvalidDataException error)
         {
@@ -64,23 +74,60 @@ public sealed partial class RaftBulk
             _receiving.Release();
         }
 
-        await output.WriteAsync(new byte[] { 1 }, cancel).ConfigureAwait(false);
+        await output.WriteAsync(reply, cancel).ConfigureAwait(false);
     }
 
-    private async Task<string> ReceiveAsync(SnapshotMeta snapshot, Stream input, CancellationToken cancel)
+    private ulong BytesOfCut(RaftMessage message)
     {
+        if (_cut.Take(message.From.Node) is not { } cut)
+            return 0;
+        ulong bytes = cut.Id == message.Resumable.Id ? cut.Bytes : 0;
+        _cut.Keep(message.From.Node, cut);
+        return bytes;
+    }
+
+    private Incoming BeginOrResume(RaftMessage message)
+    {
+        (ulong id, ulong offset) = (message.Resumable?.Id ?? 0, message.Resumable?.Offset ?? 0);
+        if (offset > 0)
+        {
+            return BytesOfCut(message) == offset && _cut.Take(message.From.Node) is { } cut
+                ? cut
+                : throw new ShardException(ShardError.Refused, $"this replica does not have the first {offset} bytes of the snapshot");
+        }
+
+        // At most one received state lies beside the one in use.
+        _cut.DropAll();
+        return new Incoming(id, _machine.ReceiveSnapshot(new LogPosition(message.Snapshot.Index, message.Snapshot.Term)));
+    }
+
+    private async Task<string> ReceiveAsync(RaftMessage message, Stream input, CancellationToken cancel)
+    {
+        Incoming transfer = BeginOrResume(message);
         byte[] buffer = ArrayPool<byte>.Shared.Rent(ChunkBytes);
+
+        // Only a failure of the connection leaves a sink that can go on.
+        bool reading = true;
         try
         {
-            using ISnapshotSink sink = _machine.ReceiveSnapshot(new LogPosition(snapshot.Index, snapshot.Term));
-            int read;
-            while ((read = await input.ReadAsync(buffer.AsMemory(0, ChunkBytes), cancel).ConfigureAwait(false)) > 0)
-                sink.Write(buffer.AsSpan(0, read));
-            return sink.Complete();
+            while (true)
+            {
+                int read = await input.ReadAsync(buffer.AsMemory(0, ChunkBytes), cancel).ConfigureAwait(false);
+                reading = false;
+                if (read == 0)
+                    return transfer.Sink.Complete();
+                transfer.Sink.Write(buffer.AsSpan(0, read));
+                transfer.Bytes += (ulong)read;
+                reading = true;
+            }
         }
         finally
         {
             ArrayPool<byte>.Shared.Return(buffer);
+            if (reading && transfer.Id != 0)
+                _cut.Keep(message.From.Node, transfer);
+            else
+                transfer.Dispose();
         }
     }
 
@@ -127,4 +174,12 @@ public sealed partial class RaftBulk
     }
 
     private static ShardException Malformed(string what) => new(ShardError.Malformed, $"a Raft message is malformed: {what}");
+
+    // The id is 0 if the sender cannot resume.
+    private sealed record Incoming(ulong Id, ISnapshotSink Sink) : IDisposable
+    {
+        public ulong Bytes { get; set; }
+
+        public void Dispose() => Sink.Dispose();
+    }
 }

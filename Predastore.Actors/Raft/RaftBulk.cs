@@ -15,6 +15,7 @@ namespace Predastore.Actors.Raft;
 ///                     reply: empty, when it was handed to the replica
 /// kind 2, a snapshot: length 4, big-endian | RaftMessage of that length | bytes of the snapshot to the end
 ///                     reply: 1 byte, 1, when everything was received, verified and made durable
+///                     reply: 8 bytes, big-endian, if the message only asks how many bytes of a cut transfer have arrived
 /// </code>
 /// What cannot be sent is dropped: the protocol sends it again. Thread-safe.
 /// </summary>
@@ -74,14 +75,16 @@ public sealed partial class RaftBulk : IAsyncDisposable
             return false;
         try
         {
-            await using MessageExchange exchange = await _client.OpenMessageAsync(peer, SnapshotKind, limit.Token).ConfigureAwait(false);
-            byte[] head = new byte[4 + message.CalculateSize()];
-            BinaryPrimitives.WriteInt32BigEndian(head, head.Length - 4);
-            message.WriteTo(head.AsSpan(4));
-            await exchange.Output.WriteAsync(head, limit.Token).ConfigureAwait(false);
-            await CopyAsync(snapshot, exchange.Output, limit.Token).ConfigureAwait(false);
-            await exchange.CompleteAsync(limit.Token).ConfigureAwait(false);
-            ReadOnlyMemory<byte> reply = await exchange.ReadAllAsync(16, limit.Token).ConfigureAwait(false);
+            if (snapshot is ResumableSnapshot resumable)
+            {
+                message.Resumable = new SnapshotTransfer { Id = resumable.Id, Asks = true };
+                ulong offset = resumable.ReadBytes == 0 ? 0 : await AskOffsetAsync(peer, message, limit.Token).ConfigureAwait(false);
+                if (resumable.ReadBytes > 0 && !resumable.TryResumeAt(offset))
+                    return false;
+                message.Resumable = new SnapshotTransfer { Id = resumable.Id, Offset = offset };
+            }
+
+            ReadOnlyMemory<byte> reply = await ExchangeAsync(peer, message, snapshot, limit.Token).ConfigureAwait(false);
             return reply.Length == 1 && reply.Span[0] == 1;
         }
         catch (ShardException)
@@ -97,6 +100,27 @@ public sealed partial class RaftBulk : IAsyncDisposable
         foreach (Lazy<Outbox> outbox in _outboxes.Values)
             await outbox.Value.Loop.ConfigureAwait(false);
         _stopping.Dispose();
+        _cut.Dispose();
+    }
+
+    private async Task<ulong> AskOffsetAsync(Peer peer, RaftMessage message, CancellationToken cancel)
+    {
+        ReadOnlyMemory<byte> reply = await ExchangeAsync(peer, message, null, cancel).ConfigureAwait(false);
+        return reply.Length == sizeof(ulong) ? BinaryPrimitives.ReadUInt64BigEndian(reply.Span) : 0;
+    }
+
+    private async Task<ReadOnlyMemory<byte>> ExchangeAsync(
+        Peer peer, RaftMessage message, ISnapshotSource? snapshot, CancellationToken cancel)
+    {
+        await using MessageExchange exchange = await _client.OpenMessageAsync(peer, SnapshotKind, cancel).ConfigureAwait(false);
+        byte[] head = new byte[4 + message.CalculateSize()];
+        BinaryPrimitives.WriteInt32BigEndian(head, head.Length - 4);
+        message.WriteTo(head.AsSpan(4));
+        await exchange.Output.WriteAsync(head, cancel).ConfigureAwait(false);
+        if (snapshot is not null)
+            await CopyAsync(snapshot, exchange.Output, cancel).ConfigureAwait(false);
+        await exchange.CompleteAsync(cancel).ConfigureAwait(false);
+        return await exchange.ReadAllAsync(16, cancel).ConfigureAwait(false);
     }
 
     private static async Task CopyAsync(ISnapshotSource snapshot, Stream output, CancellationToken cancel)

@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Predastore.Actors.Raft.Core;
+using Predastore.Actors.Raft.History;
 
 namespace Predastore.Actors.Raft;
 
@@ -31,6 +32,20 @@ public sealed record RaftShellSettings(
 
     /// <summary>When the journal is compacted, and what is kept for followers that are a little behind.</summary>
     public Compaction Compaction { get; init; } = new(Entries: 10_000, Tail: 1_000, Bytes: 32L << 20, BytesMax: 256L << 20);
+
+    /// <summary>Where the entries go that the journal drops; null for nowhere.</summary>
+    public HistorySettings? History { get; init; }
+
+    /// <summary>
+    /// True once the cluster has the feature level for the history and for snapshots that resume. Asked by the replica's thread.
+    /// </summary>
+    public Func<bool> KeepsMore { get; init; } = static () => false;
+
+    /// <summary>
+    /// Ticks for which committed entries wait while the state is stalled. Then they are applied, so that a leader whose disk hangs
+    /// loses its place.
+    /// </summary>
+    public int StallTicksMax { get; init; } = 100;
 
     /// <summary>Entries that a start may have to apply again; after more the state is made durable, or each start would take longer.</summary>
     public int ReplayMax { get; init; } = 1_000;

@@ -11,6 +11,7 @@ internal sealed partial class ReplicaLoop
 
     // The Ready that is out, until its entries are applied.
     private Ready? _unapplied;
+    private int _stallTicks;
 
     /// <summary>Why the replica has stopped for good; null while it runs.</summary>
     public string? HaltReason { get; private set; }
@@ -52,16 +53,15 @@ internal sealed partial class ReplicaLoop
         }
 
         _book.Applied(entries, results);
-        FlushReplayed();
         return true;
     }
 
-    private void FlushReplayed()
+    // An apply that waits for the disk would stop the heartbeats. So committed entries wait in the log instead, within limits.
+    private void WatchStall(bool ticked)
     {
-        if (_replayTo == 0 || Applied < _replayTo)
-            return;
-        _replayTo = 0;
-        _state.Flush();
+        bool stalled = Applied < _node.Commit && _state.IsStalled;
+        _stallTicks = !stalled ? 0 : _stallTicks + (ticked ? 1 : 0);
+        _node.HoldsCommitted = stalled && _stallTicks < _settings.StallTicksMax && _node.Log.Bytes <= _settings.Compaction.BytesMax;
     }
 
     // Stop here, because this replica would diverge from the others. It stays silent until its program is updated.

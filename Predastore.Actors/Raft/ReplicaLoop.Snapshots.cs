@@ -4,7 +4,7 @@ using Predastore.Shards;
 
 namespace Predastore.Actors.Raft;
 
-/// <content>Snapshots to and from other replicas, and compaction of the journal.</content>
+/// <content>Snapshots to and from other replicas.</content>
 internal sealed partial class ReplicaLoop
 {
     // Ticks between two requests. A second one during a snapshot would be refused anyway.
@@ -17,8 +17,9 @@ internal sealed partial class ReplicaLoop
 
     // Cancels running transfers when the loop stops. They keep the state open, and the restarted replica could not open it.
     private readonly CancellationTokenSource _ending = new();
+    private readonly CutTransfers<Outgoing> _cut;
     private int _fetchTicks;
-    private bool _compacting;
+    private ulong _transfers;
 
     private void FetchState()
     {
@@ -38,39 +39,61 @@ internal sealed partial class ReplicaLoop
     {
         if (!_filling.Add(to))
             return;
-        ISnapshotSource snapshot = _state.TakeSnapshot();
-        var message = new RaftMessage
+        Outgoing? cut = _cut.Take(to.Node);
+        if (cut is not null && (cut.To != to || cut.Term != _node.Term))
+        {
+            cut.Dispose();
+            cut = null;
+        }
+
+        Outgoing transfer = cut ?? BeginTransfer(to);
+        RaftMessage message = Stamped(new RaftMessage
         {
             Type = MessageType.MessageSnapshot,
             ClusterId = _settings.ClusterId,
             From = _settings.Self.ToWire(),
             To = to.ToWire(),
             Term = _node.Term,
-            Snapshot = new SnapshotMeta
-            {
-                Index = snapshot.Position.Index,
-                Term = snapshot.Position.Term,
-                Configuration = _node.Log.MembershipAt(snapshot.Position.Index).ToWire(),
-            },
-        };
-        if (Planted.Has(PlantedBug.SnapshotWithoutConfiguration))
-            message.Snapshot.Configuration = Membership.Empty.ToWire();
-        _snapshots[to] = snapshot.Position.Index;
-        _log.Info("Sending a snapshot at {1} to replica {0}, because the log no longer reaches back to it", to, snapshot.Position);
-        Stamped(message);
+            Snapshot = transfer.Meta,
+        });
+        _snapshots[to] = transfer.Meta.Index;
 
         // Send on another thread. While the peer accepts everything at once, the sending code would otherwise run on the replica's own thread.
-        _host.RunAside(() => SendSnapshotAsync(to, message, snapshot));
+        _host.RunAside(() => SendSnapshotAsync(transfer, message));
     }
 
-    private async Task SendSnapshotAsync(ReplicaId to, RaftMessage message, ISnapshotSource snapshot)
+    private Outgoing BeginTransfer(ReplicaId to)
     {
-        bool delivered = false;
+        ISnapshotSource snapshot = _state.TakeSnapshot();
+        (ulong index, ulong term) = snapshot.Position;
+        Membership members = Planted.Has(PlantedBug.SnapshotWithoutConfiguration) ? Membership.Empty : _node.Log.MembershipAt(index);
+        _log.Info("Sending a snapshot at {1} to replica {0}, because the log no longer reaches back to it", to, snapshot.Position);
+
+        // A replica leads a term in one life only, so the term and a count name the transfer.
+        if (_settings.KeepsMore())
+            snapshot = new ResumableSnapshot(snapshot, (_node.Term << 32) + ++_transfers);
+        return new Outgoing(to, _node.Term, new SnapshotMeta { Index = index, Term = term, Configuration = members.ToWire() }, snapshot);
+    }
+
+    private async Task SendSnapshotAsync(Outgoing transfer, RaftMessage message)
+    {
+        (ReplicaId to, bool delivered) = (transfer.To, false);
         try
         {
-            // Set no time limit. The data plane aborts the transfer if it makes no progress.
-            using (snapshot)
-                delivered = await _settings.Peers.SendSnapshotAsync(to.Node, message, snapshot, _ending.Token).ConfigureAwait(false);
+            try
+            {
+                // Set no time limit. The data plane aborts the transfer if it makes no progress.
+                delivered = await _settings.Peers.SendSnapshotAsync(to.Node, message, transfer.Source, _ending.Token).ConfigureAwait(false);
+            }
+            finally
+            {
+                // Tries that move no byte must not pin the state for ever.
+                if (!delivered && transfer.Source is ResumableSnapshot { MayResume: true } source
+                    && transfer.StandsFor(source.ReadBytes, Now) < _cut.Patience)
+                    _cut.Keep(to.Node, transfer);
+                else
+                    transfer.Dispose();
+            }
         }
         catch (Exception error)
         {
@@ -85,9 +108,16 @@ internal sealed partial class ReplicaLoop
     private void OnSent(RaftRequests.Sent message)
     {
         _filling.Remove(message.To);
-        if (!message.Delivered)
+        if (!message.Delivered && !_cut.Has(message.To.Node))
             _snapshots.Remove(message.To);
         _node.SnapshotSent(message.To, message.Index, message.Delivered);
+    }
+
+    // A transfer that was cut pins the state, and only the leader that began it can go on with it.
+    private void DropCutTransfers()
+    {
+        if (_snapshots.Count > 0 && _node.Role != RaftRole.Leader)
+            _cut.DropAll();
     }
 
     private void OnReceived(RaftRequests.Received received)
@@ -114,30 +144,8 @@ internal sealed partial class ReplicaLoop
         _book.AnswerApplied();
     }
 
-    private void CompactIfDue()
-    {
-        if (_node.AwaitsState || _compacting || _settings.Compaction.Due(_node.Log, Applied, LastUnneeded()) is not { } to)
-            return;
-
-        // Flush the state before the entries that produced it are deleted.
-        _compacting = true;
-        if (!Planted.Has(PlantedBug.CutBeforeFlush))
-            _state.Flush();
-        JournalEvent saved = Compaction.Event(_node.Log, to, _node.Term, _node.VotedFor, _folder);
-        string folder = _folder;
-        _host.Persist(saved, () =>
-        {
-            _compacting = false;
-
-            // A snapshot was installed meanwhile and has reset the log. Its own event follows and replaces this one.
-            if (folder == _folder && to > _node.Log.BaseIndex && to <= _node.Log.Persisted)
-                _node.Log.Compact(to);
-            _host.DeleteEarlierEvents();
-        });
-    }
-
-    // The last entry that no catching-up replica needs. A replica that needs older entries gets another snapshot.
-    private ulong LastUnneeded()
+    // The last entry that no catching-up replica needs. One that needs entries before the given start does not count.
+    private ulong LastUnneeded(ulong start)
     {
         ulong needed = ulong.MaxValue;
         if (_snapshots.Count == 0)
@@ -146,14 +154,28 @@ internal sealed partial class ReplicaLoop
         foreach ((ReplicaId replica, ulong sent) in _snapshots)
         {
             ulong has = Math.Max(sent, matches.GetValueOrDefault(replica));
-            bool filling = _filling.Contains(replica)
+            bool filling = _filling.Contains(replica) || _cut.Has(replica.Node)
                 || (matches.ContainsKey(replica) && has + (ulong)_settings.Compaction.Tail < Applied);
             if (!filling)
                 _snapshots.Remove(replica);
-            else if (has >= _node.Log.BaseIndex)
+            else if (has >= start)
                 needed = Math.Min(needed, has);
         }
 
         return needed;
+    }
+
+    private sealed record Outgoing(ReplicaId To, ulong Term, SnapshotMeta Meta, ISnapshotSource Source) : IDisposable
+    {
+        private (long Bytes, TimeSpan Since) _stand;
+
+        public TimeSpan StandsFor(long bytes, TimeSpan now)
+        {
+            if (bytes != _stand.Bytes)
+                _stand = (bytes, now);
+            return now - _stand.Since;
+        }
+
+        public void Dispose() => Source.Dispose();
     }
 }

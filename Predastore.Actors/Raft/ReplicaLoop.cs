@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
 using Akka.Event;
 using Predastore.Actors.Raft.Core;
+using Predastore.Actors.Raft.History;
 using Predastore.Actors.Raft.Journal;
 
 namespace Predastore.Actors.Raft;
@@ -43,7 +44,11 @@ internal sealed partial class ReplicaLoop
         if (entries.LastIndex > Applied + (ulong)settings.ReplayMax)
             _replayTo = entries.LastIndex;
         _windowFrom = Now;
-        _node = new RaftNode(settings.Self, settings.ClusterId, recovered, Applied, settings.Core, settings.Seed);
+        var writer = new RaftMessage { ClusterId = settings.ClusterId, From = settings.Self.ToWire() };
+        _history = settings.History is { } history ? new RaftHistory(history, writer, settings.Time, log) : null;
+        _cut = new CutTransfers<Outgoing>(settings.Time);
+        RaftSettings core = settings.Core with { HasHistory = _history is not null };
+        _node = new RaftNode(settings.Self, settings.ClusterId, recovered, Applied, core, settings.Seed);
         _book = new RequestBook(_node, settings.Self, SendOfBook, settings.PendingMax, () => Applied, settings.HasRoom);
         group.Attach(host.Offer, settings.PendingMax);
         Publish();
@@ -88,6 +93,9 @@ internal sealed partial class ReplicaLoop
             case RaftRequests.Offered offer: offer.Answer.TrySetResult(!IsOfAnotherCopy(offer.Message)); break;
             case RaftRequests.Received received: OnReceived(received); break;
             case RaftRequests.Sent sent: OnSent(sent); break;
+            case Flushed flushed: OnFlushed(flushed); break;
+            case HistoryAnswer answer: _node.HistoryRead(answer.Request, answer.Found); break;
+            case Trimmed: _trimming = false; break;
             case GroupRequest request: OnGroupRequest(request); break;
             case GroupReply reply: OnGroupReply(reply); break;
             case ReachPing ping: OnPing(ping); break;
@@ -106,6 +114,8 @@ internal sealed partial class ReplicaLoop
     {
         _ending.Cancel();
         FailPending("the replica is stopping");
+        _cut.Dispose();
+        AwaitAside();
     }
 
     // The state contains only entries of the journal. If the journal ends before the state or contradicts it, the journal was emptied or restored.
@@ -132,6 +142,7 @@ internal sealed partial class ReplicaLoop
             _book.Confirm(signs.Reads);
         }
         while (AskGatheredReads(overdue: false));
+        ReadHistory();
         if (_pumping)
             return;
         if (!_node.HasReady)
@@ -169,11 +180,15 @@ internal sealed partial class ReplicaLoop
         WatchLag();
         PingVoters();
         FetchState();
+        WatchStall(ticked: true);
+        TrimHistory();
+        DropCutTransfers();
     }
 
     private void OnPump()
     {
         _pumping = false;
+        WatchStall(ticked: false);
         if (!_node.HasReady)
             return;
         Ready ready = _node.TakeReady();

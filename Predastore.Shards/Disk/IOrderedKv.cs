@@ -7,11 +7,14 @@ namespace Predastore.Shards.Disk;
 /// </param>
 public sealed record OrderedKvOptions(bool WriteAheadLog = true)
 {
-    /// <summary>Memory of the block cache, in bytes.</summary>
+    /// <summary>Memory of the block cache, in bytes. A large database gets more.</summary>
     public long BlockCacheBytes { get; init; } = 32L << 20;
 
-    /// <summary>Size of one in-memory table before it is written out, in bytes.</summary>
+    /// <summary>Size of one in-memory table before it is written out, in bytes. A large database gets more.</summary>
     public long MemtableBytes { get; init; } = 16L << 20;
+
+    /// <summary>True if long runs of deleted rows are compacted away. False for an owner whose cursors never cross them.</summary>
+    public bool SweepsDeletions { get; init; } = true;
 }
 
 /// <summary>Opens ordered key-value databases; RocksDB in production, crash-modelled memory in simulation.</summary>
@@ -31,6 +34,12 @@ public interface IOrderedKvFactory
 /// </summary>
 public interface IOrderedKv : IDisposable
 {
+    /// <summary>True if a write may have to wait until the disk has caught up. Quick.</summary>
+    bool IsStalled => false;
+
+    /// <summary>Its in-memory tables are so many times <see cref="OrderedKvOptions.MemtableBytes"/>.</summary>
+    int Scale => 1;
+
     /// <summary>The value, or null.</summary>
     byte[]? Get(ReadOnlySpan<byte> key);
 

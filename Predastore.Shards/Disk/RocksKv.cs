@@ -13,6 +13,9 @@ public sealed class RocksKv : IOrderedKv
     private readonly bool _writeAheadLog;
     private readonly object _nativeOptions;
     private readonly WriteOptions _plainWrite;
+    private readonly RocksSizing _sizing;
+    private readonly RocksSweep? _sweep;
+    private readonly RocksUpkeep _upkeep;
     private readonly WriteOptions _syncedWrite = new WriteOptions().SetSync(true);
 
     // Held for as long as the database: the binding hands over only the address, and the collector would free options of a single call under it.
@@ -23,15 +26,45 @@ public sealed class RocksKv : IOrderedKv
     private int _disposed;
     private volatile string? _poison;
 
-    internal RocksKv(RocksDb db, bool writeAheadLog, object nativeOptions)
+    internal RocksKv(RocksDb db, OrderedKvOptions options, object nativeOptions, RocksSizing sizing, RocksSweep? sweep, TimeProvider time)
     {
         _db = db;
-        _writeAheadLog = writeAheadLog;
+        _writeAheadLog = options.WriteAheadLog;
         _nativeOptions = nativeOptions;
-        _plainWrite = writeAheadLog ? new WriteOptions() : new WriteOptions().DisableWal(1);
+        _plainWrite = _writeAheadLog ? new WriteOptions() : new WriteOptions().DisableWal(1);
+        (_sizing, _sweep, _upkeep) = (sizing, sweep, new RocksUpkeep(db, sizing, sweep, time));
+        sizing.Adjust();
     }
 
+    /// <inheritdoc/>
+    public bool IsStalled
+    {
+        get
+        {
+            Enter();
+            try
+            {
+                // The write that fills the last in-memory table already waits, so say it a little earlier.
+                return _db.Number("rocksdb.is-write-stopped") > 0
+                    || (_db.Number("rocksdb.num-immutable-mem-table") >= RocksKvFactory.MemtablesMax - 1
+                        && _db.Number("rocksdb.cur-size-active-mem-table") > _sizing.MemtableBytes / 4 * 3);
+            }
+            finally
+            {
+                Exit();
+            }
+        }
+    }
+
+    /// <inheritdoc/>
+    public int Scale => _sizing.Sizes.Scale;
+
     internal RocksDb Db => _db;
+
+    internal RocksSizing Sizing => _sizing;
+
+    /// <summary>Ends when the upkeep that is under way has ended.</summary>
+    internal Task Upkeep => _upkeep.Round;
 
     /// <inheritdoc/>
     public byte[]? Get(ReadOnlySpan<byte> key)
@@ -57,11 +90,17 @@ public sealed class RocksKv : IOrderedKv
             foreach (var (key, value) in batch.Operations)
             {
                 if (value is null)
+                {
                     native.Delete(key.AsSpan());
+                    _sweep?.NoteDeleted(key);
+                }
                 else
+                {
                     native.Put(key.AsSpan(), value.AsSpan());
+                }
             }
             _db.Write(native, sync ? _syncedWrite : _plainWrite);
+            _upkeep.Request();
         }
         catch (RocksDbException e)
         {
@@ -104,8 +143,17 @@ public sealed class RocksKv : IOrderedKv
     /// <inheritdoc/>
     public void Dispose()
     {
-        if (Interlocked.Exchange(ref _disposed, 1) == 0)
-            Exit();
+        if (Interlocked.Exchange(ref _disposed, 1) != 0)
+            return;
+        _upkeep.Dispose();
+        Exit();
+    }
+
+    /// <summary>A cursor took long for one move from or to this key, perhaps because it crossed deleted rows.</summary>
+    internal void NoteSlowMove(ReadOnlySpan<byte> key)
+    {
+        _sweep?.Suspect(key.ToArray());
+        _upkeep.Request();
     }
 
     internal byte[]? Get(ReadOnlySpan<byte> key, ReadOptions? options)
@@ -142,6 +190,7 @@ public sealed class RocksKv : IOrderedKv
         if (Interlocked.Decrement(ref _users) != 0)
             return;
         _db.Dispose();
+        _sizing.Leave();
         RocksKvThreads.Exit();
         GC.KeepAlive(_nativeOptions);
     }

@@ -4,7 +4,8 @@ namespace Predastore.Shards.Disk;
 
 /// <summary>
 /// Opens RocksDB databases with bounded memory: block cache (which also holds indexes and filters) plus at most
-/// <see cref="MemtablesMax"/> in-memory tables. A torn tail of the write-ahead log is cut off, as a crash leaves one; any
+/// <see cref="MemtablesMax"/> in-memory tables. Both grow with the database (<see cref="KvSizes"/>).
+/// A torn tail of the write-ahead log is cut off, as a crash leaves one; any
 /// other damage refuses to open.
 /// </summary>
 public sealed class RocksKvFactory : IOrderedKvFactory
@@ -12,12 +13,12 @@ public sealed class RocksKvFactory : IOrderedKvFactory
     /// <summary>In-memory tables at most: one taking writes, the rest being written out.</summary>
     public const int MemtablesMax = 2;
 
-    private const int OpenFilesMax = 256;
     private const int BloomBitsPerKey = 10;
     private const double MemtableFilterShare = 0.01;
     private const ulong InfoLogBytesMax = 4 << 20;
 
     private readonly IDisk _disk;
+    private readonly KvBudget _budget = KvBudget.OfHost();
 
     /// <summary>A factory on the real disk.</summary>
     public RocksKvFactory() : this(new FileDisk())
@@ -29,6 +30,24 @@ public sealed class RocksKvFactory : IOrderedKvFactory
 
     /// <summary>False if the databases take only the room that they have written. Else each one reserves about 20 MB.</summary>
     public bool ReservesRoom { get; init; } = true;
+
+    /// <summary>
+    /// Memory that its large databases share, beyond what small ones use. If it is set to 0, or not at all, it is a quarter of the
+    /// memory of the host or of the container.
+    /// </summary>
+    /// <exception cref="ArgumentOutOfRangeException">It is negative.</exception>
+    public long MemoryBytes
+    {
+        get => _budget.MemoryBytes;
+        init
+        {
+            ArgumentOutOfRangeException.ThrowIfNegative(value);
+            _budget = KvBudget.OfHost(value);
+        }
+    }
+
+    /// <summary>Times the upkeep of its databases.</summary>
+    public TimeProvider Time { get; init; } = TimeProvider.System;
 
     /// <summary>A file that every database has from its first opening on.</summary>
     public static string MarkOf(string directory) => Path.Combine(directory, "CURRENT");
@@ -60,7 +79,7 @@ public sealed class RocksKvFactory : IOrderedKvFactory
             .SetWriteBufferSize((ulong)options.MemtableBytes)
             .SetMaxWriteBufferNumber(MemtablesMax)
             .SetMaxTotalWalSize((ulong)options.MemtableBytes * 4)
-            .SetMaxOpenFiles(OpenFilesMax)
+            .SetMaxOpenFiles(KvSizes.OpenFilesMin)
             .SetMaxBackgroundFlushes(1)
             .SetMaxBackgroundCompactions(1)
             .SetLevelCompactionDynamicLevelBytes(true)
@@ -75,7 +94,9 @@ public sealed class RocksKvFactory : IOrderedKvFactory
         RocksKvThreads.Enter();
         try
         {
-            return new RocksKv(RocksDb.Open(native, directory), options.WriteAheadLog, (native, table, cache, filter));
+            var db = RocksDb.Open(native, directory);
+            var sweep = options.SweepsDeletions ? new RocksSweep(db, () => _disk.Space(directory).FreeBytes) : null;
+            return new RocksKv(db, options, (native, table, cache, filter), new RocksSizing(db, cache, options, _budget), sweep, Time);
         }
         catch (Exception e)
         {

@@ -13,6 +13,7 @@ internal static class RocksKvThreads
     private static readonly Env Pools = Env.CreateDefaultEnv();
     private static int _databases;
     private static int _threads;
+    private static int _more;
 
     /// <summary>Counts a database that is about to be opened.</summary>
     public static void Enter()
@@ -22,7 +23,17 @@ internal static class RocksKvThreads
             if (++_databases <= _threads)
                 return;
             _threads = _databases;
-            Pools.SetHighPriorityBackgroundThreads(_threads).SetBackgroundThreads(_threads);
+            Pools.SetHighPriorityBackgroundThreads(_threads).SetBackgroundThreads(_threads + _more);
+        }
+    }
+
+    /// <summary>Large databases may run so many more compactions at once than before; fewer if it is negative.</summary>
+    public static void AddCompactions(int count)
+    {
+        lock (Guard)
+        {
+            _more += count;
+            Pools.SetBackgroundThreads(_threads + _more);
         }
     }
 

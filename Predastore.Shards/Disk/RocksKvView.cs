@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using RocksDbSharp;
 
 namespace Predastore.Shards.Disk;
@@ -41,7 +42,7 @@ internal sealed class RocksKvView : IKvView
     public IKvCursor CursorBefore(byte[] end)
     {
         ObjectDisposedException.ThrowIf(Volatile.Read(ref _disposed) != 0, this);
-        return new RocksKvCursor(_kv, new ReadOptions().SetSnapshot(_snapshot).SetIterateUpperBound(end));
+        return new RocksKvCursor(_kv, new ReadOptions().SetSnapshot(_snapshot).SetIterateUpperBound(end), end);
     }
 
     public void Dispose()
@@ -56,14 +57,18 @@ internal sealed class RocksKvView : IKvView
 /// <summary>A RocksDB iterator; keeps its database open until disposed.</summary>
 internal sealed class RocksKvCursor : IKvCursor
 {
+    private static readonly long SlowMoveTicks = Stopwatch.Frequency / 500;
+
     private readonly RocksKv _kv;
     private readonly ReadOptions _options;
     private readonly Iterator _iterator;
+    private readonly byte[]? _end;
     private bool _disposed;
 
-    internal RocksKvCursor(RocksKv kv, ReadOptions options)
+    internal RocksKvCursor(RocksKv kv, ReadOptions options, byte[]? end = null)
     {
         _kv = kv;
+        _end = end;
         _options = options;
         kv.Enter();
         try
@@ -85,8 +90,10 @@ internal sealed class RocksKvCursor : IKvCursor
 
     public void Seek(ReadOnlySpan<byte> key)
     {
+        var start = Stopwatch.GetTimestamp();
         Live().Seek(key);
         ThrowIfFailed();
+        NoteIfSlow(start);
     }
 
     public void SeekForPrev(ReadOnlySpan<byte> key)
@@ -97,8 +104,10 @@ internal sealed class RocksKvCursor : IKvCursor
 
     public void Next()
     {
+        var start = Stopwatch.GetTimestamp();
         Live().Next();
         ThrowIfFailed();
+        NoteIfSlow(start);
     }
 
     public void Prev()
@@ -121,6 +130,13 @@ internal sealed class RocksKvCursor : IKvCursor
     {
         ObjectDisposedException.ThrowIf(_disposed, this);
         return _iterator;
+    }
+
+    // The database does not remember deletions across a restart, so readers tell it where they meet them.
+    private void NoteIfSlow(long start)
+    {
+        if (Stopwatch.GetTimestamp() - start > SlowMoveTicks)
+            _kv.NoteSlowMove(_iterator.Valid() ? _iterator.GetKeySpan() : _end ?? [byte.MaxValue]);
     }
 
     // An iterator that meets a bad block just turns invalid: without this check damage would read as the end of the data.

@@ -7,8 +7,8 @@ namespace Predastore.Actors.Metadata.Replica;
 
 /// <summary>
 /// The state machine of one replica: the database <c>state-N</c> in its folder, snapshots out of it and into a new one. The Raft
-/// replica calls <see cref="IStateMachine"/> members from one thread; <see cref="Answer"/> runs from any, and a database that was
-/// replaced stays open until its last query or snapshot source is done.
+/// replica calls <see cref="IStateMachine"/> members from one thread; <see cref="Answer"/> and <see cref="Flush"/> run from
+/// any, and a database that was replaced stays open until its last query or snapshot source is done.
 /// </summary>
 public sealed class MetadataMachine : IStateMachine
 {
@@ -41,6 +41,12 @@ public sealed class MetadataMachine : IStateMachine
 
     /// <inheritdoc/>
     public LogPosition Applied { get; private set; }
+
+    /// <inheritdoc/>
+    public bool IsStalled => Current().Store.IsStalled;
+
+    /// <inheritdoc/>
+    public int Scale => Current().Store.Scale;
 
     /// <inheritdoc cref="MetadataStore.Listeners"/>
     public BucketListeners? Listeners { get; init; }
@@ -121,12 +127,20 @@ public sealed class MetadataMachine : IStateMachine
     /// <inheritdoc/>
     public void Flush()
     {
-        Lease lease = Current();
-        Watch(lease, () =>
+        // A snapshot may replace the state meanwhile.
+        Lease lease = Rent();
+        try
         {
-            lease.Store.Flush();
-            return true;
-        });
+            Watch(lease, () =>
+            {
+                lease.Store.Flush();
+                return true;
+            });
+        }
+        finally
+        {
+            lease.Return();
+        }
     }
 
     /// <summary>Answers a query from the rows applied so far.</summary>

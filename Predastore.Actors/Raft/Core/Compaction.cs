@@ -9,6 +9,10 @@ namespace Predastore.Actors.Raft.Core;
 /// <param name="BytesMax">Entry bytes after which it is cut whatever is still needed of it.</param>
 public readonly record struct Compaction(int Entries, int Tail, long Bytes, long BytesMax)
 {
+    /// <summary>The rule for a state that takes so many times as much between two flushes.</summary>
+    public Compaction Times(int scale)
+        => scale <= 1 ? this : this with { Entries = Entries * scale, Bytes = Math.Min(Bytes, BytesMax / 2 / scale) * scale };
+
     /// <summary>The last entry to drop; null if it is not time.</summary>
     /// <param name="log">The log.</param>
     /// <param name="applied">Last entry that the state machine holds.</param>

@@ -31,6 +31,12 @@ internal sealed class Progress
     /// <summary>In probe mode: an append is out and not answered.</summary>
     public bool Waiting { get; set; }
 
+    /// <summary>The caller reads the history for it.</summary>
+    public bool AwaitsHistory { get; set; }
+
+    /// <summary>How far the next probe goes back where the leader does not know the terms. It doubles with each conflict.</summary>
+    public ulong StepBack { get; set; }
+
     /// <summary>Appends out in replicate mode, by their last index.</summary>
     public Queue<ulong> Inflight { get; } = new();
 
@@ -84,6 +90,7 @@ internal sealed class Progress
     public void BecomeReplicate()
     {
         Mode = ProgressMode.Replicate;
+        StepBack = 0;
         Next = Match + 1;
         Waiting = false;
         Inflight.Clear();

@@ -71,6 +71,9 @@ public sealed partial class RaftNode
         progress.BecomeProbe();
         if (delivered)
             progress.Next = Math.Max(progress.Match, index) + 1;
+
+        // After a failure, wait until the follower answers a heartbeat. Otherwise each proposal would begin another transfer.
+        progress.Waiting = !delivered;
     }
 
     /// <summary>How every replica is fed, for people.</summary>
@@ -179,35 +182,36 @@ public sealed partial class RaftNode
         Progress progress = _progress[to];
         while (progress.CanSend(_settings.InflightMax))
         {
-            ulong before = progress.Next - 1;
-            if (Log.TermOf(before) is not { } term)
+            if (Log.TermOf(progress.Next - 1) is not { } term)
             {
-                progress.BecomeSnapshot();
-                _snapshotsWanted.Add(to);
+                WantDropped(to, progress);
                 return;
             }
 
             if (progress.Mode == ProgressMode.Replicate && progress.Next > Log.LastIndex)
                 return;
-            var append = new RaftMessage
-            {
-                Type = MessageType.MessageAppend,
-                LogIndex = before,
-                LogTerm = term,
-                Commit = Commit,
-            };
-            if (progress.Next <= Log.LastIndex)
-                append.Entries.AddRange(Log.Slice(progress.Next, Log.LastIndex, _settings.MessageBytesMax));
-            _appends.Add(Address(to, append));
-            if (progress.Mode == ProgressMode.Probe)
-            {
-                progress.Waiting = true;
-                return;
-            }
-
-            progress.Next += (ulong)append.Entries.Count;
-            progress.Inflight.Enqueue(progress.Next - 1);
+            SendAppend(to, progress, term, Log.Slice(progress.Next, Log.LastIndex, _settings.MessageBytesMax));
         }
+    }
+
+    private void SendAppend(ReplicaId to, Progress progress, ulong termBefore, IReadOnlyList<Entry> entries)
+    {
+        _appends.Add(Address(to, new RaftMessage
+        {
+            Type = MessageType.MessageAppend,
+            LogIndex = progress.Next - 1,
+            LogTerm = termBefore,
+            Commit = Commit,
+            Entries = { entries },
+        }));
+        if (progress.Mode == ProgressMode.Probe)
+        {
+            progress.Waiting = true;
+            return;
+        }
+
+        progress.Next += (ulong)entries.Count;
+        progress.Inflight.Enqueue(progress.Next - 1);
     }
 
     private void StepFromFollower(RaftMessage message, ReplicaId from)
@@ -274,6 +278,14 @@ public sealed partial class RaftNode
         ulong next = Math.Min(message.HintIndex, message.LogIndex - 1);
         while (next > progress.Match && Log.TermOf(next) is { } term && term > message.HintTerm)
             next--;
+
+        // The terms of dropped entries are not known here, and each probe costs a read of the history.
+        if (next < Log.BaseIndex && message.HintIndex >= message.LogIndex)
+        {
+            next -= Math.Min(next, progress.StepBack);
+            progress.StepBack = (progress.StepBack * 2) + 1;
+        }
+
         progress.BecomeProbe();
         progress.Next = Math.Max(next, progress.Match) + 1;
         SendAppends(from);

@@ -95,6 +95,12 @@ public sealed partial class RaftNode
     /// </summary>
     public bool AwaitsState { get; private set; }
 
+    /// <summary>While this is set, no entries are handed out to be applied.</summary>
+    public bool HoldsCommitted { get; set; }
+
+    /// <summary>True between <see cref="TakeReady"/> and <see cref="Persisted"/>.</summary>
+    public bool IsReadyOut => _readyOut;
+
     /// <summary>Why the last message was ignored, for tests and logs; null if none was.</summary>
     public string? Ignored { get; private set; }
 
@@ -171,7 +177,7 @@ public sealed partial class RaftNode
     // With many short writes one is under way at every tick. Only a write that lasts from one tick to the next is slow.
     private bool WritesLong => _writeTicks > 1;
 
-    private ulong Applicable => AwaitsState ? 0 : Math.Min(Commit, Log.Persisted);
+    private ulong Applicable => AwaitsState || HoldsCommitted ? 0 : Math.Min(Commit, Log.Persisted);
 
     /// <summary>Takes everything that is to be done. <see cref="Persisted"/> must follow before the next one.</summary>
     public Ready TakeReady()
@@ -309,6 +315,7 @@ public sealed partial class RaftNode
         Leader = leader;
         _progress.Clear();
         _snapshotsWanted.Clear();
+        _historyWanted.Clear();
         ResetElectionTimer();
     }
 

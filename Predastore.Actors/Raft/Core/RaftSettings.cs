@@ -36,6 +36,9 @@ public sealed record RaftSettings
     /// <summary>Bytes of those entries. More are refused, because clients faster than the disks would fill the memory.</summary>
     public long UncommittedBytesMax { get; init; } = 64L << 20;
 
+    /// <summary>True if the caller may have entries that the log has dropped, and answers requests for them.</summary>
+    public bool HasHistory { get; init; }
+
     /// <summary>A bug to plant, for the proof that the simulation finds it.</summary>
     internal RaftFault Fault { get; init; }
 }

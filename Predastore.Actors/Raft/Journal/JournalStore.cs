@@ -131,7 +131,7 @@ internal sealed class JournalStore : IDisposable
 
     private void Open()
     {
-        _kv = _factory.Open(_folder, new OrderedKvOptions(WriteAheadLog: true));
+        _kv = _factory.Open(_folder, new OrderedKvOptions(WriteAheadLog: true) { SweepsDeletions = false });
         _batches = JournalRows.BatchesOf(_kv.Get(JournalRows.BatchesKey));
         if (_disk is not null)
             _end = JournalEnd.Open(_disk, _folder, _batches);

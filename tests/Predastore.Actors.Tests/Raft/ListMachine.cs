@@ -24,6 +24,8 @@ internal sealed class ListMachine(string root) : IStateMachine
     /// <summary>While it is not set, snapshots are read no further.</summary>
     public ManualResetEventSlim SnapshotsFlow { get; } = new(true);
 
+    public bool IsStalled { get; set; }
+
     public LogPosition Applied
     {
         get { lock (_gate) return _applied; }

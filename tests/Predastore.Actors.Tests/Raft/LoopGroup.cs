@@ -14,11 +14,13 @@ internal sealed class LoopGroup : IDisposable
     private readonly string _root = Directory.CreateTempSubdirectory("raft-loops-").FullName;
     private readonly FakeTimeProvider _time = new();
     private readonly PriorityQueue<Action, (long Ms, long Order)> _due = new();
+    private readonly Func<RaftShellSettings, RaftShellSettings> _shell;
     private long _order;
 
     /// <summary>Makes the group, and runs it until it has a leader.</summary>
-    public LoopGroup()
+    public LoopGroup(Func<RaftShellSettings, RaftShellSettings>? shell = null)
     {
+        _shell = shell ?? (settings => settings);
         ReplicaId[] ids = [new(1, 1), new(2, 1), new(3, 1)];
         Members = [.. ids.Select(id => new Member(this, id, new Membership([.. ids], [])))];
         RunUntil(10_000, () => Members.All(member => member.Group.Status is { Leader: not null, Applied: > 0 }));
@@ -63,14 +65,24 @@ internal sealed class LoopGroup : IDisposable
 
         public Member(LoopGroup all, ReplicaId id, Membership members)
         {
-            (_all, Group) = (all, new RaftGroup(all._time));
-            var machine = new ListMachine(Path.Combine(all._root, $"{id.Node}"));
-            var settings = new RaftShellSettings(id, ByteString.CopyFrom(new byte[16]), members, static () => default, machine, this, id.Node) { Time = all._time };
-            _loop = new ReplicaLoop(settings, Group, new JournalFold(members), this, NoLogger.Instance);
+            (_all, Group, Journal) = (all, new RaftGroup(all._time), new JournalFold(members));
+            Machine = new ListMachine(Path.Combine(all._root, $"{id.Node}"));
+            var settings = new RaftShellSettings(id, ByteString.CopyFrom(new byte[16]), members, static () => default, Machine, this, id.Node) { Time = all._time };
+            _loop = new ReplicaLoop(all._shell(settings), Group, new JournalFold(members), this, NoLogger.Instance);
             all.Every((int)settings.TickInterval.TotalMilliseconds, () => _loop.Receive(ReplicaLoop.Tick));
         }
 
         public RaftGroup Group { get; }
+
+        public ListMachine Machine { get; }
+
+        public RaftLog Log => _loop.Node.Log;
+
+        /// <summary>The journal as a restart would read it.</summary>
+        public JournalFold Journal { get; }
+
+        /// <summary>How long a flush and other work beside the loop take.</summary>
+        public int AsideMs { get; set; } = 1;
 
         public int WriteMs { get; set; } = 1;
 
@@ -85,11 +97,17 @@ internal sealed class LoopGroup : IDisposable
 
         public void Post(object message) => _all.After(0, () => _loop.Receive(message));
 
-        void IReplicaHost.Persist(JournalEvent saved, Action durable) => _all.After(WriteMs, durable);
+        void IReplicaHost.Persist(JournalEvent saved, Action durable) => _all.After(WriteMs, () =>
+        {
+            Journal.Add(saved);
+            durable();
+        });
 
-        void IReplicaHost.DeleteEarlierEvents() => throw new NotSupportedException();
+        void IReplicaHost.DeleteEarlierEvents()
+        {
+        }
 
-        void IReplicaHost.RunAside(Func<Task> work) => throw new NotSupportedException();
+        void IReplicaHost.RunAside(Func<Task> work) => _all.After(AsideMs, () => work());
 
         void IRaftPeers.Send(uint node, IMessage message)
         {

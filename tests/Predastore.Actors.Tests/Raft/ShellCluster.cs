@@ -11,6 +11,7 @@ using Predastore.Actors.Stores;
 using Predastore.Shards.Disk;
 using Predastore.Shards.Protocol;
 using Predastore.Shards.Transport;
+using Predastore.Testing;
 using Xunit;
 
 namespace Predastore.Actors.Tests.Raft;
@@ -41,6 +42,9 @@ internal sealed class ShellCluster : IAsyncDisposable
     public ShellNode this[uint node] => _nodes[node];
 
     public IEnumerable<ShellNode> Running => _nodes.Values;
+
+    /// <summary>Counts and cuts the snapshots that any replica receives.</summary>
+    public CuttingLine Snapshots { get; } = new();
 
     public string DataPath(uint node) => Path.Combine(_root, $"node-{node}");
 
@@ -74,7 +78,9 @@ internal sealed class ShellCluster : IAsyncDisposable
             Shell = settings => _shell(settings with { TickInterval = TimeSpan.FromMilliseconds(50), Core = settings.Core with { ElectionTicks = 40, WriteTicksMax = 120 } }),
         });
         var service = new ShardService();
-        replica.Serve(service.Handle);
+        replica.Serve((kind, handler) => service.Handle(kind, kind != RaftBulk.SnapshotKind
+            ? handler
+            : (input, output, peer, cancel) => handler(Snapshots.Wrap(input), output, peer, cancel)));
         ITransportListener listener = _hub.Listen($"{_net}.{node}", _port, node, new ShardServer(service).HandleAsync);
         Config config = ConfigurationFactory.ParseString($$"""
             akka {

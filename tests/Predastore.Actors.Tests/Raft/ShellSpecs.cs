@@ -122,7 +122,7 @@ public sealed class ShellSpecs
 
         ShellNode back = cluster.Start(1);
         Assert.Equal(100, (await ShellCluster.ReadAsync(back)).Count);
-        Assert.Equal(1, back.Machine.Flushes);
+        await cluster.UntilAsync("flush", () => back.Machine.Flushes == 1);
         await ShellCluster.ProposeAsync(back, "after");
         Assert.Equal(1, back.Machine.Flushes);
         await cluster.StopAsync(1);

@@ -43,6 +43,7 @@ internal sealed partial class RaftSimulation
             MessageBytesMax = settings.MessageBytesMax,
             AppliedBytesMax = settings.MessageBytesMax,
             InflightMax = settings.InflightMax,
+            HasHistory = settings.HistoryEntries > 0,
             Fault = settings.Fault,
         };
         ReplicaId[] voters = [.. Enumerable.Range(1, settings.Voters).Select(n => new ReplicaId((uint)n, 1))];
@@ -140,6 +141,8 @@ internal sealed partial class RaftSimulation
         foreach (ReadState read in signs.Reads)
             Confirm(replica, read);
         Serve(replica);
+        while (node.TryTakeHistoryRequest(out HistoryRequest request))
+            ReadHistory(replica, request);
         if (replica.Writing || !node.HasReady)
             return;
         Ready ready = node.TakeReady();

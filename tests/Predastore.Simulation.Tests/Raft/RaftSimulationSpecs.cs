@@ -17,19 +17,21 @@ public sealed class RaftSimulationSpecs(ITestOutputHelper output)
         SeedRange range = SeedRange.Choose(SeedsInTests, SeedsInCi);
         output.WriteLine($"Seeds of Raft groups: {range}");
         TimeSpan before = Environment.CpuUsage.TotalTime;
-        (long acknowledged, long reads) = (0, 0);
+        (long acknowledged, long reads, long old) = (0, 0, 0);
         (int seeds, ulong digest) = range.Run(seed =>
         {
             RaftSimulation simulation = Run(seed);
             Interlocked.Add(ref acknowledged, simulation.Acknowledged);
             Interlocked.Add(ref reads, simulation.ReadsServed);
+            Interlocked.Add(ref old, simulation.HistoryReads);
             return simulation.Digest.Value;
         }, seed => $"-r {seed} {seed}", SeedRunner.Until);
         output.WriteLine(
             $"{seeds} seeds, digest {digest:x16}, {acknowledged} commands, {reads} reads, "
-            + $"CPU {Environment.CpuUsage.TotalTime - before}");
+            + $"{old} reads of a history, CPU {Environment.CpuUsage.TotalTime - before}");
         Assert.True(
-            seeds < SeedsInTests || (acknowledged > seeds * 20 && reads > seeds * 20), "the simulation hardly does anything");
+            seeds < SeedsInTests || (acknowledged > seeds * 20 && reads > seeds * 20 && old > seeds),
+            "the simulation hardly does anything");
     }
 
     private static RaftSimulation Run(ulong seed)

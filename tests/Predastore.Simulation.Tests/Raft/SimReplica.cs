@@ -41,6 +41,9 @@ internal sealed class SimReplica(ReplicaId id) : IObservedReplica
     /// <summary>Its disk was wiped: it never starts again.</summary>
     public bool Gone { get; set; }
 
+    /// <summary>Entries that its log has dropped, each with the term before it. Gaps are possible.</summary>
+    public Dictionary<ulong, (ulong TermBefore, Entry Entry)> History { get; } = [];
+
     public bool Writing { get; set; }
 
     /// <summary>Last term in which a change was asked of it as the new leader.</summary>
@@ -125,6 +128,8 @@ internal sealed class SimReplica(ReplicaId id) : IObservedReplica
         _journal.Clear();
         _fold = new JournalFold();
         Write(position);
+        for (ulong dropped = log.BaseIndex + 1; dropped <= index; dropped++)
+            History[dropped] = (log.TermOf(dropped - 1)!.Value, log.At(dropped));
         log.Compact(index);
     }
 }

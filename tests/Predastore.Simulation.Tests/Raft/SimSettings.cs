@@ -31,6 +31,9 @@ internal sealed record SimSettings
 
     public int CompactTail { get; init; }
 
+    /// <summary>Dropped entries that a replica keeps for followers; 0 for no history.</summary>
+    public int HistoryEntries { get; init; }
+
     public bool Membership { get; init; }
 
     /// <summary>Chance that a trouble is a change of the configuration, besides those whose turn it is.</summary>
@@ -71,6 +74,7 @@ internal sealed record SimSettings
             MembershipPerMille = random.Next(4) == 0 ? random.Next(500) : 0,
             MembershipBurst = 1 + random.Next(4),
             MembershipOnElection = random.Next(4) == 0,
+            HistoryEntries = new[] { 0, 10, 1000 }[new SplitMix(seed * 2).Next(3)],
         };
         return Lean(drawn, random);
     }
@@ -99,5 +103,5 @@ internal sealed record SimSettings
 
     public override string ToString() =>
         $"seed {Seed}: {Voters} voters, loss {LossPerMille}, dup {DuplicatePerMille}, replay {ReplayPerMille}, delay {DelayMs}, " +
-        $"disk {DiskMs}, trouble {TroubleMs}, compact {CompactEntries}+{CompactTail}, membership {Membership} {MembershipPerMille}*{MembershipBurst} {MembershipOnElection}, fault {Fault}";
+        $"disk {DiskMs}, trouble {TroubleMs}, compact {CompactEntries}+{CompactTail}+{HistoryEntries}, membership {Membership} {MembershipPerMille}*{MembershipBurst} {MembershipOnElection}, fault {Fault}";
 }

@@ -1,0 +1,35 @@
+using Akka.Configuration;
+using Predastore.Actors.Hosting;
+using Predastore.Shards.Disk;
+
+namespace Predastore.Actors.Raft.History;
+
+/// <summary>How much of its log a replica keeps on disk for replicas that are behind.</summary>
+/// <param name="BytesMax">Of all files; 0 keeps none.</param>
+/// <param name="AgeMax">Older files are deleted, unless a replica that gets a snapshot needs them.</param>
+public sealed record HistoryLimits(long BytesMax, TimeSpan AgeMax)
+{
+    private const string Section = "predastore.raft-history";
+
+    // The history leaves twice the reserve of the metadata free, so it is gone before the replica refuses writes.
+    private const int FreePercentMin = 10;
+    private const int DiskPercentMax = 10;
+
+    /// <summary>Reads the section <c>predastore.raft-history</c>.</summary>
+    /// <exception cref="ConfigurationException">A value cannot be used.</exception>
+    public static HistoryLimits From(Config config)
+    {
+        TimeSpan age = config.GetTimeSpan($"{Section}.age-max");
+        return age > TimeSpan.Zero
+            ? new HistoryLimits(config.SizeOf($"{Section}.bytes-max"), age)
+            : throw new ConfigurationException($"{Section}.age-max is not above 0: give a time such as 6h");
+    }
+
+    /// <summary>The bytes that a history may have, if it has <paramref name="heldBytes"/> on this disk now.</summary>
+    public long Room(DiskSpace space, long heldBytes)
+    {
+        long percent = space.TotalBytes / 100;
+        long spare = heldBytes + space.FreeBytes - (percent * FreePercentMin);
+        return Math.Clamp(Math.Min(spare, percent * DiskPercentMax), 0, BytesMax);
+    }
+}

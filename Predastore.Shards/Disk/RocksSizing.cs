@@ -1,0 +1,65 @@
+using System.Globalization;
+using RocksDbSharp;
+
+namespace Predastore.Shards.Disk;
+
+/// <summary>Gives an open database the <see cref="KvSizes"/> for its present size. One thread at a time adjusts.</summary>
+internal sealed class RocksSizing(RocksDb db, Cache cache, OrderedKvOptions options, KvBudget budget)
+{
+    private readonly Lock _lock = new();
+    private KvSizes _sizes = KvSizes.For(options, 0, 0, 0, 1);
+
+    /// <summary>Called when the part of this database may have changed because of others.</summary>
+    public Action Changed { get; set; } = static () => { };
+
+    public KvSizes Sizes
+    {
+        get
+        {
+            lock (_lock)
+                return _sizes;
+        }
+    }
+
+    public long MemtableBytes => options.MemtableBytes * Sizes.Scale;
+
+    public void Adjust() => Adjust(db.Number("rocksdb.live-sst-files-size"));
+
+    public void Adjust(long bytes)
+    {
+        var (memoryBytes, files) = budget.PartOf(this, bytes, Changed);
+        var (old, next) = (Sizes, KvSizes.For(options, bytes, memoryBytes, files, Environment.ProcessorCount));
+        if (next.CacheBytes != old.CacheBytes)
+            Native.Instance.rocksdb_cache_set_capacity(cache.Handle, (UIntPtr)next.CacheBytes);
+        if (next.Compactions != old.Compactions)
+            RocksKvThreads.AddCompactions(next.Compactions - old.Compactions);
+        lock (_lock)
+            _sizes = next;
+        if (next.Scale != old.Scale)
+            Set(Native.Instance.rocksdb_set_options, "write_buffer_size", MemtableBytes);
+        if (next.OpenFiles != old.OpenFiles)
+            Set(Native.Instance.rocksdb_set_db_options, "max_open_files", next.OpenFiles);
+        if (next.Compactions != old.Compactions)
+            Set(Native.Instance.rocksdb_set_db_options, "max_background_compactions", next.Compactions);
+    }
+
+    /// <summary>The database is closed.</summary>
+    public void Leave()
+    {
+        budget.Leave(this);
+        if (Sizes.Compactions > 1)
+            RocksKvThreads.AddCompactions(1 - Sizes.Compactions);
+    }
+
+    private void Set(Action<IntPtr, int, string[], string[]> set, string name, long value)
+    {
+        try
+        {
+            set(db.Handle, 1, [name], [value.ToString(CultureInfo.InvariantCulture)]);
+        }
+        catch (RocksDbException)
+        {
+            // RocksDB uses the value even if it cannot write its file of options. If the disk is at fault, the next write says so.
+        }
+    }
+}

@@ -1,0 +1,149 @@
+using System.Diagnostics;
+using RocksDbSharp;
+
+namespace Predastore.Shards.Disk;
+
+/// <summary>
+/// Compacts long runs of deleted rows, in files and in memory, because a cursor steps over each of them. It suspects a sample of the
+/// deleted keys, and the places where a cursor was slow. Scattered deletions cost a cursor little, so it leaves them to RocksDB.
+/// Any thread names suspects, and one at a time runs the sweep.
+/// </summary>
+internal sealed class RocksSweep(RocksDb db, Func<long> freeBytes)
+{
+    // A cursor needs about a microsecond for each deletion, and as much for the row behind it.
+    private const ulong RunRowsMin = 2_000;
+
+    // A longer run takes several rounds. The search for its ends cannot be cancelled, so it must be short.
+    private const ulong RunRowsMax = 4_000_000;
+    private const int DeletionsPerSuspect = 128;
+    private const int SuspectsMax = 1024;
+
+    // A compaction that fills the disk would stop all writes.
+    private const long FreeBytesEnough = 4L << 30;
+    private const long FreeBytesMin = 64L << 20;
+
+    // RocksDB's kForceOptimized. Without it a file of deletions moves to the last level as it is.
+    private const byte RewritesLastLevel = 3;
+    private static readonly TimeSpan RoundMax = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan ViewAgeMax = TimeSpan.FromMinutes(1);
+
+    private readonly Lock _lock = new();
+    private readonly List<byte[]> _suspects = [];
+
+    public bool HasSuspects
+    {
+        get
+        {
+            lock (_lock)
+                return _suspects.Count > 0;
+        }
+    }
+
+    public void NoteDeleted(byte[] key)
+    {
+        if (Random.Shared.Next(DeletionsPerSuspect) == 0)
+            Suspect(key);
+    }
+
+    public void Suspect(byte[] key)
+    {
+        lock (_lock)
+        {
+            if (_suspects.Count < SuspectsMax)
+                _suspects.Add(key);
+            else
+                _suspects[Random.Shared.Next(SuspectsMax)] = key;
+        }
+    }
+
+    /// <summary>Looks at the suspects for a limited time. Those that are left wait for the next round.</summary>
+    public void Run(Func<bool> isCancelled)
+    {
+        if (!HasSuspects || !CanHelp())
+            return;
+        var start = Stopwatch.GetTimestamp();
+        List<(byte[]? From, byte[]? To)> swept = [];
+        while (!isCancelled() && Stopwatch.GetElapsedTime(start) < RoundMax && TakeSuspect() is { } key)
+        {
+            if (swept.Exists(run => Holds(run.From, run.To, key)))
+                continue;
+            if (TryFindEnd(key, RunRowsMin, forward: true, out _) && TryFindEnd(key, RunRowsMin, forward: false, out _))
+                continue;
+            var from = TryFindEnd(key, RunRowsMax, forward: false, out var first) ? first : key;
+            var to = !isCancelled() && TryFindEnd(key, RunRowsMax, forward: true, out var last) ? last : key;
+            Compact(from, to);
+            swept.Add((from, to));
+        }
+    }
+
+    private static bool Holds(byte[]? from, byte[]? to, ReadOnlySpan<byte> key)
+        => key.SequenceCompareTo(from) > 0 && (to is null || key.SequenceCompareTo(to) < 0);
+
+    private bool CanHelp()
+    {
+        // An old view, such as that of a snapshot under way, still sees the rows. So a compaction would keep them.
+        var oldest = db.Number("rocksdb.oldest-snapshot-time");
+        if (oldest > 0 && DateTimeOffset.UtcNow - DateTimeOffset.FromUnixTimeSeconds(oldest) > ViewAgeMax)
+            return false;
+        try
+        {
+            return freeBytes() >= Math.Min(FreeBytesEnough, FreeBytesMin + (2 * db.Number("rocksdb.live-sst-files-size")));
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return false;
+        }
+    }
+
+    private byte[]? TakeSuspect()
+    {
+        lock (_lock)
+        {
+            if (_suspects is not [.., var key])
+                return null;
+            _suspects.RemoveAt(_suspects.Count - 1);
+            return key;
+        }
+    }
+
+    // Finds the nearest live key beside the given one, or null at the end of the database. False if too many rows lie between.
+    private bool TryFindEnd(byte[] key, ulong rowsMax, bool forward, out byte[]? end)
+    {
+        var options = new ReadOptions().SetFillCache(false);
+        Native.Instance.rocksdb_readoptions_set_max_skippable_internal_keys(options.Handle, rowsMax);
+        try
+        {
+            using var iterator = db.NewIterator(null, options);
+            _ = forward ? iterator.Seek(key) : iterator.SeekForPrev(key);
+            if (iterator.Valid() && iterator.GetKeySpan().SequenceEqual(key))
+                _ = forward ? iterator.Next() : iterator.Prev();
+            end = iterator.Valid() ? iterator.Key() : null;
+            Native.Instance.rocksdb_iter_get_error(iterator.Handle, out var error);
+            if (error == IntPtr.Zero)
+                return true;
+
+            // Leave damage to the readers, who report it.
+            end = key;
+            return !new RocksDbException(error).Message.Contains("incomplete", StringComparison.OrdinalIgnoreCase);
+        }
+        finally
+        {
+            GC.KeepAlive(options);
+        }
+    }
+
+    private void Compact(byte[]? from, byte[]? to)
+    {
+        var options = Native.Instance.rocksdb_compactoptions_create();
+        try
+        {
+            Native.Instance.rocksdb_compactoptions_set_bottommost_level_compaction(options, RewritesLastLevel);
+            Native.Instance.rocksdb_compact_range_opt(
+                db.Handle, options, from, (UIntPtr)(from?.Length ?? 0), to, (UIntPtr)(to?.Length ?? 0));
+        }
+        finally
+        {
+            Native.Instance.rocksdb_compactoptions_destroy(options);
+        }
+    }
+}

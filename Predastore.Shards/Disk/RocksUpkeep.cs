@@ -1,0 +1,100 @@
+using RocksDbSharp;
+
+namespace Predastore.Shards.Disk;
+
+/// <summary>
+/// Sizes and sweeps a database a minute after somebody asked for it. An idle database has no timer and no thread. Thread-safe.
+/// </summary>
+internal sealed class RocksUpkeep : IDisposable
+{
+    public static readonly TimeSpan Pause = TimeSpan.FromMinutes(1);
+
+    private readonly RocksDb _db;
+    private readonly RocksSizing _sizing;
+    private readonly RocksSweep? _sweep;
+    private readonly ITimer _timer;
+    private readonly Lock _lock = new();
+
+    // Held for a whole round. The database stays open that long.
+    private readonly Lock _working = new();
+    private volatile bool _requested;
+    private volatile bool _disposed;
+    private bool _running;
+
+    public RocksUpkeep(RocksDb db, RocksSizing sizing, RocksSweep? sweep, TimeProvider time)
+    {
+        (_db, _sizing, _sweep) = (db, sizing, sweep);
+        _timer = time.CreateTimer(_ => Begin(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        sizing.Changed = Request;
+    }
+
+    /// <summary>The last round that began.</summary>
+    public Task Round { get; private set; } = Task.CompletedTask;
+
+    /// <summary>Asks for a round. Quick.</summary>
+    public void Request()
+    {
+        if (_requested)
+            return;
+        lock (_lock)
+        {
+            _requested = true;
+            if (!_running && !_disposed)
+                _timer.Change(Pause, Timeout.InfiniteTimeSpan);
+        }
+    }
+
+    /// <summary>Cancels a round and waits for its end, so that the database can be opened again at once.</summary>
+    public void Dispose()
+    {
+        lock (_lock)
+        {
+            _disposed = true;
+            _timer.Dispose();
+            if (!_running)
+                return;
+        }
+
+        Native.Instance.rocksdb_disable_manual_compaction(_db.Handle);
+        _working.Enter();
+        _working.Exit();
+    }
+
+    private void Begin()
+    {
+        lock (_lock)
+        {
+            if (_disposed || _running)
+                return;
+            (_running, _requested) = (true, false);
+
+            // A compaction can take minutes, and must not hold a thread of the pool.
+            var options = _sweep is { HasSuspects: true } ? TaskCreationOptions.LongRunning : TaskCreationOptions.None;
+            Round = Task.Factory.StartNew(Run, CancellationToken.None, options, TaskScheduler.Default);
+        }
+    }
+
+    private void Run()
+    {
+        try
+        {
+            lock (_working)
+            {
+                if (_disposed)
+                    return;
+                _sizing.Adjust();
+                _sweep?.Run(() => _disposed);
+            }
+        }
+        finally
+        {
+            lock (_lock)
+            {
+                _running = false;
+                _requested |= _sweep is { HasSuspects: true };
+                if (_requested && !_disposed)
+                    _timer.Change(Pause, Timeout.InfiniteTimeSpan);
+            }
+        }
+    }
+}
