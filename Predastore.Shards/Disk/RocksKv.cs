@@ -32,7 +32,7 @@ public sealed class RocksKv : IOrderedKv
         _writeAheadLog = options.WriteAheadLog;
         _nativeOptions = nativeOptions;
         _plainWrite = _writeAheadLog ? new WriteOptions() : new WriteOptions().DisableWal(1);
-        (_sizing, _sweep, _upkeep) = (sizing, sweep, new RocksUpkeep(db, sizing, sweep, time));
+        (_sizing, _sweep, _upkeep) = (sizing, sweep, new RocksUpkeep(this, sizing, sweep, time));
         sizing.Adjust();
     }
 
@@ -149,10 +149,10 @@ public sealed class RocksKv : IOrderedKv
         Exit();
     }
 
-    /// <summary>A cursor took long for one move from or to this key, perhaps because it crossed deleted rows.</summary>
-    internal void NoteSlowMove(ReadOnlySpan<byte> key)
+    /// <summary>A cursor took long for one move to this key, perhaps because it crossed deleted rows.</summary>
+    internal void NoteSlowMove(ReadOnlySpan<byte> key, long ticks)
     {
-        _sweep?.Suspect(key.ToArray());
+        _sweep?.NoteSlowMove(key, ticks);
         _upkeep.Request();
     }
 

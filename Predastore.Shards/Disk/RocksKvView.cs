@@ -135,8 +135,9 @@ internal sealed class RocksKvCursor : IKvCursor
     // The database does not remember deletions across a restart, so readers tell it where they meet them.
     private void NoteIfSlow(long start)
     {
-        if (Stopwatch.GetTimestamp() - start > SlowMoveTicks)
-            _kv.NoteSlowMove(_iterator.Valid() ? _iterator.GetKeySpan() : _end ?? [byte.MaxValue]);
+        var ticks = Stopwatch.GetTimestamp() - start;
+        if (ticks > SlowMoveTicks)
+            _kv.NoteSlowMove(_iterator.Valid() ? _iterator.GetKeySpan() : _end ?? [byte.MaxValue], ticks);
     }
 
     // An iterator that meets a bad block just turns invalid: without this check damage would read as the end of the data.

@@ -17,6 +17,7 @@ internal sealed class RocksSweep(RocksDb db, Func<long> freeBytes)
     private const ulong RunRowsMax = 4_000_000;
     private const int DeletionsPerSuspect = 128;
     private const int SuspectsMax = 1024;
+    private const int SlowMovesMax = 8;
 
     // A compaction that fills the disk would stop all writes.
     private const long FreeBytesEnough = 4L << 30;
@@ -29,13 +30,14 @@ internal sealed class RocksSweep(RocksDb db, Func<long> freeBytes)
 
     private readonly Lock _lock = new();
     private readonly List<byte[]> _suspects = [];
+    private readonly PriorityQueue<byte[], long> _slowest = new();
 
     public bool HasSuspects
     {
         get
         {
             lock (_lock)
-                return _suspects.Count > 0;
+                return _suspects.Count + _slowest.Count > 0;
         }
     }
 
@@ -45,14 +47,14 @@ internal sealed class RocksSweep(RocksDb db, Func<long> freeBytes)
             Suspect(key);
     }
 
-    public void Suspect(byte[] key)
+    /// <summary>Only the slowest moves of a round count. On a hard disk most moves are slow, and each suspect costs seeks.</summary>
+    public void NoteSlowMove(ReadOnlySpan<byte> key, long ticks)
     {
         lock (_lock)
         {
-            if (_suspects.Count < SuspectsMax)
-                _suspects.Add(key);
-            else
-                _suspects[Random.Shared.Next(SuspectsMax)] = key;
+            _slowest.Enqueue(key.ToArray(), ticks);
+            if (_slowest.Count > SlowMovesMax)
+                _slowest.Dequeue();
         }
     }
 
@@ -61,6 +63,12 @@ internal sealed class RocksSweep(RocksDb db, Func<long> freeBytes)
     {
         if (!HasSuspects || !CanHelp())
             return;
+        lock (_lock)
+        {
+            while (_slowest.TryDequeue(out var slow, out _))
+                Suspect(slow);
+        }
+
         var start = Stopwatch.GetTimestamp();
         List<(byte[]? From, byte[]? To)> swept = [];
         while (!isCancelled() && Stopwatch.GetElapsedTime(start) < RoundMax && TakeSuspect() is { } key)
@@ -78,6 +86,17 @@ internal sealed class RocksSweep(RocksDb db, Func<long> freeBytes)
 
     private static bool Holds(byte[]? from, byte[]? to, ReadOnlySpan<byte> key)
         => key.SequenceCompareTo(from) > 0 && (to is null || key.SequenceCompareTo(to) < 0);
+
+    private void Suspect(byte[] key)
+    {
+        lock (_lock)
+        {
+            if (_suspects.Count < SuspectsMax)
+                _suspects.Add(key);
+            else
+                _suspects[Random.Shared.Next(SuspectsMax)] = key;
+        }
+    }
 
     private bool CanHelp()
     {

@@ -8,22 +8,23 @@ namespace Predastore.Shards.Disk;
 internal sealed class RocksUpkeep : IDisposable
 {
     public static readonly TimeSpan Pause = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(30);
 
-    private readonly RocksDb _db;
+    private readonly RocksKv _kv;
     private readonly RocksSizing _sizing;
     private readonly RocksSweep? _sweep;
     private readonly ITimer _timer;
     private readonly Lock _lock = new();
 
-    // Held for a whole round. The database stays open that long.
+    // Held for a whole round.
     private readonly Lock _working = new();
     private volatile bool _requested;
     private volatile bool _disposed;
     private bool _running;
 
-    public RocksUpkeep(RocksDb db, RocksSizing sizing, RocksSweep? sweep, TimeProvider time)
+    public RocksUpkeep(RocksKv kv, RocksSizing sizing, RocksSweep? sweep, TimeProvider time)
     {
-        (_db, _sizing, _sweep) = (db, sizing, sweep);
+        (_kv, _sizing, _sweep) = (kv, sizing, sweep);
         _timer = time.CreateTimer(_ => Begin(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         sizing.Changed = Request;
     }
@@ -55,9 +56,9 @@ internal sealed class RocksUpkeep : IDisposable
                 return;
         }
 
-        Native.Instance.rocksdb_disable_manual_compaction(_db.Handle);
-        _working.Enter();
-        _working.Exit();
+        Native.Instance.rocksdb_disable_manual_compaction(_kv.Db.Handle);
+        if (_working.TryEnter(CloseTimeout))
+            _working.Exit();
     }
 
     private void Begin()
@@ -74,16 +75,29 @@ internal sealed class RocksUpkeep : IDisposable
         }
     }
 
+    // If the disk hangs and the owner stops waiting, the end of this use closes the database.
+    private void Work()
+    {
+        _kv.Enter();
+        try
+        {
+            _sizing.Adjust();
+            _sweep?.Run(() => _disposed);
+        }
+        finally
+        {
+            _kv.Exit();
+        }
+    }
+
     private void Run()
     {
         try
         {
             lock (_working)
             {
-                if (_disposed)
-                    return;
-                _sizing.Adjust();
-                _sweep?.Run(() => _disposed);
+                if (!_disposed)
+                    Work();
             }
         }
         finally
