@@ -26,7 +26,9 @@ internal sealed class ResumableSnapshot(ISnapshotSource source, ulong id, int ke
     /// <summary>True if a receiver may have a part of it, and could get the rest.</summary>
     public bool MayResume => ReadBytes > 0 && !_lost;
 
-    /// <summary>Goes back to where the receiver stands. If that is not possible, or it has nothing, this snapshot is given up.</summary>
+    /// <summary>
+    /// Goes back to where the receiver stands. If that is not possible, or it has nothing, this snapshot is given up.
+    /// </summary>
     public bool TryResumeAt(ulong offset)
     {
         _lost |= offset == 0 || offset > (ulong)ReadBytes || ReadBytes - (long)offset > keptBytes;

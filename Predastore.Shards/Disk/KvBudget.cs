@@ -13,9 +13,14 @@ internal sealed class KvBudget(long memoryBytes, int files)
 
     public long MemoryBytes => memoryBytes;
 
-    /// <summary>The budget of this process. Without a size for the memory, it follows the limit of the host or container.</summary>
+    /// <summary>
+    /// The budget of this process. Without a size for the memory, it follows the limit of the host or container.
+    /// </summary>
     public static KvBudget OfHost(long memoryBytes = 0)
-        => new(memoryBytes > 0 ? memoryBytes : GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / HostShare, FilesMax() / HostShare);
+    {
+        var host = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
+        return new KvBudget(memoryBytes > 0 ? memoryBytes : host / HostShare, FilesMax() / HostShare);
+    }
 
     /// <summary>Notes the size of a database, and returns its part of the budget.</summary>
     /// <param name="database">Names it.</param>
@@ -57,7 +62,8 @@ internal sealed class KvBudget(long memoryBytes, int files)
         const string Label = "Max open files";
         try
         {
-            var line = File.ReadLines("/proc/self/limits").FirstOrDefault(line => line.StartsWith(Label, StringComparison.Ordinal));
+            var line = File.ReadLines("/proc/self/limits")
+                .FirstOrDefault(line => line.StartsWith(Label, StringComparison.Ordinal));
             return line?[Label.Length..].Split(' ', StringSplitOptions.RemoveEmptyEntries) is [var soft, ..]
                 && int.TryParse(soft, out var files) ? files : FilesUnknown;
         }

@@ -59,7 +59,7 @@ internal sealed class RocksSizing(RocksDb db, Cache cache, OrderedKvOptions opti
         }
         catch (RocksDbException)
         {
-            // RocksDB uses the value even if it cannot write its file of options. If the disk is at fault, the next write says so.
+            // RocksDB uses the value even if it cannot write its file of options. The next write reports a faulty disk.
         }
     }
 }

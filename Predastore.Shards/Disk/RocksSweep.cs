@@ -4,9 +4,9 @@ using RocksDbSharp;
 namespace Predastore.Shards.Disk;
 
 /// <summary>
-/// Compacts long runs of deleted rows, in files and in memory, because a cursor steps over each of them. It suspects a sample of the
-/// deleted keys, and the places where a cursor was slow. Scattered deletions cost a cursor little, so it leaves them to RocksDB.
-/// Any thread names suspects, and one at a time runs the sweep.
+/// Compacts long runs of deleted rows, in files and in memory, because a cursor steps over each of them. It suspects a sample of
+/// the deleted keys, and the places where a cursor was slow. Scattered deletions cost a cursor little, so it leaves them to
+/// RocksDB. Any thread names suspects, and one at a time runs the sweep.
 /// </summary>
 internal sealed class RocksSweep(RocksDb db, Func<long> freeBytes)
 {
@@ -47,7 +47,9 @@ internal sealed class RocksSweep(RocksDb db, Func<long> freeBytes)
             Suspect(key);
     }
 
-    /// <summary>Only the slowest moves of a round count. On a hard disk most moves are slow, and each suspect costs seeks.</summary>
+    /// <summary>
+    /// Only the slowest moves of a round count. On a hard disk most moves are slow, and each suspect costs seeks.
+    /// </summary>
     public void NoteSlowMove(ReadOnlySpan<byte> key, long ticks)
     {
         lock (_lock)

@@ -1,6 +1,8 @@
 namespace Predastore.Testing;
 
-/// <summary>Counts the bytes that arrive on the streams that it wraps, and can slow or break them. One stream at a time.</summary>
+/// <summary>
+/// Counts the bytes that arrive on the streams that it wraps, and can slow or break them. One stream at a time.
+/// </summary>
 public sealed class CuttingLine
 {
     private long _bytes;

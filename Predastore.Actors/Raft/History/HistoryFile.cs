@@ -88,7 +88,8 @@ internal sealed record HistoryFile(ulong After, ulong Last, long WrittenSeconds,
             if (block.LogIndex > after)
                 throw new InvalidDataException($"no block has entry {after + 1}");
             int skipped = (int)(after - block.LogIndex);
-            return new OldEntries(skipped == 0 ? block.LogTerm : block.Entries[skipped - 1].Term, [.. block.Entries.Skip(skipped)]);
+            return new OldEntries(
+                skipped == 0 ? block.LogTerm : block.Entries[skipped - 1].Term, [.. block.Entries.Skip(skipped)]);
         }
     }
 

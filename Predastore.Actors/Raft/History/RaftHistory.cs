@@ -50,7 +50,8 @@ internal sealed class RaftHistory(HistorySettings settings, RaftMessage writer, 
             Entry[] fresh = [.. entries.SkipWhile(entry => entry.Index <= held)];
 
             // Do not make the replica's folder again after it has vanished.
-            if (fresh.Length > 0 && _disk.Exists(settings.ReplicaFolder) && MakeRoom(fresh.Sum(entry => (long)entry.CalculateSize())))
+            if (fresh.Length > 0 && _disk.Exists(settings.ReplicaFolder)
+                && MakeRoom(fresh.Sum(entry => (long)entry.CalculateSize())))
                 Write(fresh.Length == entries.Count ? termBefore : entries[^(fresh.Length + 1)].Term, fresh);
         });
         _refused = _files is not [.., var newest] || newest.Last < entries[^1].Index;
@@ -170,7 +171,8 @@ internal sealed class RaftHistory(HistorySettings settings, RaftMessage writer, 
     private void Report(string verb, string why)
     {
         if (_failure != verb)
-            log.Warning("Could not {0} {1}: {2}. Nothing is lost, but a replica that is behind may need a snapshot", verb, _folder, why);
+            log.Warning(
+                "Could not {0} {1}: {2}. Nothing is lost, but a replica that is behind may need a snapshot", verb, _folder, why);
         _failure = verb;
     }
 

@@ -13,11 +13,11 @@ public sealed class ResumableSnapshotSpecs
     public void Stream_should_be_the_same_wherever_it_resumes()
     {
         var random = new Random(1);
-        byte[] bytes = new byte[5_000_000], arrived = new byte[bytes.Length + 1];
+        byte[] bytes = new byte[5_000_000], arrived = new byte[bytes.Length + 300_000];
         random.NextBytes(bytes);
         using var snapshot = new ResumableSnapshot(new Source(bytes), 1, KeptBytes);
         int offset = 0;
-        for (int read; (read = snapshot.Read(arrived.AsSpan(offset, Math.Min(random.Next(1, 300_000), arrived.Length - offset)))) > 0;)
+        while (snapshot.Read(arrived.AsSpan(offset, random.Next(1, 300_000))) is > 0 and int read)
         {
             offset += read;
             if (random.Next(10) > 0)

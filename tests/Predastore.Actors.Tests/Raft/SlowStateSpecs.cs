@@ -6,7 +6,8 @@ namespace Predastore.Actors.Tests.Raft;
 /// <summary>The disk of the state is slow, and the loop goes on.</summary>
 public sealed class SlowStateSpecs : IDisposable
 {
-    private readonly LoopGroup _group = new(shell => shell with { Compaction = shell.Compaction with { Entries = 20, Tail = 5 } });
+    private readonly LoopGroup _group = new(
+        shell => shell with { Compaction = shell.Compaction with { Entries = 20, Tail = 5 } });
 
     public void Dispose() => _group.Dispose();
 

@@ -44,7 +44,8 @@ internal sealed class CatchUpLine : IScaleLine
         (long logBytes, long written, long cutAt) = (run.Sized(2L << 30), 0, 0);
         group.Line.BeforeRead = async _ =>
         {
-            await ReplicaGroup.UntilAsync("writes", () => written >= Math.Min(1, (double)group.Line.Bytes / stateBytes) * logBytes);
+            await ReplicaGroup.UntilAsync(
+                "writes", () => written >= Math.Min(1, (double)group.Line.Bytes / stateBytes) * logBytes);
             if (cutAt == 0 && group.Line.Bytes >= stateBytes * 0.9)
                 throw new IOException($"the connection broke at byte {cutAt = group.Line.Bytes}");
         };

@@ -62,7 +62,8 @@ internal sealed class LargeStateLine : IScaleLine
     {
         for (long done = 0; done < count; done++)
         {
-            var get = new GetVersion { Bucket = "large", Key = SyntheticMetadata.Key(random.NextInt64(objects)), WithData = true };
+            var get =
+                new GetVersion { Bucket = "large", Key = SyntheticMetadata.Key(random.NextInt64(objects)), WithData = true };
             if (state.Store.Answer(new Query { GetVersion = get }).Code is not ResultCode.ResultOk and var code)
                 throw new InvalidOperationException($"The GET of {get.Key} gave {code}.");
         }

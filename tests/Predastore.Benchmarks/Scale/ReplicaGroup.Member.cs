@@ -38,7 +38,8 @@ internal sealed partial class ReplicaGroup
             (_all, Node, Folder) = (all, node, Path.Combine(all._folder, $"replica-{node}"));
             var disk = new FileDisk();
             _machine = new MetadataMachine(Path.Combine(Folder, "state"), disk, Databases);
-            _bulk = new RaftBulk(new ShardClient(all._hub.Transport(node)), to => new Peer(to, "replica", (int)to), _machine, Group);
+            _bulk = new RaftBulk(
+                new ShardClient(all._hub.Transport(node)), to => new Peer(to, "replica", (int)to), _machine, Group);
             var service = new ShardService();
             service.Handle(RaftBulk.SnapshotKind, (input, output, peer, cancel)
                 => _bulk.HandleSnapshotAsync(all.Line.Wrap(input), output, peer, cancel));
@@ -66,7 +67,8 @@ internal sealed partial class ReplicaGroup
                 to.Group.Deliver(RaftWire.Read(RaftWire.Write(message)));
         }
 
-        public async Task<bool> SendSnapshotAsync(uint node, RaftMessage message, ISnapshotSource snapshot, CancellationToken cancel)
+        public async Task<bool> SendSnapshotAsync(
+            uint node, RaftMessage message, ISnapshotSource snapshot, CancellationToken cancel)
         {
             _all.SnapshotTries++;
             bool delivered = await _bulk.SendSnapshotAsync(node, message, snapshot, cancel);

@@ -10,8 +10,8 @@ using Predastore.Testing;
 namespace Predastore.Benchmarks.Scale;
 
 /// <summary>
-/// Metadata replicas in this process, with real journals, histories and states. Nodes 1 to 3 vote. Messages pass as bytes in memory,
-/// and snapshots over the in-process data plane.
+/// Metadata replicas in this process, with real journals, histories and states. Nodes 1 to 3 vote. Messages pass as bytes in
+/// memory, and snapshots over the in-process data plane.
 /// </summary>
 internal sealed partial class ReplicaGroup(string folder) : IAsyncDisposable
 {
@@ -105,7 +105,8 @@ internal sealed partial class ReplicaGroup(string folder) : IAsyncDisposable
     {
         byte[] body = new byte[bytes];
         Random.Shared.NextBytes(body);
-        var row = new VersionRow { Key = key, Inline = new InlineData { Size = (ulong)bytes, Sealed = ByteString.CopyFrom(body) } };
+        var row =
+            new VersionRow { Key = key, Inline = new InlineData { Size = (ulong)bytes, Sealed = ByteString.CopyFrom(body) } };
         return new Command { PutVersion = new PutVersion { Bucket = bucket, Version = row } }.ToByteArray();
     }
 
@@ -115,7 +116,8 @@ internal sealed partial class ReplicaGroup(string folder) : IAsyncDisposable
         for (long from = 0; from < entries; from += window)
         {
             long first = from;
-            await Task.WhenAll(Enumerable.Range(0, (int)Math.Min(window, entries - from)).Select(n => ProposeAsync(command(first + n))));
+            await Task.WhenAll(
+                Enumerable.Range(0, (int)Math.Min(window, entries - from)).Select(n => ProposeAsync(command(first + n))));
         }
     }
 

@@ -37,13 +37,17 @@ internal sealed class SyntheticMetadata : IDisposable
         InitCluster = new InitCluster
         {
             ClusterId = ByteString.CopyFrom(new byte[16]),
-            Ring = new RingRow { DataShards = 1, Members = { new RingMember { StorageId = 1, Node = 1, Host = "h", Weight = 1 } } },
+            Ring = new RingRow
+            {
+                DataShards = 1, Members = { new RingMember { StorageId = 1, Node = 1, Host = "h", Weight = 1 } },
+            },
         },
     };
 
     /// <summary>Keys sort as their numbers do. A key with another ending lies right beside the first.</summary>
     public static string Key(long number, string ending = "bin")
-        => string.Create(CultureInfo.InvariantCulture, $"customers/{number / 1000:d8}/documents/2026/object-{number:d11}.{ending}");
+        => string.Create(
+            CultureInfo.InvariantCulture, $"customers/{number / 1000:d8}/documents/2026/object-{number:d11}.{ending}");
 
     public BucketRow CreateBucket(string name)
         => Apply([new Command { CreateBucket = new CreateBucket { Name = name, Owner = "me" } }])[0].Bucket;
@@ -64,7 +68,8 @@ internal sealed class SyntheticMetadata : IDisposable
     public CommandResult[] Apply(IEnumerable<Command> commands) => Apply(Entries(commands));
 
     public MetadataEntry[] Entries(IEnumerable<Command> commands)
-        => [.. commands.Select((command, place) => new MetadataEntry(Store.AppliedIndex + 1 + (ulong)place, 1, command.ToByteArray()))];
+        => [.. commands.Select(
+            (command, place) => new MetadataEntry(Store.AppliedIndex + 1 + (ulong)place, 1, command.ToByteArray()))];
 
     public CommandResult[] Apply(MetadataEntry[] entries)
     {

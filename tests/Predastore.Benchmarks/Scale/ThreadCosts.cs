@@ -5,7 +5,9 @@ namespace Predastore.Benchmarks.Scale;
 /// <summary>What the calling thread has used so far, as Linux counts it.</summary>
 internal static class ThreadCosts
 {
-    /// <summary>Its CPU time. The kernel adds to it when the thread leaves its core, so the thread sleeps for a moment first.</summary>
+    /// <summary>
+    /// Its CPU time. The kernel adds to it when the thread leaves its core, so the thread sleeps for a moment first.
+    /// </summary>
     public static TimeSpan Cpu
     {
         get

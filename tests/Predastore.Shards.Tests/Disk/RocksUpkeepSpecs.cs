@@ -26,7 +26,8 @@ public sealed class RocksUpkeepSpecs : IDisposable
         get
         {
             var figures = _kv.Db.GetProperty("rocksdb.aggregated-table-properties").Split(';', StringSplitOptions.TrimEntries);
-            long Of(string name) => long.Parse(figures.Single(figure => figure.StartsWith(name, StringComparison.Ordinal))[name.Length..]);
+            long Of(string name)
+                => long.Parse(figures.Single(figure => figure.StartsWith(name, StringComparison.Ordinal))[name.Length..]);
             return (Of("# entries="), Of("# deletions="));
         }
     }
@@ -171,7 +172,8 @@ public sealed class RocksUpkeepSpecs : IDisposable
         return key;
     }
 
-    private RocksKv Open(OrderedKvOptions options) => (RocksKv)new RocksKvFactory { Time = _time, MemoryBytes = 4L << 30 }.Open(_folder.Path, options);
+    private RocksKv Open(OrderedKvOptions options)
+        => (RocksKv)new RocksKvFactory { Time = _time, MemoryBytes = 4L << 30 }.Open(_folder.Path, options);
 
     private void Fill(bool flush)
     {
@@ -181,7 +183,8 @@ public sealed class RocksUpkeepSpecs : IDisposable
     }
 
     private void Delete(Func<int, bool> which)
-        => _kv.Write(Enumerable.Range(0, Rows).Where(which).Aggregate(new KvBatch(), (batch, row) => batch.Delete(Key(row))), sync: false);
+        => _kv.Write(
+            Enumerable.Range(0, Rows).Where(which).Aggregate(new KvBatch(), (batch, row) => batch.Delete(Key(row))), sync: false);
 
     private Task RoundAsync()
     {

@@ -22,7 +22,7 @@ internal sealed partial class RaftSimulation
             bool kept = request.After + (ulong)_settings.HistoryEntries >= start && !Chance(HistoryFailuresPerMille);
             List<Entry> entries = [];
             int wanted = kept ? 1 + _random.Next(20) : 0;
-            for (ulong index = request.After + 1; entries.Count < wanted && replica.History.TryGetValue(index, out var old); index++)
+            while (entries.Count < wanted && replica.History.TryGetValue(request.After + 1 + (ulong)entries.Count, out var old))
                 entries.Add(old.Entry);
             HistoryReads += entries.Count > 0 ? 1 : 0;
             replica.Node!.HistoryRead(

@@ -1,3 +1,5 @@
+using Google.Protobuf;
+using Predastore.Actors.Raft;
 using Predastore.Actors.Raft.History;
 using Predastore.Testing.Disk;
 using Xunit;
@@ -81,6 +83,15 @@ public sealed class CatchUpSpecs
     private static async Task<(ShellNode Leader, uint Away)> LeaveBehindAsync(ShellCluster cluster, int chars = 10)
     {
         cluster.StartAll();
+        await cluster.UntilAsync("group", () => cluster.Running.All(node => node.Group.Status.Phase == RaftPhase.Running));
+
+        // This saves the seconds before the first election.
+        RaftStatus first = cluster[1].Group.Status;
+        cluster[1].Group.Deliver(new RaftMessage
+        {
+            Type = MessageType.MessageTimeoutNow, Term = first.Term, From = first.Id.ToWire(), To = first.Id.ToWire(),
+            ClusterId = ByteString.CopyFrom(first.ClusterId.ToByteArray(bigEndian: true)),
+        });
         ShellNode leader = await cluster.LeaderAsync(), follower = cluster.Running.First(node => node != leader);
         await ShellCluster.ProposeAsync(leader, "first");
         await ShellCluster.ReadAsync(follower);
@@ -93,8 +104,8 @@ public sealed class CatchUpSpecs
     private static async Task WriteAsync(ShellCluster cluster, ShellNode leader, int chars)
     {
         int flushes = leader.Machine.Flushes;
-        for (int line = 0; line < Lines; line++)
-            await ShellCluster.ProposeAsync(leader, $"line {line}".PadRight(chars, '.'));
+        foreach (int[] lines in Enumerable.Range(0, Lines).Chunk(10))
+            await Task.WhenAll(lines.Select(line => ShellCluster.ProposeAsync(leader, $"line {line}".PadRight(chars, '.'))));
         await cluster.UntilAsync("cut of the journal", () => leader.Machine.Flushes >= flushes + 2);
     }
 

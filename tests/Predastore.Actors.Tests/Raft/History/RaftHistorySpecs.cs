@@ -180,7 +180,8 @@ public sealed class RaftHistorySpecs
     {
         Config config = ConfigurationFactory.ParseString($"predastore.raft-history {{ {values} }}");
 
-        Assert.Contains(key, Assert.Throws<ConfigurationException>(() => HistoryLimits.From(config)).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            key, Assert.Throws<ConfigurationException>(() => HistoryLimits.From(config)).Message, StringComparison.Ordinal);
     }
 
     private static Entry EntryAt(ulong index)
