@@ -39,7 +39,8 @@ internal sealed class SyntheticMetadata : IDisposable
             ClusterId = ByteString.CopyFrom(new byte[16]),
             Ring = new RingRow
             {
-                DataShards = 1, Members = { new RingMember { StorageId = 1, Node = 1, Host = "h", Weight = 1 } },
+                DataShards = 1,
+                Members = { new RingMember { StorageId = 1, Node = 1, Host = "h", Weight = 1 } },
             },
         },
     };
@@ -146,8 +147,13 @@ internal sealed class SyntheticMetadata : IDisposable
     {
         var row = new DataRow
         {
-            ObjectHash = hash, WriteId = writeId, Size = 2_400_000, DataShards = DataShards, ParityShards = Shards - DataShards,
-            Epoch = 1, Keys = { new WrappedKey { BucketId = bucket.Id, KeyVersion = 1, Blob = Noise(60) } },
+            ObjectHash = hash,
+            WriteId = writeId,
+            Size = 2_400_000,
+            DataShards = DataShards,
+            ParityShards = Shards - DataShards,
+            Epoch = 1,
+            Keys = { new WrappedKey { BucketId = bucket.Id, KeyVersion = 1, Blob = Noise(60) } },
         };
         for (int shard = 0, first = _random.Next(Disks); shard < Shards; shard++)
         {

@@ -16,8 +16,11 @@ public sealed class RaftNodeHistorySpecs
         Propose(group, 1, "lost", 1_000, cutOff: [2, 3]);
         group[2].Step(new RaftMessage
         {
-            Type = MessageType.MessageTimeoutNow, Term = group[2].Term, ClusterId = Group.Cluster,
-            From = Group.Id(1).ToWire(), To = Group.Id(2).ToWire(),
+            Type = MessageType.MessageTimeoutNow,
+            Term = group[2].Term,
+            ClusterId = Group.Cluster,
+            From = Group.Id(1).ToWire(),
+            To = Group.Id(2).ToWire(),
         });
         group.Deliver(1);
         Propose(group, 2, "new", 1_500, cutOff: [1]);
@@ -26,8 +29,11 @@ public sealed class RaftNodeHistorySpecs
         RaftNode leader = group[3];
         leader.Step(new RaftMessage
         {
-            Type = MessageType.MessageTimeoutNow, Term = leader.Term, ClusterId = Group.Cluster,
-            From = Group.Id(2).ToWire(), To = Group.Id(3).ToWire(),
+            Type = MessageType.MessageTimeoutNow,
+            Term = leader.Term,
+            ClusterId = Group.Cluster,
+            From = Group.Id(2).ToWire(),
+            To = Group.Id(3).ToWire(),
         });
         group.Deliver(1);
         Dictionary<ulong, Entry> history = leader.Log.Slice(2, leader.Commit, long.MaxValue).ToDictionary(entry => entry.Index);

@@ -89,7 +89,10 @@ public sealed class CatchUpSpecs
         RaftStatus first = cluster[1].Group.Status;
         cluster[1].Group.Deliver(new RaftMessage
         {
-            Type = MessageType.MessageTimeoutNow, Term = first.Term, From = first.Id.ToWire(), To = first.Id.ToWire(),
+            Type = MessageType.MessageTimeoutNow,
+            Term = first.Term,
+            From = first.Id.ToWire(),
+            To = first.Id.ToWire(),
             ClusterId = ByteString.CopyFrom(first.ClusterId.ToByteArray(bigEndian: true)),
         });
         ShellNode leader = await cluster.LeaderAsync(), follower = cluster.Running.First(node => node != leader);
