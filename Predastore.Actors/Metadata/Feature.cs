@@ -108,6 +108,9 @@ public static class Feature
     /// <summary>Questions to other nodes for the events that a client listens to.</summary>
     public const uint Listening = 3;
 
+    /// <summary>The log of a replica on disk, and snapshots that go on after their transfer was cut.</summary>
+    public const uint RaftHistory = 3;
+
     /// <summary>The count of data rows by their shape.</summary>
     public const uint Shapes = 3;
 

@@ -11,6 +11,7 @@ using Predastore.Actors.Maintenance;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
 using Predastore.Actors.Raft;
+using Predastore.Actors.Raft.History;
 using Predastore.Actors.Raft.Core;
 using Predastore.Actors.Stores;
 using Predastore.Actors.Systems;
@@ -85,11 +86,15 @@ public sealed class ClusterNode : IAsyncDisposable
         Traces = new NodeTraces(peers, settings.StorageFolders.ContainsKey, () => Store.FeatureLevel);
         _guard = new ShardGuard(service, Traces.Tracer);
 
-        var databases = new RocksKvFactory { ReservesRoom = settings.System.Timing != TimingProfile.Alone };
+        var databases = new RocksKvFactory
+        {
+            ReservesRoom = settings.System.Timing != TimingProfile.Alone,
+            MemoryBytes = _hocon.SizeOf("predastore.database-memory"),
+        };
         _others = new RemoteMetadata(Topology, peers.SendAsync);
         Listeners = new NodeListeners(peers, _addresses.DbNodes);
         _replica = settings.ReplicaFolder is { } folder
-            ? new NodeReplica(_settings, folder, _disk, databases, client, service, Listeners.Local)
+            ? new NodeReplica(_settings, folder, _disk, databases, client, service, Listeners.Local, HistoryLimits.From(_hocon))
             : null;
         var metadata = new NodeMetadata(_replica?.Local, () => _replica is { Answers: true }, _others, TimeProvider.System);
         var shards = new ShardAccess(Node, settings.StorageFolders.Count > 0 ? _guard : null, client, Topology, _addresses.Peers)

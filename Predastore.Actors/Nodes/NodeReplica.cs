@@ -9,6 +9,7 @@ using Predastore.Actors.Metadata.Replica;
 using Predastore.Actors.Raft;
 using Predastore.Actors.Raft.Bootstrap;
 using Predastore.Actors.Raft.Core;
+using Predastore.Actors.Raft.History;
 using Predastore.Actors.Serialization;
 using Predastore.Actors.Stores;
 using Predastore.Shards.Disk;
@@ -28,7 +29,7 @@ internal sealed class NodeReplica : IDisposable
     private readonly FolderWatch _watch;
 
     public NodeReplica(ClusterNodeSettings settings, string folder, IDisk disk, IOrderedKvFactory databases, ShardClient client, ShardService service,
-        BucketListeners listeners)
+        BucketListeners listeners, HistoryLimits history)
     {
         _raftMetrics = new RaftMetrics(settings.Meters);
         Machine = new MetadataMachine(ReplicaFolder.StateOf(folder), disk, databases) { Listeners = listeners };
@@ -49,12 +50,17 @@ internal sealed class NodeReplica : IDisposable
             AcceptLoss = settings.NewReplica,
             HasRoom = () => _space.HasRoom,
             Metrics = _raftMetrics,
+            Shell = shell => shell with
+            {
+                History = new HistorySettings(disk, folder, history),
+                KeepsMore = () => Machine.ClusterFeatureLevel >= Feature.RaftHistory,
+            },
         };
         // A node that never has a peer need not wait for one, and sends no heartbeats.
         Raft = RaftReplica.Open(settings.System.Timing != Hosting.TimingProfile.Alone ? raft : raft with
         {
             BootstrapInterval = TimeSpan.FromMilliseconds(50),
-            Shell = shell => shell with { TickInterval = TimeSpan.FromMilliseconds(400), Core = new() { ElectionTicks = 1 } },
+            Shell = shell => raft.Shell(shell) with { TickInterval = TimeSpan.FromMilliseconds(400), Core = new() { ElectionTicks = 1 } },
         });
         _watch.Start(Raft, TimeProvider.System);
         Local = new MetadataReplica(Raft.Group, Machine);

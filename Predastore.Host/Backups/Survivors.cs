@@ -2,6 +2,7 @@ using Predastore.Actors.Metadata.Recovery;
 using Predastore.Actors.Raft.Core;
 using Predastore.Host.Config;
 using Predastore.Host.Files;
+using Predastore.Actors.Raft.History;
 using Predastore.Shards.Disk;
 
 namespace Predastore.Host.Backups;
@@ -84,9 +85,14 @@ internal sealed class Survivors : IDisposable
         if (Directory.Exists(to))
             Directory.Delete(to, recursive: true);
         Files.PrivateFile.CreateFolder(to);
+        string history = Path.Combine(from, HistorySettings.FolderName) + Path.DirectorySeparatorChar;
         foreach (string folder in Directory.EnumerateDirectories(from, "*", SearchOption.AllDirectories))
             Directory.CreateDirectory(Path.Combine(to, Path.GetRelativePath(from, folder)));
         foreach (string file in Directory.EnumerateFiles(from, "*", SearchOption.AllDirectories))
-            File.Copy(file, Path.Combine(to, Path.GetRelativePath(from, file)));
+        {
+            // The history can have many GiB, and a restore does not read it.
+            if (!file.StartsWith(history, StringComparison.Ordinal))
+                File.Copy(file, Path.Combine(to, Path.GetRelativePath(from, file)));
+        }
     }
 }

@@ -22,10 +22,10 @@ public sealed class PlantedBugSpecs(ITestOutputHelper output)
     /// <summary>Where a search begins, if not at 1. An outdated hint only costs time.</summary>
     private static readonly Dictionary<string, ulong> Hints = new()
     {
-        [nameof(RaftFault.HeartbeatCommitUnbounded)] = 29,
-        [nameof(RaftFault.OverlappingMembership)] = 31,
-        [nameof(RaftFault.LeaseRead)] = 43,
-        [nameof(RaftFault.MembershipBeforeOwnTerm)] = 178,
+        [nameof(RaftFault.HeartbeatCommitUnbounded)] = 45,
+        [nameof(RaftFault.OverlappingMembership)] = 74,
+        [nameof(RaftFault.LeaseRead)] = 71,
+        [nameof(RaftFault.MembershipBeforeOwnTerm)] = 511,
         [nameof(PlantedBug.ClosedSessionApplied)] = 2,
         [nameof(PlantedBug.NonceKept)] = 2,
         [nameof(PlantedBug.CopyWithOldKey)] = 5,

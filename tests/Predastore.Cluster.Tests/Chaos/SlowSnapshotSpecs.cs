@@ -24,7 +24,7 @@ public sealed class SlowSnapshotSpecs(ITestOutputHelper output)
     {
         ChaosOptions.RequireLong();
         await using S3Cluster cluster = await S3Cluster.StartAsync(
-            ClusterShape.Three with { Hocon = "predastore.count-interval = 300ms" }, output);
+            ClusterShape.Three with { Hocon = "predastore.count-interval = 300ms, predastore.raft-history.bytes-max = 0" }, output);
         await cluster.RunAsync(async () =>
         {
             string state = Path.Combine(cluster.Files.DbFolder(Away), "state");
@@ -50,6 +50,24 @@ public sealed class SlowSnapshotSpecs(ITestOutputHelper output)
 
             string[] Folders()
                 => [.. Directory.GetDirectories(state).Select(path => Path.GetFileName(path)).Order(StringComparer.Ordinal)];
+        });
+    }
+
+    [SkippableFact]
+    public async Task Replica_that_was_away_should_need_no_snapshot_while_the_history_reaches_back()
+    {
+        ChaosOptions.RequireLong();
+        await using S3Cluster cluster = await S3Cluster.StartAsync(ClusterShape.Three, output);
+        await cluster.RunAsync(async () =>
+        {
+            await cluster.KillAsync(Away);
+            await FillAsync(cluster.Client());
+            cluster.StartNode(Away);
+            await cluster.WaitReadyAsync();
+
+            string history = Path.Combine(cluster.Files.DbFolder(Away), "history");
+            await S3Cluster.WaitUntilAsync(() => Task.FromResult(Directory.Exists(history)), Limit, "a cut of its journal");
+            Assert.False(cluster.Files.HasLogged(Away, "by a received snapshot"));
         });
     }
 

@@ -40,7 +40,8 @@ public sealed class SnapshotSpecs(ITestOutputHelper output)
     public async Task F13_replica_that_was_away_should_be_filled_while_the_others_serve()
     {
         ChaosOptions.RequireLong();
-        await using ChaosCluster chaos = await ChaosCluster.StartAsync(ClusterShape.Three, _options, output);
+        await using ChaosCluster chaos = await ChaosCluster.StartAsync(
+            ClusterShape.Three with { Hocon = "predastore.raft-history.bytes-max = 0" }, _options, output);
         S3Cluster cluster = chaos.Nodes;
         await cluster.RunAsync(async () =>
         {

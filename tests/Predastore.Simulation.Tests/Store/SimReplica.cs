@@ -4,6 +4,7 @@ using Predastore.Actors.Metadata;
 using Predastore.Actors.Metadata.Replica;
 using Predastore.Actors.Raft;
 using Predastore.Actors.Raft.Core;
+using Predastore.Actors.Raft.History;
 using Predastore.Actors.Raft.Journal;
 using Predastore.Shards.Disk;
 using Predastore.Simulation.Tests.Raft;
@@ -64,6 +65,14 @@ internal sealed class SimReplica : IObservedReplica, IReplicaHost, IRaftPeers
             Core = raft,
             Time = process.Time,
             Compaction = new Compaction(simulation.Settings.CompactEntries, simulation.Settings.CompactTail, long.MaxValue, long.MaxValue),
+
+            // No history, one that is soon too short, or one that has all.
+            History = new HistorySettings(
+                host.ReplicaDisk, SimHost.ReplicaPath, new HistoryLimits(new[] { 0, 20_000, 1 << 30 }[seed % 3], TimeSpan.FromHours(1)))
+            {
+                BlockBytes = 1000,
+            },
+            KeepsMore = () => Machine.ClusterFeatureLevel >= Feature.RaftHistory,
         };
         Door = new RaftGroup(process.Time);
         try
@@ -145,7 +154,8 @@ internal sealed class SimReplica : IObservedReplica, IReplicaHost, IRaftPeers
 
     void IReplicaHost.Post(object message) => _process.After(0, () => Receive(message));
 
-    void IReplicaHost.RunAside(Func<Task> work) => _process.After(0, () => work());
+    // Such work waits for the disk, so entries and snapshots arrive during a flush.
+    void IReplicaHost.RunAside(Func<Task> work) => _process.After(_simulation.DiskDelay(_process.Host), () => work());
 
     void IRaftPeers.Send(uint node, IMessage message)
     {
