@@ -129,9 +129,6 @@ public static class Feature
     /// <summary>The usage row decides whether a bucket is empty.</summary>
     public const uint EmptyByUsage = 3;
 
-    /// <summary>The log of a replica on disk, and snapshots that go on where they were cut.</summary>
-    public const uint CatchUp = 3;
-
     /// <summary>One replica whose folder stands on several disks.</summary>
     public const uint Mirrors = 3;
 
