@@ -10,13 +10,15 @@ namespace Predastore.Actors.Nodes;
 /// at intervals while the node runs. The cluster records it. If a folder is behind the record, it is an older copy. Such a replica is refused,
 /// because it has forgotten votes. Such a disk gets the shards that it lacks.
 /// </summary>
-internal sealed class BootCounts(ClusterNodeSettings settings, IDisk disk, NodeDisks disks, Registrar registrar, TimeSpan interval, ILogger log)
+internal sealed class BootCounts(IDisk disk, NodeDisks disks, Registrar registrar, TimeSpan interval, ILogger log)
 {
-    /// <summary>Counts each folder separately, so that a disk that hangs does not delay the others. A refused replica ends the node.</summary>
+    /// <summary>Counts each disk separately, so that one that hangs does not delay the others.</summary>
+    public Job OfDisk(uint id)
+        => Count($"storage {id}", cancel => CountDiskAsync(id, cancel), why => Log.DiskRefused(log, why.Message));
+
+    /// <summary>A refused replica ends the node.</summary>
     public IEnumerable<Job> Jobs(RaftReplica? replica, Action<NodeRefusedException> end)
     {
-        foreach ((uint id, string folder) in settings.StorageFolders)
-            yield return Count($"storage {id}", cancel => CountDiskAsync(id, folder, cancel), why => Log.DiskRefused(log, why.Message));
         if (replica is not null)
             yield return Count("the metadata replica", cancel => registrar.RegisterAsync(replica, replica.Count(), cancel), end);
     }
@@ -35,9 +37,12 @@ internal sealed class BootCounts(ClusterNodeSettings settings, IDisk disk, NodeD
             }
         });
 
-    private async Task CountDiskAsync(uint storageId, string folder, CancellationToken cancel)
+    private async Task CountDiskAsync(uint storageId, CancellationToken cancel)
     {
-        if (disks.Stores().Any(open => open.Id == storageId) && IdentityFile.TryRead(disk, folder) is { } identity)
-            await registrar.RegisterAsync(IdentityFile.CountBoot(disk, folder, identity), folder, empty: false, cancel).ConfigureAwait(false);
+        if (disks.FolderOf(storageId) is not { } folder || IdentityFile.TryRead(disk, folder) is not { } identity
+            || identity.Number != storageId)
+            return;
+        identity = IdentityFile.CountBoot(disk, folder, identity);
+        await registrar.RegisterAsync(identity, folder, empty: false, replaces: false, cancel).ConfigureAwait(false);
     }
 }

@@ -15,6 +15,9 @@ internal sealed class ClockSights
     /// <summary>Smaller differences harm nothing: requests may be signed 15 minutes away, and clocks that are kept right differ by milliseconds.</summary>
     public static readonly TimeSpan Notable = TimeSpan.FromSeconds(10);
 
+    /// <summary>A node refuses requests that are signed further away from its own time.</summary>
+    public static readonly TimeSpan Refusing = TimeSpan.FromMinutes(15);
+
     // By node; 0 is this node.
     private readonly Dictionary<uint, TimeSpan> _told = [];
 
@@ -29,6 +32,9 @@ internal sealed class ClockSights
             Tell(node, difference - own, news);
         return news;
     }
+
+    /// <summary>True if this node's clock is so far from that of the majority that it refuses all clients.</summary>
+    public static bool RefusesClients(IReadOnlyDictionary<uint, TimeSpan> ahead) => OwnBehind(ahead).Duration() > Refusing;
 
     // Others that agree with each other, this node not counted, must be most of the cluster: of two clocks nobody knows which one is wrong.
     private static TimeSpan OwnBehind(IReadOnlyDictionary<uint, TimeSpan> ahead)

@@ -12,12 +12,16 @@ internal sealed class ClockWatch(NodePeers peers, ILogger log)
 
     private readonly ClockSights _sights = new();
     private volatile IReadOnlyDictionary<uint, TimeSpan> _clocksAhead = new Dictionary<uint, TimeSpan>();
+    private volatile bool _refusesClients;
 
     /// <summary>
     /// By how much the clock of each other node was ahead of this node's when it last answered, at most half a minute ago; negative where it is
     /// behind. Right to within the time of a round trip.
     /// </summary>
     public IReadOnlyDictionary<uint, TimeSpan> ClocksAhead => _clocksAhead;
+
+    /// <inheritdoc cref="ClockSights.RefusesClients"/>
+    public bool RefusesClients => _refusesClients;
 
     public Job Job => new("check of the clocks", ClockInterval, LookAsync) { FirstPause = FirstClockLook };
 
@@ -26,6 +30,7 @@ internal sealed class ClockWatch(NodePeers peers, ILogger log)
         (uint Node, TimeSpan? Ahead)[] looks = await Task.WhenAll(
             peers.Others.Select(node => ReadClockAsync(node, round.Cancel))).ConfigureAwait(false);
         _clocksAhead = looks.Where(look => look.Ahead is not null).ToDictionary(look => look.Node, look => look.Ahead!.Value);
+        _refusesClients = ClockSights.RefusesClients(_clocksAhead);
         foreach (ClockNews news in _sights.Look(_clocksAhead))
             Say(news);
     }

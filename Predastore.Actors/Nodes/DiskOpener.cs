@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Predastore.Actors.Hosting;
 using Predastore.Actors.Stores;
 using Predastore.Shards.Disk;
 using Predastore.Shards.Metrics;
@@ -15,55 +16,94 @@ internal sealed class DiskOpener(
     /// <inheritdoc cref="SegmentStoreOptions.MayReplayTail"/>
     public Func<bool> MayReplayTail { get; init; } = static () => false;
 
-    /// <summary>Why the folder of a storage id must not be opened, because its disk is not mounted; null if it may be.</summary>
-    public async Task<string?> WhyUnmountedAsync(uint storageId, string folder, Registrar registrar, CancellationToken cancel)
+    /// <inheritdoc cref="SegmentStoreOptions.MayStoreTotals"/>
+    public Func<bool> MayStoreTotals { get; init; } = static () => false;
+
+    /// <summary>The entries of this node, by storage id. More may come while it runs.</summary>
+    public LiveMap<DiskPath> Paths { get; } = new(settings.StorageFolders.ToDictionary(
+        entry => entry.Key, entry => new DiskPath(entry.Key, entry.Value, settings.IndexFolders.GetValueOrDefault(entry.Key))));
+
+    public DiskFinder FinderOf(Guid clusterId) => new(disk, clusterId, Paths);
+
+    /// <summary>True if the node was started with <c>--new-disk</c> for a storage id.</summary>
+    public bool IsNew(uint storageId) => settings.NewDisks.Contains(storageId);
+
+    /// <summary>Why a path must not be opened, because it may be a bare mount point; null if it may be.</summary>
+    /// <param name="tries">The storage id that wants it.</param>
+    /// <param name="path">The path.</param>
+    /// <param name="vanished">What to say if the disk has vanished while the node ran, and is still away; else null.</param>
+    /// <param name="registrar">Knows whether the storage id has had a disk.</param>
+    /// <param name="cancel">Ends the wait for the cluster.</param>
+    public async Task<string?> WhyAbsentAsync(
+        DiskTries tries, DiskPath path, string? vanished, Registrar registrar, CancellationToken cancel)
     {
-        if (settings.NewDisks.Contains(storageId))
-            return null;
-        return _places.WhyUnmounted(storageId, folder)
-            ?? (_places.WhyLikelyUnmounted(storageId, folder, settings.StorageFolders.Values) is { } why
-                && await registrar.HasDiskAsync(storageId, cancel).ConfigureAwait(false) ? why : null);
+        uint id = tries.StorageId;
+        string[] others = [.. Paths.Values.Where(other => other != path).Select(other => other.Folder)];
+        (string? sure, bool isEmpty) = await DiskThread.Start(() =>
+        (
+            vanished is not null && !HasSegments() && !_places.IsMountedAgain(path.Id, path.Folder, others)
+                ? vanished
+                : _places.WhyUnmounted(path.Id, path.Folder, id),
+            _places.IsEmpty(path.Folder)
+        )).ConfigureAwait(false);
+
+        // Only this guess looks at the other disks, and one of them may hang.
+        if (sure is not null || !isEmpty || !(tries.IsAdded || await registrar.HasDiskAsync(id, cancel).ConfigureAwait(false)))
+            return sure;
+        return await DiskThread.Start(() => _places.WhyLikelyUnmounted(path.Id, path.Folder, others, id)).ConfigureAwait(false);
+
+        bool HasSegments() => disk.Exists(Path.Combine(path.Folder, SegmentStore.SegmentsFolder));
     }
 
-    /// <summary>
-    /// True if a disk that had vanished is there again. An empty folder in its place counts as a new disk only at a start.
-    /// </summary>
-    public bool IsBack(uint storageId, string folder) => disk.Exists(Path.Combine(folder, IdentityFile.Name))
-        && disk.Exists(Path.Combine(folder, SegmentStore.SegmentsFolder)) && _places.WhyUnmounted(storageId, folder) is null;
+    /// <summary>Why the folder of a disk that was open does not hold that disk any more, or null.</summary>
+    public string? WhyGone(OpenDisk closed) => IdentityFile.WhyGone(disk, closed.Folder, found => found.DiskUuid == closed.Uuid);
 
     /// <summary>Registers a disk with the cluster, and opens it.</summary>
-    public async Task<SegmentStore> JoinAsync(
-        Guid clusterId, uint storageId, string folder, Registrar registrar, CancellationToken cancel)
+    /// <exception cref="NodeRefusedException">The folder is empty, and the cluster does not take it for a new disk.</exception>
+    /// <exception cref="IOException">The disk has failed, or is not the right one.</exception>
+    public async Task<OpenDisk> JoinAsync(
+        Guid clusterId, uint storageId, DiskPath path, bool replaces, Registrar registrar, CancellationToken cancel)
     {
-        DiskIdentity identity = Identify(clusterId, storageId, folder, out bool empty);
-        await registrar.RegisterAsync(identity, folder, empty, cancel).ConfigureAwait(false);
+        string folder = path.Folder;
+        (DiskIdentity identity, bool empty) = await DiskThread.Start(
+            () => (Identify(clusterId, storageId, folder), _places.IsEmpty(folder))).ConfigureAwait(false);
         try
         {
-            _places.Note(identity, folder);
+            await registrar.RegisterAsync(identity, folder, empty, replaces, cancel).ConfigureAwait(false);
+        }
+        catch (NodeRefusedException refused) when (!empty)
+        {
+            throw new IOException(refused.Message, refused);
+        }
+
+        if (path.Id != storageId)
+            Log.FoundElsewhere(log, storageId, folder, Paths[storageId].Folder);
+        try
+        {
+            _places.Note(identity with { Number = path.Id }, folder);
         }
         catch (IOException error)
         {
             Log.PlaceNotNoted(log, storageId, error.Message);
         }
 
-        SegmentStore store = Open(identity, storageId, folder);
+        SegmentStore store = await DiskThread.Start(() => Open(identity, storageId, folder)).ConfigureAwait(false);
 
         // Segments are missing. Only a scrub queues their shards for healing.
         if (store.Opened.BrokenShards > 0)
             rebuilt(storageId);
-        return store;
+        return new OpenDisk(store) { Folder = folder, Uuid = identity.DiskUuid };
     }
 
-    private DiskIdentity Identify(Guid clusterId, uint storageId, string folder, out bool empty)
+    private DiskIdentity Identify(Guid clusterId, uint storageId, string folder)
     {
         disk.CreateDurableDirectory(folder);
         DiskIdentity? known = IdentityFile.TryRead(disk, folder, clusterId, IdentityKind.Storage, storageId);
-        empty = _places.IsEmpty(folder);
         if (known is not null)
             return IdentityFile.CountBoot(disk, folder, known);
         if (disk.List(folder).Any(name => name is SegmentStore.SegmentsFolder or SegmentStore.IndexFolder))
         {
-            throw new NodeRefusedException(
+            throw new IOException(
                 $"{folder} has segments but no identity file; give storage {storageId} its own folder, or an empty one to have its shards rebuilt");
         }
 
@@ -93,10 +133,14 @@ internal sealed class DiskOpener(
         }
     }
 
-    public SegmentStore OpenAnew(uint storageId, string folder, StoreTrouble trouble)
+    public OpenDisk OpenAnew(OpenDisk closed, StoreTrouble trouble)
+        => new(OpenAnew(closed.Folder, trouble)) { Folder = closed.Folder, Uuid = closed.Uuid };
+
+    private SegmentStore OpenAnew(string folder, StoreTrouble trouble)
     {
         DiskIdentity identity = IdentityFile.TryRead(disk, folder)
             ?? throw new IOException($"the identity file of {folder} is missing");
+        uint storageId = identity.Number;
         if (!trouble.IndexLost)
         {
             SegmentStore store = Open(identity, storageId, folder);
@@ -121,6 +165,7 @@ internal sealed class DiskOpener(
     private SegmentStoreOptions Options(DiskIdentity identity, uint storageId, string folder)
         => new SegmentStoreOptions(folder, identity.ClusterId, storageId, identity.DiskUuid)
         {
-            WatchesFolder = true, PunchesWait = true, MayReplayTail = MayReplayTail,
+            WatchesFolder = true, PunchesWait = true, MayReplayTail = MayReplayTail, MayStoreTotals = MayStoreTotals,
+            IndexDirectory = IndexPlace.Settle(disk, databases, folder, Paths[storageId].IndexFolder),
         }.SizedFor(disk.Space(folder).TotalBytes);
 }

@@ -5,9 +5,10 @@ using Predastore.Shards.Segments;
 namespace Predastore.Actors.Nodes;
 
 /// <summary>
-/// Tells a new disk from the bare mount point of a disk that is not mounted. For that the node notes where each disk was, in its
-/// own folder: the file <c>disk-ID.place</c> has the lines folder, disk uuid, mount point, and path inside the file system. Older
-/// programs do not look at these files. Thread-safe.
+/// Tells a new disk from the bare mount point of a disk that is not mounted. For that the node notes where each path was, in its
+/// own folder: the file <c>disk-ID.place</c> has the lines folder, disk uuid, mount point, and path inside the file system. ID
+/// names the entry of the cluster file, whichever disk its folder holds. Older programs do not look at these files.
+/// Thread-safe.
 /// </summary>
 /// <param name="disk">The files.</param>
 /// <param name="nodeFolder">Keeps the notes; null to keep none.</param>
@@ -17,7 +18,10 @@ public sealed class DiskPlaces(IDisk disk, string? nodeFolder, Func<MountTable> 
     private const int NoteBytesMax = 16 << 10;
 
     /// <summary>Why a folder is the mount point of a disk that is not mounted, and what to do; null if nothing says so.</summary>
-    public string? WhyUnmounted(uint storageId, string folder)
+    /// <param name="storageId">The entry that names the folder.</param>
+    /// <param name="folder">Its path.</param>
+    /// <param name="wanted">The storage id that would get the folder, if it is another one.</param>
+    public string? WhyUnmounted(uint storageId, string folder, uint? wanted = null)
     {
         // Look into the folder first, because that starts an automatic mount.
         bool empty = IsEmpty(folder);
@@ -25,32 +29,45 @@ public sealed class DiskPlaces(IDisk disk, string? nodeFolder, Func<MountTable> 
         if (NoteOf(storageId, folder) is not var (uuid, before))
         {
             return empty && table.MissingMountOf(folder) is { } point
-                ? Advice(storageId, $"{folder} is empty, and /etc/fstab names a file system for {point} that is not mounted")
+                ? Advice(wanted ?? storageId,
+                    $"{folder} is empty, and /etc/fstab names a file system for {point} that is not mounted")
                 : null;
         }
 
         // The disk itself may have been moved to another file system.
         return table.PlaceOf(folder)?.IsBeneath(before) == true && (empty || IsAnother(folder, uuid))
-            ? Advice(storageId, $"{folder} was on a file system of its own, and that is not mounted at {before.MountPoint} now")
+            ? Advice(wanted ?? storageId,
+                $"{folder} was on a file system of its own, and that is not mounted at {before.MountPoint} now")
             : null;
     }
 
     /// <summary>
     /// As <see cref="WhyUnmounted"/>, for a disk that only an older program has used. The other disks are the only hint.
     /// </summary>
-    internal string? WhyLikelyUnmounted(uint storageId, string folder, IEnumerable<string> all)
+    internal string? WhyLikelyUnmounted(uint storageId, string folder, IEnumerable<string> all, uint? wanted = null)
     {
         MountTable table = mounts();
         if (!IsEmpty(folder) || NoteOf(storageId, folder) is not null || table.PlaceOf(folder) is not { } place)
             return null;
-        string[] used = [.. all.Where(other => !IsEmpty(other))];
+        string[] used = [.. all.Where(other => DiskThread.AnswerOr(false, () => !IsEmpty(other)))];
         return place.Inner != "/" && used.Length > 0 && used.All(other => IsMountedOn(place, table.PlaceOf(other)))
-            ? Advice(storageId, $"{folder} is empty and has no file system of its own, unlike the other disks of this node")
+            ? Advice(wanted ?? storageId,
+                $"{folder} is empty and has no file system of its own, unlike the other disks of this node")
             : null;
 
         static bool IsMountedOn(FolderPlace below, FolderPlace? other)
             => other is not null && other.MountPoint != below.MountPoint
             && other.MountPoint.StartsWith($"{below.MountPoint.TrimEnd('/')}/", StringComparison.Ordinal);
+    }
+
+    /// <summary>
+    /// True if a folder is on a file system of its own, at the same place as before. Then an empty one is no bare mount point.
+    /// </summary>
+    internal bool IsMountedAgain(uint storageId, string folder, IEnumerable<string> others)
+    {
+        MountTable table = mounts();
+        return NoteOf(storageId, folder) is var (_, before) && before.MountPoint != "/" && table.PlaceOf(folder) == before
+            && others.Append(nodeFolder!).All(other => table.PlaceOf(other)?.MountPoint != before.MountPoint);
     }
 
     /// <summary>True if a folder has neither an index nor segments.</summary>
@@ -69,8 +86,8 @@ public sealed class DiskPlaces(IDisk disk, string? nodeFolder, Func<MountTable> 
     }
 
     private static string Advice(uint storageId, string cause)
-        => $"{cause}: mount the disk. If it is lost, mount an empty one there, or start the node with --new-disk {storageId} "
-            + "to use the folder as it is";
+        => $"{cause}: mount the disk. If it is lost, mount an empty one there. To use the folder as it is, "
+            + $"run 's3d admin storage renew --id {storageId}', or start the node with --new-disk {storageId}";
 
     private bool IsAnother(string folder, Guid uuid)
         => IdentityFile.WhyGone(disk, folder, found => found.DiskUuid == uuid) is not null;

@@ -73,6 +73,13 @@ internal static partial class Log
         "Could not note where storage {StorageId} is mounted, so a missing mount may go unnoticed: {Why}")]
     public static partial void PlaceNotNoted(ILogger log, uint storageId, string why);
 
+    [LoggerMessage(24, LogLevel.Information, "Storage {StorageId} uses {Folder}, although the cluster file names {Named} for it")]
+    public static partial void FoundElsewhere(ILogger log, uint storageId, string folder, string named);
+
+    [LoggerMessage(25, LogLevel.Information,
+        "The cluster file has the new storage {StorageId} in {Folder}. It gets shards after 's3d admin storage add'")]
+    public static partial void DiskAdded(ILogger log, uint storageId, string folder);
+
     [LoggerMessage(30, LogLevel.Information, "The cluster has feature level {Level} now")]
     public static partial void Raised(ILogger log, uint level);
 

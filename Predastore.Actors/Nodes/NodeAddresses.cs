@@ -23,6 +23,9 @@ internal sealed class NodeAddresses(ClusterNodeSettings settings)
 
     public LiveSet DbNodes { get; } = new(settings.System.DbNodes);
 
+    /// <summary>The nodes of the newest cluster file.</summary>
+    public LiveSet InFile { get; } = new(settings.System.Nodes.Keys);
+
     public LiveMap<Peer> Peers { get; } = new(settings.Peers);
 
     /// <summary>What the newest cluster file says.</summary>
@@ -37,6 +40,7 @@ internal sealed class NodeAddresses(ClusterNodeSettings settings)
         uint self = settings.System.Node;
         Nodes.Replace(Nodes.Where(node => node.Key == self || (!addresses.Nodes.ContainsKey(node.Key) && !addresses.Nodes.Values.Contains(node.Value)))
             .Concat(addresses.Nodes.Where(node => node.Key != self)));
+        InFile.Replace(addresses.Nodes.Keys);
         DbNodes.Replace(addresses.DbNodes);
         Peers.Replace(addresses.Peers.Where(peer => peer.Key != self).Concat(Peers.Where(peer => peer.Key == self)));
         settings.System.Trust?.Members = Nodes.Keys.ToHashSet();

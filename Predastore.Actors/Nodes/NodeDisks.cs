@@ -8,42 +8,44 @@ using Predastore.Shards.Segments;
 
 namespace Predastore.Actors.Nodes;
 
-/// <summary>The disks of this node: opens them, starts the actors that own them, and opens a disk again after a fault. Thread-safe.</summary>
-internal sealed class NodeDisks(
-    IReadOnlyDictionary<uint, string> folders, DiskOpener opener, ShardService service, NodeScrubs scrubs, BackgroundJobs jobs, Func<ActorSystem?> actors, ILogger log,
+/// <summary>
+/// The disks of this node: opens them, starts the actors that own them, and opens a disk again after a fault. Thread-safe.
+/// </summary>
+internal sealed partial class NodeDisks(
+    DiskOpener opener, ShardService service, NodeScrubs scrubs, BackgroundJobs jobs, Func<ActorSystem?> actors, ILogger log,
     CancellationToken stopping)
 {
-    // Between two tries to open a disk anew.
-    private static readonly TimeSpan ReopenInterval = TimeSpan.FromSeconds(15);
-
-    // Between two tries to start its actors.
-    private static readonly TimeSpan RestartInterval = TimeSpan.FromSeconds(1);
-
-    // Between two looks for a disk that is not there.
-    private static readonly TimeSpan AbsentInterval = TimeSpan.FromSeconds(2);
+    // A disk that hangs must not keep the node from ending.
+    private static readonly TimeSpan CloseMax = TimeSpan.FromSeconds(10);
 
     private readonly Dictionary<uint, OpenDisk> _opened = [];
-    private readonly ConcurrentDictionary<uint, string> _failed = [];
-    private (Guid Id, Registrar Registrar) _cluster;
-    private Task _reopening = Task.CompletedTask;
+    private readonly ConcurrentDictionary<uint, DiskTries> _tries = [];
+    private readonly List<Task> _aside = [];
+    private Func<uint, Job>? _jobOf;
 
-    /// <summary>
-    /// Registers each disk with the cluster and opens it. A disk that is not mounted is opened when it appears.
-    /// </summary>
-    public async Task OpenAsync(Guid clusterId, Registrar registrar)
-    {
-        _cluster = (clusterId, registrar);
-        foreach (uint storageId in folders.Keys)
-        {
-            if (!await TryJoinAsync(storageId).ConfigureAwait(false))
-                RunAside(() => BringBackAsync(storageId, () => TryJoinAsync(storageId)));
-        }
-
-        StartActors();
-    }
+    /// <summary>The storage ids of this node, whether they serve or not.</summary>
+    public IEnumerable<uint> Ids => opener.Paths.Keys;
 
     /// <summary>True if a disk is out of service: it has vanished, is not mounted, or cannot be opened.</summary>
-    public bool HasFailed(uint storageId) => _failed.ContainsKey(storageId);
+    public bool HasFailed(uint storageId) => _tries.GetValueOrDefault(storageId)?.Failure is not null;
+
+    /// <summary>Where a disk is open; null if it is not.</summary>
+    public string? FolderOf(uint storageId)
+    {
+        lock (_opened)
+            return _opened.GetValueOrDefault(storageId)?.Folder;
+    }
+
+    /// <summary>Runs a job for each storage id until the node stops, also for those that it gets later.</summary>
+    public void RunForEach(Func<uint, Job> jobOf)
+    {
+        lock (_opened)
+        {
+            _jobOf = jobOf;
+            foreach (uint id in Ids)
+                RunJobOf(id);
+        }
+    }
 
     /// <summary>The disks that are open now.</summary>
     public (uint Id, SegmentStore Store)[] Stores()
@@ -54,46 +56,30 @@ internal sealed class NodeDisks(
 
     public List<StorageReport> Report()
     {
-        List<StorageReport> reports = [];
+        Dictionary<uint, OpenDisk> opened;
         lock (_opened)
-        {
-            foreach ((uint id, OpenDisk disk) in _opened)
-            {
-                StoreStats stats = disk.Store.Stats();
-                reports.Add(new StorageReport
-                {
-                    Id = id,
-                    Space = stats.Space.ToString().ToLowerInvariant(),
-                    BytesTotal = stats.Disk.TotalBytes,
-                    BytesFree = stats.Disk.FreeBytes,
-                    BytesLive = stats.LiveBytes,
-                    Shards = stats.Shards,
-                    FileSystem = disk.FileSystem ??= Shards.Disk.MountTable.Read().FileSystemOf(folders[id]),
-                    FencedSegments = (uint)stats.FencedSegments,
-                    Failure = stats.Failure ?? "",
-                    Scrub = scrubs.Report(id),
-                });
-            }
-
-            reports.AddRange(_failed.Where(disk => !_opened.ContainsKey(disk.Key))
-                .Select(disk => new StorageReport { Id = disk.Key, Space = DiskStates.Normal, Failure = disk.Value }));
-        }
-
-        return reports;
+            opened = new(_opened);
+        return
+        [
+            .. opened.OrderBy(disk => disk.Key).Select(disk => Report(disk.Key, disk.Value)),
+            .. _tries.Values.Where(disk => !opened.ContainsKey(disk.StorageId))
+                .Select(disk => (Id: disk.StorageId, disk.Failure)).Where(disk => disk.Failure is not null)
+                .Select(disk => new StorageReport { Id = disk.Id, Space = DiskStates.Normal, Failure = disk.Failure }),
+        ];
     }
 
+    /// <summary>Call this once the node stops.</summary>
     public async Task CloseAsync()
     {
-        Task reopening;
-        lock (_opened)
-            reopening = _reopening;
-        await reopening.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        Task[] ends;
         lock (_opened)
         {
-            foreach (OpenDisk disk in _opened.Values)
-                disk.Store.Dispose();
+            ends = [.. _aside, .. _opened.Values.Select(disk => Task.Run(disk.Store.Dispose, CancellationToken.None))];
             _opened.Clear();
         }
+
+        await Task.WhenAll(ends).WaitAsync(CloseMax, CancellationToken.None)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>Starts the actors of the opened disks where they do not run in the actor system of the moment.</summary>
@@ -130,121 +116,43 @@ internal sealed class NodeDisks(
             store, storageId, scrubs.CheckOf(storageId), trouble => RunAside(() => ReopenAsync(storageId, trouble)));
         IActorRef actor = disk.Start(
             system, (StoreActor.NameOf(storageId), owner),
-            ($"scrub-{storageId}", JobActor.Props(jobs, scrubs.Of(storageId, store).Job)),
-            ($"orphans-{storageId}", JobActor.Props(jobs, scrubs.OrphansOf(storageId, store).Job)));
+            ($"scrub-{storageId}", JobActor.Props(jobs, scrubs.Of(storageId, store, disk.Folder).Job)),
+            ($"orphans-{storageId}", JobActor.Props(jobs, scrubs.OrphansOf(storageId, store, disk.Folder).Job)));
         service.Serve(new StoreHandle(storageId, store, actor), system);
+    }
+
+    private StorageReport Report(uint id, OpenDisk disk)
+    {
+        StoreStats stats = disk.Store.Stats();
+        return new StorageReport
+        {
+            Id = id,
+            Space = stats.Space.ToString().ToLowerInvariant(),
+            BytesTotal = stats.Disk.TotalBytes,
+            BytesFree = stats.Disk.FreeBytes,
+            BytesLive = stats.LiveBytes,
+            Shards = stats.Shards,
+            FileSystem = disk.FileSystem ??= Shards.Disk.MountTable.Read().FileSystemOf(disk.Folder),
+            FencedSegments = (uint)stats.FencedSegments,
+            Failure = stats.Failure ?? "",
+            Scrub = scrubs.Report(id),
+        };
+    }
+
+    private DiskTries TriesOf(uint storageId) => _tries.GetOrAdd(storageId, static id => new DiskTries(id, TimeProvider.System));
+
+    private void RunJobOf(uint storageId)
+    {
+        if (_jobOf is { } jobOf)
+            RunAside(() => jobs.RunAsync(jobOf(storageId), stopping));
     }
 
     private void RunAside(Func<Task> work)
     {
-        var reopening = Task.Run(work, CancellationToken.None);
-        lock (_opened)
-            _reopening = Task.WhenAll(_reopening, reopening);
-    }
-
-    // Meanwhile readers compute the shards of this disk from parity. Shards that the rebuilt index does not find are healed afterwards.
-    private async Task ReopenAsync(uint storageId, StoreTrouble trouble)
-    {
-        OpenDisk? disk;
         lock (_opened)
         {
-            if (!_opened.Remove(storageId, out disk))
-                return;
-        }
-
-        if (trouble.Vanished)
-        {
-            Fail(storageId, $"{trouble.Why}, so the disk has vanished while the node ran: mount it again. If it is lost, "
-                + "put an empty one in its place and restart the node");
-        }
-
-        service.Withdraw(storageId);
-        try
-        {
-            await disk.StopAsync(stopping).ConfigureAwait(false);
-            disk.Store.Dispose();
-        }
-        catch (Exception error) when (!stopping.IsCancellationRequested)
-        {
-            Fail(storageId, $"it could not be closed: {error.Message}");
-        }
-
-        scrubs.Forget(storageId);
-        await BringBackAsync(storageId, async () =>
-        {
-            if (trouble.Vanished)
-                return opener.IsBack(storageId, folders[storageId]) && await TryJoinAsync(storageId).ConfigureAwait(false);
-            Take(storageId, opener.OpenAnew(storageId, folders[storageId], trouble));
-            return true;
-        }).ConfigureAwait(false);
-    }
-
-    private async Task<bool> TryJoinAsync(uint storageId)
-    {
-        string folder = folders[storageId];
-        (Guid clusterId, Registrar registrar) = _cluster;
-        if (await opener.WhyUnmountedAsync(storageId, folder, registrar, stopping).ConfigureAwait(false) is { } why)
-        {
-            Fail(storageId, why);
-            return false;
-        }
-
-        Take(storageId, await opener.JoinAsync(clusterId, storageId, folder, registrar, stopping).ConfigureAwait(false));
-        return true;
-    }
-
-    private void Take(uint storageId, SegmentStore store)
-    {
-        lock (_opened)
-            _opened[storageId] = new OpenDisk(store);
-        if (_failed.TryRemove(storageId, out _))
-            Log.InService(log, storageId, folders[storageId]);
-    }
-
-    private void Fail(uint storageId, string why)
-    {
-        if (_failed.GetValueOrDefault(storageId) != why)
-            Log.OutOfService(log, storageId, why);
-        _failed[storageId] = why;
-    }
-
-    // Tries to open a disk until that succeeds, and then starts its actors.
-    private async Task BringBackAsync(uint storageId, Func<Task<bool>> tryOpen)
-    {
-        while (!stopping.IsCancellationRequested)
-        {
-            TimeSpan pause = AbsentInterval;
-            try
-            {
-                if (await tryOpen().ConfigureAwait(false))
-                    break;
-            }
-            catch (Exception error) when (!stopping.IsCancellationRequested)
-            {
-                // Readers may still have the old index open, or the disk may still be away.
-                Log.NotReopened(log, storageId, _failed[storageId] = error.Message);
-                pause = ReopenInterval;
-            }
-
-            await Task.Delay(pause, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-
-        while (!stopping.IsCancellationRequested && !TryStartActors(storageId))
-            await Task.Delay(RestartInterval, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-    }
-
-    private bool TryStartActors(uint storageId)
-    {
-        try
-        {
-            StartActors();
-            return true;
-        }
-        catch (Exception error)
-        {
-            // Either the system is ending, and the next one starts all disks. Or the previous actor has ended, and its name is not free yet.
-            Log.NotReopened(log, storageId, error.Message);
-            return false;
+            _aside.RemoveAll(task => task.IsCompleted);
+            _aside.Add(Task.Run(work, CancellationToken.None));
         }
     }
 }

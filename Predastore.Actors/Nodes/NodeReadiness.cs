@@ -6,7 +6,8 @@ using Predastore.Actors.Systems;
 namespace Predastore.Actors.Nodes;
 
 /// <summary>Whether this node serves, and why not. Thread-safe.</summary>
-internal sealed class NodeReadiness(NodeSettings settings, ActorSystemKeeper keeper, NodeReplica? local, ObjectLayer objects)
+internal sealed class NodeReadiness(
+    NodeSettings settings, ActorSystemKeeper keeper, NodeReplica? local, ObjectLayer objects, ClockWatch clocks)
 {
     private readonly DiskSight _disksSeen = new(TimeProvider.System);
     private volatile bool _joined;
@@ -20,7 +21,7 @@ internal sealed class NodeReadiness(NodeSettings settings, ActorSystemKeeper kee
 
     /// <summary>True while this node serves: joined, a member, with a leader, a write session and its disks.</summary>
     public bool IsReady => _joined && keeper.IsUp && HasSeenDisks() && objects.Sessions.Current is { Closed: false } && HasMetadata()
-        && !LacksLevel;
+        && !LacksLevel && !clocks.RefusesClients;
 
     /// <summary>True while a node that is alone has not raised its new store yet. Its first client may add a user at once.</summary>
     public bool LacksLevel => settings.Trust is null && objects.Store.FeatureLevel < Feature.Alone;
@@ -32,6 +33,8 @@ internal sealed class NodeReadiness(NodeSettings settings, ActorSystemKeeper kee
     {
         if (IsReady)
             return "";
+        if (clocks.RefusesClients)
+            return "its clock is more than 15 minutes away from the others, so it would refuse clients: set the clock";
         if (Replica is { Phase: not RaftPhase.Running, Reason.Length: > 0 } stopped)
             return stopped.Reason;
         if (Replica is { Phase: RaftPhase.Bootstrapping })

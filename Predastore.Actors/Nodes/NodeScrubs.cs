@@ -14,7 +14,6 @@ public sealed class NodeScrubs
 {
     private const int RequestBytesMax = 64 << 10;
 
-    private readonly IReadOnlyDictionary<uint, string> _folders;
     private readonly IDisk _disk;
     private readonly MaintenanceParts _maintenance;
     private readonly NodePeers _peers;
@@ -22,9 +21,9 @@ public sealed class NodeScrubs
     private readonly Dictionary<uint, ScrubWork> _scrubs = [];
     private readonly HashSet<uint> _rebuilt = [];
 
-    internal NodeScrubs(IReadOnlyDictionary<uint, string> folders, IDisk disk, MaintenanceParts maintenance, NodePeers peers, ILogger log)
+    internal NodeScrubs(IDisk disk, MaintenanceParts maintenance, NodePeers peers, ILogger log)
     {
-        (_folders, _disk, _maintenance, _peers, _log) = (folders, disk, maintenance, peers, log);
+        (_disk, _maintenance, _peers, _log) = (disk, maintenance, peers, log);
         peers.Serve(QuestionKinds.Scrub, ScrubRequest.Parser, RequestBytesMax, (_, request) => BeginHere(request));
     }
 
@@ -43,8 +42,8 @@ public sealed class NodeScrubs
     internal ExtentCheck CheckOf(uint storageId) => new(_maintenance, storageId, _log);
 
     /// <summary>The search of a disk for orphans. It goes on from its file.</summary>
-    internal OrphanSearch OrphansOf(uint storageId, SegmentStore store)
-        => new(_maintenance, storageId, () => store.Shards, new(_disk, _folders[storageId], OrphanSearch.FileName), _log);
+    internal OrphanSearch OrphansOf(uint storageId, SegmentStore store, string folder)
+        => new(_maintenance, storageId, () => store.Shards, new(_disk, folder, OrphanSearch.FileName), _log);
 
     internal void IndexRebuilt(uint storageId)
     {
@@ -59,14 +58,14 @@ public sealed class NodeScrubs
             _scrubs.Remove(storageId);
     }
 
-    internal ScrubWork Of(uint storageId, SegmentStore store)
+    internal ScrubWork Of(uint storageId, SegmentStore store, string folder)
     {
         lock (_scrubs)
         {
             if (_scrubs.TryGetValue(storageId, out ScrubWork? scrub))
                 return scrub;
             scrub = new ScrubWork(
-                _maintenance, storageId, store, new(_disk, _folders[storageId], ScrubWork.FileName), _log);
+                _maintenance, storageId, store, new(_disk, folder, ScrubWork.FileName), _log);
 
             // A rebuilt index trusts the extent headers, so verify every fragment now.
             if (_rebuilt.Contains(storageId))

@@ -11,6 +11,12 @@ internal sealed class OpenDisk(SegmentStore store)
     /// <summary>What is open.</summary>
     public SegmentStore Store => store;
 
+    /// <summary>Where the node has found it.</summary>
+    public string Folder { get; init; } = "";
+
+    /// <summary>Who it was when it was opened.</summary>
+    public Guid Uuid { get; init; }
+
     /// <summary>Names its file system; null until somebody has asked.</summary>
     public string? FileSystem { get; set; }
 

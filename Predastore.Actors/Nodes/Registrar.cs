@@ -36,7 +36,7 @@ internal sealed class Registrar(ClusterNodeSettings settings, IDisk disk, IMetad
         $"the metadata replica in {settings.ReplicaFolder}",
         cancel);
 
-    public async Task RegisterAsync(DiskIdentity identity, string folder, bool empty, CancellationToken cancel)
+    public async Task RegisterAsync(DiskIdentity identity, string folder, bool empty, bool replaces, CancellationToken cancel)
     {
         CommandResult result = await RegisterAsync(
             new Command
@@ -47,7 +47,7 @@ internal sealed class Registrar(ClusterNodeSettings settings, IDisk disk, IMetad
                     Node = settings.System.Node,
                     DiskUuid = ByteString.CopyFrom(identity.DiskUuid.ToByteArray(bigEndian: true)),
                     Empty = empty,
-                    Replaces = settings.NewDisks.Contains(identity.Number),
+                    Replaces = replaces,
                     Boots = identity.Boots,
                     Nonce = ByteString.CopyFrom(_process),
                     Space = FeatureLevel() >= Feature.DiskSpace && disk.Space(folder) is var space

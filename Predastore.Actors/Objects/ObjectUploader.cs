@@ -84,8 +84,9 @@ internal sealed class ObjectUploader(
         {
             if (targets.Count < write.Plan.Quorum)
             {
-                // Make a new plan, because the failed disks are suspect now and fewer shards may be possible.
-                throw write.HasFailures && !tries.IsLast
+                // Make a new plan, because the disks that failed or are full are known now, and fewer shards may be possible.
+                tries.IsFull = write.MetFullDisk && !write.HasFailures;
+                throw (write.HasFailures || write.MetFullDisk) && !tries.IsLast
                     ? new RetryException(filler.Reopen(first), null)
                     : write.Refusal(targets.Count);
             }
@@ -260,8 +261,10 @@ internal sealed class ObjectUploader(
 
         public UploadPlan Plan { get; }
 
-        /// <summary>True if a disk failed, so that another plan may succeed. A lack of space or permits would remain.</summary>
+        /// <summary>True if a disk failed, so that another plan may succeed. A lack of permits would remain.</summary>
         public bool HasFailures => _failures.Contains(StoreFailure.Unavailable);
+
+        public bool MetFullDisk => _failures.Contains(StoreFailure.Full);
 
         public PutShardRequest Request(int shard, uint storageId, long hint) => new(
             ObjectHash, (uint)shard, WriteId, Entropy.NewGuid(), (ushort)Plan.Geometry.K, (ushort)Plan.Geometry.M, storageId, hint);

@@ -12,6 +12,8 @@ namespace Predastore.Actors.Objects;
 internal sealed class ShardRace(
     DataReader reader, IReadOnlyDictionary<int, IndexRange> wanted, IReadOnlyDictionary<int, IndexRange> first, TimeSpan hedgeAfter, TimeProvider time)
 {
+    private const string DiskAway = "A disk that holds this object is away. Send the request again when it is back.";
+
     private static readonly TimeSpan LateMax = TimeSpan.FromSeconds(2);
 
     private readonly Dictionary<int, ShardRun> _got = [];
@@ -155,7 +157,10 @@ internal sealed class ShardRace(
                 {
                     throw new StoreException(
                         _busy ? StoreFailure.Busy : _silent ? StoreFailure.Unavailable : StoreFailure.Damaged,
-                        $"Only {whole.Count} shards can be read, and {k} are needed.");
+                        $"Only {whole.Count} shards can be read, and {k} are needed.")
+                    {
+                        Advice = _silent && !_busy ? DiskAway : null,
+                    };
                 }
 
                 await Task.WhenAny(running).WaitAsync(cancel).ConfigureAwait(false);

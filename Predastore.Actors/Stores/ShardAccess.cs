@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Predastore.Actors.Topology;
 using Predastore.Shards.Protocol;
 using Predastore.Shards.Transport;
@@ -18,6 +19,9 @@ public sealed class ShardAccess(
     uint self, IShardService? local, ShardClient client, ITopology topology, IReadOnlyDictionary<uint, Peer> peers,
     TimeProvider? time = null) : IShardAccess
 {
+    private static readonly TimeSpan PingMax = TimeSpan.FromSeconds(1);
+
+    private readonly ConcurrentDictionary<uint, bool> _pinged = [];
     private readonly PeerIdentity _self = new(self, TransportKind.InProcess, null);
     private readonly PeerContact _contact = new(time ?? TimeProvider.System);
 
@@ -36,9 +40,14 @@ public sealed class ShardAccess(
     /// <inheritdoc/>
     public void Suspect(uint storageId)
     {
-        if (topology.TryNodeOf(storageId, out uint node) && node != self)
-            topology.SuspectNode(node);
         topology.SuspectStorage(storageId);
+        if (!topology.TryNodeOf(storageId, out uint node) || node == self)
+            return;
+
+        // Suspect the node at once, because it may be the silent one. If it answers a ping, only the disk is slow.
+        topology.SuspectNode(node);
+        if (peers.TryGetValue(node, out Peer? peer) && _pinged.TryAdd(node, true))
+            _ = AcquitAsync(node, peer);
     }
 
     /// <inheritdoc/>
@@ -123,6 +132,24 @@ public sealed class ShardAccess(
             : await AskAsync(
                 request.StorageId,
                 async peer => await client.ListAsync(peer, request, cancel).ConfigureAwait(false), cancel).ConfigureAwait(false);
+
+    private async Task AcquitAsync(uint node, Peer peer)
+    {
+        try
+        {
+            using var limit = new Deadline(PingMax, time ?? TimeProvider.System, CancellationToken.None);
+            await client.PingAsync(peer, limit.Token).ConfigureAwait(false);
+            topology.AcquitNode(node);
+        }
+        catch (Exception e) when (e is ShardException or IOException or OperationCanceledException or ObjectDisposedException)
+        {
+            // The node stays suspect.
+        }
+        finally
+        {
+            _pinged.TryRemove(node, out _);
+        }
+    }
 
     private async ValueTask<T> AskLocalAsync<T>(uint storageId, Func<IShardService, ValueTask<T>> ask)
     {

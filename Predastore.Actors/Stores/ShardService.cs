@@ -20,6 +20,7 @@ public sealed class ShardService(TimeProvider? time = null) : IShardService
     private readonly TimeProvider _time = time ?? TimeProvider.System;
     private readonly TaskCompletionSource _started = new(AnswerOptions.Current);
     private readonly ConcurrentDictionary<uint, StoreHandle> _stores = [];
+    private readonly ConcurrentDictionary<uint, TaskCompletionSource> _expected = [];
     private readonly ConcurrentDictionary<uint, MessageHandler> _handlers = [];
 
     /// <summary>Storage ids that are open.</summary>
@@ -30,7 +31,11 @@ public sealed class ShardService(TimeProvider? time = null) : IShardService
     {
         _stores[store.StorageId] = store;
         _started.TrySetResult();
+        EndWait(store.StorageId);
     }
+
+    /// <summary>Says that a disk is being opened. Uploads wait a moment for it, until it is served or withdrawn.</summary>
+    public void Expect(uint storageId) => _expected.TryAdd(storageId, new TaskCompletionSource(AnswerOptions.Current));
 
     /// <summary>As above, with an actor that ends with its system. What is read needs no actor, and goes on.</summary>
     public void Serve(StoreHandle store, ActorSystem system)
@@ -40,7 +45,11 @@ public sealed class ShardService(TimeProvider? time = null) : IShardService
     }
 
     /// <summary>Takes a storage id away.</summary>
-    public void Withdraw(uint storageId) => _stores.TryRemove(storageId, out _);
+    public void Withdraw(uint storageId)
+    {
+        _stores.TryRemove(storageId, out _);
+        EndWait(storageId);
+    }
 
     /// <summary>Handles a kind of message.</summary>
     /// <exception cref="ArgumentException">The kind has a handler already.</exception>
@@ -81,11 +90,11 @@ public sealed class ShardService(TimeProvider? time = null) : IShardService
             if (reader is null)
                 return null;
 
-            // Check the header only when a read begins at the start of the shard, because every range would pay for it. Bytes behind a damaged header
-            // are still served: their tags prove them, and a heal may need them.
-            if (request.Offset == 0 && !await reader.HasHeadersAsync().ConfigureAwait(false))
+            // Bytes behind a damaged header are still served: their tags prove them, and a heal may need them.
+            var range = new ShardRange(reader, request.Offset, request.Length);
+            if (!await range.BeginAsync().ConfigureAwait(false))
                 store.Actor?.Tell(new StoreMessages.Check(reader.Row.Shard), ActorRefs.NoSender);
-            return new Source(reader);
+            return new Source(range);
         }
         catch (SegmentStoreException error)
         {
@@ -125,10 +134,17 @@ public sealed class ShardService(TimeProvider? time = null) : IShardService
     // not fail.
     private async Task<StoreHandle> FindSoonAsync(uint storageId, CancellationToken cancel)
     {
-        if (!_started.Task.IsCompleted)
-            await _started.Task.WaitAsync(OpeningMax, _time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        Task opening = _expected.TryGetValue(storageId, out TaskCompletionSource? disk) ? disk.Task : _started.Task;
+        if (!opening.IsCompleted)
+            await opening.WaitAsync(OpeningMax, _time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         cancel.ThrowIfCancellationRequested();
         return Find(storageId);
+    }
+
+    private void EndWait(uint storageId)
+    {
+        if (_expected.TryRemove(storageId, out TaskCompletionSource? disk))
+            disk.TrySetResult();
     }
 
     private StoreHandle Find(uint storageId) => _stores.TryGetValue(storageId, out StoreHandle? store)
@@ -202,19 +218,19 @@ public sealed class ShardService(TimeProvider? time = null) : IShardService
         };
     }
 
-    private sealed class Source(ShardReader reader) : IShardSource
+    private sealed class Source(ShardRange range) : IShardSource
     {
-        public Guid AttemptId => reader.Row.Shard.AttemptId;
+        public Guid AttemptId => range.Reader.Row.Shard.AttemptId;
 
-        public long Length => reader.Length;
+        public long Length => range.Reader.Length;
 
-        public IReadOnlyList<FilePlace>? PlacesOf(long offset, long length) => reader.PlacesOf(offset, length);
+        public IReadOnlyList<FilePlace>? PlacesOf(long offset, long length) => range.Reader.PlacesOf(offset, length);
 
         public async ValueTask<int> ReadAsync(long offset, Memory<byte> buffer, CancellationToken cancel)
         {
             try
             {
-                return await reader.ReadAsync(offset, buffer, cancel).ConfigureAwait(false);
+                return await range.ReadAsync(offset, buffer, cancel).ConfigureAwait(false);
             }
             catch (SegmentStoreException error)
             {
@@ -224,7 +240,7 @@ public sealed class ShardService(TimeProvider? time = null) : IShardService
 
         public ValueTask DisposeAsync()
         {
-            reader.Dispose();
+            range.Dispose();
             return ValueTask.CompletedTask;
         }
     }

@@ -9,7 +9,7 @@ public sealed class StoreActor : ReceiveActor, IWithTimers
 {
     private static readonly TimeSpan SpaceInterval = TimeSpan.FromSeconds(5);
 
-    // If a disk fails at every write, reopen it no more often than this, because each time its whole index is scanned.
+    // If a disk fails at every write, reopen it no more often than this, because each time all its segments are opened.
     private static readonly TimeSpan ReopenInterval = TimeSpan.FromSeconds(30);
 
     private readonly StoreQueue _queue;
@@ -23,7 +23,10 @@ public sealed class StoreActor : ReceiveActor, IWithTimers
     public StoreActor(SegmentStore store, uint storageId, IExtentVerifier? verifier, Action<StoreTrouble>? reopen = null)
     {
         _queue = new StoreQueue(storageId, new StoreWrites(store.Reserve, store.Commit, store.Delete), RunAside);
-        _upkeep = new StoreUpkeep(store, storageId, verifier, reopen, RunAside, Context.GetLogger());
+        _upkeep = new StoreUpkeep(store, storageId, verifier, reopen, RunAside, Context.GetLogger())
+        {
+            After = (pause, then) => Timers.StartSingleTimer(nameof(StoreUpkeep.After), new Step(then), pause),
+        };
         Receive<Step>(step => step.Run());
         Receive<StoreMessages.Check>(check => _upkeep.Check(check.Shard));
         Receive<object>(message => _queue.Receive(message));

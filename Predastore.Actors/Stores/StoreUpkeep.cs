@@ -12,7 +12,7 @@ internal sealed class StoreUpkeep(
     /// <summary>Shards waiting to be checked at most; the next read of one that does not fit asks again.</summary>
     public const int ChecksMax = 1024;
 
-    private const long CompactStepBytes = 64L << 20;
+    private const long CompactStepBytes = 16L << 20;
 
     // Opening needs free space, because RocksDB turns its log into a table.
     private const long ReopenBytesMin = 64L << 20;
@@ -27,6 +27,9 @@ internal sealed class StoreUpkeep(
 
     /// <summary>False while a failed write is no reason to open the store anew, because it was opened a moment ago.</summary>
     public bool MayReopen { get; set; }
+
+    /// <summary>Runs an action after a pause, on the thread of this class. Without it compaction never pauses.</summary>
+    public Action<TimeSpan, Action>? After { get; init; }
 
     /// <summary>Queues a shard to be verified.</summary>
     public void Check(ShardRow shard)
@@ -101,7 +104,8 @@ internal sealed class StoreUpkeep(
             return;
         _compacting = true;
         CompactionStep? done = null;
-        aside(() => done = TryCompact(), () => OnCompacted(done));
+        long began = TimeProvider.System.GetTimestamp();
+        aside(() => done = TryCompact(), () => OnCompacted(done, TimeProvider.System.GetElapsedTime(began)));
     }
 
     private CompactionStep? TryCompact()
@@ -117,7 +121,7 @@ internal sealed class StoreUpkeep(
         }
     }
 
-    private void OnCompacted(CompactionStep? done)
+    private void OnCompacted(CompactionStep? done, TimeSpan took)
     {
         _compacting = false;
         if (done is { } step && step.NoRoom != _noRoom)
@@ -129,7 +133,21 @@ internal sealed class StoreUpkeep(
 
         foreach (ShardRow damaged in done?.Damaged ?? [])
             log.Warning("Cannot compact shard {0} of {1} on storage {2}, because it is damaged", damaged.Key.ShardIndex, damaged.Key.ObjectHash, storageId);
-        if (done is { More: true, NoRoom: false })
+        if (done is not { More: true, NoRoom: false })
+            return;
+        TimeSpan pause = CompactionPace.PauseAfter(took, _space);
+        if (After is null || pause == TimeSpan.Zero)
+        {
             Compact();
+            return;
+        }
+
+        _compacting = true;
+        After(pause, () =>
+        {
+            _compacting = false;
+            if (!_reopenAsked && store.Failure is null)
+                Compact();
+        });
     }
 }

@@ -36,6 +36,9 @@ public interface ITopology
     /// <summary>Avoids a node for 10 s: a request to it failed or was silent.</summary>
     void SuspectNode(uint node);
 
+    /// <summary>Ends what <see cref="SuspectNode"/> began, because the node has answered. Its suspect disks stay so.</summary>
+    void AcquitNode(uint node);
+
     /// <summary>Avoids a storage id for 10 s, and not the node's other disks.</summary>
     void SuspectStorage(uint storageId);
 

@@ -51,6 +51,8 @@ internal sealed partial class NodeTopology : ITopology
 
     public void SuspectNode(uint node) => Suspect(_suspectNodes, node);
 
+    public void AcquitNode(uint node) => _suspectNodes.TryRemove(node, out _);
+
     public void SuspectStorage(uint storageId)
     {
         if (_view.StorageNodes.ContainsKey(storageId)) _suspectStorage[storageId] = _time.GetTimestamp();

@@ -316,7 +316,9 @@ internal sealed partial class TopologyActor : UntypedActor, IWithTimers
     {
         Seen before = _seen.GetValueOrDefault(node, Seen.Gone);
         _seen[node] = seen;
-        if (seen == before)
+
+        // A node that stops loses sight of all others, although they stay.
+        if (seen == before || (seen == Seen.Gone && _topology.IsSelfLeaving))
             return;
         if (seen == Seen.Up)
             _log.Info("Node {0} is up", node);

@@ -54,7 +54,17 @@ internal sealed record StatusTarget(IReadOnlyList<Uri> Endpoints, string? CaFile
     private static string? LocalEndpoint(Func<string, string?> environment, RootKey? root)
         => environment(EndpointFileVariable) is { } path && File.Exists(path) ? File.ReadAllText(path).Trim()
             : root is null ? null
-            : $"http://127.0.0.1:{(environment("S3D_ADDRESS") ?? environment("MINIO_ADDRESS") ?? "9000").Split(':')[^1]}";
+            : $"http://{Dialled(ServerAddress(environment))}";
+
+    private static HostPort ServerAddress(Func<string, string?> environment)
+    {
+        string? name = ((string[])["S3D_ADDRESS", "MINIO_ADDRESS"]).FirstOrDefault(name => environment(name) is { Length: > 0 });
+        return name is null ? new HostPort("127.0.0.1", 9000) : ListenText.TryParse(environment(name)!, "127.0.0.1")
+            ?? throw Usage($"{name} \"{environment(name)}\" is not an address; write it like :9000 or 127.0.0.1:9000");
+    }
+
+    private static HostPort Dialled(HostPort address)
+        => HostAddress.IsWildcard(address.Host) ? address with { Host = "127.0.0.1" } : address;
 
     private static AuthEntry Key(string id, string secret) => new(id, secret, "", "", null, "", IsAdmin: true, 0);
 

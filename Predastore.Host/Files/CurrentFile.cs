@@ -7,8 +7,8 @@ using Predastore.Shards.Transport;
 namespace Predastore.Host.Files;
 
 /// <summary>
-/// The cluster file of a running node. The node reads it again when it changes, and takes from it where the other nodes are, and which disks may be
-/// added. Everything else stays as it was when the node started.
+/// The cluster file of a running node. The node reads it again when it changes, and takes from it where the other nodes
+/// are, and its new disks. Everything else stays as it was when the node started.
 /// </summary>
 internal sealed partial class CurrentFile
 {
@@ -21,7 +21,7 @@ internal sealed partial class CurrentFile
     public CurrentFile(NodeOptions options, ClusterNode node, ILogger log)
     {
         (_options, _node, _log, _now) = (options, node, log, options.Cluster);
-        _watch = new FileWatch("the cluster file", [options.Cluster.Source], Read, options.IsDevelopment);
+        _watch = new FileWatch("the cluster file", [options.Cluster.Source], Read, options.IsDevelopment).FromUnknown();
     }
 
     /// <summary>As it was last read.</summary>
@@ -33,6 +33,14 @@ internal sealed partial class CurrentFile
         [.. file.Dbs.Select(db => db.Node)],
         file.Nodes.ToDictionary(node => node, node => new Peer(node, file.DataOf(node).Host, file.DataOf(node).Port)),
         file.SharedDigest(), file.SharedKeys());
+
+    /// <summary>Where a cluster file has the disks of a node.</summary>
+    public static DiskPath[] DisksOf(ClusterFile file, NodeOptions node) =>
+    [
+        .. file.StoragesOf(node.Node).Select(entry => new DiskPath(
+            entry.Id, Path.GetFullPath(entry.Path, node.NodeFolder),
+            entry.IndexPath is { } index ? Path.GetFullPath(index, node.NodeFolder) : null)),
+    ];
 
     public Job Job => _watch.Job;
 
@@ -46,8 +54,9 @@ internal sealed partial class CurrentFile
             ClusterFile before = _now;
             _node.Take(AddressesOf(file));
             _now = file;
-            LogRead(_log, string.Join(", ", file.Nodes));
-            if (NeedsStart(before, file))
+            if (_watch.HasSeenChange || !file.SharedDigest().AsSpan().SequenceEqual(before.SharedDigest()))
+                LogRead(_log, string.Join(", ", file.Nodes));
+            if (!_node.DiskChanges.Take(DisksOf(file, _options)) || NeedsStart(before, file))
                 LogNeedsStart(_log, _node.Node);
         }
         catch (Exception error) when (error is ClusterFileException or StartupException or IOException or UnauthorizedAccessException)
@@ -56,12 +65,11 @@ internal sealed partial class CurrentFile
         }
     }
 
-    // Where this node is, what it stores, and who may use it.
+    // Where this node and its replica are, and who may use it.
     private bool NeedsStart(ClusterFile before, ClusterFile now)
     {
         uint node = _node.Node;
         return before.ControlOf(node) != now.ControlOf(node) || before.DataOf(node) != now.DataOf(node) || before.DbOf(node)?.Path != now.DbOf(node)?.Path
-            || !before.StoragesOf(node).Select(storage => (storage.Id, storage.Path)).SequenceEqual(now.StoragesOf(node).Select(storage => (storage.Id, storage.Path)))
             || !ClusterFileKeys.Accounts(before).AsSpan().SequenceEqual(ClusterFileKeys.Accounts(now));
     }
 

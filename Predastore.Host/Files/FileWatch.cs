@@ -14,6 +14,7 @@ internal sealed class FileWatch
 
     private readonly IReadOnlyList<string> _files;
     private readonly Action _changed;
+    private readonly string _first;
     private string _known;
     private string _seen;
 
@@ -24,11 +25,24 @@ internal sealed class FileWatch
     public FileWatch(string what, IReadOnlyList<string> files, Action changed, bool often = false)
     {
         (_files, _changed) = (files, changed);
-        _known = _seen = Read();
+        _first = _known = _seen = Read();
         Job = new Job($"watch of {what}", often ? DevelopmentInterval : Interval, LookAsync);
     }
 
     public Job Job { get; }
+
+    /// <summary>False until this watch itself has seen a change.</summary>
+    public bool HasSeenChange { get; private set; }
+
+    /// <summary>
+    /// Lets the first look count as a change. The node has read the files long before this watch began, and they may have
+    /// changed in between.
+    /// </summary>
+    public FileWatch FromUnknown()
+    {
+        _known = "";
+        return this;
+    }
 
     /// <summary>Looks once.</summary>
     internal void Look()
@@ -40,6 +54,7 @@ internal sealed class FileWatch
             return;
         }
 
+        HasSeenChange |= now != _first;
         _changed();
         _known = now;
     }

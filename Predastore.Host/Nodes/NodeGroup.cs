@@ -12,6 +12,8 @@ internal static class NodeGroup
     /// <summary>After this long without being ready the log says so; the nodes go on trying.</summary>
     private static readonly TimeSpan ReadyNotice = TimeSpan.FromSeconds(60);
 
+    private static readonly TimeSpan QuickStop = TimeSpan.FromSeconds(2);
+
     private static readonly TimeSpan ReadyPoll = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Runs until asked to stop or until a node ends by itself.</summary>
@@ -22,6 +24,7 @@ internal static class NodeGroup
     {
         var running = new List<IRunningNode>();
         var notice = new ServiceNotice(context);
+        string? cause = null;
         try
         {
             foreach (NodeOptions options in nodes)
@@ -31,7 +34,8 @@ internal static class NodeGroup
                     context.Out.WriteLine($"node {options.Node}: S3 on {options.Door.Scheme}://{options.Door.Address}, data in {options.NodeFolder}");
             }
 
-            EndpointFile.Write(context, nodes[0]);            notice.Started();
+            EndpointFile.Write(context, nodes[0]);
+            notice.Started();
             using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop);
             Task ready = AnnounceReadyAsync(context, running, onReady + notice.Ready, ended.Token);
             Task first = await Task.WhenAny([WaitAsync(stop), .. running.Select(node => node.Completion)]);
@@ -44,7 +48,7 @@ internal static class NodeGroup
             }
             IRunningNode failed = running.First(node => node.Completion == first);
             string reason = first.Exception?.GetBaseException().Message ?? "it stopped by itself";
-            context.Error.WriteLine($"s3d: node {failed.Options.Node} failed: {reason.ReplaceLineEndings(" ")}");
+            cause = $"s3d: node {failed.Options.Node} failed: {reason.ReplaceLineEndings(" ")}";
             return ExitCode.Failed;
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
@@ -53,7 +57,14 @@ internal static class NodeGroup
         }
         finally
         {
-            await StopAsync(context, running, notice);
+            // The cause must be the last line. But a stop may take long, so then it is also printed first.
+            Task stopping = StopAsync(context, running, notice);
+            if (cause is not null
+                && await Task.WhenAny(stopping, Task.Delay(QuickStop, context.Time, CancellationToken.None)) != stopping)
+                context.Error.WriteLine(cause);
+            await stopping;
+            if (cause is not null)
+                context.Error.WriteLine(cause);
         }
     }
 

@@ -21,6 +21,7 @@ internal sealed class RingAdmin(CurrentFile current, ClusterNode node)
         WithIds(StorageActions.Drain, DrainAsync),
         WithIds(StorageActions.Remove, RemoveAsync),
         StorageActions.Replace.By(ReplaceAsync),
+        WithIds(StorageActions.Renew, RenewAsync),
         StorageActions.Scrub.By(ScrubAsync),
     ];
 
@@ -61,6 +62,24 @@ internal sealed class RingAdmin(CurrentFile current, ClusterNode node)
     private async Task<StorageList> ReplaceAsync(StorageReplacement ids, CancellationToken cancel)
     {
         await node.Maintenance.Storages.ReplaceAsync(ids.Old, Member(ids.By), cancel);
+        return await ListAsync(cancel);
+    }
+
+    private async Task<StorageList> RenewAsync(StorageIds ids, CancellationToken cancel)
+    {
+        if (node.Store.FeatureLevel < Feature.RenewedDisks)
+        {
+            throw new AdminException(AdminFault.Refused,
+                "The upgrade is not finished. Run 's3d admin upgrade finish', or start the node with --new-disk.");
+        }
+
+        foreach (RingMember disk in ids.Ids.Distinct().Select(Member).ToArray())
+        {
+            if (await node.DiskChanges.RenewAsync(disk.Node, disk.StorageId, cancel) is { } why)
+                throw new AdminException(AdminFault.Refused, $"Storage {disk.StorageId} was not renewed: {why}.");
+            await AdminAudit.WriteAsync(node.Store, $"renewed {disk.StorageId}", cancel);
+        }
+
         return await ListAsync(cancel);
     }
 

@@ -3,7 +3,7 @@ using Microsoft.Win32.SafeHandles;
 namespace Predastore.Shards.Disk;
 
 /// <summary>One open file of <see cref="FileDisk"/>: pread and pwrite, so threads share it without a position.</summary>
-internal sealed class FileDiskFile : IDiskFile
+internal sealed partial class FileDiskFile : IDiskFile
 {
     private const int ZeroBytes = 1 << 16;
 

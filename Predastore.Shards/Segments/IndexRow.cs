@@ -26,6 +26,7 @@ public readonly record struct ExtentLocation(uint Segment, long Offset, long Len
 ///              value objectHash 32, shardIndex 4, attempt id 16, part 4
 /// tail row     key   04
 ///              value segment 4, offset 8, commit sequence 8; see <see cref="TailMark"/>
+/// totals       key   05 and 06; see <see cref="SegmentTotals"/>
 /// </code>
 /// All big-endian. An extent row names the shard row that owns the extent: it is how compaction finds what lives in a segment.
 /// </summary>
@@ -44,6 +45,8 @@ public sealed record IndexRow(ShardRow Shard, ulong CommitSequence, IReadOnlyLis
     internal const byte ShardPrefix = 2;
     internal const byte ExtentPrefix = 3;
     internal const byte TailPrefix = 4;
+    internal const byte UsePrefix = 5;
+    internal const byte SumPrefix = 6;
     internal const int ShardKeyBytes = 1 + ObjectHash.SizeBytes + 4 + 16;
     internal const int ExtentKeyBytes = 1 + 4 + 8;
 

@@ -213,10 +213,11 @@ public sealed partial class SegmentStore
                 continue;
             }
             PutRow(batch, row);
+            _totals.Add(row);
         }
         try
         {
-            WriteRowsOfCommit(batch, group);
+            WriteRowsOfCommit(_totals.AddTo(batch), group);
         }
         catch (IOException e)
         {

@@ -39,6 +39,7 @@ public sealed partial class SegmentStore
         lock (_compactLock)
         {
             ThrowIfFailed();
+            StoreTotals();
             foreach (var segment in _segments.Values.OrderBy(s => s.Number))
                 segment.PunchPostponed();
             var damaged = new List<ShardRow>();
@@ -301,9 +302,11 @@ public sealed partial class SegmentStore
             }
             if (batch.Count == 0)
                 return;
+            foreach (var move in moves.Where(m => m.Swapped))
+                _totals.Move(move.Extent, move.Extent with { Segment = move.Slot!.Segment.Number, Offset = move.Slot.Offset });
             try
             {
-                _index.Write(batch, sync: true);
+                _index.Write(_totals.AddTo(batch), sync: true);
             }
             catch (IOException e)
             {

@@ -29,9 +29,11 @@ public sealed partial class SegmentStore
             }
             if (doomed.Count == 0)
                 return outcomes;
+            foreach (var row in doomed.Values)
+                _totals.Remove(row);
             try
             {
-                _index.Write(batch, sync: true);
+                _index.Write(_totals.AddTo(batch), sync: true);
             }
             catch (IOException e)
             {

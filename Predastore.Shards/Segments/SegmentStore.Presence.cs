@@ -32,7 +32,7 @@ public sealed partial class SegmentStore
 
     private string? MissingPath(IEnumerable<Segment> segments)
     {
-        string[] parts = [_segmentsPath, RocksKvFactory.MarkOf(Path.Combine(_options.Directory, IndexFolder))];
+        string[] parts = [_segmentsPath, RocksKvFactory.MarkOf(_options.IndexPath)];
 
         // The store itself deletes a segment only after it has taken it out of the table.
         return parts.FirstOrDefault(path => !_disk.Exists(path)) ?? segments

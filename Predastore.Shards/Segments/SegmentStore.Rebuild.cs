@@ -31,37 +31,53 @@ public sealed partial class SegmentStore
     {
         Validate(options);
         disk.CreateDurableDirectory(Path.Combine(options.Directory, SegmentsFolder));
-        var directory = Path.Combine(options.Directory, IndexFolder);
-        kv.Delete(directory);
-        using var index = kv.Open(directory, new OrderedKvOptions());
-        var found = new Dictionary<(ShardKey, Guid, ulong), Candidate>();
+        kv.Delete(options.IndexPath);
+        using var index = kv.Open(options.IndexPath, new OrderedKvOptions());
+        var scratch = $"{options.IndexPath}.found";
+        RebuildReport report;
+        using (var found = new FoundExtents(kv, scratch))
+            report = Fill(index, found, disk, options, verifier);
+        kv.Delete(scratch);
+        index.Write(new KvBatch().Put(StoreKey, StoreRow(options)), sync: true);
+        return report;
+    }
+
+    private static RebuildReport Fill(
+        IOrderedKv index, FoundExtents found, IDisk disk, SegmentStoreOptions options, IExtentVerifier? verifier)
+    {
         var segments = new Dictionary<uint, Segment>();
         var damaged = 0;
         try
         {
-            // Read the segments in ascending order. If a compaction was interrupted, an extent may have a copy, and the first of the two is durable.
             foreach (var (number, path) in ListSegments(disk, options))
             {
                 var segment = segments[number] = new Segment(disk, number, path, disk.Open(path, DiskOpenMode.ReadOnly));
-                damaged += CheckHeader(segment, options) & Walk(segment, SegmentHeader.Bytes, long.MaxValue, Add) ? 0 : 1;
+                damaged += CheckHeader(segment, options) & Walk(segment, SegmentHeader.Bytes, long.MaxValue, found.Add) ? 0 : 1;
             }
-            var report = WriteIndex(index, found, segments, verifier);
-            index.Write(new KvBatch().Put(StoreKey, StoreRow(options)), sync: true);
-            return report with { DamagedSegments = damaged };
+            return WriteIndex(index, Candidates(found), segments, verifier) with { DamagedSegments = damaged };
         }
         finally
         {
             foreach (var segment in segments.Values)
                 segment.Retire(unlink: false);
         }
+    }
 
-        void Add(ExtentHeader header, ExtentLocation extent)
+    // If a compaction was interrupted, an extent may have a copy. The one in the lower segment comes first, and it is durable.
+    private static IEnumerable<Candidate> Candidates(FoundExtents found)
+    {
+        Candidate? candidate = null;
+        foreach (var (header, extent) in found.Sorted())
         {
-            var key = (header.Shard.Key, header.Shard.AttemptId, header.CommitSequence);
-            if (!found.TryGetValue(key, out var candidate))
-                found.Add(key, candidate = new Candidate(header));
-            candidate.Add(header, extent);
+            if (candidate is not null && !candidate.IsOfCommit(header))
+            {
+                yield return candidate;
+                candidate = null;
+            }
+            (candidate ??= new Candidate(header)).Add(header, extent);
         }
+        if (candidate is not null)
+            yield return candidate;
     }
 
     private static bool CheckHeader(Segment segment, SegmentStoreOptions options)
@@ -119,15 +135,15 @@ public sealed partial class SegmentStore
     }
 
     private static RebuildReport WriteIndex(
-        IOrderedKv index, Dictionary<(ShardKey, Guid, ulong), Candidate> found, Dictionary<uint, Segment> segments, IExtentVerifier? verifier)
+        IOrderedKv index, IEnumerable<Candidate> found, Dictionary<uint, Segment> segments, IExtentVerifier? verifier)
     {
         long shards = 0, incomplete = 0, rejected = 0;
         var batch = new KvBatch();
-        var written = new HashSet<(ShardKey, Guid)>();
-        // Take the newest first, because an earlier failed try of the same attempt may have left headers as well.
-        foreach (var ((shard, attempt, _), candidate) in found.OrderByDescending(c => c.Key.Item3))
+        (ShardKey, Guid)? written = null;
+        // The newest comes first, because an earlier failed try of the same attempt may have left headers as well.
+        foreach (var candidate in found)
         {
-            if (written.Contains((shard, attempt)))
+            if (written == candidate.Attempt)
                 continue;
             var rows = candidate.Rows();
             var row = rows.Find(r => verifier is null || Verifies(r, segments, verifier));
@@ -138,7 +154,7 @@ public sealed partial class SegmentStore
                 continue;
             }
             PutRow(batch, row);
-            written.Add((shard, attempt));
+            written = candidate.Attempt;
             shards++;
             if (batch.Count < RebuildBatchRows)
                 continue;
@@ -170,6 +186,11 @@ public sealed partial class SegmentStore
     private sealed class Candidate(ExtentHeader first)
     {
         private readonly Dictionary<uint, List<ExtentLocation>> _parts = [];
+
+        public (ShardKey, Guid) Attempt => (first.Shard.Key, first.Shard.AttemptId);
+
+        public bool IsOfCommit(ExtentHeader header)
+            => (header.Shard.Key, header.Shard.AttemptId) == Attempt && header.CommitSequence == first.CommitSequence;
 
         public void Add(ExtentHeader header, ExtentLocation at)
         {

@@ -62,7 +62,8 @@ public sealed partial class SegmentStore
             {
                 throw new SegmentStoreException($"{Path.Combine(folder, name)} is not a segment: move it out of this folder");
             }
-            files[number] = Path.Combine(folder, name);
+            if (number != TotalsMark)
+                files[number] = Path.Combine(folder, name);
         }
         return files;
     }
@@ -72,7 +73,7 @@ public sealed partial class SegmentStore
         IOrderedKv index;
         try
         {
-            index = kv.Open(Path.Combine(options.Directory, IndexFolder), new OrderedKvOptions());
+            index = kv.Open(options.IndexPath, new OrderedKvOptions());
         }
         catch (KvException e) when (e.Failure == KvFailure.Damaged)
         {
@@ -127,21 +128,10 @@ public sealed partial class SegmentStore
     {
         try
         {
-            var doubtful = ReplayTail(files);
-            var live = new Dictionary<uint, (long Bytes, long End)>();
+            (_totals, var doubtful) = RecoverTotals(files);
+            var live = _totals.Segments;
             var lengths = new Dictionary<uint, long>();
             int removed = 0, fenced = 0;
-            long shards = 0, broken = 0;
-            foreach (var row in Rows())
-            {
-                shards++;
-                _commitSequence = Math.Max(_commitSequence, row.CommitSequence);
-                foreach (var extent in row.Extents)
-                {
-                    var (bytes, end) = live.GetValueOrDefault(extent.Segment);
-                    live[extent.Segment] = (bytes + extent.Footprint, Math.Max(end, extent.Offset + extent.Footprint));
-                }
-            }
             foreach (var (number, path) in files)
             {
                 _nextSegment = Math.Max(_nextSegment, number + 1);
@@ -151,7 +141,7 @@ public sealed partial class SegmentStore
                     removed++;
                     continue;
                 }
-                var segment = OpenSegment(number, path, used.Bytes, used.End);
+                var segment = OpenSegment(number, path, used.LiveBytes, used.End);
                 if (number == doubtful)
                     segment.SetFence("its end could not be read or synced");
                 lengths[number] = segment.File.Length;
@@ -160,10 +150,8 @@ public sealed partial class SegmentStore
             // Never give a number that a row names to a new file, even if the old file is lost.
             foreach (var number in live.Keys)
                 _nextSegment = Math.Max(_nextSegment, number + 1);
-            if (live.Any(s => !lengths.TryGetValue(s.Key, out var length) || length < DataEndMin(s.Value.End)))
-                broken = Rows().Count(r => r.Extents.Any(e => lengths.GetValueOrDefault(e.Segment) < e.Offset + ExtentHeader.Bytes + e.Length));
-            _shards = shards;
-            Opened = new OpenReport(shards, broken, removed, fenced, TailInDoubt: doubtful is not null);
+            (_shards, _commitSequence) = (_totals.Shards, _totals.CommitSequence);
+            Opened = new OpenReport(_shards, CountBroken(lengths), removed, fenced, TailInDoubt: doubtful is not null);
             RefreshSpace();
         }
         catch
@@ -172,6 +160,15 @@ public sealed partial class SegmentStore
                 segment.Retire(unlink: false);
             throw;
         }
+    }
+
+    // Reads only the rows of segments that are missing or too short. A shard counts in the segment of its first broken extent.
+    private long CountBroken(Dictionary<uint, long> lengths)
+    {
+        return _totals.Segments.Where(used => lengths.GetValueOrDefault(used.Key) < DataEndMin(used.Value.End))
+            .Sum(used => RowsIn(used.Key, 0).LongCount(row => row.Extents.FirstOrDefault(IsBroken).Segment == used.Key));
+
+        bool IsBroken(ExtentLocation e) => lengths.GetValueOrDefault(e.Segment) < e.Offset + ExtentHeader.Bytes + e.Length;
     }
 
     // The last extent of a file need not be padded to the full block.

@@ -1,5 +1,6 @@
 using Predastore.Shards.Codec;
 using Predastore.Shards.Disk;
+using Predastore.Shards.Protocol;
 
 namespace Predastore.Shards.Segments;
 
@@ -44,12 +45,12 @@ public sealed partial class SegmentStore
     }
 
     /// <summary>Writes the rows that the index has lost. Returns their segment if it could not be read or synced.</summary>
-    private uint? ReplayTail(SortedDictionary<uint, string> files)
+    private uint? ReplayTail(SortedDictionary<uint, string> files, SegmentTotals totals)
     {
         if (_index.Get(TailMark.Key) is not { } value)
             return null;
         var mark = TailMark.Decode(value);
-        var batch = new KvBatch();
+        var replayed = new Dictionary<(ShardKey, Guid), IndexRow>();
         bool sound = true;
         if (files.TryGetValue(mark.Segment, out string? path) && !Planted.Has(PlantedBug.TailNotReplayed))
         {
@@ -61,7 +62,7 @@ public sealed partial class SegmentStore
                     sound = false;
 
                 // A process that was killed may have left bytes that only the page cache holds.
-                if (batch.Count > 0 && !TrySync(segment))
+                if (replayed.Count > 0 && !TrySync(segment))
                     sound = false;
             }
             finally
@@ -74,7 +75,7 @@ public sealed partial class SegmentStore
                 try
                 {
                     if (header.CommitSequence > mark.CommitSequence && header.BytesCrc != 0 && IsWhole(segment, header, extent))
-                        PutRow(batch, new IndexRow(header.Shard, header.CommitSequence, [extent]));
+                        replayed[(header.Shard.Key, header.Shard.AttemptId)] = new(header.Shard, header.CommitSequence, [extent]);
                 }
                 catch (IOException)
                 {
@@ -83,7 +84,17 @@ public sealed partial class SegmentStore
             }
         }
 
-        _index.Write(batch.Delete(TailMark.Key), sync: true);
+        var batch = new KvBatch();
+        foreach (IndexRow row in replayed.Values)
+        {
+            // A commit that was refused as a duplicate has left its header too.
+            if (_index.Get(IndexRow.Key(row.Shard.Key, row.Shard.AttemptId)) is not null)
+                continue;
+            PutRow(batch, row);
+            totals.Add(row);
+        }
+
+        _index.Write(totals.AddTo(batch).Delete(TailMark.Key), sync: true);
         return sound ? null : mark.Segment;
     }
 

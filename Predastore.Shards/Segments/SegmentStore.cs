@@ -122,6 +122,7 @@ public sealed partial class SegmentStore : IDisposable
         lock (_indexLock)
         {
             CloseTail();
+            FlushIndex();
             _failure ??= "the store is closed";
             foreach (var segment in _segments.Values)
                 segment.Retire(unlink: false);

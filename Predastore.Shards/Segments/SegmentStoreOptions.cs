@@ -22,6 +22,14 @@ public sealed record SegmentStoreOptions(string Directory, Guid ClusterId, uint 
     /// </summary>
     public Func<bool> MayReplayTail { get; init; } = static () => false;
 
+    /// <summary>True once the store may keep the totals of its segments in the index.</summary>
+    public Func<bool> MayStoreTotals { get; init; } = static () => false;
+
+    /// <summary>Where the index is, if not in <see cref="Directory"/>; see <see cref="IndexPlace"/>.</summary>
+    public string? IndexDirectory { get; init; }
+
+    internal string IndexPath => IndexDirectory ?? Path.Combine(Directory, SegmentStore.IndexFolder);
+
     /// <summary>Sealed bytes in one extent at most; a longer shard has several.</summary>
     public long ExtentBytesMax { get; init; } = 256L << 20;
 

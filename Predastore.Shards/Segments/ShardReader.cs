@@ -122,6 +122,30 @@ public sealed class ShardReader : IDisposable
             segment.Release();
     }
 
+    /// <summary>Reads the header and the bytes of a shard of one extent together. False if either is damaged.</summary>
+    internal async ValueTask<bool> TryReadWholeAsync(byte[] buffer)
+    {
+        int length = ExtentHeader.Bytes + (int)Length;
+        try
+        {
+            int read = await _segments[0].File.ReadAsync(Row.Extents[0].Offset, buffer.AsMemory(0, length)).ConfigureAwait(false);
+            return read == length && IsHeaderOf(0, buffer.AsSpan(0, ExtentHeader.Bytes));
+        }
+        catch (IOException)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>Lets the disk fetch a range, up to the end of its extent. Returns the bytes that this covers.</summary>
+    internal long ReadAhead(long offset, long length)
+    {
+        if (!TryMap(offset, out var part, out var at, out var left))
+            return length;
+        _segments[part].File.ReadAhead(at, Math.Min(left, length));
+        return Math.Min(left, length);
+    }
+
     private bool IsHeaderOf(int part, ReadOnlySpan<byte> bytes) =>
         bytes.Length == ExtentHeader.Bytes && ExtentHeader.TryDecode(bytes, out var header)
         && header.Shard == Row.Shard && header.Part == part && header.Length == Row.Extents[part].Length;

@@ -18,6 +18,7 @@ internal static class StorageCommands
         Change(StorageActions.Drain).Create(context),
         Change(StorageActions.Remove).Create(context),
         Replace().Create(context),
+        Change(StorageActions.Renew).Create(context),
         Scrub().Create(context),
     };
 
@@ -81,10 +82,11 @@ internal static class StorageCommands
                     ? $"{storage.State}, unreachable" : storage.State,
                 storage.DataRows.ToString("N0", CultureInfo.InvariantCulture), Text(storage.Weight), storage.Zone, storage.Host);
         console.Write(table);
-        foreach (StorageEntry moved in ring.Where(storage => storage.HostInFile is not null))
+        foreach (StorageEntry moved in ring.Where(storage => storage.HostInFile is not null).DistinctBy(storage => storage.Node))
         {
-            console.MarkupLineInterpolated(
-                $"[yellow]! Storage {moved.Id} is on {moved.HostInFile} by the cluster file, and placement still counts it to {moved.Host}: run 's3d admin storage add --id {moved.Id}'.[/]");
+            string fact = $"Node {moved.Node} is on {moved.HostInFile} by the cluster file, "
+                + $"and placement still counts it to {moved.Host}";
+            console.MarkupLineInterpolated($"[yellow]! {fact}: run 's3d admin node replace --node {moved.Node}'.[/]");
         }
     }
 

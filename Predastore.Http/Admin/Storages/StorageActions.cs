@@ -25,6 +25,10 @@ public static class StorageActions
         "storage/replace", AdminEffect.Changes, StorageJson.Default.StorageReplacement, StorageJson.Default.StorageList,
         "Replace one disk by another. The data of the old one moves away.");
 
+    public static readonly AdminContract<StorageIds, StorageList> Renew = new(
+        "storage/renew", AdminEffect.Changes, StorageJson.Default.StorageIds, StorageJson.Default.StorageList,
+        "Take the empty folders of lost disks as new disks, even if nothing is mounted there. The cluster then fills them.");
+
     public static readonly AdminContract<StorageIds, StorageIds> Scrub = new(
         "storage/scrub", AdminEffect.Changes, StorageJson.Default.StorageIds, StorageJson.Default.StorageIds,
         "Check all data on disks now, at full speed. 's3d status' shows the progress.");

@@ -32,6 +32,16 @@ public sealed class ClockSightsSpecs
         => Assert.Equal(new ClockNews(2, Hour, Agrees: false), Assert.Single(_sights.Look(new Dictionary<uint, TimeSpan> { [2] = Hour })));
 
     // Seconds by which nodes 2 and 3 are ahead of node 1.
+    [Theory]
+    [InlineData(true, 20, 20)]
+    [InlineData(true, -16, -16)]
+    [InlineData(false, 14, 14)]
+    [InlineData(false, 20, 0)]
+    [InlineData(false, 20)]
+    public void Only_a_node_far_from_the_majority_should_refuse_clients(bool refuses, params int[] minutes) => Assert.Equal(
+        refuses,
+        ClockSights.RefusesClients(minutes.Index().ToDictionary(at => (uint)at.Index + 2, at => TimeSpan.FromMinutes(at.Item))));
+
     private IReadOnlyList<ClockNews> Look(double two, double three) => _sights.Look(
         new Dictionary<uint, TimeSpan> { [2] = TimeSpan.FromSeconds(two), [3] = TimeSpan.FromSeconds(three) });
 }

@@ -62,6 +62,8 @@ public sealed class NodePeersSpecs
 
         public bool TryNodeOf(uint storageId, out uint node) => throw new NotSupportedException();
 
+        public void AcquitNode(uint node) => throw new NotSupportedException();
+
         public void SuspectNode(uint node) => throw new NotSupportedException();
 
         public void SuspectStorage(uint storageId) => throw new NotSupportedException();

@@ -151,14 +151,31 @@ public sealed class ObjectUploaderSpecs
     }
 
     [Fact]
-    public async Task Full_host_should_refuse_an_upload_that_would_crowd_another()
+    public async Task Full_host_should_make_an_upload_narrower_and_only_a_full_cluster_should_refuse_it()
     {
         await using var fixture = new StreamFixture(2, 1, 6, disksPerHost: 2);
         fixture.Shards.Full[5] = fixture.Shards.Full[6] = true;
 
+        await using StagedShards staged = await fixture.UploadAsync(StreamFixture.Bytes(20_000, 1));
+        Assert.True(staged.Narrow);
+        Assert.Equal([0u, 1u], staged.Row.Placement.Select(id => (id - 1) / 2).Order());
+
+        fixture.Shards.Full[2] = fixture.Shards.Full[3] = fixture.Shards.Full[4] = true;
         StoreException error = await Assert.ThrowsAsync<StoreException>(() => fixture.UploadAsync(StreamFixture.Bytes(20_000, 1)));
 
         Assert.Equal(StoreFailure.Full, error.Failure);
+    }
+
+    [Fact]
+    public async Task Object_whose_disks_are_away_should_say_so()
+    {
+        await using var fixture = new StreamFixture(1, 0, 1);
+        await using StagedShards staged = await fixture.UploadAsync(StreamFixture.Bytes(20_000, 1));
+        fixture.Shards.Down[1] = true;
+
+        StoreException error = await Assert.ThrowsAsync<StoreException>(() => fixture.ReadAsync(staged.Row, 0, 100));
+
+        Assert.Contains("is away", error.Advice);
     }
 
     [Fact]

@@ -91,6 +91,29 @@ public sealed class ShardAccessSpecs : IAsyncDisposable
         }
     }
 
+    [Fact]
+    public async Task Slow_disk_should_leave_its_node_suspect_only_until_that_answers_a_ping()
+    {
+        _topology.PlaceStorage(new Dictionary<uint, uint> { [102] = 2, [202] = 2 });
+        using var hub = new InProcessHub();
+        var server = new ShardServer(new ShardService());
+        var asked = new TaskCompletionSource();
+        await using ITransportListener listener = hub.Listen("n", 1, 2, async (stream, peer, cancel) =>
+        {
+            await asked.Task.WaitAsync(cancel);
+            await server.HandleAsync(stream, peer, cancel);
+        });
+        var peers = new Dictionary<uint, Peer> { [2] = new(2, "n", 1) };
+        var access = new ShardAccess(1, null, new ShardClient(hub.Transport(1)), _topology, peers, new FakeTimeProvider());
+
+        access.Suspect(102);
+
+        Assert.False(_topology.IsStorageUsable(202));
+        asked.SetResult();
+        await _cluster.Eventually(() => _topology.IsStorageUsable(202), () => "the other disk stays suspect");
+        Assert.False(_topology.IsStorageUsable(102));
+    }
+
     /// <summary>Refuses a shard when it is begun, written or committed.</summary>
     private sealed class RefusingDisks(ShardError error, int step) : IShardService, IShardSink
     {

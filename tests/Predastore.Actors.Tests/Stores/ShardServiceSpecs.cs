@@ -129,9 +129,9 @@ public sealed class ShardServiceSpecs : IAsyncDisposable
     {
         _service.Serve(new StoreHandle(Id, _store, Actor(_system)));
         await CommitAsync();
+        _disk.Fault = call => call.Kind == DiskCallKind.Read ? new IOException("EIO") : null;
         await using IShardSource source = (await _service.OpenShardAsync(
             new GetShardRequest(ObjectHash.First, 1, Id, 0, 1000), Peer, CancellationToken.None))!;
-        _disk.Fault = call => call.Kind == DiskCallKind.Read ? new IOException("EIO") : null;
 
         ShardException error = await Assert.ThrowsAsync<ShardException>(
             () => source.ReadAsync(0, new byte[1000], CancellationToken.None).AsTask());

@@ -31,6 +31,7 @@ public sealed class SegmentCrashSpecs
 
         public void Check(SegmentStore store, string where)
         {
+            AssertTotals(store);
             for (var key = 0; key < Keys; key++)
             {
                 var found = store.Read(Key(key));
@@ -48,7 +49,10 @@ public sealed class SegmentCrashSpecs
     {
         // Every other workload commits with one sync. Only shards of one extent can, so its first step is larger.
         private SegmentStoreOptions Options
-            => seed % 2 == 0 ? Tiny("/d") : Tiny("/d") with { MayReplayTail = static () => true, FirstStepBytes = 4096 };
+            => (seed % 2 == 0 ? Tiny("/d") : Tiny("/d") with { MayReplayTail = static () => true, FirstStepBytes = 4096 }) with
+            {
+                MayStoreTotals = () => seed % 4 != 0,
+            };
 
         public CrashPoint Power { get; } = new();
 

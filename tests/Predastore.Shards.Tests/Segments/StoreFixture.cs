@@ -73,6 +73,18 @@ internal static class StoreFixture
     public static DeleteOutcome Delete(this SegmentStore store, ShardKey key, Guid? attempt = null) =>
         store.Delete([new ShardToDelete(key, attempt)])[0];
 
+    /// <summary>Compares what the store says of itself with its rows.</summary>
+    public static void AssertTotals(SegmentStore store)
+    {
+        var rows = store.Scan(ObjectHash.First, ObjectHash.Last, default, int.MaxValue).Rows;
+        long live = rows.Sum(row =>
+        {
+            using var reader = store.TryOpenRead(row.Key, row.AttemptId)!;
+            return reader.Row.Extents.Sum(extent => extent.Footprint);
+        });
+        Assert.Equal((rows.Count, live), (store.Stats().Shards, store.Stats().LiveBytes));
+    }
+
     public static byte[]? Read(this SegmentStore store, ShardKey key, Guid? attempt = null)
     {
         using var reader = store.TryOpenRead(key, attempt);

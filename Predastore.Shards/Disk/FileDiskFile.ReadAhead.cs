@@ -1,0 +1,19 @@
+using System.Runtime.InteropServices;
+using Microsoft.Win32.SafeHandles;
+
+namespace Predastore.Shards.Disk;
+
+/// <content>All readers of a file share its handle, so the kernel cannot guess what each of them reads next.</content>
+internal sealed partial class FileDiskFile
+{
+    private const int WillNeed = 3;
+
+    public void ReadAhead(long offset, long length)
+    {
+        if (OperatingSystem.IsLinux() && Environment.Is64BitProcess)
+            _ = Advise(_handle, offset, length, WillNeed);
+    }
+
+    [LibraryImport("libc", EntryPoint = "posix_fadvise")]
+    private static partial int Advise(SafeFileHandle file, long offset, long length, int advice);
+}

@@ -1,0 +1,108 @@
+using System.Text;
+using Predastore.Shards.Disk;
+
+namespace Predastore.Shards.Segments;
+
+/// <summary>
+/// Says where the index of a disk is, and moves it if the operator wants it elsewhere. An outdated index must never be opened,
+/// because the store deletes the segments that it does not name. So an index outside the disk's folder gets a name that is used
+/// once, and the file <c>index.place</c> on the disk has its path as one line. An index in the disk's own folder goes before that
+/// one, because a program that does not know the file may have made it.
+/// </summary>
+public static class IndexPlace
+{
+    public const string NoteName = "index.place";
+
+    private const string Prefix = "index-";
+    private const int NoteBytesMax = 16 << 10, CopyBufferBytes = 1 << 20;
+
+    /// <summary>Returns the folder of the index. If the index was lost, that folder does not exist.</summary>
+    /// <param name="disk">The files.</param>
+    /// <param name="kv">Deletes the index that was moved.</param>
+    /// <param name="folder">The folder of a disk whose store is closed.</param>
+    /// <param name="wanted">The folder that is to hold the index; null for that of the disk.</param>
+    /// <exception cref="IOException">The wanted folder does not exist, or a disk has failed.</exception>
+    public static string Settle(IDisk disk, IOrderedKvFactory kv, string folder, string? wanted)
+    {
+        string inner = Path.Combine(folder, SegmentStore.IndexFolder), note = Path.Combine(folder, NoteName);
+        string? noted = Read(disk, note);
+        string? now = IsIndex(inner) ? inner : noted is not null && IsIndex(noted) ? noted : null;
+
+        // Do not create this folder. Its file system may not be mounted, and a rebuild of the index takes hours.
+        if (wanted is not null && !disk.Exists(wanted))
+            throw new IOException($"{wanted}, the index_path of {folder}, does not exist: mount its disk, or create the folder");
+        string target = wanted is null ? inner
+            : now == noted && Path.GetDirectoryName(now) == Path.TrimEndingDirectorySeparator(wanted) ? now!
+            : Path.Combine(wanted, $"{Prefix}{Guid.NewGuid():N}");
+        if (now is not null && now != target)
+            Copy(disk, now, target);
+        if (target != inner && target != noted)
+            disk.ReplaceFile(note, Encoding.UTF8.GetBytes($"{target}\n"));
+        if (target != inner)
+            kv.Delete(inner);
+        if (noted is not null && noted != target)
+            DeleteOld(kv, noted);
+        if (target == inner && disk.Exists(note))
+        {
+            disk.DeleteFile(note);
+            disk.SyncDirectory(folder);
+        }
+
+        return target;
+
+        bool IsIndex(string path) => disk.Exists(RocksKvFactory.MarkOf(path));
+    }
+
+    // A damaged note counts as none, and must never name a folder to delete.
+    private static string? Read(IDisk disk, string note)
+        => disk.Exists(note) && Encoding.UTF8.GetString(disk.ReadFile(note, NoteBytesMax)).Split('\n') is [var path, ""]
+            && Path.IsPathRooted(path) && Path.GetFileName(path) is var name && name.StartsWith(Prefix, StringComparison.Ordinal)
+            && Guid.TryParseExact(name[Prefix.Length..], "N", out _)
+                ? path
+                : null;
+
+    private static void DeleteOld(IOrderedKvFactory kv, string index)
+    {
+        try
+        {
+            kv.Delete(index);
+        }
+        catch (IOException)
+        {
+            // Its disk may be broken. Nothing names this index any more.
+        }
+    }
+
+    private static void Copy(IDisk disk, string from, string to)
+    {
+        string partial = $"{to}.copying";
+        disk.DeleteDirectory(partial);
+        disk.CreateDurableDirectory(partial);
+        try
+        {
+            foreach (string name in disk.List(from))
+                CopyFile(disk, Path.Combine(from, name), Path.Combine(partial, name));
+            disk.SyncDirectory(partial);
+        }
+        catch (IOException)
+        {
+            // The next try takes another name, so each would leave its part behind.
+            disk.DeleteDirectory(partial);
+            throw;
+        }
+
+        disk.DeleteDirectory(to);
+        disk.Rename(partial, to);
+        disk.SyncDirectory(Path.GetDirectoryName(to)!);
+    }
+
+    private static void CopyFile(IDisk disk, string from, string to)
+    {
+        using IDiskFile source = disk.Open(from, DiskOpenMode.ReadOnly), target = disk.Open(to, DiskOpenMode.CreateNew);
+        byte[] buffer = new byte[CopyBufferBytes];
+        long at = 0;
+        for (int read; (read = source.Read(at, buffer)) > 0; at += read)
+            target.Write(at, buffer.AsSpan(0, read));
+        target.Sync();
+    }
+}

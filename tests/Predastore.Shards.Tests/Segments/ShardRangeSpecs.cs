@@ -1,0 +1,43 @@
+using Predastore.Shards.Segments;
+using Predastore.Testing.Disk;
+using static Predastore.Shards.Tests.Segments.StoreFixture;
+
+namespace Predastore.Shards.Tests.Segments;
+
+public sealed class ShardRangeSpecs
+{
+    private const int Piece = 64 << 10;
+
+    [Theory]
+    [InlineData(16 << 10, 0, -1, 1)]
+    [InlineData(16 << 10, 100, 200, 1)]
+    [InlineData(128 << 10, 0, -1, 2)]
+    [InlineData(3 << 20, 0, -1, 4)]
+    [InlineData(3 << 20, 1 << 20, 5 * Piece, 2)]
+    public async Task Cold_range_should_be_fetched_by_the_mebibyte(int size, int start, int length, int requests)
+    {
+        var disk = new ColdDisk(new MemoryDisk());
+        using SegmentStore store = SegmentStore.Open(disk, new MemoryKvFactory(), new("/d", Cluster, 7, Uuid));
+        byte[] content = Content(1, size), read = new byte[length < 0 ? size : length];
+        store.Commit(await store.WriteAsync(Key(1), content, piece: size), content);
+
+        await ReadAsync();
+
+        Assert.True(content.AsSpan(start, read.Length).SequenceEqual(read));
+        Assert.Equal(requests, disk.Requests);
+        Assert.InRange(disk.FetchedBytes, read.Length, read.Length + ExtentHeader.Bytes);
+
+        // A range in the page cache costs no further call.
+        int hints = disk.Hints;
+        await ReadAsync();
+        Assert.Equal(hints, disk.Hints);
+
+        async Task ReadAsync()
+        {
+            using var range = new ShardRange(store.TryOpenRead(Key(1))!, start, length);
+            Assert.True(await range.BeginAsync());
+            for (int at = 0; at < read.Length;)
+                at += await range.ReadAsync(start + at, read.AsMemory(at, Math.Min(Piece, read.Length - at)), default);
+        }
+    }
+}
