@@ -89,8 +89,13 @@ internal sealed partial class NodeDisks
             DiskTries tries = TriesOf(id);
             if (request.Begins && !serves)
                 tries.Renew();
-            return new RenewReply { Serves = serves, Renewing = tries.IsRenewing, Failure = tries.Failure
-                ?? "it has not opened yet" };
+            return new RenewReply
+            {
+                Serves = serves,
+                Renewing = tries.IsRenewing,
+                Failure = tries.Failure
+                ?? "it has not opened yet"
+            };
         }
     }
 

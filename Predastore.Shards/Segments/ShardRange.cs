@@ -15,7 +15,7 @@ public sealed class ShardRange(ShardReader reader, long start, long length) : ID
     /// <summary>Linux does not fetch much more than this for one call.</summary>
     public const int AheadBytes = 1 << 20;
 
-        // Null as long as the page cache has answered every read. Until then a read-ahead would only cost CPU.
+    // Null as long as the page cache has answered every read. Until then a read-ahead would only cost CPU.
     private long? _fetched;
     private byte[]? _whole;
 

@@ -98,8 +98,11 @@ public sealed class NodeDisksSpecs : IAsyncLifetime, IDisposable
         meanwhile?.Invoke();
         ClusterNodeSettings settings = ClusterNodeSpecs.SettingsOf(_cluster, _temp.Path, Ids);
         _node = await ClusterNode.StartAsync(
-            settings with { Disk = _disk,
-                System = settings.System with { Trust = null, Timing = Actors.Hosting.TimingProfile.Alone } },
+            settings with
+            {
+                Disk = _disk,
+                System = settings.System with { Trust = null, Timing = Actors.Hosting.TimingProfile.Alone }
+            },
             _cluster.Logs, default);
     }
 }

@@ -15,7 +15,9 @@ public sealed class StatusTargetSpecs
     {
         var variables = new Dictionary<string, string?>
         {
-            [RootKey.User] = "someone", [RootKey.Password] = "a-long-secret", ["S3D_ADDRESS"] = address,
+            [RootKey.User] = "someone",
+            [RootKey.Password] = "a-long-secret",
+            ["S3D_ADDRESS"] = address,
         };
 
         Assert.Equal([new Uri(endpoint)], StatusTarget.Resolve(null, null, null, variables.GetValueOrDefault).Endpoints);

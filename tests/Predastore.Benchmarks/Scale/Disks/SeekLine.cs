@@ -21,18 +21,29 @@ internal sealed class SeekLine : IScaleLine
 
         await lone.PutAsync("small", 16 << 10);
         run.AtMost("disks that a PUT of 16 KiB touches", Enumerable.Range(1, Disks).Count(id => lone.ShardsOn((uint)id) > 0), 4);
-        run.AtMost("segment reads of a GET of 16 KiB", (await CountAsync("small")).Reads, 1);
 
-        await lone.PutAsync("large", 64 << 20);
-        (int reads, int requests) = await CountAsync("large");
-        run.AtMost("reads of a GET of 64 MiB that reach a disk", requests, 80);
-        ScaleRun.Note("copies from the page cache in that GET", reads);
+        // A read that is late makes the gate ask other disks as well, so one GET says little on a busy machine.
+        (int Reads, int Requests)[] small = await CountAsync(16 << 10, 101), large = await CountAsync(64 << 20, 7);
+        run.AtMost("segment reads of a GET of 16 KiB, median", Median(small.Select(get => get.Reads)), 1);
+        ScaleRun.Note("the same, mean", small.Average(get => get.Reads));
+        run.AtMost("reads of a GET of 64 MiB that reach a disk, median", Median(large.Select(get => get.Requests)), 80);
+        ScaleRun.Note("the same, most", large.Max(get => get.Requests));
+        ScaleRun.Note("copies from the page cache in that GET, median", Median(large.Select(get => get.Reads)));
 
-        async Task<(int Reads, int Requests)> CountAsync(string key)
+        async Task<(int Reads, int Requests)[]> CountAsync(int bytes, int gets)
         {
-            (int Reads, int Requests) before = (disk.Reads, disk.Requests);
-            await lone.GetAsync(key);
-            return (disk.Reads - before.Reads, disk.Requests - before.Requests);
+            var counts = new (int, int)[gets];
+            for (int i = 0; i < gets; i++)
+            {
+                await lone.PutAsync($"{bytes}-{i}", bytes);
+                (int reads, int requests) = (disk.Reads, disk.Requests);
+                await lone.GetAsync($"{bytes}-{i}");
+                counts[i] = (disk.Reads - reads, disk.Requests - requests);
+            }
+
+            return counts;
         }
     }
+
+    private static int Median(IEnumerable<int> counts) => counts.Order().ElementAt(counts.Count() / 2);
 }
