@@ -99,6 +99,9 @@ public static class Feature
     /// <summary>Small shards whose index rows are not synced, but replayed from their segment after a power cut.</summary>
     public const uint ReplayedRows = 3;
 
+    /// <summary>Requests to other nodes to take an empty disk in the place of a lost one.</summary>
+    public const uint RenewedDisks = 3;
+
     /// <summary>Questions to other nodes for sealed fragments on a plain connection.</summary>
     public const uint PlainReads = 3;
 

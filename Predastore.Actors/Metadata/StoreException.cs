@@ -24,4 +24,7 @@ public sealed class StoreException(StoreFailure failure, string message, Excepti
 {
     /// <summary>Why.</summary>
     public StoreFailure Failure { get; } = failure;
+
+    /// <summary>What a client is told in the place of the usual text, or null. It names no disk and no node.</summary>
+    public string? Advice { get; init; }
 }

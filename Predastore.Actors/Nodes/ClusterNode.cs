@@ -33,7 +33,7 @@ public sealed class ClusterNode : IAsyncDisposable
     private readonly ClusterNodeSettings _settings;
     private readonly Config _hocon;
     private readonly ILogger _log;
-    private readonly FileDisk _disk = new();
+    private readonly IDisk _disk;
     private readonly NodeAddresses _addresses;
     private readonly ClusterTransport _transport;
     private readonly ActorSystemKeeper _keeper;
@@ -56,6 +56,7 @@ public sealed class ClusterNode : IAsyncDisposable
     {
         // A lower part reaches a higher one only through a delegate, which nobody calls before the node starts.
         NodePeers peers = null!;
+        _disk = settings.Disk;
         _addresses = new NodeAddresses(settings);
         _settings = settings with
         {
@@ -83,7 +84,7 @@ public sealed class ClusterNode : IAsyncDisposable
         var service = new ShardService();
         peers = new NodePeers(Node, _addresses.Peers, Topology, client, service) { FeatureLevel = () => Store.FeatureLevel };
         peers.Serve(QuestionKinds.Topology, () => _keeper.DescribeTopology());
-        Traces = new NodeTraces(peers, settings.StorageFolders.ContainsKey, () => Store.FeatureLevel);
+        Traces = new NodeTraces(peers, id => Disks!.Ids.Contains(id), () => Store.FeatureLevel);
         _guard = new ShardGuard(service, Traces.Tracer);
 
         var databases = new RocksKvFactory
@@ -115,13 +116,15 @@ public sealed class ClusterNode : IAsyncDisposable
 
         Jobs.Cursors = new JobCursors(metadata, () => Store.FeatureLevel, TimeProvider.System);
         Maintenance = new NodeMaintenance(_objects, peers, _log);
-        Scrubs = new NodeScrubs(settings.StorageFolders, _disk, _objects.Maintenance, peers, _log);
+        Scrubs = new NodeScrubs(_disk, _objects.Maintenance, peers, _log);
         _diskMetrics = new DiskMetrics(settings.Meters);
         var opener = new DiskOpener(_disk, databases, _diskMetrics, Scrubs.IndexRebuilt, _log, settings)
         {
             MayReplayTail = () => Store.FeatureLevel >= Feature.ReplayedRows,
+            MayStoreTotals = () => Store.FeatureLevel >= Feature.SegmentTotals,
         };
-        Disks = new NodeDisks(settings.StorageFolders, opener, service, Scrubs, Jobs, () => _keeper.Current, _log, _stopping.Token);
+        Disks = new NodeDisks(opener, service, Scrubs, Jobs, () => _keeper.Current, _log, _stopping.Token);
+        DiskChanges = new DiskChanges(Disks, peers);
         Masters = new NodeMasterKeys(masters, _objects, _replica, peers, _log);
         Backups = new NodeBackups(Node, _replica, _objects, masters);
         Reports = new NodeReports(peers, _objects, _addresses, Report);
@@ -129,7 +132,7 @@ public sealed class ClusterNode : IAsyncDisposable
         Levels = new NodeLevels(metadata, peers, Reports, _log);
         _reporter = new HealReporter(_objects.Proposer, _log, Jobs);
         _clocks = new ClockWatch(peers, _log);
-        _readiness = new NodeReadiness(_settings.System, _keeper, _replica, _objects);
+        _readiness = new NodeReadiness(_settings.System, _keeper, _replica, _objects, _clocks);
         _meter = new NodeMetrics(this, _settings, _disk, _replica, _objects.Maintenance.Progress).MakeMeter();
         Jobs.Observe(_meter);
     }
@@ -158,6 +161,9 @@ public sealed class ClusterNode : IAsyncDisposable
 
     /// <inheritdoc cref="NodeScrubs"/>
     public NodeScrubs Scrubs { get; }
+
+    /// <inheritdoc cref="Nodes.DiskChanges"/>
+    public DiskChanges DiskChanges { get; }
 
     /// <inheritdoc cref="NodeBackups"/>
     public NodeBackups Backups { get; }
@@ -196,6 +202,8 @@ public sealed class ClusterNode : IAsyncDisposable
     public IReadOnlyDictionary<uint, TimeSpan> ClocksAhead => _clocks.ClocksAhead;
 
     internal NodeDisks Disks { get; }
+
+    internal IReadOnlyCollection<uint> NodesInFile => _addresses.InFile;
 
     /// <summary>Opens the listeners and starts to join.</summary>
     /// <exception cref="NodeRefusedException">A key file, port or folder is not as it must be.</exception>
@@ -335,7 +343,8 @@ public sealed class ClusterNode : IAsyncDisposable
                 await Task.Delay(Registrar.Pause, cancel).ConfigureAwait(false);
             _readiness.Joined = true;
             Log.Joined(_log, Node);
-            var counts = new BootCounts(_settings, _disk, Disks, registrar, TimeOf("predastore.count-interval"), _log);
+            var counts = new BootCounts(_disk, Disks, registrar, TimeOf("predastore.count-interval"), _log);
+            Disks.RunForEach(counts.OfDisk);
             Job[] jobs = [.. counts.Jobs(_replica?.Raft, refused => _ended.TrySetException(refused)), _clocks.Job, .. Masters.Jobs()];
             loops.Add(Jobs.RunAsync(jobs, cancel));
         }

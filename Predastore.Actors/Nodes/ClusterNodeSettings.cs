@@ -51,6 +51,12 @@ public sealed record ClusterNodeSettings
     /// <summary>Folders of this node's disks by storage id.</summary>
     public required IReadOnlyDictionary<uint, string> StorageFolders { get; init; }
 
+    /// <summary>The file system. Tests and benchmarks wrap it.</summary>
+    public Shards.Disk.IDisk Disk { get; init; } = new Shards.Disk.FileDisk();
+
+    /// <summary>Folders for the indexes of the disks that do not hold their own, by storage id.</summary>
+    public IReadOnlyDictionary<uint, string> IndexFolders { get; init; } = new Dictionary<uint, string>();
+
     /// <summary>
     /// The node's own folder, where it notes the places of its disks (<see cref="DiskPlaces"/>); null to note nothing.
     /// </summary>

@@ -12,7 +12,9 @@ namespace Predastore.Actors.Nodes;
 public sealed record FileDifference(string Key, string InFile, string InForce, uint? Storage)
 {
     /// <summary>How the difference ends.</summary>
-    public string Remedy => Storage is uint id
+    public string Remedy => Storage is uint moved && Key == FileKeys.OfStorage(moved, "host")
+        ? "run 's3d admin node replace' for its node to use the value of the file, or correct the file"
+        : Storage is uint id
         ? $"run 's3d admin storage add --id {id}' to use the value of the file, or correct the file"
         : Key is FileKeys.Data or FileKeys.Parity ? "correct the file, or change the code with 's3d admin code set'"
         : "correct the file";

@@ -46,7 +46,9 @@ internal sealed class NodeMetrics(ClusterNode node, ClusterNodeSettings settings
     private void ObservePeers(Meter meter)
     {
         Gauge(meter, "predastore.peer.up", null, "1 if the other node is a member of the cluster and reachable.", () =>
-            node.Topology.View.Nodes.Values.Where(peer => peer.Node != node.Node).Select(peer => Of("peer", peer.Node, peer.Alive ? 1 : 0)));
+            node.Topology.View.Nodes.Values
+                .Where(peer => peer.Node != node.Node && (peer.Alive || node.NodesInFile.Contains(peer.Node)))
+                .Select(peer => Of("peer", peer.Node, peer.Alive ? 1 : 0)));
         Gauge(meter, "predastore.clock.skew", "s", "By how much the clock of the other node is ahead of this node's; negative if it is behind.", () =>
             node.ClocksAhead.Select(clock => Of("peer", clock.Key, clock.Value.TotalSeconds)));
     }
@@ -59,7 +61,7 @@ internal sealed class NodeMetrics(ClusterNode node, ClusterNodeSettings settings
         GaugeOfDisks("dead", "By", "Bytes that compaction can free.", stats => stats.DeadBytes);
         GaugeOfDisks("shards", null, "Shards on a disk.", stats => stats.Shards);
         Gauge(meter, "predastore.disk.state", null, "1 for the state that a disk is in: ok, low, full, failed or offline.", () =>
-            settings.StorageFolders.Keys.SelectMany(StatesOf));
+            node.Disks.Ids.SelectMany(StatesOf));
 
         void GaugeOfDisks(string name, string? unit, string what, Func<StoreStats, double> value) =>
             Gauge(meter, $"predastore.disk.{name}", unit, what, () => node.Disks.Stores().Select(disk => Of("storage", disk.Id, value(disk.Store.Stats()))));

@@ -46,7 +46,11 @@ internal sealed class NodeReplica : IDisposable
             Client = client,
             Disk = disk,
             Databases = _watch,
-            UsedDisk = UsedDisk.Among(disk, settings.StorageFolders.Values),
+            
+            // Only an empty replica asks, so that a disk that hangs does not hold up every start.
+            UsedDisk = disk.Exists(Path.Combine(folder, IdentityFile.Name))
+                ? null
+                : UsedDisk.Among(disk, settings.StorageFolders.Values),
             AcceptLoss = settings.NewReplica,
             HasRoom = () => _space.HasRoom,
             Metrics = _raftMetrics,

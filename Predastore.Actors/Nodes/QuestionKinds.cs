@@ -12,4 +12,5 @@ internal static class QuestionKinds
     public const uint DiskTrace = 41;
     public const uint Listen = 43;
     public const uint Load = 44;
+    public const uint Renew = 50;
 }

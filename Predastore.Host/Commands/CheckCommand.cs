@@ -43,7 +43,8 @@ internal static class CheckCommand
             };
             IReadOnlyList<string> checkedFiles = [.. NodeFilesCheck.Run(file, flags, context)];
             context.Out.WriteLine(
-                $"{file.Source}: {file.Nodes.Count} nodes, {file.Dbs.Count} metadata replicas, {file.Storages.Count} storage ids, "
+                $"{file.Source}: {Counted(file.Nodes.Count, "node")}, {Counted(file.Dbs.Count, "metadata replica")}, "
+                + $"{Counted(file.Storages.Count, "storage id")}, "
                 + $"RS({file.Rs.Data},{file.Rs.Parity}), digest {Convert.ToHexStringLower(file.SharedDigest())}");
             foreach (string line in checkedFiles)
                 context.Out.WriteLine(line);
@@ -51,4 +52,6 @@ internal static class CheckCommand
         }));
         return command;
     }
+
+    private static string Counted(int count, string what) => count == 1 ? $"1 {what}" : $"{count} {what}s";
 }

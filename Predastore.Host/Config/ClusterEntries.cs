@@ -25,7 +25,11 @@ public sealed record DbEntry(uint Node, HostPort Address, string Path, int? Data
 /// <param name="Weight">Share of the ring relative to the others, 1..1000; configured capacity, never live free space.</param>
 /// <param name="Zone">Failure domain above the host; empty where the file does not say.</param>
 /// <param name="Line">1-based line of the entry.</param>
-public sealed record StorageEntry(uint Id, uint Node, HostPort Address, string Path, int Weight, string Zone, int Line);
+public sealed record StorageEntry(uint Id, uint Node, HostPort Address, string Path, int Weight, string Zone, int Line)
+{
+    /// <summary>A folder for the disk's index, absolute or relative to the node's folder; null if the disk holds it.</summary>
+    public string? IndexPath { get; init; }
+}
 
 /// <summary><c>[[auth]]</c>: one access key of one account.</summary>
 /// <param name="AccountId">12 digits, as AWS writes them.</param>

@@ -122,8 +122,9 @@ internal static class ClusterFileParser
         string path = ReadPath(storage);
         int weight = storage.OptionalInt("weight", 1, 1000) ?? 1;
         string zone = storage.OptionalName("zone") ?? "";
+        string? index = storage.Has("index_path") ? ReadPath(storage, "index_path") : null;
         storage.Done();
-        return new StorageEntry(id, node, address, path, weight, zone, storage.Line);
+        return new StorageEntry(id, node, address, path, weight, zone, storage.Line) { IndexPath = index };
     }
 
     private static AuthEntry ReadAuth(TomlSection auth, bool allAreAdmins)
@@ -303,11 +304,11 @@ internal static class ClusterFileParser
         return new HostPort(host.ToLowerInvariant(), section.RequiredInt("port", 1, PortMax, "add port = ..."));
     }
 
-    private static string ReadPath(TomlSection section)
+    private static string ReadPath(TomlSection section, string key = "path")
     {
-        string path = section.RequiredString("path", "add the folder for its data, absolute or relative to the node's folder");
+        string path = section.RequiredString(key, "add the folder for its data, absolute or relative to the node's folder");
         if (!Path.IsPathRooted(path) && path.Split('/').Contains(".."))
-            throw section.Error("path", $"path \"{path}\" leaves the node's folder; write it without '..' or as an absolute path");
+            throw section.Error(key, $"{key} \"{path}\" leaves the node's folder; write it without '..' or as an absolute path");
         return path;
     }
 

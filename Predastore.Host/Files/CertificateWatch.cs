@@ -22,7 +22,8 @@ internal sealed partial class CertificateWatch
     public CertificateWatch(TlsFiles files, ClusterTrust trust, ILogger log, bool often = false)
     {
         (_files, _trust, _log) = (files, trust, log);
-        _watch = new FileWatch("the certificate files", [files.CaFile, files.CertFile, files.KeyFile], Renew, often);
+        _watch = new FileWatch("the certificate files", [files.CaFile, files.CertFile, files.KeyFile], Renew, often)
+            .FromUnknown();
     }
 
     public Job Job => _watch.Job;
@@ -34,8 +35,12 @@ internal sealed partial class CertificateWatch
     {
         try
         {
+            string before = _trust.Certificate.Thumbprint;
             _trust.Renew(NodeFiles.LoadCertificate(_files, _trust.Node));
-            LogRenewed(_log, _trust.Certificate.NotAfter.ToUniversalTime());
+            if (_trust.Certificate.Thumbprint != before)
+                LogRenewed(_log, _trust.Certificate.NotAfter.ToUniversalTime());
+            else if (_watch.HasSeenChange)
+                LogNewAuthorities(_log, _files.CaFile);
         }
         catch (Exception error) when (error is StartupException or InvalidDataException)
         {
@@ -45,6 +50,10 @@ internal sealed partial class CertificateWatch
 
     [LoggerMessage(Level = LogLevel.Information, Message = "The node has taken its new certificate, which ends on {Ends:yyyy-MM-dd}; open connections go on with the old one")]
     private static partial void LogRenewed(ILogger log, DateTime ends);
+
+    [LoggerMessage(Level = LogLevel.Information,
+        Message = "The node has taken the authorities of {File}, and keeps its certificate")]
+    private static partial void LogNewAuthorities(ILogger log, string file);
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "The certificate files have changed, and the node cannot use them: {Reason}. It goes on with its old certificate, which ends on {Ends:yyyy-MM-dd}")]
     private static partial void LogRefused(ILogger log, string reason, DateTime ends);

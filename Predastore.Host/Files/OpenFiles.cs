@@ -63,14 +63,14 @@ internal static class OpenFiles
     // Every segment of a disk is open.
     private static int SegmentsMax(StorageOptions storage)
     {
-        long bytes = new FileDisk().Space(NearestFolder(storage.Folder)).TotalBytes;
+        long bytes = DiskThread.AnswerOr(0, () => new FileDisk().Space(NearestFolder(storage.Folder)).TotalBytes);
         return 1 + (int)(bytes / new SegmentStoreOptions(storage.Folder, Guid.Empty, storage.Entry.Id, Guid.Empty).SizedFor(bytes).SegmentBytesMax);
     }
 
     private static int Segments(StorageOptions storage)
     {
         string folder = Path.Combine(storage.Folder, SegmentStore.SegmentsFolder);
-        return 1 + (Directory.Exists(folder) ? Directory.EnumerateFiles(folder).Count() : 0);
+        return 1 + DiskThread.AnswerOr(0, () => Directory.EnumerateFiles(folder).Count());
     }
 
     // What is made later lies on the disk of the nearest folder that is there.

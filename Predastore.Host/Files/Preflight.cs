@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
 using Predastore.Actors.Hosting;
-using Predastore.Actors.Nodes;
 using Predastore.Actors.Raft.Bootstrap;
 using Predastore.Host.Config;
 using Predastore.Shards.Disk;
@@ -32,13 +31,11 @@ internal static class Preflight
             _ = new PublicCertificate(files);
         NodeFiles.CheckMasterKeys(options.MasterKeyFiles);
         CheckMetadata(options);
-        options = WithoutUnmounted(options);
         CheckFolder(options);
         CheckRoom(options.NodeFolder);
         if (options.Db is { } db)
             CheckRoom(db.Folder);
-        foreach (StorageOptions storage in options.Storages)
-            CheckRoom(storage.Folder);
+        options = await DiskCheck.WithWorkingDisksAsync(options, CheckRoom);
         locks.Take(options);
         if (options.S3 is { } https)
             await CheckPortAsync(https, SocketType.Stream, "S3", "--port or [s3] port", "--host", cancel);
@@ -102,17 +99,6 @@ internal static class Preflight
         {
             throw new StartupException(used.Refusal(db.Folder));
         }
-    }
-
-    // The node goes on without a disk that is not mounted, and writes nothing into its mount point.
-    private static NodeOptions WithoutUnmounted(NodeOptions options)
-    {
-        var places = new DiskPlaces(new FileDisk(), options.NodeFolder, MountTable.Read);
-        string?[] reasons = [.. options.Storages.Select(storage =>
-            options.NewDisks.Contains(storage.Entry.Id) ? null : places.WhyUnmounted(storage.Entry.Id, storage.Folder))];
-        return reasons is [{ } first, ..] && reasons.All(why => why is not null)
-            ? throw new StartupException($"node {options.Node} has none of its disks. {first}")
-            : options with { Storages = [.. options.Storages.Where((_, i) => reasons[i] is null)] };
     }
 
     private static void CheckFolder(NodeOptions options)

@@ -44,14 +44,16 @@ internal sealed partial class PublicCertificate
 
     /// <summary>Takes new files while the node runs.</summary>
     public FileWatch Watch(ILogger log, bool often)
-        => new("the certificate for clients", [_files.Cert, _files.Key], () => Renew(log), often);
+        => new FileWatch("the certificate for clients", [_files.Cert, _files.Key], () => Renew(log), often).FromUnknown();
 
     private void Renew(ILogger log)
     {
         try
         {
+            string before = _context.TargetCertificate.Thumbprint;
             _context = Load(_files);
-            LogRenewed(log, Ends);
+            if (_context.TargetCertificate.Thumbprint != before)
+                LogRenewed(log, Ends);
         }
         catch (StartupException error)
         {

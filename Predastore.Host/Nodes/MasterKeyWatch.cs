@@ -23,7 +23,7 @@ internal sealed partial class MasterKeyWatch
     public MasterKeyWatch(IReadOnlyList<string> files, MasterKeys keys, ILogger log, bool often = false)
     {
         (_files, _keys, _log) = (files, keys, log);
-        _watch = new FileWatch("the master key file", files, Renew, often);
+        _watch = new FileWatch("the master key file", files, Renew, often).FromUnknown();
     }
 
     public Job Job => _watch.Job;
@@ -31,14 +31,18 @@ internal sealed partial class MasterKeyWatch
     /// <summary>Looks once at the files.</summary>
     internal void Look() => _watch.Look();
 
+    private string Names() => string.Join(", ", _keys.All.Select(key => MasterKey.NameOf(key.Id)));
+
     private void Renew()
     {
         MasterKeys? read = null;
         try
         {
             read = MasterKeys.Load(_files);
+            string before = Names();
             _keys.Renew(read);
-            LogRenewed(_log, string.Join(", ", _keys.All.Select(key => MasterKey.NameOf(key.Id))));
+            if (_watch.HasSeenChange || Names() != before)
+                LogRenewed(_log, Names());
         }
         catch (MasterKeyException error)
         {

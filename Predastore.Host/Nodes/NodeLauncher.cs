@@ -107,6 +107,8 @@ internal sealed class NodeLauncher : INodeLauncher, IDisposable
             NewDisks = options.NewDisks,
             NodeFolder = options.NodeFolder,
             StorageFolders = options.Storages.ToDictionary(storage => storage.Entry.Id, storage => storage.Folder),
+            IndexFolders = CurrentFile.DisksOf(file, options).Where(disk => disk.IndexFolder is not null)
+                .ToDictionary(disk => disk.Id, disk => disk.IndexFolder!),
             Region = file.Region,
             DataShards = file.Rs.Data,
             ParityShards = file.Rs.Parity,

@@ -18,17 +18,8 @@ internal static partial class ServerWords
 
     /// <summary>Reads <c>:9000</c>, <c>HOST:9000</c>, <c>[::1]:9000</c> or <c>9000</c>.</summary>
     /// <exception cref="StartupException">It is none of these.</exception>
-    public static HostPort Address(Given given)
-    {
-        // A command that no shell has read keeps its quotes.
-        string text = given.Text.Trim('"', '\'');
-        int colon = text.LastIndexOf(':');
-        string host = colon <= 0 ? Everywhere : text[..colon].Trim('[', ']');
-        return int.TryParse(text.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out int port)
-            && port is > 0 and <= ushort.MaxValue && (HostAddress.IsWildcard(host) || HostAddress.IsValid(host))
-            ? new HostPort(host, port)
-            : throw given.Wrong($"\"{given.Text}\" is not an address; write it like :9000 or 127.0.0.1:9000");
-    }
+    public static HostPort Address(Given given) => ListenText.TryParse(given.Text, Everywhere)
+        ?? throw given.Wrong($"\"{given.Text}\" is not an address; write it like :9000 or 127.0.0.1:9000");
 
     /// <summary>The absolute paths that some words name. <c>/disk{1...4}</c> names four.</summary>
     /// <exception cref="StartupException">They cannot be the disks of one machine.</exception>

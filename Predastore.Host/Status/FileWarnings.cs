@@ -42,7 +42,7 @@ internal static class FileWarnings
             if (inForce.TryGetValue(key, out FileDifference? found))
                 yield return $"{key} {values}. The cluster runs with {found.InForce}: {found.Remedy}.";
             else if (said.Length > 1)
-                yield return $"{key} {values}. Each node uses its own file: give every node the same one and restart it.";
+                yield return $"{key} {values}. Each node uses its own file: give every node the same one.";
         }
     }
 

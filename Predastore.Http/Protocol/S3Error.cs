@@ -83,7 +83,9 @@ public sealed record S3Error(string Code, int Status, string Message)
     /// <summary>For all that passes by itself: SDKs wait longest before they repeat this one.</summary>
     public static readonly S3Error SlowDown = new("SlowDown", 503, "The cluster cannot answer right now. Send the request again in a second, and fewer at once.");
     public static readonly S3Error QuotaExceeded = new("QuotaExceeded", 403, "The write does not fit the quota.");
-    public static readonly S3Error StorageFull = new("InsufficientStorage", 507, "The cluster is out of space.");
+    public static readonly S3Error StorageFull = new(
+        "InsufficientStorage", 507,
+        "Disks that this write needs are full, even if others have space. Delete objects, or add disks.");
     public static readonly S3Error UnexpectedContent = new("UnexpectedContent", 400, "This request does not support content");
     public static readonly S3Error UnresolvableGrantByEmail = new("UnresolvableGrantByEmailAddress", 400, "The e-mail address you provided does not match any account on record.");
     public static readonly S3Error XAmzContentSha256Mismatch = new("XAmzContentSHA256Mismatch", 400, "The provided 'x-amz-content-sha256' header does not match what was computed.");

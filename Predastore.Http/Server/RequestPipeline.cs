@@ -326,7 +326,8 @@ internal sealed class RequestPipeline
                 return known;
             case StoreException store:
                 Log.StoreFailed(_log, id, store.Failure, store.Message);
-                return new S3Exception(StoreResults.ErrorOf(store));
+                S3Error refusal = StoreResults.ErrorOf(store);
+                return refusal.Because(store.Advice ?? refusal.Message);
             case BadHttpRequestException { StatusCode: StatusCodes.Status408RequestTimeout }:
                 return new S3Exception(S3Error.RequestTimeout);
             case BadHttpRequestException { StatusCode: StatusCodes.Status431RequestHeaderFieldsTooLarge }:

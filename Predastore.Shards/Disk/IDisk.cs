@@ -77,6 +77,11 @@ public interface IDiskFile : IDisposable
     /// <summary>Reserves blocks for the range (fallocate); throws when the disk is full. May extend the length.</summary>
     void Allocate(long offset, long length);
 
+    /// <summary>Says that a range will be read soon, so that the disk fetches it in one piece. It never fails.</summary>
+    void ReadAhead(long offset, long length)
+    {
+    }
+
     /// <summary>Gives the blocks of the range back; it reads as zeros afterwards.</summary>
     /// <returns>False if the file system cannot do that, and still holds the blocks.</returns>
     bool PunchHole(long offset, long length);

@@ -44,6 +44,8 @@ internal sealed class MeasuredFile(IDiskFile inner, DiskMetrics.OfStorage metric
     public ValueTask WriteAsync(long offset, ReadOnlyMemory<byte> bytes, CancellationToken cancel = default)
         => metrics.Begin() is not 0 and var begun ? MeasureWriteAsync(begun, offset, bytes, cancel) : inner.WriteAsync(offset, bytes, cancel);
 
+    public void ReadAhead(long offset, long length) => inner.ReadAhead(offset, length);
+
     public void Allocate(long offset, long length) => Watch(() => inner.Allocate(offset, length));
 
     public bool PunchHole(long offset, long length)

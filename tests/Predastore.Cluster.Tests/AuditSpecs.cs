@@ -25,6 +25,9 @@ public sealed class AuditSpecs(ITestOutputHelper output)
         // A new cluster has nothing to finish. GoldenClusterSpecs looks for this row.
         "upgrade/finish",
 
+        // It needs a disk that has failed. HotDiskSpecs looks for this row.
+        "storage/renew",
+
         // It is made of the steps of add, remove and promote.
         "replica/replace",
 

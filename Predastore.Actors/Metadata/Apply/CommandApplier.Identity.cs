@@ -119,8 +119,9 @@ internal sealed partial class CommandApplier
         return healing < parity || _rows.StorageUse(row.Id) == 0
             ? null
             : Refuse(ResultCode.ResultRefused,
-                $"it is empty, storage id {row.Id} holds shards on another disk, and {healing} other disks are new already, of {parity} that parity "
-                + $"makes up for: mount the disk, or start the node with --new-disk {row.Id} if it is lost");
+                $"it is empty, storage id {row.Id} holds shards on another disk, and parity cannot make up for one more: "
+                + $"mount the disk, or start the node with --new-disk {row.Id} if it is lost. "
+                + $"A node that runs takes it after 's3d admin storage renew --id {row.Id}'");
     }
 
     // Change the states together with the ring. A disk that is in the ring and leaving at the same time would keep others from leaving.

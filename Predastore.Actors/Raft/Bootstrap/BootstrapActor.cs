@@ -46,7 +46,7 @@ public sealed class BootstrapActor : ReceiveActor, IWithTimers
         base.PreStart();
         if (_replica.Identity is not null)
             _replica.Start(Context.System);
-        else
+        else if (_peers.Count > 0)
             _log.Info("Replica {0} is empty; asking nodes {1} whether the cluster exists", _replica.Self, string.Join(' ', _peers.Keys));
         Timers.StartPeriodicTimer(Poll.Instance, Poll.Instance, TimeSpan.Zero, _replica.Settings.BootstrapInterval);
     }

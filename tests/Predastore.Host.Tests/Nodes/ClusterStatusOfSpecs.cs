@@ -134,10 +134,11 @@ public sealed class ClusterStatusOfSpecs
         Assert.Equal("127.9.9.33:6660", status.Nodes[2].Host);
         Assert.Contains(
             "host of [[storage]] id 3 is 127.9.9.3 in the cluster file of nodes 1, 2, and is 127.9.9.33 in the cluster file of node 3. The cluster runs with "
-            + "127.9.9.3: run 's3d admin storage add --id 3' to use the value of the file, or correct the file.", status.Warnings);
+            + "127.9.9.3: run 's3d admin node replace' for its node to use the value of the file, or correct the file.",
+            status.Warnings);
         Assert.Contains(
             "address of [[db]] id 3 is 127.9.9.3:6660 in the cluster file of nodes 1, 2, and is 127.9.9.33:6660 in the cluster file of node 3. "
-            + "Each node uses its own file: give every node the same one and restart it.", status.Warnings);
+            + "Each node uses its own file: give every node the same one.", status.Warnings);
     }
 
     [Fact]

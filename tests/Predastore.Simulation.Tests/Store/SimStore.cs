@@ -44,6 +44,7 @@ internal sealed class SimStore : MinimalActorRef
         SegmentStoreOptions options = simulation.OptionsOf(host, storageId) with
         {
             MayReplayTail = () => process.Store.FeatureLevel >= Predastore.Actors.Metadata.Feature.ReplayedRows,
+            MayStoreTotals = () => process.Store.FeatureLevel >= Predastore.Actors.Metadata.Feature.SegmentTotals,
         };
         try
         {
