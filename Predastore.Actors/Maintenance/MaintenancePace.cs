@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Predastore.Actors.Client;
 using Predastore.Actors.Hosting;
+using Predastore.Actors.Metadata.Storage;
 using Predastore.Shards.Protocol;
 
 namespace Predastore.Actors.Maintenance;
@@ -54,6 +55,11 @@ internal sealed class MaintenancePace(MaintenanceSettings settings, Func<bool> b
 
     private double DisksPerNode => Cluster() is { } cluster ? (double)cluster.Ring.Members.Count / cluster.StorageNodes : 1;
 
+    // So many nodes share the budget of a disk. Rows that follow each other lie on the same disks, so a partition uses few at a time.
+    private double NodesOnDisk => Cluster() is { } cluster
+        ? Math.Clamp((double)KeySchema.Partitions * cluster.Geometry.K / cluster.Ring.Members.Count, 1, cluster.StorageNodes)
+        : 1;
+
     /// <summary>Says that work without rows goes on, so that this node keeps asking the others whether their clients wait.</summary>
     public void Touch() => Interlocked.Exchange(ref _used, time.GetTimestamp());
 
@@ -63,8 +69,7 @@ internal sealed class MaintenancePace(MaintenanceSettings settings, Func<bool> b
     /// <summary>Waits until some bytes may be read from, or written to, each of these disks.</summary>
     public Task TakeAsync(IEnumerable<(uint StorageId, long Bytes)> disks, CancellationToken cancel)
     {
-        // Every node works on every disk, so each has an equal part of its budget.
-        double rate = (double)BytesOfDisk / (Cluster()?.StorageNodes ?? 1);
+        double rate = BytesOfDisk / NodesOnDisk;
         (TimeSpan wait, long all) = (TimeSpan.Zero, 0);
         foreach ((uint storageId, long bytes) in disks)
         {
