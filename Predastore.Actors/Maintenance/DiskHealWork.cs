@@ -33,8 +33,7 @@ internal sealed class DiskHealWork(MaintenanceParts parts, RowKeeper keeper, ILo
         PartitionWalk walk = _walks.GetOrAdd(partition, _ => new PartitionWalk(parts, "fill", partition));
         string about = string.Join(',', disks.Select(disk => $"{disk.Id}:{disk.Renewed}"));
         await walk.AimAsync(about, Redundancy.ShardsOn(cluster, ids), cancel).ConfigureAwait(false);
-        if (!walk.IsWhole)
-            walk.Repeat(TimeSpan.Zero);
+        walk.RepeatIfLeft();
         await walk.RunAsync(ids, rows => PlanAsync(ids, rows, cancel), cancel).ConfigureAwait(false);
 
         foreach (StorageRow disk in walk.IsWhole || (walk.HasEnded && Planted.Has(PlantedBug.HealedUnseen)) ? disks : [])

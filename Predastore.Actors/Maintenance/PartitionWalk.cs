@@ -36,6 +36,7 @@ internal sealed class PartitionWalk(MaintenanceParts parts, string name, uint pa
     private bool _isStored;
     private long _savedAt = parts.Time.GetTimestamp();
     private long _endedAt = parts.Time.GetTimestamp();
+    private (long Rows, long Since) _stuck;
     private (ByteString After, bool IsEnd) _read;
     private (long At, TimeSpan Reading) _retried;
     private (TimeSpan Reading, int Pages, long Tasks, double From) _lap;
@@ -70,11 +71,22 @@ internal sealed class PartitionWalk(MaintenanceParts parts, string name, uint pa
             await SaveAsync(cancel).ConfigureAwait(false);
     }
 
-    /// <summary>Begins another lap if the last one has ended long enough ago.</summary>
-    public void Repeat(TimeSpan restMin)
+    /// <summary>Begins another lap if this one has left rows, once it has ended long enough ago.</summary>
+    public void RepeatIfLeft()
     {
-        if (HasEnded && _failed.Count == 0 && parts.Time.GetElapsedTime(_endedAt) >= restMin && HasRested(_endedAt, _lap.Reading))
-            Begin(1);
+        if (!IsWhole)
+            Repeat();
+    }
+
+    /// <summary>Begins another lap if the cluster has rows to do, and no other walk makes them fewer.</summary>
+    /// <param name="rows">How many the cluster has in all partitions.</param>
+    /// <param name="patience">How long that number may stand still.</param>
+    public void RepeatIfStuck(long rows, TimeSpan patience)
+    {
+        bool fell = rows < _stuck.Rows;
+        _stuck = (rows, fell || !HasEnded ? parts.Time.GetTimestamp() : _stuck.Since);
+        if (rows > 0 && !fell && parts.Time.GetElapsedTime(_stuck.Since) >= patience)
+            Repeat();
     }
 
     /// <summary>Goes on for the time of one round.</summary>
@@ -105,6 +117,12 @@ internal sealed class PartitionWalk(MaintenanceParts parts, string name, uint pa
 
     private bool HasRested(long since, TimeSpan work)
         => parts.Time.GetElapsedTime(since) >= work * RestPerWork * KeySchema.Partitions / parts.Cluster.Require().StorageNodes;
+
+    private void Repeat()
+    {
+        if (HasEnded && _failed.Count == 0 && HasRested(_endedAt, _lap.Reading))
+            Begin(1);
+    }
 
     private void Begin(int namedMin)
     {

@@ -32,14 +32,15 @@ internal sealed class RebalanceWork(MaintenanceParts parts, RowKeeper keeper, Re
             return true;
 
         bool allHere = !disks[StorageCondition.Away].Any();
-        if ((!tidy.IsWhole && allHere) || (rewrites && HasOtherCodes(cluster))
-            || (allHere && !disks[StorageCondition.Lost].Any() && HasCrowdedRows(cluster)))
-        {
-            tidy.Repeat(TimeSpan.Zero);
-        }
-
+        if (allHere)
+            tidy.RepeatIfLeft();
+        // The heal queue has the rows that got fewer shards, or crowded ones, while hosts were away.
+        long recoded = rewrites ? Redundancy.OfOtherCodes(cluster).Rows - (long)cluster.Counters.HealRows : 0;
+        bool isWhole = allHere && !disks[StorageCondition.Lost].Any();
+        long crowded = isWhole ? Redundancy.CrowdedRows(cluster) - (long)cluster.Counters.HealRows : 0;
+        tidy.RepeatIfStuck(Math.Max(0, recoded) + Math.Max(0, crowded), TimeSpan.Zero);
         await tidy.RunAsync([], plan, cancel).ConfigureAwait(false);
-        parts.Progress.MovesLeft[partition] = rewrites && HasOtherCodes(cluster) ? 0 : tidy.RowsLeft;
+        parts.Progress.MovesLeft[partition] = recoded > 0 ? 0 : tidy.RowsLeft;
         return !tidy.HasEnded;
     }
 
@@ -50,11 +51,6 @@ internal sealed class RebalanceWork(MaintenanceParts parts, RowKeeper keeper, Re
         _tidies.TryRemove(partition, out _);
         parts.Progress.MovesLeft.TryRemove(partition, out _);
     }
-
-    // The heal queue has the rows that got fewer shards while hosts were away.
-    private static bool HasOtherCodes(ClusterView cluster) => Redundancy.OfOtherCodes(cluster).Rows > (long)cluster.Counters.HealRows;
-
-    private static bool HasCrowdedRows(ClusterView cluster) => Redundancy.CrowdedRows(cluster) > (long)cluster.Counters.HealRows;
 
     private async Task<bool> EmptyAsync(
         uint partition, ClusterView cluster, ILookup<StorageCondition, uint> disks, PlanRows plan, CancellationToken cancel)
@@ -70,7 +66,8 @@ internal sealed class RebalanceWork(MaintenanceParts parts, RowKeeper keeper, Re
         string about = $"{cluster.Epoch}/{string.Join(',', disks[StorageCondition.Lost])}/{string.Join(',', disks[StorageCondition.Leaving])}";
         await walk.AimAsync(about, Redundancy.ShardsOn(cluster, lost), cancel).ConfigureAwait(false);
         // A gate with the previous ring may have committed a shard on a leaving disk late.
-        walk.Repeat(leaving.Length > 0 || !walk.IsWhole ? TimeSpan.Zero : LostRest);
+        walk.RepeatIfStuck(lost.Concat(leaving).Sum(id => (long)cluster.Use[id]), leaving.Length > 0 ? TimeSpan.Zero : LostRest);
+        walk.RepeatIfLeft();
         await walk.RunAsync([.. lost, .. leaving], plan, cancel).ConfigureAwait(false);
         return !walk.HasEnded;
 
