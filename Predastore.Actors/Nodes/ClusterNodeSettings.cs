@@ -45,6 +45,12 @@ public sealed record ClusterNodeSettings
     /// <summary>Folder of the metadata replica; null on a node without one.</summary>
     public required string? ReplicaFolder { get; init; }
 
+    /// <summary>True to keep copies of the replica on the node's disks while it is the only voter.</summary>
+    public bool CopiesReplica { get; init; }
+
+    /// <summary>The one of <see cref="StorageFolders"/> that is known to share its disk with the replica; else null.</summary>
+    public string? DiskOfReplica { get; init; }
+
     /// <summary>True if the metadata replica that was in the folder is known to be lost: <see cref="Raft.RaftReplicaSettings.AcceptLoss"/>.</summary>
     public bool NewReplica { get; init; }
 

@@ -26,14 +26,17 @@ internal sealed class NodeReplica : IDisposable
     private readonly MetadataSpace _space;
     private readonly MetadataEndpoint _endpoint;
     private readonly FolderWatch _watch;
+    private readonly ReplicaCopies? _copies;
 
     public NodeReplica(ClusterNodeSettings settings, string folder, IDisk disk, IOrderedKvFactory databases, ShardClient client, ShardService service,
         BucketListeners listeners)
     {
         _raftMetrics = new RaftMetrics(settings.Meters);
+        _copies = ReplicaCopies.Open(settings, folder, disk, databases);
+        (disk, databases) = (_copies?.Mirror.Disk ?? disk, _copies?.Mirror.Databases ?? databases);
         Machine = new MetadataMachine(ReplicaFolder.StateOf(folder), disk, databases) { Listeners = listeners };
         _space = new MetadataSpace(disk, folder, TimeProvider.System);
-        _watch = new FolderWatch(disk, databases, folder);
+        _watch = new FolderWatch(disk, databases, folder) { IsAlone = settings.System.Timing == TimingProfile.Alone };
         var raft = new RaftReplicaSettings
         {
             Node = settings.System.Node,
@@ -56,6 +59,8 @@ internal sealed class NodeReplica : IDisposable
             BootstrapInterval = TimeSpan.FromMilliseconds(50),
             Shell = shell => shell with { TickInterval = TimeSpan.FromMilliseconds(400), Core = new() { ElectionTicks = 1 } },
         });
+        _copies?.Begin(Raft);
+        _copies?.Mirror.Moved += Raft.Group.Fail;
         _watch.Start(Raft, TimeProvider.System);
         Local = new MetadataReplica(Raft.Group, Machine);
         _endpoint = new MetadataEndpoint(Local, Raft.Group);
@@ -95,6 +100,8 @@ internal sealed class NodeReplica : IDisposable
         {
             system.ActorOf(MetadataEndpointActor.Props(_endpoint), MetadataEndpointActor.Name);
             system.ActorOf(JobActor.Props(jobs, sessions.Job), "session-reaper");
+            if (_copies is not null)
+                system.ActorOf(JobActor.Props(jobs, _copies.JobOf(Raft, Machine)), "metadata-copies");
         });
     }
 
@@ -125,6 +132,7 @@ internal sealed class NodeReplica : IDisposable
     {
         _watch.Dispose();
         Machine.Dispose();
+        _copies?.Dispose();
         _raftMetrics.Dispose();
     }
 

@@ -24,14 +24,15 @@ internal sealed class Restorer(CommandContext context, uint node, bool accepted)
     public async Task<ExitCode> FillServerAsync(IBackupPlace place, string[] words, NodeFlags flags, CancellationToken cancel)
     {
         StoreFolders found = StoreFolders.Look(ServerWords.Folders(words));
-        if (found.Note is not null)
-            throw new StartupException($"{found.Home} has a store, and a restore overwrites nothing; name empty folders", ExitCode.Usage);
-        StoreNote store = StoreNote.For(found.Disks.Count, null);
-        if (found.LacksMetadata)
+        if (found is { Note: not null, LacksMetadata: false })
         {
-            PrivateFile.CreateFolder(found.Home);
-            return await SeedAsync(place, Path.Combine(found.Home, $"node-{node}", "db"), Check, cancel);
+            throw new StartupException("these folders have a store with its metadata, and a restore overwrites nothing; "
+                + "start 's3d server' on them, or name empty folders", ExitCode.Usage);
         }
+
+        StoreNote store = found.Note ?? StoreNote.For(found.Disks.Count, null);
+        if (found.LacksMetadata)
+            return await SeedAsync(place, found.Db, Check, cancel);
 
         using var empty = new EmptyNode(store.ToCluster(found.NoteFile, found.Disks), node, flags with { BasePath = found.Home }, context.Environment);
         return await FillAsync(place, empty, Check, cancel);
@@ -46,7 +47,8 @@ internal sealed class Restorer(CommandContext context, uint node, bool accepted)
 
             void Finish()
             {
-                (store with { Region = rows.Region() }).Write(found.NoteFile);
+                if (!File.Exists(found.NoteFile))
+                    (store with { Region = rows.Region() }).Write(found.NoteFile);
                 context.Out.WriteLine($"Next: s3d server {string.Join(' ', words)} --encryption-key-file FILE, with the same master key.");
             }
         }

@@ -54,6 +54,7 @@ internal static class ServerCommand
                 },
             };
             ServerStart start = await ServerStart.PrepareAsync(ServerSettings.Read(flags, context), context, cancel);
+            using ITimer? keys = start.Keys?.Watch(context.Time);
             return await RunCommand.RunAsync(context, start.Nodes, Guide, cancel);
 
             void Guide(TextWriter output)

@@ -15,7 +15,11 @@ public sealed record RsTable(int Data, int Parity, int Line)
 /// <param name="Path">Absolute, or relative to the node's folder.</param>
 /// <param name="DataPort">Port of the data plane of a node without <c>[[storage]]</c>; null where the disks' entries name it.</param>
 /// <param name="Line">1-based line of the entry.</param>
-public sealed record DbEntry(uint Node, HostPort Address, string Path, int? DataPort, int Line);
+public sealed record DbEntry(uint Node, HostPort Address, string Path, int? DataPort, int Line)
+{
+    /// <summary>False to keep no copies of the only replica on the node's disks.</summary>
+    public bool CopiesOnDisks { get; init; } = true;
+}
 
 /// <summary><c>[[storage]]</c>: one disk. Entries of one node share one address: one listener serves them all.</summary>
 /// <param name="Id">The storage id, unique in the cluster for ever.</param>

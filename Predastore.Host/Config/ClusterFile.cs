@@ -96,6 +96,9 @@ public sealed record ClusterFile
         try
         {
             var info = new FileInfo(path);
+            // A file in a folder that this user may not enter looks like none. Asking for its attributes tells them apart.
+            if (!info.Exists && IsDenied(path))
+                throw new UnauthorizedAccessException($"permission denied for user {Environment.UserName}; give that user its folder");
             if (!info.Exists)
                 throw new StartupException($"the cluster file {path} does not exist; name one with --config (examples are in config/)");
             if (info.Length > FileBytesMax)
@@ -111,6 +114,19 @@ public sealed record ClusterFile
             throw new StartupException($"cannot read the cluster file {path}: {e.Message}");
         }
         return text;
+    }
+
+    private static bool IsDenied(string path)
+    {
+        try
+        {
+            _ = File.GetAttributes(path);
+            return false;
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            return error is UnauthorizedAccessException;
+        }
     }
 
     /// <summary>Checks the text of a file; pure.</summary>

@@ -110,8 +110,9 @@ internal static class ClusterFileParser
         HostPort address = ReadAddress(db);
         string path = ReadPath(db);
         int? dataPort = db.OptionalInt("data_port", 1, PortMax);
+        bool copies = db.OptionalBool("copies_on_disks", true);
         db.Done();
-        return new DbEntry(node, address, path, dataPort, db.Line);
+        return new DbEntry(node, address, path, dataPort, db.Line) { CopiesOnDisks = copies };
     }
 
     private static StorageEntry ReadStorage(TomlSection storage)

@@ -8,6 +8,9 @@ namespace Predastore.Host.Config;
 /// </summary>
 public sealed record NodeOptions
 {
+    /// <summary>What <c>s3d server</c> keeps in each of its folders. No bucket can have this name.</summary>
+    public const string StoreFolder = "_predastore";
+
     /// <summary>Longest <see cref="StopGrace"/>.</summary>
     public const int StopGraceSecondsMax = 3600;
 
@@ -113,6 +116,11 @@ public sealed record NodeOptions
 
     /// <summary>Finds more buckets to create while the node runs; null if only the cluster file has some.</summary>
     public Func<IEnumerable<BucketEntry>>? FindBuckets { get; init; }
+
+    /// <summary>The folder of the disk that has the metadata too, in a store that <c>s3d server</c> has made; else null.</summary>
+    public string? DiskOfDb => Storages.Select(storage => storage.Folder).FirstOrDefault(
+        disk => Path.GetDirectoryName(disk) is { } own && Path.GetFileName(own) == StoreFolder
+            && Db?.Folder.StartsWith(own + "/", StringComparison.Ordinal) == true);
 
     /// <summary>True for a cluster on loopback: it uses the quick cluster timings; production uses calmer ones.</summary>
     public bool IsDevelopment => !Cluster.IsAlone && HostAddress.IsLoopback(Control.Host);

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Nodes;
 using Predastore.Actors.Raft.Bootstrap;
+using Predastore.Actors.Raft.Mirror;
 using Predastore.Host.Config;
 using Predastore.Shards.Disk;
 
@@ -28,8 +29,6 @@ internal static class Preflight
     {
         if (options.Tls is { } tls)
             NodeFiles.LoadCertificate(tls, options.Node).Dispose();
-        if (options.Certificate is { } files)
-            _ = new PublicCertificate(files);
         NodeFiles.CheckMasterKeys(options.MasterKeyFiles);
         CheckMetadata(options);
         options = WithoutUnmounted(options);
@@ -40,14 +39,7 @@ internal static class Preflight
         foreach (StorageOptions storage in options.Storages)
             CheckRoom(storage.Folder);
         locks.Take(options);
-        if (options.S3 is { } https)
-            await CheckPortAsync(https, SocketType.Stream, "S3", "--port or [s3] port", "--host", cancel);
-        if (options.S3Plain is { } plain)
-            await CheckPortAsync(plain, SocketType.Stream, "plain-HTTP S3", "[s3] plain_port", "--host", cancel);
-        if (options.Console is { } console)
-            await CheckPortAsync(console, SocketType.Stream, "the console", "[s3] console_port", "--host", cancel);
-        if (options.Metrics.Listen is { } metrics)
-            await CheckPortAsync(metrics, SocketType.Stream, "metrics", "--metrics or [metrics] port", "[metrics] bind", cancel);
+        await CheckDoorsAsync(options, options.Cluster.IsAlone, cancel);
         if (options.Cluster.IsAlone)
             return;
         string controlKey = options.Db is null ? "[cluster] port" : $"port of [[db]] id {options.Node}";
@@ -93,11 +85,30 @@ internal static class Preflight
         return [.. found.OfType<string>()];
     }
 
+    /// <summary>Checks what clients see: their certificate, and the ports of S3, console and metrics. It writes nothing.</summary>
+    /// <param name="options">The node.</param>
+    /// <param name="ofServer">True to name the flags of <c>s3d server</c> in errors.</param>
+    /// <param name="cancel">Ends the checks.</param>
+    public static async Task CheckDoorsAsync(NodeOptions options, bool ofServer, CancellationToken cancel)
+    {
+        if (options.Certificate is { } files)
+            _ = new PublicCertificate(files);
+        await Check(options.S3, "S3", "--address", "--port or [s3] port", "--host");
+        await Check(options.S3Plain, ofServer ? "S3" : "plain-HTTP S3", "--address", "[s3] plain_port", "--host");
+        await Check(options.Console, "the console", "--console-address", "[s3] console_port", "--host");
+        await Check(options.Metrics.Listen, "metrics", "--metrics", "--metrics or [metrics] port", "[metrics] bind");
+
+        Task Check(HostPort? address, string what, string flag, string portKey, string hostKey) => address is null
+            ? Task.CompletedTask
+            : CheckPortAsync(address, SocketType.Stream, what, ofServer ? flag : portKey, ofServer ? flag : hostKey, cancel);
+    }
+
     // With several replicas the others may have the metadata, so the bootstrap decides.
     private static void CheckMetadata(NodeOptions options)
     {
         if (options is { Db: { } db, Cluster.Dbs.Count: 1 } && !File.Exists(Path.Combine(db.Folder, IdentityFile.Name))
             && !Directory.Exists(ReplicaFolder.JournalOf(db.Folder))
+            && !MirrorSettings.IsOn(options.Storages.Select(storage => storage.Folder))
             && UsedDisk.Among(new FileDisk(), options.Storages.Select(storage => storage.Folder)) is { } used)
         {
             throw new StartupException(used.Refusal(db.Folder));
@@ -147,7 +158,7 @@ internal static class Preflight
 
     /// <summary>Refuses an address that this process cannot listen on.</summary>
     /// <exception cref="StartupException">It names the setting of the port or of the host.</exception>
-    public static async Task CheckPortAsync(
+    private static async Task CheckPortAsync(
         HostPort address, SocketType type, string what, string portKey, string hostKey, CancellationToken cancel)
     {
         ProtocolType protocol = type == SocketType.Stream ? ProtocolType.Tcp : ProtocolType.Udp;

@@ -10,7 +10,12 @@ internal static class PrivateFile
     /// replacing anything.
     /// </summary>
     /// <exception cref="IOException">The file exists, or cannot be made.</exception>
-    public static void WriteNew(string path, ReadOnlySpan<byte> content)
+    public static void WriteNew(string path, ReadOnlySpan<byte> content) => Write(path, content, overwrite: false);
+
+    /// <summary>As <see cref="WriteNew"/>, but the file takes the place of one that exists.</summary>
+    public static void Replace(string path, ReadOnlySpan<byte> content) => Write(path, content, overwrite: true);
+
+    private static void Write(string path, ReadOnlySpan<byte> content, bool overwrite)
     {
         string full = Path.GetFullPath(path);
         string temporary = $"{full}.{Environment.ProcessId}.tmp";
@@ -25,7 +30,7 @@ internal static class PrivateFile
                 file.Write(content);
                 file.Flush(flushToDisk: true);
             }
-            File.Move(temporary, full, overwrite: false);
+            File.Move(temporary, full, overwrite);
             new FileDisk().SyncDirectory(Path.GetDirectoryName(full)!);
         }
         catch

@@ -103,6 +103,8 @@ internal sealed class NodeLauncher : INodeLauncher, IDisposable
             LifecycleDay = TimeSpan.FromSeconds(file.S3.LifecycleDaySeconds),
             CopiesBytesMax = file.S3.CopiesUpToKib << 10 ?? Actors.Objects.UploadLimits.CopiesBytesDefault,
             ReplicaFolder = options.Db?.Folder,
+            CopiesReplica = options.Db is { Entry.CopiesOnDisks: true },
+            DiskOfReplica = options.DiskOfDb,
             NewReplica = options.NewReplica,
             NewDisks = options.NewDisks,
             NodeFolder = options.NodeFolder,

@@ -41,12 +41,11 @@ internal sealed record ClusterLayout(int Data, int Parity, int Replicas)
         if (spared > 0)
             return $"The cluster serves all requests while {(spared == 1 ? "one host is" : $"{spared} hosts are")} down, whichever {(spared == 1 ? "it is" : "they are")}.{size}";
         if (Parity == 0)
-            return "There is one copy of all data, so the loss of a disk loses objects. Use this only to try Predastore.";
+            return "There is one copy of all data and metadata, so the loss of a disk loses objects. Use this only to try Predastore.";
         string disks = Parity == 1 ? "one disk" : $"{Parity} disks";
         return hosts == 1
-            ? $"Objects survive the loss of {disks}, but not of the host.{size} The metadata has a single copy, "
-                + "in the node's own folder, and no object can be read without it: keep that folder on mirrored disks, "
-                + "and run 's3d admin backup' regularly."
+            ? $"Objects and metadata survive the loss of {disks} or of the system disk, but not of the host.{size} "
+                + "Run 's3d admin backup' regularly."
             : $"Objects survive the loss of {disks}, but requests fail while a host is down. With three hosts or more the cluster goes on.{size}";
     }
 }

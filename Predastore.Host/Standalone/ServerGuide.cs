@@ -40,13 +40,12 @@ internal static class ServerGuide
     {
         { IsAlone: false } => "three nodes of the built-in cluster",
         { Rs.Parity: 0 } => "one copy, so a lost disk loses it",
-        { Rs.Parity: var parity } => $"objects survive the loss of {(parity == 1 ? "one disk" : $"{parity} disks")}, "
-            + $"but the metadata has one copy, in {node.Db!.Folder}",
+        { Rs.Parity: var parity } => $"objects and metadata survive the loss of {(parity == 1 ? "one disk" : $"{parity} disks")}",
     };
 
     private static string Secrecy(NodeOptions node, IReadOnlyList<string> folders)
         => node.MasterKeyFiles.Any(
             file => folders.Any(folder => file.StartsWith(folder.TrimEnd('/') + "/", StringComparison.Ordinal)))
-            ? "it lies beside the data, so whoever steals that disk can read it; --encryption-key-file names another place"
+            ? "it lies beside the data, so whoever steals a disk can read it; --encryption-key-file names another place"
             : "a stolen disk shows names but no content; keep a copy, because nothing opens the data without it";
 }

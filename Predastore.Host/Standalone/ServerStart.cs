@@ -1,4 +1,3 @@
-using System.Net.Sockets;
 using Predastore.Host.Config;
 using Predastore.Host.Files;
 using Predastore.Host.Setup;
@@ -14,6 +13,9 @@ namespace Predastore.Host.Standalone;
 internal sealed record ServerStart(
     IReadOnlyList<NodeOptions> Nodes, RootKey Root, bool IsRootGiven, IReadOnlyList<string> Folders)
 {
+    /// <summary>Null for the built-in cluster.</summary>
+    public KeySpread? Keys { get; private init; }
+
     /// <summary>Makes what the folders lack.</summary>
     /// <exception cref="StartupException">The store cannot start; one line.</exception>
     public static async Task<ServerStart> PrepareAsync(ServerSettings settings, CommandContext context, CancellationToken cancel)
@@ -33,8 +35,8 @@ internal sealed record ServerStart(
         StoreFolders found = StoreFolders.Look(settings.Folders);
         if (found.LacksMetadata)
         {
-            throw new StartupException("these folders have objects, but none has the metadata; mount and name the folder that "
-                + "was the first one, or run 's3d restore --from BACKUP --server' with these folders");
+            throw new StartupException("these folders have objects, but none has the metadata; mount and name the other "
+                + "folders, or run 's3d restore --from BACKUP --server' with these folders");
         }
 
         StoreNote note = found.Note ?? StoreNote.For(found.Disks.Count, settings.Region);
@@ -56,12 +58,15 @@ internal sealed record ServerStart(
         try
         {
             PrivateFile.CreateFolder(found.Home);
+            var spread = new KeySpread(found);
+            spread.Gather();
             string[] masters = keys.Masters(settings.MasterKeyFiles, isNew: found.Note is null);
             if (settings.Root is null && found.Note is not null && !keys.HasRoot)
                 warnings.Add($"{RootKey.User} is not set any more, so a new root key takes the place of the old one");
             RootKey root = settings.Root ?? keys.Root();
-            if (found.Note is null)
+            if (!File.Exists(found.NoteFile))
                 note.Write(found.NoteFile);
+            spread.Spread(isNew: found.Note is null);
             node = node with
             {
                 MasterKeyFiles = masters,
@@ -69,7 +74,7 @@ internal sealed record ServerStart(
                 FindBuckets = () => settings.Folders.SelectMany(StoreFolders.BucketsIn)
                     .Select(name => new BucketEntry(name, note.Region, StoreNote.Account, Public: false, 1)),
             };
-            return new ServerStart([node], root, settings.Root is not null, settings.Folders);
+            return new ServerStart([node], root, settings.Root is not null, settings.Folders) { Keys = spread };
         }
         catch (UnauthorizedAccessException)
         {
@@ -140,18 +145,9 @@ internal sealed record ServerStart(
 
     private static async Task CheckAsync(NodeOptions node, CancellationToken cancel)
     {
-        if (node.Certificate is { } files)
-            _ = new PublicCertificate(files);
-        await Preflight.CheckPortAsync(node.Door.Address, SocketType.Stream, "S3", "--address", "--address", cancel);
-        if (node.Console is { } console)
-            await Preflight.CheckPortAsync(
-                console, SocketType.Stream, "the console", "--console-address", "--console-address", cancel);
-        if (node.Metrics.Listen is { } metrics)
-        {
-            if (metrics.Port == node.Door.Address.Port || metrics.Port == node.Console?.Port)
-                throw new StartupException($"--metrics: port {metrics.Port} is taken; give metrics their own", ExitCode.Usage);
-            await Preflight.CheckPortAsync(metrics, SocketType.Stream, "metrics", "--metrics", "--metrics", cancel);
-        }
+        if (node.Metrics.Listen is { Port: var port } && (port == node.Door.Address.Port || port == node.Console?.Port))
+            throw new StartupException($"--metrics: port {port} is taken; give metrics their own", ExitCode.Usage);
+        await Preflight.CheckDoorsAsync(node, ofServer: true, cancel);
 
         // A log with a relative path lies in the node's folder, which a new store does not have yet.
         foreach (string? folder in new[] { node.AccessLog, node.AuditLog }.Select(Path.GetDirectoryName))

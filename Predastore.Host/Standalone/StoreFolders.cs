@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Predastore.Actors.Raft.Mirror;
 using Predastore.Host.Config;
 using Predastore.Http.Protocol;
 using Predastore.Shards.Disk;
@@ -8,25 +9,34 @@ namespace Predastore.Host.Standalone;
 /// <summary>
 /// The folders of <c>s3d server</c>, as they were found. Looking changes nothing.
 /// <code>
-/// DIR/_predastore/disk        the shards of this disk; its identity has the storage id
-/// DIR/_predastore/store       the StoreNote. This and the following are in one folder only.
-/// DIR/_predastore/node-1/db   the metadata
-/// DIR/_predastore/master.key  unless it is kept elsewhere
-/// DIR/_predastore/root.key    unless variables give the key
+/// DIR/_predastore/disk           the shards of this disk; its identity has the storage id
+/// DIR/_predastore/node-1/db      the metadata; in the home only
+/// DIR/_predastore/disk/metadata  a copy of it, or the stamp that names the copies; in all other folders
+/// DIR/_predastore/store          the StoreNote
+/// DIR/_predastore/master.key     unless it is kept elsewhere
+/// DIR/_predastore/root.key       unless variables give the key
 /// </code>
 /// </summary>
-/// <param name="Home">The <c>_predastore</c> that has the metadata.</param>
+/// <param name="Home">The <c>_predastore</c> with the node's own folder.</param>
 /// <param name="Disks">The folder of each storage id, from 1 on.</param>
 /// <param name="Note">Null for a new store.</param>
 internal sealed partial record StoreFolders(string Home, IReadOnlyList<string> Disks, StoreNote? Note)
 {
-    // No bucket can have this name.
-    private const string Own = "_predastore";
+    private const string Own = NodeOptions.StoreFolder, DiskName = "disk", DbName = "node-1/db";
 
     public string NoteFile => Path.Combine(Home, StoreNote.FileName);
 
-    /// <summary>True if some folders have objects, and the one with the metadata is lost.</summary>
+    /// <summary>The replica's own folder.</summary>
+    public string Db => Path.Combine(Home, DbName);
+
+    /// <summary>The <c>_predastore</c> of each other folder.</summary>
+    public IEnumerable<string> Others => Disks.Select(Parent).Where(own => own != Home);
+
+    /// <summary>True if some folders have objects, and all with the metadata are lost.</summary>
     public bool LacksMetadata { get; private init; }
+
+    /// <summary>True if the node has accepted the disk of a <c>_predastore</c>.</summary>
+    public static bool HasDisk(string own) => File.Exists(Path.Combine(own, DiskName, IdentityFile.Name));
 
     /// <exception cref="StartupException">They are not those of one store, and cannot become one.</exception>
     public static StoreFolders Look(IReadOnlyList<string> folders)
@@ -34,20 +44,37 @@ internal sealed partial record StoreFolders(string Home, IReadOnlyList<string> D
         foreach (string folder in folders)
             RequireUsable(folder);
         string[] owns = [.. folders.Select(folder => Path.Combine(folder, Own))];
-        string[] homes = [.. owns.Where(own => File.Exists(Path.Combine(own, StoreNote.FileName)))];
-        string[] disks = [.. owns.Select(own => Path.Combine(own, "disk"))];
-        uint?[] ids = [.. disks.Select(IdOf)];
-        if (homes is [var one, var other, ..])
-            throw new StartupException($"{Parent(one)} and {Parent(other)} are two stores; give each its own 's3d server'");
-        if (homes is [var home])
+        string[] disks = [.. owns.Select(own => Path.Combine(own, DiskName))];
+        DiskIdentity?[] identities = [.. disks.Select(IdentityOf)];
+        uint?[] ids = [.. identities.Select(identity => identity?.Number)];
+        StoreNote? note = NoteOf(owns, identities);
+        // The home is the only folder without a place for a copy. If it is lost, an empty folder becomes the home.
+        string home = owns.OrderByDescending(own => Directory.Exists(Path.Combine(own, DbName)))
+            .ThenBy(own => Directory.Exists(CopyIn(own))).ThenBy(HasDisk).First();
+        bool hasMetadata = owns.SelectMany(own => new[] { Path.Combine(own, DbName), CopyIn(own) })
+            .Any(copy => File.Exists(Path.Combine(copy, IdentityFile.Name)));
+        return new StoreFolders(home, note is null ? disks : InOrder(disks, ids, note), note)
         {
-            string path = Path.Combine(home, StoreNote.FileName);
-            StoreNote note = StoreNote.Parse(File.ReadAllText(path), path);
-            return new StoreFolders(home, InOrder(disks, ids, note), note);
-        }
+            LacksMetadata = ids.Any(id => id is not null) && (note is null || !hasMetadata),
+        };
 
-        string fresh = owns[Math.Max(0, Array.IndexOf(ids, null))];
-        return new StoreFolders(fresh, disks, null) { LacksMetadata = ids.Any(id => id is not null) };
+        static string CopyIn(string own) => MirrorSettings.CopyOn(Path.Combine(own, DiskName));
+    }
+
+    private static StoreNote? NoteOf(string[] owns, DiskIdentity?[] identities)
+    {
+        (string Own, StoreNote Note, Guid? Cluster)[] found =
+        [
+            .. owns.Zip(identities).Select(one => (one.First, Path: Path.Combine(one.First, StoreNote.FileName), one.Second))
+                .Where(one => File.Exists(one.Path))
+                .Select(one => (one.First, StoreNote.Parse(File.ReadAllText(one.Path), one.Path), Cluster: one.Second?.ClusterId))
+                .OrderBy(one => one.Cluster is null),
+        ];
+        if (found is not [var first, ..])
+            return null;
+        return Array.Find(found, one => one.Note != first.Note || (one.Cluster ?? first.Cluster) != first.Cluster).Own is { } other
+            ? throw new StartupException($"{Parent(first.Own)} and {Parent(other)} are two stores; give each its own 's3d server'")
+            : first.Note;
     }
 
     // An empty folder takes the place of a lost disk.
@@ -72,11 +99,11 @@ internal sealed partial record StoreFolders(string Home, IReadOnlyList<string> D
     }
 
     // The node itself reports a disk that it cannot read, and goes on without it.
-    private static uint? IdOf(string disk)
+    private static DiskIdentity? IdentityOf(string disk)
     {
         try
         {
-            return IdentityFile.TryRead(new FileDisk(), disk)?.Number;
+            return IdentityFile.TryRead(new FileDisk(), disk);
         }
         catch (Exception error) when (error is IOException or IdentityException)
         {

@@ -3,7 +3,6 @@ using System.Text;
 using Predastore.Host.Config;
 using Predastore.Host.Files;
 using Predastore.Shards.Crypto;
-using Predastore.Shards.Disk;
 
 namespace Predastore.Host.Standalone;
 
@@ -11,14 +10,16 @@ namespace Predastore.Host.Standalone;
 /// <param name="home">The folder that has them.</param>
 internal sealed class StoreKeys(string home)
 {
+    public const string MasterName = "master.key", RootName = "root.key";
+
     private const UnixFileMode Private = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
-    public string MasterFile => Path.Combine(home, "master.key");
+    public string MasterFile => Path.Combine(home, MasterName);
 
     /// <summary>True if the store has made a root key.</summary>
     public bool HasRoot => File.Exists(RootFile);
 
-    private string RootFile => Path.Combine(home, "root.key");
+    private string RootFile => Path.Combine(home, RootName);
 
     /// <summary>The master key files of the store. Only a new store gets a new key.</summary>
     /// <param name="named">Files in other places.</param>
@@ -56,7 +57,7 @@ internal sealed class StoreKeys(string home)
             .ToLookup(pair => pair[0], pair => pair.ElementAtOrDefault(1) ?? "");
         return RootKey.Find(name => lines[name].FirstOrDefault()) is { } key
             ? key with { Source = RootFile }
-            : throw new StartupException($"{RootFile} has no key; delete the file, and the store makes a new one");
+            : throw new StartupException($"{RootFile} has no key; delete it in each folder, and the store makes a new one");
     }
 
     // Kubernetes opens all files of a volume to a group at each start, and the user id may be another one by then.
@@ -65,10 +66,6 @@ internal sealed class StoreKeys(string home)
         if (OperatingSystem.IsWindows() || new FileInfo(file).LinkTarget is not null
             || (File.GetUnixFileMode(file) & ~Private) == 0)
             return;
-        string copy = file + ".new";
-        File.Delete(copy);
-        PrivateFile.WriteNew(copy, File.ReadAllBytes(file));
-        File.Move(copy, file, overwrite: true);
-        new FileDisk().SyncDirectory(Path.GetDirectoryName(file)!);
+        PrivateFile.Replace(file, File.ReadAllBytes(file));
     }
 }

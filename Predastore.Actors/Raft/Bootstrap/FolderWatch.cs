@@ -13,6 +13,9 @@ internal sealed class FolderWatch(IDisk disk, IOrderedKvFactory databases, strin
     private volatile RaftReplica? _replica;
     private ITimer? _timer;
 
+    /// <summary>True if the node knows no others. It could only wait for ever with a folder that has become part of a cluster.</summary>
+    public bool IsAlone { get; init; }
+
     /// <summary>Begins to watch. An idle replica writes nothing, so a timer looks as well.</summary>
     public void Start(RaftReplica replica, TimeProvider time)
     {
@@ -44,11 +47,13 @@ internal sealed class FolderWatch(IDisk disk, IOrderedKvFactory databases, strin
             return replica.Group.Status.Reason;
         string? gone = IdentityFile.WhyGone(disk, folder, found => found.Incarnation == identity.Id.Incarnation)
             ?? (disk.Exists(path) ? null : $"{path} is gone");
-        if (gone is null)
-            return null;
-        string why = $"the metadata folder has vanished while the node ran ({gone}): mount it, or restore it, "
-            + "and start the node again";
-        replica.Refuse(why);
+        string? why = gone is not null
+            ? $"the metadata folder has vanished while the node ran ({gone}): mount it, or restore it, and start the node again"
+            : IsAlone && replica.Group.Status.Members.All.Any(member => member.Node != identity.Id.Node)
+                ? "this store is part of a cluster now: start it with 's3d --config' and the files that 's3d grow' has made"
+                : null;
+        if (why is not null)
+            replica.Refuse(why);
         return why;
     }
 

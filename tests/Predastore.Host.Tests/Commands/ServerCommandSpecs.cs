@@ -58,7 +58,7 @@ public sealed class ServerCommandSpecs : IDisposable
         NodeOptions first = await StartAsync("d{1...4}");
         byte[] master = File.ReadAllBytes(first.MasterKeyFiles[0]);
         Assert.Contains(first.Cluster.Auths[0].SecretAccessKey, _said);
-        Assert.Contains("whoever steals that disk", _said);
+        Assert.Contains("whoever steals a disk", _said);
         NodeOptions again = await StartAsync("d1 d2 d3 d4 --anonymous");
 
         Assert.Equal((2, 2, "us-east-1"), (again.Cluster.Rs.Data, again.Cluster.Rs.Parity, again.Cluster.Region));

@@ -1,0 +1,82 @@
+using Predastore.Shards.Disk;
+
+namespace Predastore.Actors.Raft.Mirror;
+
+/// <summary>Opens the databases of a replica's own folder on its copies. Thread-safe.</summary>
+internal sealed class MirrorDatabases(MirrorSet set, IOrderedKvFactory databases, TimeSpan patience) : IOrderedKvFactory
+{
+    private volatile MirroredJournal? _journal;
+    private volatile MirroredState[] _states = [];
+
+    /// <summary>The journal, while it is open.</summary>
+    public MirroredJournal? Journal => _journal is { IsOpen: true } open ? open : null;
+
+    /// <summary>The states that are open. There are two while one takes the place of the other.</summary>
+    public MirroredState[] States => [.. _states.Where(state => state.IsOpen)];
+
+    /// <summary>
+    /// Drops a member whose database has failed, and returns what to throw. While there is another member that is never damage,
+    /// because the replica would delete a damaged state, and stop for good at a damaged journal.
+    /// </summary>
+    public static KvException Failed(MirrorSet set, MirrorPlace place, KvException error) => set.Drop(place, error.Message)
+        ? new KvException(KvFailure.Io, $"the copy of the metadata in {place.Folder} has failed: {error.Message}", error)
+        : error;
+
+    public IOrderedKv Open(string directory, OrderedKvOptions options)
+    {
+        string? name = set.Inside(directory);
+        if (name != CopyFiles.Journal && Path.GetDirectoryName(name) != CopyFiles.State)
+            return databases.Open(name is null ? directory : set.Primary[name], options);
+
+        while (true)
+        {
+            int members = set.Members.Count;
+            try
+            {
+                return name == CopyFiles.Journal
+                    ? _journal = new MirroredJournal(set, databases, options)
+                    : OpenState(name!, options);
+            }
+            catch (KvException) when (set.Members.Count < members)
+            {
+                // The next member takes over.
+            }
+        }
+    }
+
+    public void Delete(string directory) => databases.Delete(set.Inside(directory) is { } name ? set.Primary[name] : directory);
+
+    private MirroredState OpenState(string name, OrderedKvOptions options)
+    {
+        MirrorPlace place = set.Primary;
+        IOrderedKv database;
+        try
+        {
+            // RocksDB would make an empty one.
+            if (!Has(place) && set.Members.Any(Has))
+                throw new KvException(KvFailure.Damaged, $"{place[name]} is missing");
+            database = databases.Open(place[name], options);
+        }
+        catch (IOException error) when (error is not KvException { Failure: KvFailure.Locked })
+        {
+            throw Failed(set, place, error as KvException ?? new KvException(KvFailure.Io, error.Message, error));
+        }
+
+        lock (set.Gate)
+        {
+            if (set.Primary != place)
+            {
+                database.Dispose();
+                throw new KvException(KvFailure.Io, $"the copy of the metadata in {place.Folder} has failed");
+            }
+
+            foreach (MirrorPlace any in set.Places)
+                any.SameTables = [];
+            var state = new MirroredState(set, place, name, database, patience);
+            _states = [.. States, state];
+            return state;
+        }
+
+        bool Has(MirrorPlace member) => set.Disk.Exists(RocksKvFactory.MarkOf(member[name]));
+    }
+}

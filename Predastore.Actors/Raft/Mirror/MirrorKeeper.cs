@@ -1,0 +1,183 @@
+using Predastore.Shards.Disk;
+
+namespace Predastore.Actors.Raft.Mirror;
+
+/// <summary>What a replica asks of its copies.</summary>
+/// <param name="Replica">Its incarnation.</param>
+/// <param name="Cluster">Only disks of this cluster get a copy. Null while the cluster is made, and no disk belongs to it.</param>
+/// <param name="Copies">How many there should be, with the one in its own folder.</param>
+/// <param name="Losses">How many places a start may miss.</param>
+internal sealed record MirrorWish(ulong Replica, Guid? Cluster, int Copies, int Losses);
+
+/// <summary>Drops copies that have vanished, makes missing ones while the replica runs, and deletes the others. One thread.</summary>
+internal sealed class MirrorKeeper(MirrorSet set, MirrorDatabases databases, TimeSpan patience, TimeProvider time)
+{
+    private static readonly TimeSpan RetryMax = TimeSpan.FromMinutes(10);
+
+    // A disk that fails again and again would otherwise get a whole copy each time.
+    private readonly Dictionary<MirrorPlace, (int Count, long At)> _tries = [];
+
+    private IDisk Disk => set.Disk;
+
+    private MirrorPlace Own => set.Places[0];
+
+    public void Keep(MirrorWish wish, CancellationToken cancel)
+    {
+        if (Own.Id == 0 && set.Members.Contains(Own))
+        {
+            if (wish.Copies == 1)
+                return;
+            (set.Replica, Own.Id) = (wish.Replica, MirrorSet.NewId());
+            set.Stamp();
+        }
+
+        set.Check(place => Look(place, hasCluster: wish.Cluster is not null));
+        MirrorPlace[] used = wish.Copies == 1 && set.Members.Contains(Own) ? [Own] : [.. set.Places];
+        Enlist(used, wish);
+        foreach (MirrorPlace place in used.Where(place => place.Id != 0 && !set.Members.Contains(place)))
+        {
+            if ((place == Own || set.Members.Count < wish.Copies) && IsDue(place))
+                Build(place, wish, cancel);
+        }
+
+        while (set.Members.Count > wish.Copies)
+        {
+            MirrorPlace extra = set.Members.Last(place => place != Own);
+            set.Drop(extra, null);
+        }
+
+        if (set.Members.Count == wish.Copies)
+            Tidy(used);
+    }
+
+    private void Look(MirrorPlace place, bool hasCluster)
+    {
+        bool isWhole = !hasCluster || !set.Members.Contains(place)
+            || (Disk.Exists(place[IdentityFile.Name]) && Disk.Exists(RocksKvFactory.MarkOf(place[CopyFiles.Journal])));
+        if (!isWhole || CopyStamp.Read(Disk, place.Folder)?.Self != place.Id)
+            throw new IOException($"{place.Folder} has vanished");
+    }
+
+    // A place gets a stamp before anything else changes in it, so that half a copy never counts as an old whole one.
+    private void Enlist(MirrorPlace[] used, MirrorWish wish)
+    {
+        MirrorPlace[] fresh = [.. used.Where(place => place.Id == 0 && IsFree(place) && IsDue(place) && Prepare(place, wish))];
+        int needed = Math.Max(1, used.Length - wish.Losses);
+        if (fresh.Length == 0 && needed == set.Needed)
+            return;
+        lock (set.Gate)
+        {
+            foreach (MirrorPlace place in fresh)
+                place.Id = MirrorSet.NewId();
+            set.Needed = needed;
+            set.Stamp();
+        }
+
+        foreach (MirrorPlace place in fresh.Where(place => place.Id == 0))
+            Count(place);
+    }
+
+    // Only a disk that the node has accepted has an identity. So nothing goes into the mount point of a missing disk.
+    private bool Prepare(MirrorPlace place, MirrorWish wish)
+    {
+        bool isThere = false;
+        return Run(place, patience, () =>
+        {
+            isThere = place.Disk is not { } disk ? Disk.Exists(Path.GetDirectoryName(place.Folder)!)
+                : wish.Cluster is { } cluster ? IdentityFile.TryRead(Disk, disk)?.ClusterId == cluster
+                : Disk.Exists(disk);
+            if (isThere)
+                Disk.CreateDurableDirectory(place.Folder);
+        }) && isThere;
+    }
+
+    private void Build(MirrorPlace place, MirrorWish wish, CancellationToken cancel)
+    {
+        if (wish.Cluster is null)
+        {
+            if (Run(place, patience, () => CopyFiles.Clear(Disk, place, null)))
+                Join(place, null);
+            return;
+        }
+
+        if (databases.States is not [var state] || state.Place != set.Primary || !IsFree(place))
+            return;
+        Count(place);
+        // The first pass copies nearly everything while the replica goes on flushing.
+        if (!Run(place, RetryMax, () => CopyFiles.Clear(Disk, place, state.Name)) || !CopyState())
+            return;
+        lock (state.FlushGate)
+        {
+            if (CopyState())
+                Join(place, state);
+        }
+
+        bool CopyState()
+        {
+            if (state.CopyTo([place], areMembers: false, cancel) is not [var (_, error)])
+                return true;
+            place.Trouble = error.Message;
+            return false;
+        }
+    }
+
+    private void Join(MirrorPlace place, MirroredState? state)
+    {
+        lock (set.Gate)
+        {
+            MirroredJournal? journal = databases.Journal;
+            bool isSameReplica = state is null
+                || (journal is not null && databases.States is [var open] && open == state && state.Place == set.Primary);
+            if (!isSameReplica || place.Id == 0)
+                return;
+            bool isWhole = Run(place, 4 * patience, () =>
+            {
+                foreach (string name in CopyFiles.Small(Disk, set.Primary))
+                    CopyFiles.Copy(Disk, name, set.Primary, place);
+                journal?.CopyTo(place);
+            });
+            if (isWhole)
+                set.Add(place);
+            else
+                journal?.Close(place);
+        }
+    }
+
+    // All wanted copies are there, so the rest is of no use.
+    private void Tidy(MirrorPlace[] used)
+    {
+        foreach (MirrorPlace place in set.Places.Except(set.Members).Where(place => place.Id != 0 && IsFree(place)))
+        {
+            if (used.Contains(place))
+            {
+                Run(place, RetryMax, () => CopyFiles.Clear(Disk, place, null));
+                continue;
+            }
+
+            lock (set.Gate)
+                place.Id = 0;
+            Run(place, RetryMax, () => Disk.DeleteDirectory(place.Folder));
+        }
+    }
+
+    private bool IsFree(MirrorPlace place) => !place.IsStuck && databases.States.All(state => state.Place != place);
+
+    private bool IsDue(MirrorPlace place) => !_tries.TryGetValue(place, out (int Count, long At) last)
+        || time.GetElapsedTime(last.At).TotalSeconds >= Math.Min(RetryMax.TotalSeconds, Math.Pow(4, last.Count - 1) - 1);
+
+    private void Count(MirrorPlace place)
+    {
+        bool isRecent = _tries.TryGetValue(place, out (int Count, long At) last) && time.GetElapsedTime(last.At) < 6 * RetryMax;
+        _tries[place] = (isRecent ? last.Count + 1 : 1, time.GetTimestamp());
+    }
+
+    private static bool Run(MirrorPlace place, TimeSpan limit, Action work)
+    {
+        Task running = place.Start(work);
+        Task.WaitAny([running], limit);
+        if (place.Outcome(running) is not { } error)
+            return true;
+        place.Trouble = error.Message;
+        return false;
+    }
+}

@@ -1,0 +1,66 @@
+using Predastore.Actors.Hosting;
+
+namespace Predastore.Actors.Raft.Mirror;
+
+/// <summary>
+/// A folder that has a copy of the replica, or can get one. It has a thread, so that all disks sync at the same time, and
+/// the others can go on without one that hangs.
+/// </summary>
+/// <param name="folder">The folder.</param>
+/// <param name="disk">The folder of the storage disk that it lies on; null if it lies on none.</param>
+internal sealed class MirrorPlace(string folder, string? disk) : IDisposable
+{
+    private readonly ParkingQueue<Task> _queue = new();
+    private volatile Task _abandoned = Task.CompletedTask;
+    private int _hasThread;
+
+    public string Folder => folder;
+
+    public string? Disk => disk;
+
+    /// <summary>The name in its stamp; 0 while it gets no stamps.</summary>
+    public ulong Id { get; set; }
+
+    /// <summary>Why it has lost its copy, or got none; null while it has one.</summary>
+    public string? Trouble { get; set; }
+
+    /// <summary>Tables of its state that are known to equal those of the primary.</summary>
+    public HashSet<string> SameTables { get; set; } = [];
+
+    /// <summary>True while work runs that nobody waits for any more. Until it ends the place gets no other.</summary>
+    public bool IsStuck => !_abandoned.IsCompleted;
+
+    public string this[string relative] => Path.Combine(folder, relative);
+
+    /// <summary>Runs short work on the thread of the place, behind all earlier work.</summary>
+    public Task Start(Action work)
+    {
+        if (Interlocked.Exchange(ref _hasThread, 1) == 0)
+            new Thread(Serve) { IsBackground = true, Name = "metadata-copy" }.Start();
+        var task = new Task(work);
+        // Files must be closed even after the end.
+        if (!_queue.TryAdd(task))
+            task.RunSynchronously(TaskScheduler.Default);
+        return task;
+    }
+
+    /// <summary>The error of work that has ended, or null. Work that still runs is given up, and counts as failed.</summary>
+    public Exception? Outcome(Task work)
+    {
+        if (work.IsCompleted)
+            return work.Exception?.InnerException;
+        _abandoned = Task.WhenAll(_abandoned, work).ContinueWith(static ended => ended.Exception, TaskScheduler.Default);
+        return new IOException($"{folder} does not answer");
+    }
+
+    public void Dispose() => _queue.End();
+
+    private void Serve()
+    {
+        while (_queue.Wait())
+        {
+            while (_queue.TryTake(static _ => true, out Task? task))
+                task.RunSynchronously(TaskScheduler.Default);
+        }
+    }
+}

@@ -1,0 +1,117 @@
+using Predastore.Actors.Raft.Bootstrap;
+using Predastore.Shards.Disk;
+
+namespace Predastore.Actors.Raft.Mirror;
+
+/// <summary>Where the copies of a replica may lie.</summary>
+/// <param name="Folder">The replica's own folder.</param>
+/// <param name="Disks">The folders of the node's disks.</param>
+public sealed record MirrorSettings(string Folder, IReadOnlyList<string> Disks)
+{
+    /// <summary>The one of <see cref="Disks"/> that has the own folder as well; null if that lies on a disk of its own.</summary>
+    public string? SharedDisk { get; init; }
+
+    /// <summary>How many places the operator has declared lost.</summary>
+    public int DeclaredLost { get; init; }
+
+    /// <summary>How long a disk may hold up the others.</summary>
+    public TimeSpan Patience { get; init; } = TimeSpan.FromSeconds(15);
+
+    /// <summary>The folder for a copy on a disk.</summary>
+    public static string CopyOn(string disk) => Path.Combine(disk, "metadata");
+
+    /// <summary>True if one of these disks knows of copies.</summary>
+    public static bool IsOn(IEnumerable<string> disks)
+        => disks.Any(disk => File.Exists(Path.Combine(CopyOn(disk), CopyStamp.FileName)));
+}
+
+/// <summary>
+/// Keeps the folder of a replica on several disks of its machine. The replica uses <see cref="Disk"/> and
+/// <see cref="Databases"/>, and sees one folder. Each copy is an ordinary folder of a replica. Thread-safe.
+/// </summary>
+internal sealed class ReplicaMirror : IDisposable
+{
+    private readonly MirrorSet _set;
+    private readonly MirrorDatabases _databases;
+    private readonly MirrorKeeper _keeper;
+    private readonly Lock _keeping = new();
+
+    /// <summary>Finds the current copies.</summary>
+    /// <exception cref="IOException">Nobody can tell which they are, or all have failed.</exception>
+    public ReplicaMirror(MirrorSettings settings, IDisk disk, IOrderedKvFactory databases, TimeProvider time)
+    {
+        MirrorPlace[] places =
+        [
+            new(settings.Folder, settings.SharedDisk),
+            .. settings.Disks.Where(folder => folder != settings.SharedDisk)
+                .Select(folder => new MirrorPlace(MirrorSettings.CopyOn(folder), folder)),
+        ];
+        (string Folder, CopyStamp? Stamp)[] found = [.. places.Select(place => (place.Folder, CopyStamp.Read(disk, place.Folder)))];
+        CopyStamp? newest = CopyChoice.Newest(found, IdentityOf(disk, databases, places[0])?.Incarnation, settings.DeclaredLost);
+        foreach ((MirrorPlace place, (_, CopyStamp? stamp)) in places.Zip(found))
+            place.Id = stamp is not null && stamp.Replica == newest?.Replica ? stamp.Self : 0;
+
+        _set = new MirrorSet(disk, places, newest, settings.Patience);
+        _databases = new MirrorDatabases(_set, databases, settings.Patience);
+        _keeper = new MirrorKeeper(_set, _databases, settings.Patience, time);
+        Disk = new MirrorDisk(_set);
+        _set.Dropped += place =>
+        {
+            if (_databases.States.Any(state => state.Place == place))
+                Moved?.Invoke($"the metadata moves from {place.Folder} to its copy in {_set.Primary.Folder}");
+        };
+        Level(disk, databases);
+    }
+
+    /// <summary>Called if the copy that runs the state is dropped. The replica must then open its state anew.</summary>
+    public event Action<string>? Moved;
+
+    public IDisk Disk { get; }
+
+    public IOrderedKvFactory Databases => _databases;
+
+    /// <summary>How many copies are current.</summary>
+    public int Copies => _set.Members.Count;
+
+    /// <summary>How many there can be.</summary>
+    public int Places => _set.Places.Count;
+
+    /// <summary>Why places have no copy.</summary>
+    public IEnumerable<string> Troubles => _set.Places.Select(place => place.Trouble).OfType<string>();
+
+    /// <summary>Looks at the copies once, and makes those that are missing. That takes as long as the disks need.</summary>
+    public void Keep(MirrorWish wish, CancellationToken cancel)
+    {
+        lock (_keeping)
+            _keeper.Keep(wish, cancel);
+    }
+
+    public void Dispose() => _set.Dispose();
+
+    private static DiskIdentity? IdentityOf(IDisk disk, IOrderedKvFactory databases, MirrorPlace place)
+    {
+        try
+        {
+            _ = ReplicaFolder.InitialOf(disk, databases, place.Folder);
+            return IdentityFile.TryRead(disk, place.Folder);
+        }
+        catch (Exception error) when (error is IOException or InvalidDataException)
+        {
+            return null;
+        }
+    }
+
+    // A crash may leave a new identity on some members only, and a small file may be damaged.
+    private void Level(IDisk disk, IOrderedKvFactory databases)
+    {
+        MirrorPlace source = _set.Members.MaxBy(place => IdentityOf(disk, databases, place)?.Boots ?? 0)!;
+        string[] names = _set.Members.Count > 1 ? [.. CopyFiles.Small(disk, source)] : [];
+        _set.Each(place =>
+        {
+            foreach (string name in place == _set.Primary ? [MirroredState.Outgoing] : CopyFiles.Caches(disk, place))
+                disk.DeleteDirectory(place[name]);
+            foreach (string name in place == source ? [] : names)
+                CopyFiles.Copy(disk, name, source, place);
+        });
+    }
+}

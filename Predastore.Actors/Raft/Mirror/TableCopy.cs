@@ -1,0 +1,147 @@
+using Predastore.Shards.Disk;
+
+namespace Predastore.Actors.Raft.Mirror;
+
+/// <summary>
+/// Turns the closed database of a place into a checkpoint, on a thread of its own. It copies only the tables that the place
+/// lacks, and the files that name them last. So after a crash the database opens as the old one or as the new one.
+/// </summary>
+internal sealed class TableCopy
+{
+    private const int ChunkBytes = 1 << 20;
+
+    // A table ends with its properties, which name the session that has written it.
+    private const int TailBytes = 8 << 10;
+
+    // Else one sync at the end of a large file would look like a disk that hangs.
+    private const int ChunksPerSync = 32;
+
+    private readonly IDisk _disk;
+    private readonly string _source, _target;
+    private readonly MirrorPlace _place;
+    private readonly CancellationToken _cancel;
+    private readonly Task _running;
+    private long _steps;
+
+    /// <summary>Begins to copy. The tables of a member are never overwritten, because its database must stay whole.</summary>
+    public TableCopy(IDisk disk, string checkpoint, MirrorPlace place, string name, bool isMember, CancellationToken cancel)
+    {
+        (_disk, _source, _place, _target, _cancel) = (disk, checkpoint, place, place[name], cancel);
+        _running = Task.Factory.StartNew(
+            () => Run(isMember), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+    }
+
+    /// <summary>Runs work on the primary. Its failure is a <see cref="KvException"/>, which no other place throws here.</summary>
+    public static void AtSource(Action work)
+    {
+        try
+        {
+            work();
+        }
+        catch (IOException error) when (error is not KvException)
+        {
+            throw new KvException(KvFailure.Io, error.Message, error);
+        }
+    }
+
+    /// <summary>Waits for the end, or until there is no progress. Returns the error, or null.</summary>
+    public Exception? Wait(TimeSpan patience)
+    {
+        long seen;
+        do
+            seen = Volatile.Read(ref _steps);
+        while (Task.WaitAny([_running], patience) < 0 && seen != Volatile.Read(ref _steps));
+        return _place.Outcome(_running);
+    }
+
+    private static bool IsTable(string name) => Path.GetExtension(name) is ".sst" or ".blob";
+
+    private void Run(bool isMember)
+    {
+        // A folder that is made anew here would lie below the mount point of a disk that is gone.
+        if (!_disk.Exists(_place[CopyStamp.FileName]))
+            throw new IOException($"{_place.Folder} has vanished");
+        _disk.CreateDurableDirectory(_target);
+        IReadOnlyList<string> names = [];
+        AtSource(() => names = _disk.List(_source));
+        HashSet<string> present = [.. _disk.List(_target)], same = _place.SameTables;
+        foreach (string table in names.Where(IsTable))
+        {
+            bool has = present.Contains(table);
+            if (has && (same.Contains(table) || IsSame(table)))
+                continue;
+            if (has && isMember)
+                throw new IOException($"{_target} has other tables than the copy that is in use");
+            Copy(table);
+        }
+
+        string current = Path.GetFileName(RocksKvFactory.MarkOf(_target));
+        _disk.SyncDirectory(_target);
+        foreach (string name in names.Where(name => !IsTable(name) && name != current))
+            Copy(name);
+        _disk.SyncDirectory(_target);
+        Copy(current);
+        _disk.SyncDirectory(_target);
+        foreach (string name in present.Except(names))
+        {
+            Step();
+            _disk.DeleteFile(Path.Combine(_target, name));
+        }
+
+        same.Clear();
+        same.UnionWith(names.Where(IsTable));
+    }
+
+    private bool IsSame(string name)
+    {
+        Step();
+        (long Length, byte[] Tail) wanted = default;
+        AtSource(() => wanted = EndOf(Path.Combine(_source, name)));
+        (long length, byte[] tail) = EndOf(Path.Combine(_target, name));
+        return length == wanted.Length && tail.AsSpan().SequenceEqual(wanted.Tail);
+    }
+
+    private (long Length, byte[] Tail) EndOf(string path)
+    {
+        using IDiskFile file = _disk.Open(path, DiskOpenMode.ReadOnly);
+        byte[] tail = new byte[Math.Min(TailBytes, file.Length)];
+        file.Read(file.Length - tail.Length, tail);
+        return (file.Length, tail);
+    }
+
+    private void Copy(string name)
+    {
+        string temporary = Path.Combine(_target, "incoming");
+        IDiskFile? from = null;
+        try
+        {
+            AtSource(() => from = _disk.Open(Path.Combine(_source, name), DiskOpenMode.ReadOnly));
+            _disk.DeleteFile(temporary);
+            using IDiskFile to = _disk.Open(temporary, DiskOpenMode.CreateNew);
+            byte[] chunk = new byte[Math.Clamp(from!.Length, 1, ChunkBytes)];
+            int count = chunk.Length;
+            for (long at = 0; count == chunk.Length; at += count)
+            {
+                Step();
+                AtSource(() => count = from.Read(at, chunk));
+                to.Write(at, chunk.AsSpan(0, count));
+                if (at / ChunkBytes % ChunksPerSync == ChunksPerSync - 1)
+                    to.Sync();
+            }
+
+            to.Sync();
+        }
+        finally
+        {
+            from?.Dispose();
+        }
+
+        _disk.Rename(temporary, Path.Combine(_target, name));
+    }
+
+    private void Step()
+    {
+        _cancel.ThrowIfCancellationRequested();
+        Interlocked.Increment(ref _steps);
+    }
+}
