@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Predastore.Host.Config;
 using Predastore.Host.Files;
+using Predastore.Host.Setup;
 using Predastore.Host.Terminal;
 
 namespace Predastore.Host.Commands;
@@ -23,6 +24,8 @@ internal static class CertsCommand
             foreach (CertificateNote note in folder.Fill(file, context.Time))
                 context.Out.WriteLine((note.Made ? "made " : "kept ") + note.File + (note.Why is null ? "" : $" ({note.Why})"));
             context.Out.WriteLine($"CA: {folder.CaFile}");
+            if (new ClusterFolder(result.GetRequiredValue(output)).HostFiles(Path.GetFileName(folder.CaFile)).Any())
+                context.Out.WriteLine($"'s3d grow --out {result.GetRequiredValue(output)}' puts these into the folders of the hosts.");
             if (file.Nodes.All(node => HostAddress.IsAddress(file.HostOf(node))) && file.Nodes.Any(node => !HostAddress.IsLoopback(file.HostOf(node))))
                 context.Out.WriteLine("Some programs (pgBackRest) ignore IP addresses in certificates; host names in the cluster file work with all.");
             return Task.FromResult(ExitCode.Ok);

@@ -16,6 +16,7 @@ internal static class CommandLine
         RootCommand root = RunCommand.Create(context);
         root.Subcommands.Add(ServerCommand.Create(context));
         root.Subcommands.Add(SetupCommand.Create(context));
+        root.Subcommands.Add(new GrowCommand(context).Create());
         root.Subcommands.Add(CertsCommand.Create(context));
         root.Subcommands.Add(KeygenCommand.Create(context));
         root.Subcommands.Add(StatusCommand.Create(context));

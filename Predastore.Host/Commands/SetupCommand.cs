@@ -38,8 +38,9 @@ internal static class SetupCommand
             Arity = ArgumentArity.OneOrMore,
             AllowMultipleArgumentsPerToken = true,
         };
+        Option<string?> voter = VoterOption();
         Option<bool> keep = new("--keep") { Description = "Succeed and change nothing if the folder has a cluster already." };
-        foreach (Option option in new Option[] { hosts, disks, output, shards, name, region, port, domains, keep })
+        foreach (Option option in new Option[] { hosts, disks, voter, output, shards, name, region, port, domains, keep })
             command.Options.Add(option);
         command.SetAction((result, cancellation) => CommandLine.GuardAsync(context, async () =>
         {
@@ -67,12 +68,20 @@ internal static class SetupCommand
                 S3Port = result.GetValue(port),
                 Domains = result.GetValue(domains) ?? [],
             };
-            ClusterFile file = made.Make(plan, context.Time);
+            var growth = new ClusterGrowth { Voter = ClusterPlan.ReadHost(result.GetValue(voter), "--voter") };
+            (_, ClusterFile file) = made.Make(plan, growth, context.Time);
             NextSteps.Write(context.Out, plan, file, made, folder);
             return ExitCode.Ok;
         }));
         return command;
     }
+
+    /// <summary>The flag for the third voter of two hosts.</summary>
+    public static Option<string?> VoterOption() => new("--voter")
+    {
+        Description = "A small third host for two. It has the metadata and no disks, so that one of the two may be down.",
+        HelpName = "HOST",
+    };
 
     // Asks nothing if --host is there, so that scripts never hang.
     private static async Task<(IReadOnlyList<string> Hosts, IReadOnlyList<string> Disks)> PlacesAsync(

@@ -130,8 +130,8 @@ internal static class ClusterFileParser
     private static AuthEntry ReadAuth(TomlSection auth, bool allAreAdmins)
     {
         string key = auth.RequiredString("access_key_id", "add access_key_id = \"...\"");
-        if (key.Length is < 3 or > 128 || !key.All(c => char.IsAsciiLetterOrDigit(c) || c is '_' or '-' or '.'))
-            throw auth.Error("access_key_id", "access_key_id must be 3 to 128 letters, digits, '_', '-' or '.'");
+        if (!RootKey.IsId(key))
+            throw auth.Error("access_key_id", $"access_key_id {RootKey.IdRule}");
         string secret = auth.RequiredString("secret_access_key", "add secret_access_key = \"...\"");
         if (secret.Length is < 8 or > 128)
             throw auth.Error("secret_access_key", "secret_access_key must be 8 to 128 characters; 40 random ones are usual");

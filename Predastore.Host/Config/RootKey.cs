@@ -12,6 +12,9 @@ internal sealed record RootKey(string Id, string Secret, string Source)
     public static readonly (string Id, string Secret)[] Variables =
         [(User, Password), ("MINIO_ROOT_USER", "MINIO_ROOT_PASSWORD"), ("MINIO_ACCESS_KEY", "MINIO_SECRET_KEY")];
 
+    /// <summary>What <see cref="IsId"/> asks for.</summary>
+    public const string IdRule = "must have 3 to 128 ASCII characters, and no space, slash, comma or equals sign";
+
     private const string OfFile = "_FILE", DockerSecrets = "/run/secrets";
 
     // They stand in manuals, so they are the first that anybody tries.
@@ -25,6 +28,9 @@ internal sealed record RootKey(string Id, string Secret, string Source)
     public static IEnumerable<string> Names
         => Variables.SelectMany(pair => new[] { pair.Id, pair.Secret }).SelectMany(name => new[] { name, name + OfFile });
 
+    /// <summary>True for the id of an access key.</summary>
+    public static bool IsId(string id) => id.Length is >= 3 and <= 128 && !id.Any(one => one is <= ' ' or > '~' or '/' or '=' or ',');
+
     /// <summary>The key that the variables give; null if they give none.</summary>
     /// <exception cref="StartupException">Half of it is missing, or it cannot be a key.</exception>
     public static RootKey? Find(Func<string, string?> environment)
@@ -36,8 +42,8 @@ internal sealed record RootKey(string Id, string Secret, string Source)
                 continue;
             if (id is null || secret is null)
                 throw Wrong($"{(id is null ? idName : secretName)} is missing or empty; set both {idName} and {secretName}");
-            if (id.Length is < 3 or > 128 || id.Any(one => one is <= ' ' or > '~' or '/' or '=' or ','))
-                throw Wrong($"{idName} must have 3 to 128 ASCII characters, and no space, slash, comma or equals sign");
+            if (!IsId(id))
+                throw Wrong($"{idName} {IdRule}");
             return secret.Length is >= 8 and <= 128
                 ? new RootKey(id, secret, idName)
                 : throw Wrong($"{secretName} has {secret.Length} characters; give it 8 to 128");

@@ -27,16 +27,20 @@ internal sealed class ClusterFolder(string folder)
     /// <summary>True if the folder has a whole cluster: its cluster file is written last.</summary>
     public bool IsWhole => File.Exists(ConfigFile);
 
+    private HostFolders Hosts => new(this, _certificates);
+
     /// <summary>The folder of a host. An IPv6 address has colons, and <c>scp</c> takes what is before one for a host.</summary>
     public string HostFolder(string host) => Path.Combine(folder, "hosts", host.Replace(':', '-'));
 
     /// <summary>The files of the master key that exist: the folder's own, and those for the hosts.</summary>
-    public IEnumerable<string> KeyFiles()
+    public IEnumerable<string> KeyFiles() => HostFiles(Path.GetFileName(KeyFile)).Prepend(KeyFile).Where(File.Exists);
+
+    /// <summary>The files with a name in the folders of all hosts.</summary>
+    public IEnumerable<string> HostFiles(string name)
     {
         string hosts = Path.Combine(folder, "hosts");
         return (Directory.Exists(hosts) ? Directory.GetDirectories(hosts, "*", new EnumerationOptions()) : [])
-            .Order(StringComparer.Ordinal).Select(host => Path.Combine(host, Path.GetFileName(KeyFile)))
-            .Prepend(KeyFile).Where(File.Exists);
+            .Order(StringComparer.Ordinal).Select(host => Path.Combine(host, name)).Where(File.Exists);
     }
 
     /// <exception cref="StartupException">Something is there already.</exception>
@@ -48,7 +52,8 @@ internal sealed class ClusterFolder(string folder)
 
     /// <summary>Makes everything, or leaves nothing behind.</summary>
     /// <exception cref="StartupException">The plan or the folder cannot be used.</exception>
-    public ClusterFile Make(ClusterPlan plan, TimeProvider time)
+    /// <returns>The cluster file of the plan alone, and the one that was written.</returns>
+    public (ClusterFile Planned, ClusterFile Made) Make(ClusterPlan plan, ClusterGrowth growth, TimeProvider time)
     {
         RequireEmpty();
         string text = ClusterText.Of(
@@ -62,25 +67,45 @@ internal sealed class ClusterFolder(string folder)
             key = "node-{NodeOptionsResolver.NodePlaceholder}-key.pem"
 
             """);
-        ClusterFile file = Parse(text);
+        ClusterFile planned = Parse(text);
+        ClusterFile file = Parse(text = growth.Apply(text, planned));
         bool existed = Directory.Exists(folder);
         try
         {
             PrivateFile.CreateFolder(folder);
             _certificates.Fill(file, time);
-            MasterKeyFile.Create(KeyFile);
+            if (plan.Server is { } server)
+                PrivateFile.WriteNew(KeyFile, server.MasterKeys);
+            else
+                MasterKeyFile.Create(KeyFile);
             Write(ClientFile, ClientText(file));
             MonitoringFolder.Make(MonitoringPath, file);
-            for (int i = 0; i < plan.Hosts.Count; i++)
-                FillHost(plan.Hosts[i], $"{i + 1}", text);
+            Hosts.Refresh(file, text);
             Write(ConfigFile, text);
-            return file;
+            return (planned, file);
         }
         catch
         {
             Clear(existed);
             throw;
         }
+    }
+
+    /// <summary>Adds hosts, makes the certificates that are missing or end soon, and refreshes the folders of all hosts.</summary>
+    /// <exception cref="StartupException">The hosts or the folder cannot be used. Nothing was changed.</exception>
+    public GrowthSteps Grow(ClusterGrowth growth, TimeProvider time)
+    {
+        string old = ClusterFile.ReadText(ConfigFile);
+        ClusterFile before = ClusterFile.Parse(old, ConfigFile);
+        string text = (growth with { Earlier = Hosts.ClusterFiles() }).Apply(old, before);
+        ClusterFile file = Parse(text);
+        Hosts.RequireRefreshable(file);
+        _certificates.Fill(file, time);
+        // Before the copies, or their new numbers would count as used after a crash.
+        if (text != old)
+            PrivateFile.Replace(ConfigFile, Encoding.UTF8.GetBytes(text));
+        MonitoringFolder.Refresh(MonitoringPath, file);
+        return new GrowthSteps(before, file, Hosts.Refresh(file, text));
     }
 
     private ClusterFile Parse(string text)
@@ -96,26 +121,19 @@ internal sealed class ClusterFolder(string folder)
         }
     }
 
-    private void FillHost(string host, string node, string text)
-    {
-        string target = HostFolder(host);
-        PrivateFile.CreateFolder(Path.GetDirectoryName(target)!);
-        PrivateFile.CreateFolder(target);
-        foreach (string file in new[] { _certificates.CaFile, _certificates.CertFile(node), _certificates.KeyFile(node), KeyFile })
-            PrivateFile.WriteNew(Path.Combine(target, Path.GetFileName(file)), File.ReadAllBytes(file));
-        Write(Path.Combine(target, "node.env"), $"# Which node of cluster.toml this host runs.\nNODE={node}\n");
-        Write(Path.Combine(target, "cluster.toml"), text);
-    }
-
     private string ClientText(ClusterFile file) =>
         $"""
         export AWS_ENDPOINT_URL={StatusTarget.EndpointOf(file, file.Nodes[0]).GetLeftPart(UriPartial.Authority)}
-        export AWS_CA_BUNDLE='{Path.GetFullPath(_certificates.CaFile).Replace("'", "'\\''", StringComparison.Ordinal)}'
+        export AWS_CA_BUNDLE={Quote(Path.GetFullPath(_certificates.CaFile))}
         export AWS_DEFAULT_REGION={file.Region}
-        export AWS_ACCESS_KEY_ID={file.Auths[0].AccessKeyId}
-        export AWS_SECRET_ACCESS_KEY={file.Auths[0].SecretAccessKey}
+        export AWS_ACCESS_KEY_ID={Word(file.Auths[0].AccessKeyId)}
+        export AWS_SECRET_ACCESS_KEY={Word(file.Auths[0].SecretAccessKey)}
 
         """;
+
+    private static string Word(string text) => text.All(char.IsAsciiLetterOrDigit) ? text : Quote(text);
+
+    private static string Quote(string text) => $"'{text.Replace("'", "'\\''", StringComparison.Ordinal)}'";
 
     private static void Write(string path, string text) => PrivateFile.WriteNew(path, Encoding.UTF8.GetBytes(text));
 

@@ -29,6 +29,9 @@ internal sealed record ClusterPlan
     /// <summary>Names of load balancers and services, which certificates need as well.</summary>
     public IReadOnlyList<string> Domains { get; init; } = [];
 
+    /// <summary>The store that is the only host so far; null for a cluster that begins empty.</summary>
+    public FormerServer? Server { get; init; }
+
     /// <summary>True if the hosts are loopback addresses, so that all nodes run on this machine.</summary>
     public bool IsLocal => HostAddress.IsLoopback(Hosts[0]);
 
@@ -55,6 +58,12 @@ internal sealed record ClusterPlan
             throw Wrong($"host {local} can only be reached from its own machine, and {remote} is another one; give the name or address that the others use");
         return hosts;
     }
+
+    /// <summary>Reads a flag that names one host; null if it is not given.</summary>
+    /// <exception cref="StartupException">It does not name one.</exception>
+    public static string? ReadHost(string? given, string flag) => given is null ? null
+        : Words([given], ' ', ',').Count() == 1 ? ReadHosts([given])[0]
+        : throw Wrong($"{flag} takes one host");
 
     /// <summary>Reads the folders of disks.</summary>
     /// <exception cref="StartupException">They cannot be the disks of one host.</exception>

@@ -8,9 +8,13 @@ namespace Predastore.Host.Setup;
 /// <summary>Writes the cluster file of a <see cref="ClusterPlan"/>, with a random access key.</summary>
 internal static class ClusterText
 {
+    /// <summary>The folder of a metadata replica, in the node's own.</summary>
+    public const string DbPath = "db";
+
     private const int ControlPort = 6660;
     private const int ConsolePort = 8444;
     private const int DataPort = 9991;
+    private const string Letters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
 
     /// <summary>The file as TOML.</summary>
     /// <param name="plan">The cluster.</param>
@@ -33,6 +37,11 @@ internal static class ClusterText
             console_port = {Number(ConsolePort)}
 
             """);
+        if (plan.Server?.PlainPort is int plain)
+            Line(text, $"plain_port = {Number(plain)}");
+        // The clients of s3d server may rely on these.
+        if (plan.Server is not null)
+            Line(text, "cors_origins = [\"*\"]\nany_bucket_region = true");
         if (plan.Domains.Count > 0)
             Line(text, $"domains = [{string.Join(", ", plan.Domains.Select(Quote))}]");
         // Debian gives the machine's own name the address 127.0.1.1, where no other host reaches it. So listen on all addresses.
@@ -42,7 +51,7 @@ internal static class ClusterText
         Line(text, $"\n[metrics]\nport = {Number(MetricsAddress.DefaultPort)}");
         // Prometheus may run on another machine, and the numbers are not for everybody there.
         if (bind is not null)
-            Line(text, $"bind = {Quote(bind)}\ntoken = \"{Random("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789", 40)}\"");
+            Line(text, $"bind = {Quote(bind)}\ntoken = \"{Random(Letters, 40)}\"");
         Line(text, $"\n[cluster]\nname = {Quote(plan.Name)}");
         if (bind is not null)
             Line(text, $"bind = {Quote(bind)}");
@@ -54,41 +63,64 @@ internal static class ClusterText
             $"""
 
             [[auth]]
-            access_key_id = "{Random("ABCDEFGHIJKLMNOPQRSTUVWXYZ234567", 20)}"
-            secret_access_key = "{Random("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789", 40)}"
+            access_key_id = {Quote(plan.Server?.Root.Id ?? Random("ABCDEFGHIJKLMNOPQRSTUVWXYZ234567", 20))}
+            secret_access_key = {Quote(plan.Server?.Root.Secret ?? Random(Letters, 40))}
             account_id = {Quote(plan.AccountId)}
-            display_name = {Quote(plan.Name)}
+            display_name = {Quote(plan.Server is null ? plan.Name : "root")}
             admin = true
             """);
-        for (int node = 1; node <= plan.Hosts.Count; node++)
-            Node(text, plan, node);
+        for (uint node = 1; node <= plan.Hosts.Count; node++)
+            text.Append(Entries(HostOf(plan, node)));
         return text.ToString();
     }
 
-    private static void Node(StringBuilder text, ClusterPlan plan, int node)
+    /// <summary>The <c>[[db]]</c> and <c>[[storage]]</c> entries of a host.</summary>
+    public static string Entries(NewHost host)
     {
-        string host = Quote(plan.Hosts[node - 1]);
-        if (node <= plan.Layout.Replicas)
-            Line(text, $"\n[[db]]\nid = {Number(node)}\nhost = {host}\nport = {Number(ControlPort)}\npath = \"db\"");
-        // On one machine each node needs a data port of its own: QUIC takes a port on all addresses.
-        int dataPort = plan.IsLocal ? DataPort + node - 1 : DataPort;
-        for (int disk = 0; disk < plan.DisksPerHost; disk++)
+        var text = new StringBuilder(host.Db is null ? "" : Db(host.Node, new HostPort(host.Host, host.ControlPort), host.Db));
+        if (host.Disks.Count == 0)
+            Line(text, $"data_port = {Number(host.DataPort)}");
+        foreach ((uint id, string path, int weight) in host.Disks)
         {
-            int id = ((node - 1) * plan.DisksPerHost) + disk + 1;
             Line(text, $"\n[[storage]]\nid = {Number(id)}");
-            if (plan.DisksPerHost > 1)
-                Line(text, $"node = {Number(node)}");
-            string path = plan.Disks.Count == 0 ? $"storage-{Number(id)}" : plan.Disks[disk] + (plan.IsLocal ? $"/node-{Number(node)}" : "");
-            Line(text, $"host = {host}\nport = {Number(dataPort)}\npath = {Quote(path)}");
+            if (host.Disks.Count > 1 || id != host.Node)
+                Line(text, $"node = {Number(host.Node)}");
+            Line(text, $"host = {Quote(host.Host)}\nport = {Number(host.DataPort)}\npath = {Quote(path)}");
+            if (weight != 1)
+                Line(text, $"weight = {Number(weight)}");
         }
+
+        return text.ToString();
+    }
+
+    public static string Db(uint node, HostPort address, string path)
+        => $"\n[[db]]\nid = {Number(node)}\nhost = {Quote(address.Host)}\nport = {Number(address.Port)}\npath = {Quote(path)}\n";
+
+    /// <summary>The folder of a disk in the node's own folder.</summary>
+    public static string PathOf(uint storageId) => $"storage-{Number(storageId)}";
+
+    /// <summary>The folder of a node on a disk. Nodes of one machine share the disk.</summary>
+    public static string PathOf(string disk, uint node, bool isLocal) => isLocal ? $"{disk}/node-{Number(node)}" : disk;
+
+    private static NewHost HostOf(ClusterPlan plan, uint node)
+    {
+        uint first = ((node - 1) * (uint)plan.DisksPerHost) + 1;
+        IEnumerable<string> paths = plan.Server?.Disks
+            ?? (plan.Disks.Count == 0 ? [PathOf(first)] : plan.Disks.Select(disk => PathOf(disk, node, plan.IsLocal)));
+        // On one machine each node needs a data port of its own: QUIC takes a port on all addresses.
+        return new NewHost(node, plan.Hosts[(int)node - 1], ControlPort, plan.IsLocal ? DataPort + (int)node - 1 : DataPort)
+        {
+            Db = plan.Server?.Db ?? (node <= plan.Layout.Replicas ? DbPath : null),
+            Disks = [.. paths.Select((path, at) => (first + (uint)at, path, 1))],
+        };
     }
 
     private static void Line(StringBuilder text, string line) => text.Append(line).Append('\n');
 
-    private static string Number(int number) => number.ToString(CultureInfo.InvariantCulture);
+    private static string Number(long number) => number.ToString(CultureInfo.InvariantCulture);
 
-    private static string Quote(string text) =>
-        $"\"{text.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal)}\"";
+    private static string Quote(string text) => $"\"{string.Concat(text.Select(
+        one => one is '"' or '\\' ? $"\\{one}" : char.IsControl(one) ? $"\\u{(int)one:X4}" : $"{one}"))}\"";
 
     private static string Random(string alphabet, int length) => RandomNumberGenerator.GetString(alphabet, length);
 }

@@ -7,21 +7,33 @@ namespace Predastore.Host.Setup;
 /// <summary>What somebody needs to watch a new cluster: a configuration for Prometheus with all nodes, the alert rules and the dashboard.</summary>
 internal static class MonitoringFolder
 {
+    private const string ConfigName = "prometheus.yml", Targets = "- targets: [";
+
     private static readonly string[] SameForAll = ["alerts.yml", "grafana.json"];
+
+    /// <summary>Names the nodes of a file as the targets, if the folder is still there and has one list of them.</summary>
+    public static void Refresh(string folder, ClusterFile file)
+    {
+        string path = Path.Combine(folder, ConfigName);
+        string[] lines = File.Exists(path) ? File.ReadAllLines(path) : [];
+        if (lines.Where(line => line.Contains(Targets, StringComparison.Ordinal)).ToArray() is not [var old] || !old.EndsWith(']'))
+            return;
+        lines[Array.IndexOf(lines, old)] = old[..old.IndexOf(Targets, StringComparison.Ordinal)] + TargetsOf(file);
+        PrivateFile.Replace(path, Encoding.UTF8.GetBytes(string.Join('\n', [.. lines, ""])));
+    }
 
     /// <summary>Makes the folder.</summary>
     public static void Make(string folder, ClusterFile file)
     {
         PrivateFile.CreateFolder(folder);
-        string targets = string.Join(", ", MetricsAddress.Pages(file, _ => null).Select(page => $"\"{page.Authority}\""));
         string token = file.Metrics?.Token is { } secret ? $"    authorization:\n      credentials: {secret}\n" : "";
-        PrivateFile.WriteNew(Path.Combine(folder, "prometheus.yml"), Encoding.UTF8.GetBytes(
+        PrivateFile.WriteNew(Path.Combine(folder, ConfigName), Encoding.UTF8.GetBytes(
             $"""
             scrape_configs:
               - job_name: predastore
                 scrape_interval: 15s
                 static_configs:
-                  - targets: [{targets}]
+                  {TargetsOf(file)}
             {token}
             rule_files:
               - alerts.yml
@@ -35,4 +47,7 @@ internal static class MonitoringFolder
             PrivateFile.WriteNew(Path.Combine(folder, name), copy.ToArray());
         }
     }
+
+    private static string TargetsOf(ClusterFile file)
+        => $"{Targets}{string.Join(", ", MetricsAddress.Pages(file, _ => null).Select(page => $"\"{page.Authority}\""))}]";
 }

@@ -13,7 +13,7 @@ internal static class NextSteps
             $"""
 
             {Count(plan.Hosts.Count, "host")} with {plan.DisksPerHost} {several}{(plan.Hosts.Count > 1 ? " each" : "")}: {file.Rs.Data} data and {Count(file.Rs.Parity, "parity shard")} (--shards {file.Rs.Data}+{file.Rs.Parity}), metadata on {Count(file.Dbs.Count, "host")}.
-            {plan.Layout.Explain(plan.Hosts.Count, plan.DisksPerHost)}
+            {(plan.Layout with { Replicas = file.Dbs.Count }).Explain(plan.Hosts.Count, plan.DisksPerHost)}
 
             {folder} holds the master key, without which nobody can read the data, and the key of the CA. Keep a copy of it apart from the hosts.
 
@@ -21,7 +21,7 @@ internal static class NextSteps
         if (plan.IsLocal)
             WriteLocal(output, made, program);
         else
-            WriteRemote(output, plan, folder);
+            WriteRemote(output, plan, file, folder);
         output.WriteLine(
             $"""
 
@@ -37,6 +37,15 @@ internal static class NextSteps
             """);
     }
 
+    /// <summary>The command that gives a host its files.</summary>
+    public static string CopyTo(ClusterFolder folder, string host)
+        => $"scp {folder.HostFolder(host)}/* root@{(host.Contains(':', StringComparison.Ordinal) ? $"[{host}]" : host)}:/etc/predastore/";
+
+    /// <summary>The commands that make the folders of a host's disks and start its node.</summary>
+    public static string Start(IReadOnlyList<string> disks)
+        => (disks.Count == 0 ? "" : $"install -d -o predastore -g predastore {string.Join(' ', disks)} && ")
+            + "systemctl enable --now predastore";
+
     private static void WriteLocal(TextWriter output, ClusterFolder made, string program) => output.WriteLine(
         $"""
         To run all nodes in one process on this machine:
@@ -44,20 +53,17 @@ internal static class NextSteps
           {program} --config {made.ConfigFile} --encryption-key-file {made.KeyFile} --base-path data
         """);
 
-    private static void WriteRemote(TextWriter output, ClusterPlan plan, string folder)
+    private static void WriteRemote(TextWriter output, ClusterPlan plan, ClusterFile file, string folder)
     {
         output.WriteLine("Install the package predastore on each host, then give each one its files and start it:\n");
-        string disks = plan.Disks.Count == 0 ? "" : $"install -d -o predastore -g predastore {string.Join(' ', plan.Disks)} && ";
-        string start = $"chown -R predastore: /etc/predastore && {disks}systemctl enable --now predastore";
+        string start = $"chown -R predastore: /etc/predastore && {Start(plan.Disks)}";
+        var made = new ClusterFolder(folder);
+        foreach (string voter in file.Nodes.Select(file.HostOf).Except(plan.Hosts))
+            output.WriteLine($"  {CopyTo(made, voter)}\n  ssh root@{voter} 'chown -R predastore: /etc/predastore && {Start([])}'");
         if (plan.Hosts.Any(host => host.Contains(':', StringComparison.Ordinal)))
         {
             foreach (string host in plan.Hosts)
-            {
-                string copyTo = host.Contains(':', StringComparison.Ordinal) ? $"[{host}]" : host;
-                output.WriteLine($"  scp {new ClusterFolder(folder).HostFolder(host)}/* root@{copyTo}:/etc/predastore/");
-                output.WriteLine($"  ssh root@{host} '{start}'");
-            }
-
+                output.WriteLine($"  {CopyTo(made, host)}\n  ssh root@{host} '{start}'");
             return;
         }
 

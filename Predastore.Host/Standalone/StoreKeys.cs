@@ -27,20 +27,20 @@ internal sealed class StoreKeys(string home)
     /// <exception cref="StartupException">The key is missing.</exception>
     public string[] Masters(IReadOnlyList<string> named, bool isNew)
     {
-        string[] files = [.. named.Concat(named.Count == 0 || File.Exists(MasterFile) ? [MasterFile] : []).Distinct()];
-        if (isNew && !Path.Exists(files[0]))
-            MasterKeyFile.Create(files[0]);
-        if (Array.Find(files, file => !Path.Exists(file)) is { } missing)
-        {
-            throw new StartupException(
-                $"the master key {missing} is missing, and only it opens the data; "
-                + "put it back, or name it with --encryption-key-file");
-        }
-
+        if (isNew && FilesOf(named)[0] is var first && !Path.Exists(first))
+            MasterKeyFile.Create(first);
+        string[] files = Existing(named);
         if (files.Contains(MasterFile))
             MakePrivate(MasterFile);
         return files;
     }
+
+    /// <summary>As <see cref="Masters"/> for a store that exists. It changes nothing.</summary>
+    /// <exception cref="StartupException">The key is missing.</exception>
+    public string[] Existing(IReadOnlyList<string> named) => Array.Find(FilesOf(named), file => !Path.Exists(file)) is { } missing
+        ? throw new StartupException(
+            $"the master key {missing} is missing, and only it opens the data; put it back, or name it with --encryption-key-file")
+        : FilesOf(named);
 
     /// <summary>The root key that the store has made. It makes one now if it has none.</summary>
     /// <exception cref="StartupException">The file is damaged.</exception>
@@ -59,6 +59,9 @@ internal sealed class StoreKeys(string home)
             ? key with { Source = RootFile }
             : throw new StartupException($"{RootFile} has no key; delete it in each folder, and the store makes a new one");
     }
+
+    private string[] FilesOf(IReadOnlyList<string> named)
+        => [.. named.Concat(named.Count == 0 || File.Exists(MasterFile) ? [MasterFile] : []).Distinct()];
 
     // Kubernetes opens all files of a volume to a group at each start, and the user id may be another one by then.
     private static void MakePrivate(string file)

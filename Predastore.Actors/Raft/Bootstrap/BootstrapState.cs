@@ -85,11 +85,17 @@ internal sealed class BootstrapState(
 
             // After a recovery one replica begins the group anew, and whoever starts this node says that it joins it.
             bool isAnew = cluster.Any(heard => heard.Initial.Voters is [var only] && only == heard.From);
-            if (cluster.Count() < OthersMajority && !(isAnew && acceptLoss))
+            // A cluster that grows by more nodes than it has can never give that majority. So if all its founders confirm it,
+            // the other new nodes count as well.
+            bool grows = usedDisk is null && cluster.Any(heard => !heard.Initial.Voters.IsEmpty
+                && heard.Initial.Voters.All(founder => cluster.Any(other => other.From == founder)));
+            int newcomers = grows ? _heard.Values.Count(heard => heard is { Cluster: null, From.Incarnation: not 0 }) : 0;
+            if (cluster.Count() + newcomers < OthersMajority && !(isAnew && acceptLoss))
             {
                 return new BootstrapDecision.Wait(
                     $"the metadata replica of node {self.Node} is empty ({folder}), and nodes {string.Join(' ', members.Select(heard => heard.From.Node))} "
-                    + $"belong to cluster {cluster.Key}: it joins them as a new replica once {OthersMajority} other nodes confirm this cluster");
+                    + $"belong to cluster {cluster.Key}: it joins them as a new replica once {OthersMajority} other nodes confirm this cluster"
+                    + (isAnew ? ". Start the other new nodes, or start this one with --new-replica" : ""));
             }
 
             bool lost = cluster.Any(heard => heard.Initial.Voters.Any(voter => voter.Node == self.Node));

@@ -1,0 +1,102 @@
+using System.CommandLine;
+using Predastore.Actors.Nodes;
+using Predastore.Host.Client;
+using Predastore.Host.Config;
+using Predastore.Host.Setup;
+using Predastore.Host.Terminal;
+using Predastore.Http.Admin;
+using Predastore.Http.Admin.Codes;
+using Predastore.Http.Admin.Nodes;
+using Predastore.Http.Admin.Replicas;
+using Predastore.Http.Admin.Storages;
+
+namespace Predastore.Host.Commands;
+
+/// <summary><c>s3d grow finish</c>: gives every new node of a cluster file its vote and its data, and then sets the code.</summary>
+internal sealed class GrowFinishCommand(CommandContext context, StatusTarget target, TimeSpan limit, CancellationToken cancel)
+{
+    private const double DefaultTimeoutSeconds = 600;
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
+
+    private readonly AdminClient _client = new(context.Time);
+    private readonly long _started = context.Time.GetTimestamp();
+
+    private bool HasTime => context.Time.GetElapsedTime(_started) < limit;
+
+    public static Command Create(CommandContext context)
+    {
+        Option<string?> shards = new("--shards") { Description = "Then rewrite all objects with this code.", HelpName = "K+M" };
+        Option<bool> fewer = new("--fewer") { Description = "Take that code even if objects then survive fewer losses." };
+        Option<double> timeout = new("--timeout")
+        {
+            Description = "How many seconds to wait for the nodes.", HelpName = "SECONDS",
+            DefaultValueFactory = _ => DefaultTimeoutSeconds,
+        };
+        var command = new Command("finish", "Give the new nodes of a cluster file their votes and their data.")
+        {
+            shards, fewer, timeout,
+        };
+        var flags = new TargetOptions();
+        flags.AddTo(command);
+        command.SetAction((result, cancel) => CommandLine.GuardAsync(context, async () =>
+        {
+            ClusterFile file = ClusterFile.Load(
+                flags.ConfigOf(result) ?? throw new StartupException("name the cluster file with --config", ExitCode.Usage));
+            CodeChange? code = result.GetValue(shards) is { } text && ClusterPlan.ReadShards(text) is var (data, parity)
+                ? new CodeChange(data, parity, result.GetValue(fewer))
+                : null;
+            if (result.GetValue(timeout) is not (> 0 and < 86_400) || (code is null && result.GetValue(fewer)))
+                throw new StartupException("--timeout must be between 0 and 86400, and --fewer needs --shards", ExitCode.Usage);
+            TimeSpan limit = TimeSpan.FromSeconds(result.GetValue(timeout));
+            return await new GrowFinishCommand(context, flags.Read(result, context), limit, cancel).RunAsync(file, code);
+        }));
+        return command;
+    }
+
+    private async Task<ExitCode> RunAsync(ClusterFile file, CodeChange? code)
+    {
+        ReplicaList replicas = await AskAsync(ReplicaActions.List, new NoArguments());
+        StorageList ring = await AskAsync(StorageActions.List, new NoArguments());
+        foreach (uint node in file.Nodes.Where(IsNew))
+        {
+            NodeChange change;
+            while (!(change = await AskAsync(NodeActions.Add, new NodeTarget(node))).Done && HasTime)
+                await Task.Delay(Pause, context.Time, cancel);
+            if (!change.Done)
+                throw new StartupException(change.Message, ExitCode.Refused);
+            context.Out.WriteLine($"Node {node} on {file.HostOf(node)} is part of the cluster.");
+        }
+
+        if (code is not null)
+        {
+            await _client.RunAsync(target, CodeActions.Set, code, AdminClient.ActionTimeout, cancel);
+            context.Out.WriteLine($"New objects have the code {code.Data}+{code.Parity}, and the cluster rewrites the others.");
+        }
+
+        context.Out.WriteLine("All nodes of the file are in the cluster. 's3d status' shows what is left to move and to rewrite.");
+        return ExitCode.Ok;
+
+        // A disk that the operator drains, or has removed, stays out.
+        bool IsNew(uint node)
+            => (file.DbOf(node) is not null && !replicas.Replicas.Any(one => one.Node == node && one.Member == ReplicaMembers.Voter))
+                || file.StoragesOf(node).Any(disk => ring.Storages.FirstOrDefault(listed => listed.Id == disk.Id)
+                    is null or { HostInFile: not null } or { InRing: false, State: not (DiskStates.Draining or DiskStates.Removed) });
+    }
+
+    // The nodes have just been started, and the others may not have read their new file yet.
+    private async Task<TAnswer> AskAsync<TRequest, TAnswer>(AdminContract<TRequest, TAnswer> action, TRequest request)
+    {
+        for (string said = ""; ; await Task.Delay(Pause, context.Time, cancel))
+        {
+            try
+            {
+                return await _client.RunAsync(target, action, request, AdminClient.ActionTimeout, cancel);
+            }
+            catch (StartupException early) when (early.ExitCode is ExitCode.Unreachable or ExitCode.Refused && HasTime)
+            {
+                if (early.Message != said)
+                    context.Out.WriteLine($"Waiting: {said = early.Message}");
+            }
+        }
+    }
+}
