@@ -1,3 +1,4 @@
+using Predastore.Host.Config;
 using Predastore.Host.Files;
 using Predastore.Shards.Crypto;
 
@@ -64,6 +65,7 @@ internal sealed class KeySpread(StoreFolders store)
             StoreKeys.MasterName => [.. KeysIn(has).Concat(KeysIn(offered)).DistinctBy(Convert.ToHexString)
                 .Take(MasterKeys.KeysMax).SelectMany(key => key)],
             StoreKeys.RootName when File.GetLastWriteTimeUtc(source) > File.GetLastWriteTimeUtc(target) => offered,
+            StoreNote.FileName when StoreNote.TryRead(target) is null && StoreNote.TryRead(source) is not null => offered,
             _ => has.Length > 0 ? has : offered,
         };
         return wanted.Length == 0 || wanted.AsSpan().SequenceEqual(has) ? null : wanted;
@@ -81,9 +83,9 @@ internal sealed class KeySpread(StoreFolders store)
         {
             Spread(isNew: false);
         }
-        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException or StartupException)
         {
-            // The node reports a disk that fails.
+            // The node reports a disk that fails, or that is another store's.
         }
         finally
         {

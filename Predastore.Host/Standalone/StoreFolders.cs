@@ -63,15 +63,14 @@ internal sealed partial record StoreFolders(string Home, IReadOnlyList<string> D
 
     private static StoreNote? NoteOf(string[] owns, DiskIdentity?[] identities)
     {
-        (string Own, StoreNote Note, Guid? Cluster)[] found =
+        string[] files = [.. owns.Select(own => Path.Combine(own, StoreNote.FileName))];
+        (string Own, StoreNote? Note, Guid? Cluster)[] found =
         [
-            .. owns.Zip(identities).Select(one => (one.First, Path: Path.Combine(one.First, StoreNote.FileName), one.Second))
-                .Where(one => File.Exists(one.Path))
-                .Select(one => (one.First, StoreNote.Parse(File.ReadAllText(one.Path), one.Path), Cluster: one.Second?.ClusterId))
-                .OrderBy(one => one.Cluster is null),
+            .. owns.Select((own, at) => (own, Note: StoreNote.TryRead(files[at]), Cluster: identities[at]?.ClusterId))
+                .Where(one => one.Note is not null).OrderBy(one => one.Cluster is null),
         ];
         if (found is not [var first, ..])
-            return null;
+            return Array.Find(files, File.Exists) is { } damaged ? StoreNote.Parse(File.ReadAllText(damaged), damaged) : null;
         return Array.Find(found, one => one.Note != first.Note || (one.Cluster ?? first.Cluster) != first.Cluster).Own is { } other
             ? throw new StartupException($"{Parent(first.Own)} and {Parent(other)} are two stores; give each its own 's3d server'")
             : first.Note;

@@ -28,12 +28,29 @@ internal sealed record StoreNote(int Disks, int Data, int Parity, string Region)
     }
 
     /// <exception cref="StartupException">The text is not that of a note.</exception>
-    public static StoreNote Parse(string text, string path) => text.Trim().Split(' ') switch
+    public static StoreNote Parse(string text, string path)
+        => TryParse(text, path) ?? throw new StartupException($"{path} is damaged; put it back from a copy of the folder");
+
+    /// <summary>The note in a file; null if that is missing or damaged.</summary>
+    /// <exception cref="StartupException">A newer program has written it.</exception>
+    public static StoreNote? TryRead(string path)
+    {
+        try
+        {
+            return File.Exists(path) ? TryParse(File.ReadAllText(path), path) : null;
+        }
+        catch (IOException)
+        {
+            return null;
+        }
+    }
+
+    private static StoreNote? TryParse(string text, string path) => text.Trim().Split(' ') switch
     {
         [Magic, Format, var disks, var data, var parity, var region] when (Number(disks), Number(data), Number(parity))
             is ( > 0 and var count, > 0 and var k, >= 0 and var m) && k + m <= count => new StoreNote(count, k, m, region),
         [Magic, not Format, ..] => throw new StartupException($"a newer version of s3d has written {path}; install that version"),
-        _ => throw new StartupException($"{path} is damaged; put it back from a copy of the folder"),
+        _ => null,
     };
 
     public void Write(string path) => PrivateFile.WriteNew(

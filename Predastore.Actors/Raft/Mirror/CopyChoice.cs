@@ -33,7 +33,8 @@ internal static class CopyChoice
                 + "mount the disks, or restore the metadata with 's3d restore'");
         }
 
-        return found.Length + declaredLost >= newest.Needed ? newest : throw Refuse(
+        // The operator may have taken disks out of the cluster file.
+        return found.Length + declaredLost >= Math.Min(newest.Needed, places.Count) ? newest : throw Refuse(
             $"too many disks are missing, and they may have newer metadata than {folder}: mount {missing}. "
             + "If they are lost, start with --new-disk ID for each disk, and --new-replica for the node's own folder");
     }

@@ -30,11 +30,17 @@ internal sealed class OneServer : IDisposable
 
     public string this[string name] => Path.Combine(_folder.Path, name);
 
-    public async Task StartAsync(params string[] words)
+    /// <summary>Starts it, and does not wait until it is ready.</summary>
+    public void Launch(params string[] words)
     {
         _process?.Dispose();
         _starts++;
         _process = S3dProcess.Start(["server", .. words, "--address", $"{Host}:9000"], this["log"], Variables);
+    }
+
+    public async Task StartAsync(params string[] words)
+    {
+        Launch(words);
         await S3Cluster.WaitUntilAsync(
             () => Task.FromResult(Process.HasExited || Process.Tail.Contains("To try it")), Limit, "ready");
         Assert.False(Process.HasExited, Process.Tail);

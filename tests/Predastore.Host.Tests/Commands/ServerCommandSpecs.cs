@@ -71,6 +71,20 @@ public sealed class ServerCommandSpecs : IDisposable
     }
 
     [Fact]
+    public async Task Any_folder_should_give_back_the_note_and_all_keys()
+    {
+        NodeOptions first = await StartAsync("d{1...3}");
+        byte[] old = File.ReadAllBytes(first.MasterKeyFiles[0]), newer = new byte[32];
+        File.WriteAllBytes(_temp["d3/_predastore/master.key"], newer);
+        File.WriteAllText(_temp["d2/_predastore/store"], "damaged");
+        Directory.Delete(_temp["d1"], recursive: true);
+
+        NodeOptions again = await StartAsync("d{1...3}");
+        Assert.Equal(first.Cluster.Auths, again.Cluster.Auths);
+        Assert.Equal([.. old, .. newer], File.ReadAllBytes(again.MasterKeyFiles[0]));
+    }
+
+    [Fact]
     public async Task Master_key_in_another_place_should_never_be_made_twice()
     {
         await StartAsync("data --encryption-key-file key");

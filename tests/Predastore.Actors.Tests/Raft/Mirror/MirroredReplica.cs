@@ -1,0 +1,135 @@
+using Predastore.Actors.Raft.Bootstrap;
+using Predastore.Actors.Raft.Core;
+using Predastore.Actors.Raft.Journal;
+using Predastore.Actors.Raft.Mirror;
+using Predastore.Shards.Disk;
+using Predastore.Testing.Disk;
+using Xunit;
+
+namespace Predastore.Actors.Tests.Raft.Mirror;
+
+/// <summary>
+/// Uses a mirror as a replica does, on four real folders of which the first is its own: it journals numbers, applies them, and
+/// cuts the journal after a flush. The state has no log of its own, so a number is lost if a copy misses a flush.
+/// </summary>
+internal sealed class MirroredReplica : IDisposable
+{
+    private static readonly Guid Cluster = Guid.NewGuid();
+
+    private readonly TemporaryFolder _root = new();
+    private ReplicaMirror? _mirror;
+    private ReplicaFolder? _folder;
+    private JournalStore? _journal;
+    private IOrderedKv? _state;
+    private volatile bool _hasMoved;
+
+    public MirroredReplica()
+    {
+        for (int disk = 0; disk < 4; disk++)
+            Replace(disk);
+    }
+
+    public FaultDisk Disk { get; } = new(new FileDisk());
+
+    /// <summary>The last number that was acknowledged.</summary>
+    public long Acked { get; private set; }
+
+    public TimeSpan Patience { get; init; } = TimeSpan.FromMinutes(1);
+
+    public int Copies => _mirror!.Copies;
+
+    public string this[int disk] => Path.Combine(_root.Path, $"d{disk}");
+
+    private string Own => MirrorSettings.CopyOn(this[0]);
+
+    /// <summary>Puts an empty disk in the place of one, as the node accepts it.</summary>
+    public void Replace(int disk)
+    {
+        new FileDisk().DeleteDirectory(this[disk]);
+        IdentityFile.Write(new FileDisk(), this[disk], new DiskIdentity(Cluster, IdentityKind.Storage, 1, Guid.NewGuid(), 0, 1));
+    }
+
+    public void Start()
+    {
+        var settings = new MirrorSettings(Own, [this[0], this[1], this[2], this[3]])
+        {
+            SharedDisk = this[0], Patience = Patience,
+        };
+        _mirror = new ReplicaMirror(settings, Disk, new RocksKvFactory { ReservesRoom = false }, new Hasty());
+        _mirror.Moved += _ => _hasMoved = true;
+        _folder = ReplicaFolder.Open(_mirror.Disk, _mirror.Databases, Own, 1);
+        if (_folder.Identity is null)
+            _folder.Join(Cluster, new Membership([_folder.Self], []));
+        _journal = new JournalStore(_mirror.Databases, _folder.JournalPath, _mirror.Disk);
+        Recover();
+    }
+
+    public void Keep(int copies = 3)
+    {
+        _mirror!.Keep(new MirrorWish(_folder!.Self.Incarnation, Cluster, copies, Losses: copies - 1), CancellationToken.None);
+        if (_hasMoved)
+            Recover();
+    }
+
+    public void Write(int count = 3)
+    {
+        for (int i = 0; i < count; i++)
+        {
+            _journal!.WriteAsync("log", [new JournalRecord(Acked + 1, 1, "", [])]).GetAwaiter().GetResult();
+            Apply(++Acked);
+            if (_hasMoved)
+                Recover();
+        }
+    }
+
+    public void Cut()
+    {
+        try
+        {
+            _state!.Flush();
+        }
+        catch (IOException) when (_hasMoved)
+        {
+            Recover();
+            return;
+        }
+
+        _journal!.DeleteAsync("log", Acked).GetAwaiter().GetResult();
+    }
+
+    public void Stop()
+    {
+        _journal?.Dispose();
+        _state?.Dispose();
+        _mirror?.Dispose();
+        (_journal, _state, _mirror) = (null, null, null);
+    }
+
+    public void Dispose()
+    {
+        Stop();
+        _root.Dispose();
+    }
+
+    private void Apply(long number) => _state!.Write(new KvBatch().Put(BitConverter.GetBytes(number), new byte[100]), sync: false);
+
+    private void Recover()
+    {
+        _hasMoved = false;
+        _state?.Dispose();
+        _state = null;
+        List<JournalRecord> events = _journal!.ReadAsync(reader => reader.Events("log")).GetAwaiter().GetResult();
+        _state = _mirror!.Databases.Open(Path.Combine(ReplicaFolder.StateOf(Own), "state-0"), new OrderedKvOptions(false));
+        events.ForEach(one => Apply(one.SequenceNr));
+        for (long number = 1; number <= Acked; number++)
+            Assert.True(_state.Get(BitConverter.GetBytes(number)) is not null, $"number {number} of {Acked} is lost");
+    }
+
+    // Every pause between two tries is over at once.
+    private sealed class Hasty : TimeProvider
+    {
+        private long _now;
+
+        public override long GetTimestamp() => _now += TimestampFrequency * 3600;
+    }
+}

@@ -1,0 +1,185 @@
+using Predastore.Actors.Raft.Mirror;
+using Predastore.Shards.Disk;
+using Xunit;
+
+namespace Predastore.Actors.Tests.Raft.Mirror;
+
+/// <summary>Each start and each move of <see cref="MirroredReplica"/> checks that it has all acknowledged numbers.</summary>
+public sealed class ReplicaMirrorSpecs : IDisposable
+{
+    private readonly MirroredReplica _replica = new();
+
+    [Fact]
+    public void Any_two_disks_should_be_lost_and_rebuilt()
+    {
+        Begin(_replica);
+        foreach ((int one, int other) in new[] { (0, 1), (0, 2), (0, 3), (1, 2), (1, 3), (2, 3) })
+        {
+            _replica.Stop();
+            _replica.Replace(one);
+            _replica.Replace(other);
+            _replica.Start();
+            _replica.Write();
+            _replica.Keep();
+            Assert.Equal(3, _replica.Copies);
+            Work(_replica);
+        }
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public void Copy_that_vanishes_should_stop_nothing_and_be_stale_when_it_returns(int disk)
+    {
+        Begin(_replica);
+        Away(disk);
+        Work(_replica);
+        Assert.Equal(2, _replica.Copies);
+        Assert.False(Directory.Exists(_replica[disk]));
+
+        _replica.Stop();
+        Back(disk);
+        _replica.Start();
+        Assert.Equal(2, _replica.Copies);
+        _replica.Keep();
+        Assert.Equal(3, _replica.Copies);
+    }
+
+    [Fact]
+    public void Stale_copy_should_not_start_without_a_current_one()
+    {
+        Begin(_replica);
+        Away(0);
+        Work(_replica);
+        _replica.Stop();
+        Back(0);
+        Away(1);
+        Away(2);
+        Assert.Contains("no folder has a current copy", Assert.Throws<IdentityException>(() => _replica.Start()).Message);
+        Away(3);
+        Assert.Contains("too many disks are missing", Assert.Throws<IdentityException>(() => _replica.Start()).Message);
+
+        Back(2);
+        _replica.Start();
+    }
+
+    [Fact]
+    public void Old_image_of_a_member_should_not_be_read()
+    {
+        Begin(_replica);
+        _replica.Stop();
+        string image = _replica[0] + ".away";
+        foreach (string file in Directory.GetFiles(_replica[0], "*", SearchOption.AllDirectories))
+        {
+            string copy = Path.Combine(image, Path.GetRelativePath(_replica[0], file));
+            Directory.CreateDirectory(Path.GetDirectoryName(copy)!);
+            File.Copy(file, copy);
+        }
+
+        _replica.Start();
+        Work(_replica);
+        _replica.Stop();
+        Directory.Delete(_replica[0], recursive: true);
+        Back(0);
+        _replica.Start();
+        Assert.Equal(2, _replica.Copies);
+    }
+
+    [Theory]
+    [InlineData("state/state-0", "*.sst")]
+    [InlineData("state/state-0", "CURRENT")]
+    [InlineData("journal", "MANIFEST-*")]
+    [InlineData("", "identity")]
+    [InlineData("", "copies")]
+    public void Damage_of_the_own_folder_should_lose_nothing(string folder, string files)
+    {
+        Begin(_replica);
+        _replica.Stop();
+        foreach (string file in Directory.GetFiles(Path.Combine(MirrorSettings.CopyOn(_replica[0]), folder), files))
+            File.WriteAllText(file, "damaged\n");
+        _replica.Start();
+        _replica.Keep();
+        Assert.Equal(3, _replica.Copies);
+    }
+
+    [Fact]
+    public void Disk_that_hangs_should_give_its_copy_to_another()
+    {
+        using var replica = new MirroredReplica { Patience = TimeSpan.FromSeconds(2) };
+        using var answers = new ManualResetEventSlim();
+        Begin(replica);
+        replica.Disk.Fault = call => call.Path.StartsWith(replica[1], StringComparison.Ordinal) && answers.Wait(60_000)
+            ? new IOException("the disk fails")
+            : null;
+        Work(replica);
+        replica.Keep();
+        answers.Set();
+        replica.Keep();
+
+        Assert.Equal(3, replica.Copies);
+        Assert.True(File.Exists(Path.Combine(MirrorSettings.CopyOn(replica[3]), IdentityFile.Name)));
+    }
+
+    [Fact]
+    public void Failure_at_any_step_of_a_flush_should_leave_no_member_behind()
+    {
+        Begin(_replica);
+        for (int step = 0, left = -1; left < 0; step += 3)
+        {
+            left = step;
+            _replica.Write();
+            _replica.Disk.Fault = call => call.Path.StartsWith(_replica[1], StringComparison.Ordinal) && left-- <= 0
+                ? new IOException("the disk fails")
+                : null;
+            _replica.Cut();
+            _replica.Disk.Fault = null;
+            _replica.Keep();
+            _replica.Stop();
+            _replica.Replace(0);
+            _replica.Replace(2);
+            _replica.Start();
+            _replica.Keep();
+            step *= 2;
+        }
+    }
+
+    [Fact]
+    public void End_of_the_copies_should_leave_a_whole_own_folder_and_nothing_else()
+    {
+        Begin(_replica);
+        _replica.Stop();
+        _replica.Replace(0);
+        _replica.Start();
+        Work(_replica);
+        _replica.Keep(copies: 1);
+        _replica.Keep(copies: 1);
+        _replica.Write();
+
+        Assert.False(MirrorSettings.IsOn([_replica[1], _replica[2], _replica[3]]));
+        _replica.Stop();
+        _replica.Start();
+    }
+
+    public void Dispose() => _replica.Dispose();
+
+    // A store with one copy, which then gets more.
+    private static void Begin(MirroredReplica replica)
+    {
+        replica.Start();
+        Work(replica);
+        replica.Keep();
+        Assert.Equal(3, replica.Copies);
+        Work(replica);
+    }
+
+    private static void Work(MirroredReplica replica)
+    {
+        replica.Write();
+        replica.Cut();
+        replica.Write();
+    }
+
+    private void Away(int disk) => Directory.Move(_replica[disk], _replica[disk] + ".away");
+
+    private void Back(int disk) => Directory.Move(_replica[disk] + ".away", _replica[disk]);
+}

@@ -1,0 +1,97 @@
+using System.Text.RegularExpressions;
+using Amazon.Runtime;
+using Amazon.S3;
+using Predastore.Cluster.Tests.Chaos;
+using Predastore.Cluster.Tests.Server;
+using Predastore.Http.Admin;
+using Xunit;
+using Xunit.Abstractions;
+
+namespace Predastore.Cluster.Tests.Growing;
+
+/// <summary>From one machine to five, with the commands of <c>docs/growing.md</c>.</summary>
+[Collection(Alone.Name)]
+public sealed class GrowingSpecs : IDisposable
+{
+    private readonly OneServer _server = new();
+    private readonly Hosts _hosts;
+    private readonly LedgerLoad _load;
+
+    public GrowingSpecs(ITestOutputHelper output)
+    {
+        (_hosts, _load) = (new Hosts(_server[""]), new LedgerLoad(_server["ledger"], output));
+        _server.Variables["S3D_BUCKETS"] = Workload.Bucket;
+    }
+
+    [SkippableFact]
+    public async Task One_disk_should_grow_to_three_hosts_and_to_five()
+    {
+        ChaosOptions.RequireLong();
+        await _server.StartAsync(_server["data"]);
+        string user = await _server.AskAsync("admin", "user", "add", "--name", "ann", "--may-write", Workload.Bucket);
+        var ann = new BasicAWSCredentials(Regex.Match(user, @"\b[A-Z0-9]{20}\b").Value, Regex.Match(user, @"[\w+/]{40}").Value);
+        await ServeAndGrowAsync(_server["data"], "--host", _hosts[2], _hosts[3]);
+
+        await FinishAsync([1, 2, 3], data: 2, parity: 1);
+        await _hosts.KillAsync(1);
+        _load.Use(_hosts.Client(2), _hosts.Client(3, ann));
+        await _load.CheckAsync("three hosts, the first one killed");
+        _server.Launch(_server["data"]);
+        await _server.Process.WaitForExitAsync();
+        Assert.Contains("this store is part of a cluster now", _server.Process.Tail);
+
+        await _hosts.MakeAsync(null, "grow", "--host", _hosts[4], _hosts[5]);
+        await FinishAsync([1, 4, 5], data: 3, parity: 2);
+        await _hosts.KillAsync(2, 3);
+        _load.Use(_hosts.Client(1), _hosts.Client(4), _hosts.Client(5, ann));
+        await _load.CheckAsync("five hosts, two of the old ones killed");
+    }
+
+    [SkippableFact]
+    public async Task Machine_with_two_disks_should_get_a_second_one_and_a_voter()
+    {
+        ChaosOptions.RequireLong();
+        await _server.StartAsync(_server["d{1...2}"]);
+        await ServeAndGrowAsync(_server["d{1...2}"], "--host", _hosts[2], "--voter", _hosts[3]);
+
+        await FinishAsync([1, 2, 3], data: 1, parity: 1);
+        await _hosts.UntilAsync("no copies are left", _ => !Directory.Exists(_server["d2/_predastore/disk/metadata"]));
+        await _hosts.KillAsync(1);
+        _load.Use(_hosts.Client(2), _hosts.Client(3));
+        await _load.CheckAsync("two hosts and a voter, the first host killed");
+    }
+
+    public void Dispose()
+    {
+        _load.Dispose();
+        _hosts.Dispose();
+        _server.Dispose();
+    }
+
+    private async Task ServeAndGrowAsync(string folders, params string[] flags)
+    {
+        _load.Use(_server.Client());
+        await _load.DuringAsync(async () =>
+        {
+            await _load.AckedAsync(200);
+            await _hosts.MakeAsync(_server.Variables, ["grow", "--server", folders, "--as", _hosts[1], .. flags]);
+        });
+        await _load.CheckAsync("one machine");
+        await _server.Process.KillAsync();
+    }
+
+    private async Task FinishAsync(int[] fresh, int data, int parity)
+    {
+        _hosts.Start(fresh);
+        await _hosts.ReadyAsync(1);
+        _load.Use(_hosts.Client(1));
+        await _load.DuringAsync(async () =>
+        {
+            await _hosts.FinishAsync($"{data}+{parity}");
+            await _load.AckedAsync(100);
+            await _hosts.UntilAsync("nothing is left to do", status => (status.Ring.Data, status.Ring.Parity) == (data, parity)
+                && status is { Health: ClusterHealth.Ok, Maintenance.Work: [], Redundancy.Levels: [var worst, ..] }
+                && worst.Hosts == parity);
+        });
+    }
+}

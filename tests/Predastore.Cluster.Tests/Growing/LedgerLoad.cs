@@ -1,0 +1,70 @@
+using Amazon.S3;
+using Predastore.Cluster.Tests.Chaos;
+using Predastore.Cluster.Tests.Harness;
+using Xunit;
+using Xunit.Abstractions;
+
+namespace Predastore.Cluster.Tests.Growing;
+
+/// <summary>Writers with a ledger, for a store whose addresses change.</summary>
+internal sealed class LedgerLoad : IDisposable
+{
+    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(90);
+
+    private readonly List<AmazonS3Client> _clients = [];
+    private readonly ITestOutputHelper _output;
+    private readonly Ledger _ledger;
+    private readonly Workload _workload;
+
+    public LedgerLoad(string ledger, ITestOutputHelper output)
+    {
+        (_ledger, _output) = (new Ledger(ledger), output);
+        var options = new WorkloadOptions(new ChaosOptions().Seed) { Writers = 2, KeysPerWriter = 100, MultipartPercent = 1 };
+        _workload = new Workload(_ledger, _clients, options);
+        output.WriteLine($"seed {options.Seed}");
+    }
+
+    /// <summary>Takes the place of all clients so far.</summary>
+    public void Use(params IEnumerable<AmazonS3Client> clients)
+    {
+        _clients.ForEach(client => client.Dispose());
+        _clients.Clear();
+        _clients.AddRange(clients);
+    }
+
+    /// <summary>Writes while some work runs.</summary>
+    public async Task DuringAsync(Func<Task> work)
+    {
+        using var stop = new CancellationTokenSource();
+        Task writing = _workload.RunAsync(stop.Token);
+        try
+        {
+            await work();
+        }
+        finally
+        {
+            await stop.CancelAsync();
+            await writing;
+        }
+    }
+
+    /// <summary>Waits until so many more operations are acknowledged.</summary>
+    public Task AckedAsync(int more)
+    {
+        long wanted = _workload.Acked + more;
+        return S3Cluster.WaitUntilAsync(() => Task.FromResult(_workload.Acked >= wanted), Limit, $"{more} acknowledged writes");
+    }
+
+    /// <summary>Reads every key, and compares it with the ledger.</summary>
+    public async Task CheckAsync(string when)
+    {
+        Assert.Empty(await new Checker(_ledger, _clients).RunAsync(settle: false));
+        _output.WriteLine($"{when}: {_ledger.Replay().Count} keys right; {_workload.Acked} acknowledged, {_workload.Unknown} unknown");
+    }
+
+    public void Dispose()
+    {
+        Use();
+        _ledger.Dispose();
+    }
+}

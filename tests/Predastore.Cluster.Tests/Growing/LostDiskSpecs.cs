@@ -1,0 +1,111 @@
+using Predastore.Cluster.Tests.Chaos;
+using Predastore.Cluster.Tests.Harness;
+using Predastore.Cluster.Tests.Server;
+using Predastore.Http.Admin;
+using Xunit;
+using Xunit.Abstractions;
+
+namespace Predastore.Cluster.Tests.Growing;
+
+/// <summary>One machine with four disks and 2+2 loses disks, and with them copies of its metadata and keys.</summary>
+[Collection(Alone.Name)]
+public sealed class LostDiskSpecs : IDisposable
+{
+    private static readonly (int, int)[] Pairs = [(1, 2), (1, 3), (1, 4), (2, 3), (2, 4), (3, 4)];
+
+    private readonly OneServer _server = new();
+    private readonly LedgerLoad _load;
+
+    public LostDiskSpecs(ITestOutputHelper output)
+    {
+        _load = new LedgerLoad(_server["ledger"], output);
+        _server.Variables["S3D_BUCKETS"] = Workload.Bucket;
+    }
+
+    [SkippableFact]
+    public async Task Server_should_lose_nothing_with_any_two_disks()
+    {
+        ChaosOptions.RequireLong();
+        await StartServerAsync();
+        foreach ((int one, int other) in Pairs)
+        {
+            await WriteUntilKilledAsync(_server.Process.KillAsync);
+            Wipe($"d{one}", $"d{other}");
+            await StartServerAsync();
+            await _load.CheckAsync($"disks {one} and {other} wiped");
+            await ServerIsWholeAsync();
+        }
+    }
+
+    [SkippableFact]
+    public async Task Server_should_go_on_without_its_first_disk_and_not_trust_it_afterwards()
+    {
+        ChaosOptions.RequireLong();
+        await StartServerAsync();
+        await _load.DuringAsync(async () =>
+        {
+            await _load.AckedAsync(100);
+            Directory.Move(_server["d1"], _server["away"]);
+            await _load.AckedAsync(200);
+        });
+        await _load.CheckAsync("the first disk has vanished");
+        await WriteUntilKilledAsync(_server.Process.KillAsync);
+
+        Directory.Move(_server["away"], _server["d1"]);
+        await StartServerAsync();
+        await _load.CheckAsync("it is back");
+        await ServerIsWholeAsync();
+    }
+
+    [SkippableFact]
+    public async Task Host_of_setup_should_lose_nothing_with_its_system_disk_or_any_two_others()
+    {
+        ChaosOptions.RequireLong();
+        using var hosts = new Hosts(_server[""]);
+        await hosts.MakeAsync(null, ["setup", "--host", hosts[1], "--disk", .. Enumerable.Range(1, 4).Select(n => _server[$"d{n}"])]);
+        hosts.Start(1);
+        await hosts.ReadyAsync(1);
+        using (Amazon.S3.AmazonS3Client s3 = hosts.Client(1))
+            await s3.PutBucketAsync(Workload.Bucket);
+        _load.Use(hosts.Client(1));
+
+        foreach (string[] lost in Pairs.Select(pair => new[] { $"d{pair.Item1}", $"d{pair.Item2}" }).Prepend(["node-1"]))
+        {
+            await WriteUntilKilledAsync(() => hosts.KillAsync(1));
+            Wipe(lost);
+            hosts.Start(1);
+            await hosts.ReadyAsync(1);
+            await _load.CheckAsync($"{string.Join(" and ", lost)} wiped");
+            await hosts.UntilAsync("all is healed", status => status is { Health: ClusterHealth.Ok, Maintenance.Work: [] });
+        }
+    }
+
+    public void Dispose()
+    {
+        _load.Dispose();
+        _server.Dispose();
+    }
+
+    private async Task StartServerAsync()
+    {
+        await _server.StartAsync(_server["d{1...4}"]);
+        _load.Use(_server.Client());
+    }
+
+    private Task ServerIsWholeAsync() => S3Cluster.WaitUntilAsync(
+        async () => await _server.AskAsync("status") is var status
+            && status.Contains("health: ok", StringComparison.Ordinal) && status.Contains("3 of 3 copies", StringComparison.Ordinal),
+        OneServer.Limit, "all is healed");
+
+    private Task WriteUntilKilledAsync(Func<Task> kill) => _load.DuringAsync(async () =>
+    {
+        await _load.AckedAsync(100);
+        await kill();
+    });
+
+    private void Wipe(params string[] folders)
+    {
+        foreach (string folder in folders)
+            Directory.Delete(_server[folder], recursive: true);
+    }
+}
