@@ -8,11 +8,20 @@ namespace Predastore.Host.Standalone;
 /// Keeps the note and the keys of a store in each of its folders, so that any disk may be lost. A file never loses a master key
 /// here, because nobody knows whether the disk that lacks it is the newer one.
 /// </summary>
-internal sealed class KeySpread(StoreFolders store)
+/// <param name="store">The folders.</param>
+/// <param name="named">Master key files that the operator has named. Their keys are not copied.</param>
+internal sealed class KeySpread(StoreFolders store, IReadOnlyList<string> named)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
 
     private readonly Lock _lock = new();
+
+    /// <summary>Master key files that the store has made, and does not use because their keys are named in another place.</summary>
+    public IEnumerable<string> Leftovers => File.Exists(OwnKey)
+        ? []
+        : store.Others.Select(other => Path.Combine(other, StoreKeys.MasterName)).Where(File.Exists).Except(named);
+
+    private string OwnKey => Path.Combine(store.Home, StoreKeys.MasterName);
 
     /// <summary>Gives the home what only other folders have.</summary>
     public void Gather()
@@ -36,7 +45,7 @@ internal sealed class KeySpread(StoreFolders store)
     public ITimer? Watch(TimeProvider time)
         => store.Disks.Count == 1 ? null : time.CreateTimer(_ => Look(), null, Interval, Interval);
 
-    private static void Copy(string from, string to)
+    private void Copy(string from, string to)
     {
         foreach (string name in (string[])[StoreKeys.MasterName, StoreKeys.RootName, StoreNote.FileName])
         {
@@ -54,7 +63,7 @@ internal sealed class KeySpread(StoreFolders store)
     }
 
     // What the target should hold; null if it stays.
-    private static byte[]? Merged(string name, string source, string target)
+    private byte[]? Merged(string name, string source, string target)
     {
         // A link leads to a place that the operator has chosen, and the key must stay there.
         if (new FileInfo(source).LinkTarget is not null || new FileInfo(target).LinkTarget is not null)
@@ -62,13 +71,16 @@ internal sealed class KeySpread(StoreFolders store)
         byte[] has = File.Exists(target) ? File.ReadAllBytes(target) : [], offered = File.ReadAllBytes(source);
         byte[] wanted = name switch
         {
-            StoreKeys.MasterName => [.. KeysIn(has).Concat(KeysIn(offered)).DistinctBy(Convert.ToHexString)
-                .Take(MasterKeys.KeysMax).SelectMany(key => key)],
+            StoreKeys.MasterName => [.. KeysIn(has).Concat(KeysIn(offered).ExceptBy(Named(), Convert.ToHexString))
+                .DistinctBy(Convert.ToHexString).Take(MasterKeys.KeysMax).SelectMany(key => key)],
             StoreKeys.RootName when File.GetLastWriteTimeUtc(source) > File.GetLastWriteTimeUtc(target) => offered,
             StoreNote.FileName when StoreNote.TryRead(target) is null && StoreNote.TryRead(source) is not null => offered,
             _ => has.Length > 0 ? has : offered,
         };
         return wanted.Length == 0 || wanted.AsSpan().SequenceEqual(has) ? null : wanted;
+
+        IEnumerable<string> Named() => named.Where(file => file != OwnKey && File.Exists(file))
+            .SelectMany(file => KeysIn(File.ReadAllBytes(file))).Select(Convert.ToHexString);
 
         static IEnumerable<byte[]> KeysIn(byte[] file) => file.Length % MasterKey.SizeBytes == 0
             && file.AsSpan().ContainsAnyExceptInRange((byte)'\t', (byte)'~') ? file.Chunk(MasterKey.SizeBytes) : [];

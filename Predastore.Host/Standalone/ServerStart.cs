@@ -58,9 +58,10 @@ internal sealed record ServerStart(
         try
         {
             PrivateFile.CreateFolder(found.Home);
-            var spread = new KeySpread(found);
+            var spread = new KeySpread(found, settings.MasterKeyFiles);
             spread.Gather();
             string[] masters = keys.Masters(settings.MasterKeyFiles, isNew: found.Note is null);
+            warnings.AddRange(spread.Leftovers.Select(file => $"{file} opens the data for whoever steals that disk; delete it"));
             if (settings.Root is null && found.Note is not null && !keys.HasRoot)
                 warnings.Add($"{RootKey.User} is not set any more, so a new root key takes the place of the old one");
             RootKey root = settings.Root ?? keys.Root();

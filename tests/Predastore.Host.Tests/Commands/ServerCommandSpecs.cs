@@ -85,6 +85,15 @@ public sealed class ServerCommandSpecs : IDisposable
     }
 
     [Fact]
+    public async Task Master_key_that_was_moved_away_should_not_come_back()
+    {
+        await StartAsync("d1 d2");
+        File.Move(_temp["d1/_predastore/master.key"], _temp["key"]);
+        Assert.Equal([_temp["key"]], (await StartAsync("d1 d2 --encryption-key-file key")).MasterKeyFiles);
+        Assert.Contains("d2/_predastore/master.key opens the data", _said);
+    }
+
+    [Fact]
     public async Task Master_key_in_another_place_should_never_be_made_twice()
     {
         await StartAsync("data --encryption-key-file key");
