@@ -6,7 +6,9 @@ using Predastore.Host.Terminal;
 
 namespace Predastore.Host.Commands;
 
-/// <summary><c>s3d grow</c>: adds hosts to the folder of a cluster, or makes that folder for a store of <c>s3d server</c>.</summary>
+/// <summary>
+/// <c>s3d grow</c>: adds hosts to the folder of a cluster, or makes that folder for a store of <c>s3d server</c>.
+/// </summary>
 internal sealed class GrowCommand(CommandContext context)
 {
     private const int ServerPort = 9000;
@@ -26,7 +28,9 @@ internal sealed class GrowCommand(CommandContext context)
 
     private readonly Option<string> _output = new("--out", "-o")
     {
-        Description = "The folder of the cluster.", HelpName = "DIR", DefaultValueFactory = _ => "cluster",
+        Description = "The folder of the cluster.",
+        HelpName = "DIR",
+        DefaultValueFactory = _ => "cluster",
     };
 
     private readonly Option<string[]> _server = Words(
@@ -34,7 +38,8 @@ internal sealed class GrowCommand(CommandContext context)
 
     private readonly Option<string?> _name = new("--as")
     {
-        Description = "With --server: the name or address under which the other hosts reach this machine.", HelpName = "HOST",
+        Description = "With --server: the name or address under which the other hosts reach this machine.",
+        HelpName = "HOST",
     };
 
     private readonly Option<int?> _plain = new("--plain-port")
@@ -45,7 +50,8 @@ internal sealed class GrowCommand(CommandContext context)
 
     private readonly Option<string[]> _masters = new("--encryption-key-file")
     {
-        Description = "With --server: its master key, if that is not beside the data.", HelpName = "FILE",
+        Description = "With --server: its master key, if that is not beside the data.",
+        HelpName = "FILE",
     };
 
     public Command Create()
@@ -61,7 +67,10 @@ internal sealed class GrowCommand(CommandContext context)
 
     private static Option<string[]> Words(string name, string value, string description) => new(name)
     {
-        Description = description, HelpName = value, Arity = ArgumentArity.OneOrMore, AllowMultipleArgumentsPerToken = true,
+        Description = description,
+        HelpName = value,
+        Arity = ArgumentArity.OneOrMore,
+        AllowMultipleArgumentsPerToken = true,
     };
 
     private static StartupException Wrong(string message) => new(message, ExitCode.Usage);
@@ -87,7 +96,8 @@ internal sealed class GrowCommand(CommandContext context)
         if (Array.Find<Option>([_name, _plain, _masters], option => result.GetResult(option) is { Implicit: false }) is { } stray)
             throw Wrong($"{stray.Name} belongs to --server; name the folders of the store, or leave it out");
         if (!folder.IsWhole)
-            throw Wrong($"{folder.ConfigFile} does not exist; name the folder of 's3d setup' with --out, or a store with --server");
+            throw Wrong(
+                $"{folder.ConfigFile} does not exist; name the folder of 's3d setup' with --out, or a store with --server");
         folder.Grow(growth, context.Time).Write(context.Out, folder);
         return ExitCode.Ok;
     }
@@ -96,7 +106,8 @@ internal sealed class GrowCommand(CommandContext context)
     {
         string host = ClusterPlan.ReadHost(result.GetValue(_name), "--as")
             ?? throw Wrong("--server needs --as HOST: the name or address under which the other hosts reach this machine");
-        var flags = new ServerFlags { Folders = store, Node = new NodeFlags { EncryptionKeyFiles = result.GetValue(_masters) ?? [] } };
+        var flags =
+            new ServerFlags { Folders = store, Node = new NodeFlags { EncryptionKeyFiles = result.GetValue(_masters) ?? [] } };
         int plain = result.GetValue(_plain) ?? ServerPort;
         return StoreHandover.PlanOf(host, ServerSettings.Read(flags, context), plain == 0 ? null : plain);
     }

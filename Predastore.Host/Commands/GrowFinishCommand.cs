@@ -12,7 +12,9 @@ using Predastore.Http.Admin.Storages;
 
 namespace Predastore.Host.Commands;
 
-/// <summary><c>s3d grow finish</c>: gives every new node of a cluster file its vote and its data, and then sets the code.</summary>
+/// <summary>
+/// <c>s3d grow finish</c>: gives every new node of a cluster file its vote and its data, and then sets the code.
+/// </summary>
 internal sealed class GrowFinishCommand(CommandContext context, StatusTarget target, TimeSpan limit, CancellationToken cancel)
 {
     private const double DefaultTimeoutSeconds = 600;
@@ -29,7 +31,8 @@ internal sealed class GrowFinishCommand(CommandContext context, StatusTarget tar
         Option<bool> fewer = new("--fewer") { Description = "Take that code even if objects then survive fewer losses." };
         Option<double> timeout = new("--timeout")
         {
-            Description = "How many seconds to wait for the nodes.", HelpName = "SECONDS",
+            Description = "How many seconds to wait for the nodes.",
+            HelpName = "SECONDS",
             DefaultValueFactory = _ => DefaultTimeoutSeconds,
         };
         var command = new Command("finish", "Give the new nodes of a cluster file their votes and their data.")
@@ -73,14 +76,18 @@ internal sealed class GrowFinishCommand(CommandContext context, StatusTarget tar
             context.Out.WriteLine($"New objects have the code {code.Data}+{code.Parity}, and the cluster rewrites the others.");
         }
 
-        context.Out.WriteLine("All nodes of the file are in the cluster. 's3d status' shows what is left to move and to rewrite.");
+        context.Out.WriteLine(
+            "All nodes of the file are in the cluster. 's3d status' shows what is left to move and to rewrite.");
         return ExitCode.Ok;
 
+        bool IsNew(uint node) => LacksVote(node) || file.StoragesOf(node).Any(disk => Waits(disk.Id));
+
+        bool LacksVote(uint node) => file.DbOf(node) is not null
+            && !replicas.Replicas.Any(one => one.Node == node && one.Member == ReplicaMembers.Voter);
+
         // A disk that the operator drains, or has removed, stays out.
-        bool IsNew(uint node)
-            => (file.DbOf(node) is not null && !replicas.Replicas.Any(one => one.Node == node && one.Member == ReplicaMembers.Voter))
-                || file.StoragesOf(node).Any(disk => ring.Storages.FirstOrDefault(listed => listed.Id == disk.Id)
-                    is null or { HostInFile: not null } or { InRing: false, State: not (DiskStates.Draining or DiskStates.Removed) });
+        bool Waits(uint disk) => ring.Storages.FirstOrDefault(listed => listed.Id == disk) is not { HostInFile: null } known
+            || (!known.InRing && known.State is not (DiskStates.Draining or DiskStates.Removed));
     }
 
     // The nodes have just been started, and the others may not have read their new file yet.

@@ -29,7 +29,8 @@ internal sealed record RootKey(string Id, string Secret, string Source)
         => Variables.SelectMany(pair => new[] { pair.Id, pair.Secret }).SelectMany(name => new[] { name, name + OfFile });
 
     /// <summary>True for the id of an access key.</summary>
-    public static bool IsId(string id) => id.Length is >= 3 and <= 128 && !id.Any(one => one is <= ' ' or > '~' or '/' or '=' or ',');
+    public static bool IsId(string id)
+        => id.Length is >= 3 and <= 128 && !id.Any(one => one is <= ' ' or > '~' or '/' or '=' or ',');
 
     /// <summary>The key that the variables give; null if they give none.</summary>
     /// <exception cref="StartupException">Half of it is missing, or it cannot be a key.</exception>

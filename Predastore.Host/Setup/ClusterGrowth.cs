@@ -18,7 +18,9 @@ internal sealed record ClusterGrowth
     /// <summary>Null to follow the recommendation, if the file has followed it so far.</summary>
     public (int Data, int Parity)? Shards { get; init; }
 
-    /// <summary>Earlier versions of the file. A node number or storage id of a host that has left must not be used again.</summary>
+    /// <summary>
+    /// Earlier versions of the file. A node number or storage id of a host that has left must not be used again.
+    /// </summary>
     public IReadOnlyList<ClusterFile> Earlier { get; init; } = [];
 
     /// <summary>What <c>s3d setup</c> would choose for the hosts of a file.</summary>
@@ -41,7 +43,8 @@ internal sealed record ClusterGrowth
         // A new host is preferred, because an old one needs a restart to get a replica.
         int replicas = fresh.Length == 0 ? 0 : Math.Max(0, layout.Replicas - file.Dbs.Count);
         if (voters.Length > 0 && (file.Dbs.Count + replicas) % 2 == 1)
-            throw Wrong($"--voter helps only an even number of metadata replicas, and the cluster has {file.Dbs.Count + replicas}");
+            throw Wrong(
+                $"--voter helps only an even number of metadata replicas, and the cluster has {file.Dbs.Count + replicas}");
 
         uint node = Earlier.Append(file).Max(one => one.Nodes[^1]), id = Earlier.Append(file).Max(one => one.Storages[^1].Id);
         bool isLocal = HostAddress.IsLoopback(known[0]);
@@ -58,7 +61,8 @@ internal sealed record ClusterGrowth
             });
         }
 
-        hosts.AddRange(voters.Select(host => new NewHost(++node, host, control, isLocal ? ++data : data) { Db = ClusterText.DbPath }));
+        hosts.AddRange(
+            voters.Select(host => new NewHost(++node, host, control, isLocal ? ++data : data) { Db = ClusterText.DbPath }));
         IEnumerable<string> promoted = file.Nodes.Where(old => file.DbOf(old) is null).Take(replicas - fresh.Length)
             .Select(old => ClusterText.Db(old, file.ControlOf(old), ClusterText.DbPath));
 
@@ -73,7 +77,8 @@ internal sealed record ClusterGrowth
         return more.Length == 0 ? text : text.TrimEnd() + "\n" + more;
     }
 
-    private static IEnumerable<int> DiskCounts(ClusterFile file) => file.Storages.CountBy(disk => disk.Node).Select(one => one.Value);
+    private static IEnumerable<int> DiskCounts(ClusterFile file)
+        => file.Storages.CountBy(disk => disk.Node).Select(one => one.Value);
 
     private static ClusterLayout LayoutFor(int[] disksOfHosts) => ClusterLayout.For(disksOfHosts.Length, disksOfHosts.Min());
 

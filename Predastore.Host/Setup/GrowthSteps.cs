@@ -53,20 +53,25 @@ internal sealed record GrowthSteps(ClusterFile Before, ClusterFile After, IReadO
 
             Then give them votes and data{(hasNewCode ? ", and rewrite all objects with the new code" : "")}:
 
-              {ThisProgram.Name} grow finish --config {folder.ConfigFile}{(hasNewCode ? $" --shards {After.Rs.Data}+{After.Rs.Parity}" : "")}
+              {ThisProgram.Name} grow finish --config {folder.ConfigFile}{(hasNewCode ? CodeFlags() : "")}
             """);
     }
+
+    private string CodeFlags() => $" --shards {After.Rs.Data}+{After.Rs.Parity}"
+        + (After.Rs.Parity < Before.Rs.Parity ? $" --fewer    # objects had {Before.Rs.Parity} parity shards so far" : "");
 
     private void Describe(TextWriter output)
     {
         int[] disks = [.. After.Storages.CountBy(disk => disk.Node).Select(host => host.Value)];
         var layout = new ClusterLayout(After.Rs.Data, After.Rs.Parity, After.Dbs.Count);
-        output.WriteLine($"Hosts with disks: {disks.Length}. Hosts with metadata: {layout.Replicas}. Shards: {layout.Data}+{layout.Parity}.");
+        output.WriteLine(
+            $"Hosts with disks: {disks.Length}. Hosts with metadata: {layout.Replicas}. Shards: {layout.Data}+{layout.Parity}.");
         output.WriteLine($"{layout.Explain(disks.Length, disks.Min())}\n");
         if (Server is not null)
         {
             output.WriteLine(
-                $"S3 is on port {After.S3.Port} with HTTPS{(Server.PlainPort is int port ? $", and on port {port} with plain HTTP" : "")}. "
+                $"S3 is on port {After.S3.Port} with HTTPS"
+                + (Server.PlainPort is int port ? $", and on port {port} with plain HTTP. " : ". ")
                 + "The new folder holds the master key and the key of the CA: keep a copy of it apart from the hosts.\n");
         }
     }

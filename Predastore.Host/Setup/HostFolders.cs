@@ -34,7 +34,8 @@ internal sealed class HostFolders(ClusterFolder cluster, CertificateFolder certi
     public void RequireRefreshable(ClusterFile file)
     {
         if (file.Nodes.GroupBy(file.HostOf).FirstOrDefault(same => same.Count() > 1) is { } shared)
-            throw new StartupException($"host {shared.Key} has several nodes, and its folder can hold one; copy its files by hand");
+            throw new StartupException(
+                $"host {shared.Key} has several nodes, and its folder can hold one; copy its files by hand");
         NodeFiles.CheckMasterKeys([cluster.KeyFile]);
         foreach (string copy in cluster.HostFiles(Path.GetFileName(cluster.KeyFile)))
         {
@@ -59,7 +60,8 @@ internal sealed class HostFolders(ClusterFolder cluster, CertificateFolder certi
         string target = cluster.HostFolder(file.HostOf(node)), nodeFile = Path.Combine(target, NodeName);
         PrivateFile.CreateFolder(Path.GetDirectoryName(target)!);
         PrivateFile.CreateFolder(target);
-        string[] sources = [certificates.CaFile, certificates.CertFile($"{node}"), certificates.KeyFile($"{node}"), cluster.KeyFile];
+        string[] sources =
+            [certificates.CaFile, certificates.CertFile($"{node}"), certificates.KeyFile($"{node}"), cluster.KeyFile];
         List<(string Name, byte[] Bytes)> wanted = [.. sources.Select(path => (Path.GetFileName(path), File.ReadAllBytes(path)))];
         // The operator may have added flags to this file.
         string[] lines = File.Exists(nodeFile) ? File.ReadAllLines(nodeFile) : [$"# Which node of {ConfigName} this host runs."];

@@ -20,4 +20,5 @@ internal sealed record NewHost(uint Node, string Host, int ControlPort, int Data
 /// <param name="Root">The access key that manages it.</param>
 /// <param name="MasterKeys">The bytes of its master keys.</param>
 /// <param name="PlainPort">Where its clients go on with plain HTTP; null for nowhere.</param>
-internal sealed record FormerServer(string Db, IReadOnlyList<string> Disks, Config.RootKey Root, byte[] MasterKeys, int? PlainPort);
+internal sealed record FormerServer(
+    string Db, IReadOnlyList<string> Disks, Config.RootKey Root, byte[] MasterKeys, int? PlainPort);

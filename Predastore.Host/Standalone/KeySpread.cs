@@ -16,7 +16,9 @@ internal sealed class KeySpread(StoreFolders store, IReadOnlyList<string> named)
 
     private readonly Lock _lock = new();
 
-    /// <summary>Master key files that the store has made, and does not use because their keys are named in another place.</summary>
+    /// <summary>
+    /// Master key files that the store has made, and does not use because their keys are named in another place.
+    /// </summary>
     public IEnumerable<string> Leftovers => File.Exists(OwnKey)
         ? []
         : store.Others.Select(other => Path.Combine(other, StoreKeys.MasterName)).Where(File.Exists).Except(named);

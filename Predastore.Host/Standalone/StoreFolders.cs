@@ -71,8 +71,10 @@ internal sealed partial record StoreFolders(string Home, IReadOnlyList<string> D
         ];
         if (found is not [var first, ..])
             return Array.Find(files, File.Exists) is { } damaged ? StoreNote.Parse(File.ReadAllText(damaged), damaged) : null;
-        return Array.Find(found, one => one.Note != first.Note || (one.Cluster ?? first.Cluster) != first.Cluster).Own is { } other
-            ? throw new StartupException($"{Parent(first.Own)} and {Parent(other)} are two stores; give each its own 's3d server'")
+        string? other = Array.Find(found, one => one.Note != first.Note || (one.Cluster ?? first.Cluster) != first.Cluster).Own;
+        return other is not null
+            ? throw new StartupException(
+                $"{Parent(first.Own)} and {Parent(other)} are two stores; give each its own 's3d server'")
             : first.Note;
     }
 

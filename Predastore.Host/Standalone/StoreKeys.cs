@@ -39,7 +39,8 @@ internal sealed class StoreKeys(string home)
     /// <exception cref="StartupException">The key is missing.</exception>
     public string[] Existing(IReadOnlyList<string> named) => Array.Find(FilesOf(named), file => !Path.Exists(file)) is { } missing
         ? throw new StartupException(
-            $"the master key {missing} is missing, and only it opens the data; put it back, or name it with --encryption-key-file")
+            $"the master key {missing} is missing, and only it opens the data; "
+            + "put it back, or name it with --encryption-key-file")
         : FilesOf(named);
 
     /// <summary>The root key that the store has made. It makes one now if it has none.</summary>

@@ -14,9 +14,9 @@ public sealed class BackgroundJobSpecs(ITestOutputHelper output)
     [Fact]
     public async Task Failing_job_should_show_in_log_status_and_metrics_and_go_on_once_it_can()
     {
-        var shape = new ClusterShape(1, 2, 1)
+        var shape = new ClusterShape(1, 1, 0)
         {
-            DisksPerNode = 3, Hocon = "predastore.count-interval = 300ms", MoreToml = "[metrics]",
+            Hocon = "predastore.count-interval = 300ms", MoreToml = "[metrics]",
         };
         await using S3Cluster cluster = await S3Cluster.StartAsync(shape, output);
         await cluster.RunAsync(async () =>

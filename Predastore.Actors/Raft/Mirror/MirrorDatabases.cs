@@ -1,8 +1,10 @@
+using System.Diagnostics.CodeAnalysis;
 using Predastore.Shards.Disk;
 
 namespace Predastore.Actors.Raft.Mirror;
 
 /// <summary>Opens the databases of a replica's own folder on its copies. Thread-safe.</summary>
+[SuppressMessage("Reliability", "CA1001", Justification = "Whoever opens a database closes it")]
 internal sealed class MirrorDatabases(MirrorSet set, IOrderedKvFactory databases, TimeSpan patience) : IOrderedKvFactory
 {
     private volatile MirroredJournal? _journal;

@@ -4,12 +4,16 @@ namespace Predastore.Actors.Raft.Mirror;
 
 /// <summary>What a replica asks of its copies.</summary>
 /// <param name="Replica">Its incarnation.</param>
-/// <param name="Cluster">Only disks of this cluster get a copy. Null while the cluster is made, and no disk belongs to it.</param>
+/// <param name="Cluster">
+/// Only disks of this cluster get a copy. Null while the cluster is made, and no disk belongs to it.
+/// </param>
 /// <param name="Copies">How many there should be, with the one in its own folder.</param>
 /// <param name="Losses">How many places a start may miss.</param>
 internal sealed record MirrorWish(ulong Replica, Guid? Cluster, int Copies, int Losses);
 
-/// <summary>Drops copies that have vanished, makes missing ones while the replica runs, and deletes the others. One thread.</summary>
+/// <summary>
+/// Drops copies that have vanished, makes missing ones while the replica runs, and deletes the others. One thread.
+/// </summary>
 internal sealed class MirrorKeeper(MirrorSet set, MirrorDatabases databases, TimeSpan patience, TimeProvider time)
 {
     private static readonly TimeSpan RetryMax = TimeSpan.FromMinutes(10);

@@ -167,7 +167,8 @@ internal sealed class MirrorSet : IDisposable
         while (members.Count > 0 && Task.WaitAny([.. members]) is var first && !members[first].IsCompletedSuccessfully)
             members.RemoveAt(first);
         Task.WaitAny([Task.WhenAll(tasks).ContinueWith(
-            static all => all.Exception, default, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default)], _patience);
+            static all => all.Exception, default, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default)],
+                _patience);
 
         var failed = new Dictionary<MirrorPlace, Exception>();
         for (int at = 0; at < places.Length; at++)

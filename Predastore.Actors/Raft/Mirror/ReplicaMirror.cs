@@ -46,7 +46,8 @@ internal sealed class ReplicaMirror : IDisposable
             .. settings.Disks.Where(folder => folder != settings.SharedDisk)
                 .Select(folder => new MirrorPlace(MirrorSettings.CopyOn(folder), folder)),
         ];
-        (string Folder, CopyStamp? Stamp)[] found = [.. places.Select(place => (place.Folder, CopyStamp.Read(disk, place.Folder)))];
+        (string Folder, CopyStamp? Stamp)[] found =
+            [.. places.Select(place => (place.Folder, CopyStamp.Read(disk, place.Folder)))];
         CopyStamp? newest = CopyChoice.Newest(found, IdentityOf(disk, databases, places[0])?.Incarnation, settings.DeclaredLost);
         foreach ((MirrorPlace place, (_, CopyStamp? stamp)) in places.Zip(found))
             place.Id = stamp is not null && stamp.Replica == newest?.Replica ? stamp.Self : 0;

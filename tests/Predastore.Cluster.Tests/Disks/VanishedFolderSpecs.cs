@@ -47,7 +47,7 @@ public sealed class VanishedFolderSpecs(ITestOutputHelper output)
     [Fact]
     public async Task Node_should_acknowledge_nothing_and_end_when_its_metadata_vanishes()
     {
-        await using S3Cluster cluster = await S3Cluster.CreateAsync(DiskCluster.Shape(3), output);
+        await using S3Cluster cluster = await S3Cluster.CreateAsync(DiskCluster.Shape(1), output);
         await cluster.RunAsync(async () =>
         {
             ObjectSet objects = await cluster.StartFilledAsync();

@@ -100,8 +100,11 @@ internal sealed class Hosts(string root) : IDisposable
             key ?? new BasicAWSCredentials(file.Auths[0].AccessKeyId, file.Auths[0].SecretAccessKey),
             new AmazonS3Config
             {
-                ServiceURL = $"https://{this[node]}:{file.S3.Port}", AuthenticationRegion = file.Region, ForcePathStyle = true,
-                HttpClientFactory = new TrustedHttp(Path.Combine(Folder, "ca.pem")), MaxErrorRetry = 0,
+                ServiceURL = $"https://{this[node]}:{file.S3.Port}",
+                AuthenticationRegion = file.Region,
+                ForcePathStyle = true,
+                HttpClientFactory = new TrustedHttp(Path.Combine(Folder, "ca.pem")),
+                MaxErrorRetry = 0,
             });
     }
 

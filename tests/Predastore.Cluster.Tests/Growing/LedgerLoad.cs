@@ -59,7 +59,8 @@ internal sealed class LedgerLoad : IDisposable
     public async Task CheckAsync(string when)
     {
         Assert.Empty(await new Checker(_ledger, _clients).RunAsync(settle: false));
-        _output.WriteLine($"{when}: {_ledger.Replay().Count} keys right; {_workload.Acked} acknowledged, {_workload.Unknown} unknown");
+        _output.WriteLine(
+            $"{when}: {_ledger.Replay().Count} keys right; {_workload.Acked} acknowledged, {_workload.Unknown} unknown");
     }
 
     public void Dispose()

@@ -62,7 +62,8 @@ public sealed class LostDiskSpecs : IDisposable
     {
         ChaosOptions.RequireLong();
         using var hosts = new Hosts(_server[""]);
-        await hosts.MakeAsync(null, ["setup", "--host", hosts[1], "--disk", .. Enumerable.Range(1, 4).Select(n => _server[$"d{n}"])]);
+        await hosts.MakeAsync(
+            null, ["setup", "--host", hosts[1], "--disk", .. Enumerable.Range(1, 4).Select(n => _server[$"d{n}"])]);
         hosts.Start(1);
         await hosts.ReadyAsync(1);
         using (Amazon.S3.AmazonS3Client s3 = hosts.Client(1))
@@ -94,7 +95,8 @@ public sealed class LostDiskSpecs : IDisposable
 
     private Task ServerIsWholeAsync() => S3Cluster.WaitUntilAsync(
         async () => await _server.AskAsync("status") is var status
-            && status.Contains("health: ok", StringComparison.Ordinal) && status.Contains("3 of 3 copies", StringComparison.Ordinal),
+            && status.Contains("health: ok", StringComparison.Ordinal)
+                && status.Contains("3 of 3 copies", StringComparison.Ordinal),
         OneServer.Limit, "all is healed");
 
     private Task WriteUntilKilledAsync(Func<Task> kill) => _load.DuringAsync(async () =>

@@ -23,7 +23,8 @@ public sealed class GrowCommandSpecs : IDisposable
         await RunAsync("grow --host d e --disk /e1");
 
         Assert.Equal((3, 2, 5), (Now.Rs.Data, Now.Rs.Parity, Now.Dbs.Count));
-        Assert.Equal([(7u, 4u, "/d1"), (8, 4, "/d2"), (9, 5, "/e1")], Now.Storages.Skip(6).Select(one => (one.Id, one.Node, one.Path)));
+        Assert.Equal(
+            [(7u, 4u, "/d1"), (8, 4, "/d2"), (9, 5, "/e1")], Now.Storages.Skip(6).Select(one => (one.Id, one.Node, one.Path)));
         Assert.Contains("ssh root@d 'systemctl restart predastore'", Said);
         Assert.Contains("--shards 3+2", Said);
         Assert.Contains("S3D_FLAGS", File.ReadAllText(_temp["c/hosts/a/node.env"]));
@@ -45,6 +46,14 @@ public sealed class GrowCommandSpecs : IDisposable
 
         await RunAsync("grow --host e");
         Assert.Equal((5u, 5u, 1, 1), (Now.Nodes[^1], Now.Storages[^1].Id, Now.Rs.Data, Now.Rs.Parity));
+    }
+
+    [Fact]
+    public async Task Code_with_less_parity_should_be_named()
+    {
+        await RunAsync("setup --host a --disk /d1 /d2 /d3 /d4");
+        await RunAsync("grow --host b c");
+        Assert.Contains("--shards 2+1 --fewer", Said);
     }
 
     [Theory]
@@ -79,7 +88,8 @@ public sealed class GrowCommandSpecs : IDisposable
         Assert.Contains(why, Assert.Single(_runner.Error.ToString().TrimEnd().Split('\n')));
         Assert.Equal(before, Contents());
 
-        string[] Contents() => [.. Directory.GetFiles(_temp["c"], "*", SearchOption.AllDirectories).Order().Select(File.ReadAllText)];
+        string[] Contents()
+            => [.. Directory.GetFiles(_temp["c"], "*", SearchOption.AllDirectories).Order().Select(File.ReadAllText)];
     }
 
     [Fact]

@@ -53,7 +53,8 @@ internal sealed class MirroredReplica : IDisposable
     {
         var settings = new MirrorSettings(Own, [this[0], this[1], this[2], this[3]])
         {
-            SharedDisk = this[0], Patience = Patience,
+            SharedDisk = this[0],
+            Patience = Patience,
         };
         _mirror = new ReplicaMirror(settings, Disk, new RocksKvFactory { ReservesRoom = false }, new Hasty());
         _mirror.Moved += _ => _hasMoved = true;
@@ -111,7 +112,8 @@ internal sealed class MirroredReplica : IDisposable
         _root.Dispose();
     }
 
-    private void Apply(long number) => _state!.Write(new KvBatch().Put(BitConverter.GetBytes(number), new byte[100]), sync: false);
+    private void Apply(long number)
+        => _state!.Write(new KvBatch().Put(BitConverter.GetBytes(number), new byte[100]), sync: false);
 
     private void Recover()
     {

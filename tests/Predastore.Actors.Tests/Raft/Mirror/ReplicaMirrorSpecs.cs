@@ -121,7 +121,7 @@ public sealed class ReplicaMirrorSpecs : IDisposable
     }
 
     [Fact]
-    public void Failure_at_any_step_of_a_flush_should_leave_no_member_behind()
+    public void Failure_during_a_flush_should_leave_no_member_behind()
     {
         Begin(_replica);
         for (int step = 0, left = -1; left < 0; step += 3)
