@@ -16,7 +16,10 @@ internal sealed class MirroredReplica : IDisposable
 {
     private static readonly Guid Cluster = Guid.NewGuid();
 
-    private readonly TemporaryFolder _root = new();
+    // Thousands of syncs would take half a minute on a disk.
+    private readonly string _root = Path.Combine(
+        Directory.Exists("/dev/shm") ? "/dev/shm" : Path.GetTempPath(), $"predastore-mirror-{Guid.NewGuid():n}");
+
     private ReplicaMirror? _mirror;
     private ReplicaFolder? _folder;
     private JournalStore? _journal;
@@ -38,7 +41,7 @@ internal sealed class MirroredReplica : IDisposable
 
     public int Copies => _mirror!.Copies;
 
-    public string this[int disk] => Path.Combine(_root.Path, $"d{disk}");
+    public string this[int disk] => Path.Combine(_root, $"d{disk}");
 
     private string Own => MirrorSettings.CopyOn(this[0]);
 
@@ -109,7 +112,7 @@ internal sealed class MirroredReplica : IDisposable
     public void Dispose()
     {
         Stop();
-        _root.Dispose();
+        Directory.Delete(_root, recursive: true);
     }
 
     private void Apply(long number)
