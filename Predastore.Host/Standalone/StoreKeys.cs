@@ -3,7 +3,6 @@ using System.Text;
 using Predastore.Host.Config;
 using Predastore.Host.Files;
 using Predastore.Shards.Crypto;
-using Predastore.Shards.Disk;
 
 namespace Predastore.Host.Standalone;
 
@@ -11,14 +10,16 @@ namespace Predastore.Host.Standalone;
 /// <param name="home">The folder that has them.</param>
 internal sealed class StoreKeys(string home)
 {
+    public const string MasterName = "master.key", RootName = "root.key";
+
     private const UnixFileMode Private = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
-    public string MasterFile => Path.Combine(home, "master.key");
+    public string MasterFile => Path.Combine(home, MasterName);
 
     /// <summary>True if the store has made a root key.</summary>
     public bool HasRoot => File.Exists(RootFile);
 
-    private string RootFile => Path.Combine(home, "root.key");
+    private string RootFile => Path.Combine(home, RootName);
 
     /// <summary>The master key files of the store. Only a new store gets a new key.</summary>
     /// <param name="named">Files in other places.</param>
@@ -26,20 +27,21 @@ internal sealed class StoreKeys(string home)
     /// <exception cref="StartupException">The key is missing.</exception>
     public string[] Masters(IReadOnlyList<string> named, bool isNew)
     {
-        string[] files = [.. named.Concat(named.Count == 0 || File.Exists(MasterFile) ? [MasterFile] : []).Distinct()];
-        if (isNew && !Path.Exists(files[0]))
-            MasterKeyFile.Create(files[0]);
-        if (Array.Find(files, file => !Path.Exists(file)) is { } missing)
-        {
-            throw new StartupException(
-                $"the master key {missing} is missing, and only it opens the data; "
-                + "put it back, or name it with --encryption-key-file");
-        }
-
+        if (isNew && FilesOf(named)[0] is var first && !Path.Exists(first))
+            MasterKeyFile.Create(first);
+        string[] files = Existing(named);
         if (files.Contains(MasterFile))
             MakePrivate(MasterFile);
         return files;
     }
+
+    /// <summary>As <see cref="Masters"/> for a store that exists. It changes nothing.</summary>
+    /// <exception cref="StartupException">The key is missing.</exception>
+    public string[] Existing(IReadOnlyList<string> named) => Array.Find(FilesOf(named), file => !Path.Exists(file)) is { } missing
+        ? throw new StartupException(
+            $"the master key {missing} is missing, and only it opens the data; "
+            + "put it back, or name it with --encryption-key-file")
+        : FilesOf(named);
 
     /// <summary>The root key that the store has made. It makes one now if it has none.</summary>
     /// <exception cref="StartupException">The file is damaged.</exception>
@@ -56,8 +58,11 @@ internal sealed class StoreKeys(string home)
             .ToLookup(pair => pair[0], pair => pair.ElementAtOrDefault(1) ?? "");
         return RootKey.Find(name => lines[name].FirstOrDefault()) is { } key
             ? key with { Source = RootFile }
-            : throw new StartupException($"{RootFile} has no key; delete the file, and the store makes a new one");
+            : throw new StartupException($"{RootFile} has no key; delete it in each folder, and the store makes a new one");
     }
+
+    private string[] FilesOf(IReadOnlyList<string> named)
+        => [.. named.Concat(named.Count == 0 || File.Exists(MasterFile) ? [MasterFile] : []).Distinct()];
 
     // Kubernetes opens all files of a volume to a group at each start, and the user id may be another one by then.
     private static void MakePrivate(string file)
@@ -65,10 +70,6 @@ internal sealed class StoreKeys(string home)
         if (OperatingSystem.IsWindows() || new FileInfo(file).LinkTarget is not null
             || (File.GetUnixFileMode(file) & ~Private) == 0)
             return;
-        string copy = file + ".new";
-        File.Delete(copy);
-        PrivateFile.WriteNew(copy, File.ReadAllBytes(file));
-        File.Move(copy, file, overwrite: true);
-        new FileDisk().SyncDirectory(Path.GetDirectoryName(file)!);
+        PrivateFile.Replace(file, File.ReadAllBytes(file));
     }
 }

@@ -58,7 +58,7 @@ public sealed class ServerCommandSpecs : IDisposable
         NodeOptions first = await StartAsync("d{1...4}");
         byte[] master = File.ReadAllBytes(first.MasterKeyFiles[0]);
         Assert.Contains(first.Cluster.Auths[0].SecretAccessKey, _said);
-        Assert.Contains("whoever steals that disk", _said);
+        Assert.Contains("whoever steals a disk", _said);
         NodeOptions again = await StartAsync("d1 d2 d3 d4 --anonymous");
 
         Assert.Equal((2, 2, "us-east-1"), (again.Cluster.Rs.Data, again.Cluster.Rs.Parity, again.Cluster.Region));
@@ -68,6 +68,29 @@ public sealed class ServerCommandSpecs : IDisposable
         Assert.NotEqual(first.Cluster.Auths, (await StartAsync("another")).Cluster.Auths);
         Assert.Contains("was made on 4 folders", await RefusalAsync("d1 d2"));
         Assert.Contains("two stores", await RefusalAsync("d1 another"));
+    }
+
+    [Fact]
+    public async Task Any_folder_should_give_back_the_note_and_all_keys()
+    {
+        NodeOptions first = await StartAsync("d{1...3}");
+        byte[] old = File.ReadAllBytes(first.MasterKeyFiles[0]), newer = new byte[32];
+        File.WriteAllBytes(_temp["d3/_predastore/master.key"], newer);
+        File.WriteAllText(_temp["d2/_predastore/store"], "damaged");
+        Directory.Delete(_temp["d1"], recursive: true);
+
+        NodeOptions again = await StartAsync("d{1...3}");
+        Assert.Equal(first.Cluster.Auths, again.Cluster.Auths);
+        Assert.Equal([.. old, .. newer], File.ReadAllBytes(again.MasterKeyFiles[0]));
+    }
+
+    [Fact]
+    public async Task Master_key_that_was_moved_away_should_not_come_back()
+    {
+        await StartAsync("d1 d2");
+        File.Move(_temp["d1/_predastore/master.key"], _temp["key"]);
+        Assert.Equal([_temp["key"]], (await StartAsync("d1 d2 --encryption-key-file key")).MasterKeyFiles);
+        Assert.Contains("d2/_predastore/master.key opens the data", _said);
     }
 
     [Fact]
