@@ -45,7 +45,8 @@ internal static class CodeCheck
         => $"{what} needs feature level {level}: upgrade all nodes, and run 's3d admin upgrade finish'.";
 
     private static bool WritesWithoutAHost(ClusterView cluster, Geometry code)
-        => cluster.Ring.Members.Count - cluster.Ring.Members.CountBy(disk => (disk.Zone, disk.Host)).Max(host => host.Value) > code.M;
+        => cluster.Ring.Members.Count - cluster.Ring.Members.CountBy(disk => (disk.Zone, disk.Host))
+            .Max(host => host.Value) > code.M;
 
     private static string? WhyTooLarge(ClusterView cluster, Geometry code)
     {

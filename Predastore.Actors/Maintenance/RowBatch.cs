@@ -19,6 +19,8 @@ internal sealed record RowTask(ByteString DataId, int Spare, Func<RowTurn, Task<
 /// </summary>
 internal sealed class RowBatch : IDisposable
 {
+    private const int RoundsMax = 3;
+
     private readonly List<(PlaceShards Place, ulong Since, TaskCompletionSource<ResultCode> Answer)> _places = [];
 
     private RowBatch(MaintenanceParts parts)
@@ -39,7 +41,7 @@ internal sealed class RowBatch : IDisposable
             foreach (RowTask task in tasks)
             {
                 IDisposable? permit = await TryEnterAsync(parts, task.Spare, cancel).ConfigureAwait(false);
-                if (permit is null || (begun.Count > 0 && parts.IsOver(started)) || begun.Exists(row => row.Done.IsFaulted))
+                if (permit is null || IsFull(begun.Count) || begun.Exists(row => row.Done.IsFaulted))
                 {
                     permit?.Dispose();
                     break;
@@ -57,6 +59,11 @@ internal sealed class RowBatch : IDisposable
         }
 
         return await Task.WhenAll(begun.Select(row => row.Done)).ConfigureAwait(false);
+
+        // Hard disks do few rows in a round, so a batch may take longer until it has a page of them.
+        bool IsFull(int rows) => rows > 0 && parts.IsOver(started)
+            && (batch.Write is null || rows >= parts.Settings.PageRows
+                || parts.Time.GetElapsedTime(started) > RoundsMax * parts.Settings.RoundMax);
     }
 
     /// <summary>Adds the change of a row that was read at a log index. The task ends when the whole batch is decided.</summary>

@@ -55,7 +55,8 @@ internal sealed class ShardRebuilder(MaintenanceParts parts)
         sources.Missing.AddRange(tasks.Select(task => task.Shard)
             .Where(shard => !row.Missing.Contains(shard) && !parts.Usable(row.Placement[(int)shard])));
         DataKey key = parts.Keys.Unwrap(bucket, row.Keys);
-        using var reader = new DataReader(parts.Shards, sources, key, _hedge, static _ => { });
+        // Rows that follow each other lie on the same disks, so each reads another K of them.
+        using var reader = new DataReader(parts.Shards, sources, key, _hedge, static _ => { }) { Turn = row.ObjectHash[^1] };
         var hash = new ObjectHash(row.ObjectHash.Span);
         using var sealer = new FragmentSealer(key, hash, row.WriteId);
         var targets = new List<Target>();

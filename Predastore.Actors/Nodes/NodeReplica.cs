@@ -49,7 +49,6 @@ internal sealed class NodeReplica : IDisposable
             Client = client,
             Disk = disk,
             Databases = _watch,
-            
             // Only an empty replica asks, so that a disk that hangs does not hold up every start.
             UsedDisk = disk.Exists(Path.Combine(folder, IdentityFile.Name))
                 ? null
@@ -130,6 +129,8 @@ internal sealed class NodeReplica : IDisposable
             Members = replica.Members.ToWire(),
             Readable = replica.Readable,
             Full = !_space.HasRoom,
+            Copies = (uint)(_copies?.Mirror.Copies ?? 0),
+            CopiesWanted = (uint)(_copies?.Wanted ?? 0),
         };
         if (replica.ClusterId != Guid.Empty)
             report.ClusterId = ByteString.CopyFrom(replica.ClusterId.ToByteArray(bigEndian: true));

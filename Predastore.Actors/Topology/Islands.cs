@@ -13,6 +13,14 @@ internal sealed class Islands(IReadOnlyCollection<uint> dbNodes)
     public const int ProbesToYield = 3;
 
     private readonly Dictionary<uint, int> _foreign = [];
+    private readonly Dictionary<uint, Incarnation[]> _known = [];
+
+    /// <summary>Takes the members of this node's cluster, in whatever state. The last ones of a node that has left stay known.</summary>
+    public void Know(IEnumerable<Incarnation> members)
+    {
+        foreach (IGrouping<uint, Incarnation> node in members.GroupBy(member => member.Node))
+            _known[node.Key] = [.. node];
+    }
 
     /// <summary>Takes a probe; true if this node must leave its cluster to join the sender's.</summary>
     /// <param name="self">This node's actor system.</param>
@@ -24,7 +32,11 @@ internal sealed class Islands(IReadOnlyCollection<uint> dbNodes)
         bool apart = members.Contains(self) && probe.Members.Contains(probe.Sender)
             && !probe.Members.Any(member => member.Node == self.Node)
             && !members.Any(member => member.Node == sender);
-        if (!apart || !Loses(members, probe.Members))
+        // A node that has asked two clusters to let it in is a member of one, and counts in both. The other then admits nobody
+        // until it leaves. A sender that this cluster has removed looks the same, but was known here.
+        bool countsTwice = members.Contains(self) && probe.Members.Contains(probe.Sender) && probe.Members.Contains(self)
+            && _known.ContainsKey(self.Node) && _known.GetValueOrDefault(sender)?.Contains(probe.Sender) != true;
+        if (!countsTwice && (!apart || !Loses(members, probe.Members)))
         {
             _foreign.Remove(sender);
             return false;
@@ -32,7 +44,7 @@ internal sealed class Islands(IReadOnlyCollection<uint> dbNodes)
 
         int seen = _foreign.GetValueOrDefault(sender) + 1;
         _foreign[sender] = seen;
-        return seen >= ProbesToYield;
+        return seen >= (countsTwice ? 2 : 1) * ProbesToYield;
     }
 
     /// <summary>

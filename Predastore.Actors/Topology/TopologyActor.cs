@@ -299,6 +299,7 @@ internal sealed partial class TopologyActor : UntypedActor, IWithTimers
 
     private void Publish()
     {
+        _islands.Know(_members.Values.Select(IncarnationOf));
         _topology.Update(_settings.Nodes.Keys.Select(Look));
         foreach (NodeView node in _topology.View.Nodes.Values.Where(node => node.Node != _settings.Node))
             Report(node.Node, node.Alive ? Seen.Up : node.Up ? Seen.Unreachable : Seen.Gone);

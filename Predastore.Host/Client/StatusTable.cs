@@ -16,7 +16,9 @@ internal static class StatusTable
         console.MarkupLineInterpolated($"health: [bold]{status.Health}[/]");
         console.MarkupLineInterpolated(
             $"leader {leader}, term {status.Raft.Term}, commit index {status.Raft.CommitIndex}, {status.Raft.VotersReachable} of {status.Raft.Voters} voters reachable");
-        if (status.Raft.Voters == 1)
+        if (status.Raft is { Voters: 1, Copies: int copies })
+            console.WriteLine($"the metadata has {copies} of {status.Raft.CopiesWanted} copies on the disks of its node");
+        else if (status.Raft.Voters == 1)
             console.WriteLine("the metadata has a single copy");
         string epoch = status.Ring.Epoch > 0 ? $"epoch {status.Ring.Epoch}" : "not known yet, by the cluster file";
         string level = status.FeatureLevel is uint inForce ? $", feature level {inForce}" : "";

@@ -47,10 +47,15 @@ internal static class ClusterStatusOf
     {
         ReplicaReport[] replicas = [.. inputs.Reports.Values.Select(report => report.Replica).OfType<ReplicaReport>()];
         var voters = inputs.Members.Voters;
+        ReplicaReport? copied = Array.Find(replicas, replica => replica.CopiesWanted > 1);
         return new RaftStatus(
             inputs.Leader?.Key, replicas.Select(replica => replica.Term).DefaultIfEmpty().Max(),
             replicas.Select(replica => replica.Commit).DefaultIfEmpty().Max(),
-            voters.Length > 0 ? voters.Length : file.Dbs.Count, voters.Count(inputs.Votes));
+            voters.Length > 0 ? voters.Length : file.Dbs.Count, voters.Count(inputs.Votes))
+        {
+            Copies = (int?)copied?.Copies,
+            CopiesWanted = (int?)copied?.CopiesWanted,
+        };
     }
 
     private static RingStatus Ring(ClusterFile file, StatusInputs inputs) =>

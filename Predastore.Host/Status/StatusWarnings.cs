@@ -36,7 +36,21 @@ internal static class StatusWarnings
     // Parity promises that a disk may be lost. Without parity everything has one copy, and nobody expects more.
     private static IEnumerable<string> SingleCopy(ClusterFile file, StatusInputs inputs)
     {
-        if (inputs.Members.Voters is [var only] && (inputs.LastSeen?.Geometry.M ?? file.Rs.Parity) > 0)
+        if (inputs.Members.Voters.Length == 2)
+        {
+            yield return "The metadata has two voters, so all requests fail while either is down: "
+                + "add a third one on a small machine with 's3d grow --voter HOST'.";
+        }
+
+        if (inputs.Members.Voters is not [var only] || (inputs.LastSeen?.Geometry.M ?? file.Rs.Parity) == 0)
+            yield break;
+        ReplicaReport replica = inputs.Reports.GetValueOrDefault(only.Node)?.Replica ?? new();
+        if (replica.Copies < replica.CopiesWanted)
+        {
+            yield return $"The metadata of node {only.Node} has {replica.Copies} of {replica.CopiesWanted} copies: "
+                + "the node makes the others as soon as it has disks that work.";
+        }
+        else if (replica.Copies < 2)
         {
             yield return $"The metadata has a single copy, on node {only.Node}, and no object can be read without it: "
                 + "keep its folder on mirrored disks and run 's3d admin backup' regularly"

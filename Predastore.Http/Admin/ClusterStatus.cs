@@ -55,7 +55,14 @@ public sealed record ClusterStatus
 }
 
 /// <summary>The metadata quorum. <see cref="Leader"/> is null while there is none or it is not known.</summary>
-public sealed record RaftStatus(uint? Leader, ulong Term, ulong CommitIndex, int Voters, int VotersReachable);
+public sealed record RaftStatus(uint? Leader, ulong Term, ulong CommitIndex, int Voters, int VotersReachable)
+{
+    /// <summary>The current copies of the metadata on the disks of the only voter; null if it keeps none there.</summary>
+    public int? Copies { get; init; }
+
+    /// <summary>How many of them there should be.</summary>
+    public int? CopiesWanted { get; init; }
+}
 
 /// <summary>The hash ring: its epoch, and the geometry of new objects at full width.</summary>
 public sealed record RingStatus(ulong Epoch, int Data, int Parity)

@@ -28,6 +28,10 @@ internal sealed class MirroredState(MirrorSet set, MirrorPlace place, string nam
 
     public bool IsOpen => !_isClosed;
 
+    public bool IsStalled => inner.IsStalled;
+
+    public int Scale => inner.Scale;
+
     public byte[]? Get(ReadOnlySpan<byte> key)
     {
         try

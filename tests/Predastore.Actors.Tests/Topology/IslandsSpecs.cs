@@ -31,6 +31,19 @@ public sealed class IslandsSpecs
         Assert.False(islands.MustYield(Id(1), [Id(1)], From(2, 2, 3)));
     }
 
+    [Theory]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    public void Node_that_counts_in_two_clusters_should_yield_unless_the_sender_was_removed(bool wasMember, bool yields)
+    {
+        var islands = new Islands(Db);
+        islands.Know(wasMember ? [Id(1), Id(3)] : []);
+        islands.Know([Id(3)]);
+
+        bool[] said = [.. Enumerable.Range(0, 2 * Islands.ProbesToYield).Select(_ => islands.MustYield(Id(3), [Id(3)], From(1, 1, 3)))];
+        Assert.Equal([false, yields], said[^2..]);
+    }
+
     [Fact]
     public void Larger_side_should_stay() => AssertStays(Id(2), [Id(2), Id(3)], From(1, 1));
 

@@ -9,7 +9,7 @@ namespace Predastore.Cluster.Tests.Disks;
 public sealed class KeyCopySpecs(ITestOutputHelper output) : ClusterSpecs(output, DiskCluster.Shape(3))
 {
     [Fact]
-    public Task Status_should_name_outdated_keys_and_the_single_copy_of_the_metadata() => Cluster.RunAsync(async () =>
+    public Task Status_should_name_outdated_keys_and_the_copies_of_the_metadata() => Cluster.RunAsync(async () =>
     {
         var admin = new Administrator(Cluster);
         string config = Cluster.Files["kept/cluster.toml"];
@@ -27,7 +27,7 @@ public sealed class KeyCopySpecs(ITestOutputHelper output) : ClusterSpecs(output
         File.Copy(Cluster.Files.KeyFile, copies[1], overwrite: true);
         string status = await StatusAsync();
         Assert.DoesNotContain("master.key", status, StringComparison.Ordinal);
-        Assert.Contains("The metadata has a single copy, on node 1", status, StringComparison.Ordinal);
+        Assert.Contains("\"copies\": 3", status, StringComparison.Ordinal);
 
         Task<string> StatusAsync() => admin.RunAsync("status", "--json", "--config", config, "--tls-ca", Cluster.Files.CaFile);
     });

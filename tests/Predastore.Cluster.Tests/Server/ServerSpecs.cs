@@ -47,7 +47,8 @@ public sealed class ServerSpecs(ITestOutputHelper output) : IDisposable
         await _server.AskAsync("admin", "backup", "--out", _server["backup"]);
         Assert.Equal(0, await _server.Process.TerminateAsync());
         string[] master = ["--encryption-key-file", _server["new/d1/_predastore/master.key"]];
-        // All disks are lost, or only the one with the metadata.
+        // All disks are lost, or all copies of the metadata.
+        Directory.Delete(_server["new/d2/_predastore/disk/metadata"], recursive: true);
         foreach (string[] folders in new string[][] { ["third/d{1...3}"], ["new/d2", "fourth", "new/d3"] })
         {
             string[] words = [.. folders.Select(name => _server[name]), .. master];
@@ -74,6 +75,14 @@ public sealed class ServerSpecs(ITestOutputHelper output) : IDisposable
         await AllAreThereAsync();
         using AmazonS3Client s3 = _server.Client("ann-service", "service-secret");
         Assert.Equal(Sizes.Length, (await s3.ListObjectsV2Async(new ListObjectsV2Request { BucketName = "open" })).KeyCount);
+
+        // That store had metadata and keys in its first folder alone.
+        await S3Cluster.WaitUntilAsync(
+            async () => (await _server.AskAsync("status")).Contains("2 of 2 copies"), OneServer.Limit, "a second copy");
+        await _server.Process.KillAsync();
+        Directory.Delete(_server["d1"], recursive: true);
+        await _server.StartAsync(_server["d{1...3}"]);
+        await AllAreThereAsync();
     }
 
     [SkippableFact]
