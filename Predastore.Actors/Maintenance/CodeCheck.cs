@@ -21,14 +21,16 @@ internal static class CodeCheck
             return NeedsLevel("Another code", Feature.NewCodes);
         if (cluster.Ring.Members.Count < code.Total)
         {
-            return $"{Name(code)} needs {code.Total} disks, and the ring has {cluster.Ring.Members.Count}: add nodes or disks first. "
+            return $"{Name(code)} needs {code.Total} disks, and the ring has {cluster.Ring.Members.Count}: add nodes or "
+                + "disks first. "
                 + "Nothing was changed.";
         }
 
         (int hostsNow, int hosts) = (Redundancy.HostsSpared(cluster.Ring, now), Redundancy.HostsSpared(cluster.Ring, code));
         if (!acceptFewer && (hosts < hostsNow || code.M < now.M))
         {
-            return $"With {Name(code)} an object can lose {Losses(code.M, hosts)}, and with {Name(now)} it can lose {Losses(now.M, hostsNow)}: "
+            return $"With {Name(code)} an object can lose {Losses(code.M, hosts)}, and with {Name(now)} it can lose "
+                + $"{Losses(now.M, hostsNow)}: "
                 + "add --fewer if you want that. Nothing was changed.";
         }
 

@@ -26,7 +26,8 @@ internal static class RedundancyLines
             yield return work.Ends is { } ends
                 ? string.Create(
                     CultureInfo.InvariantCulture,
-                    $"{work.Kind}: {left} left, {work.PerSecond:#,0.##} a second, ends about {ends.UtcDateTime:yyyy-MM-dd HH:mm} UTC")
+                    $"{work.Kind}: {left} left, {work.PerSecond:#,0.##} a second, ends about "
+                    + $"{ends.UtcDateTime:yyyy-MM-dd HH:mm} UTC")
                 : $"{work.Kind}: {left} left, none done in the last minute";
         }
     }

@@ -56,7 +56,8 @@ internal sealed class RedundancyAdmin(ClusterNode node)
             ? $"Node {change.Node} is not in maintenance any more."
             : string.Create(
                 CultureInfo.InvariantCulture,
-                $"Node {change.Node} is in maintenance until {until:yyyy-MM-dd HH:mm} UTC. Its absence moves no shard until then. "
+                $"Node {change.Node} is in maintenance until {until:yyyy-MM-dd HH:mm} UTC. Its absence moves no shard "
+                + $"until then. "
                 + $"Ask its /_/health/stoppable before you stop it."));
     }
 }

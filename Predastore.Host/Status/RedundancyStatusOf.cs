@@ -39,18 +39,21 @@ internal static class RedundancyStatusOf
         if (hosts > 1 && Redundancy.HostsSpared(cluster.Ring, cluster.Geometry) == 0)
         {
             (int data, int parity) = hosts switch { 2 => (1, 1), 3 => (2, 1), <= 10 => (hosts - 2, 2), _ => (8, 3) };
-            yield return $"With the code {cluster.Geometry.K}+{cluster.Geometry.M}, one lost host would take objects away, although the "
+            yield return $"With the code {cluster.Geometry.K}+{cluster.Geometry.M}, one lost host would take objects "
+                + "away, although the "
                 + $"cluster has {hosts}: run 's3d admin code set --data {data} --parity {parity}'.";
         }
         else if (hosts > 1 && cluster is { Shapes: null, FeatureLevel: >= Feature.Shapes }
             && inputs.Rows!.Cluster.FormerCodes.Count > 0)
         {
-            yield return "The cluster still counts how many objects have an earlier code. Those may not survive the loss of a host.";
+            yield return "The cluster still counts how many objects have an earlier code. Those may not survive the loss "
+                + "of a host.";
         }
         else if (
             hosts > 1 && cluster.Shapes?.Where(rows => rows.Shape.HostsSpared < 1).Sum(rows => rows.Rows) is > 0 and long weak)
         {
-            yield return $"One lost host may take {RedundancyLines.Count(weak, "object")} away, until the cluster has healed, moved or "
+            yield return $"One lost host may take {RedundancyLines.Count(weak, "object")} away, until the cluster has "
+                + "healed, moved or "
                 + "rewritten them: keep all hosts running.";
         }
 
@@ -58,7 +61,8 @@ internal static class RedundancyStatusOf
         {
             if (MaintenanceUntil(node, inputs) is { } until)
             {
-                yield return $"Node {node} is in maintenance until {until:yyyy-MM-dd HH:mm} UTC, so its shards are not rebuilt while it is "
+                yield return $"Node {node} is in maintenance until {until:yyyy-MM-dd HH:mm} UTC, so its shards are not "
+                    + "rebuilt while it is "
                     + $"away: 's3d admin node maintenance --node {node} --end' ends that.";
             }
         }

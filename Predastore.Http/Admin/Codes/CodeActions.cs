@@ -11,7 +11,8 @@ public static class CodeActions
 
     public static readonly AdminContract<CodeChange, CodeState> Set = new(
         "code/set", AdminEffect.Changes, CodeJson.Default.CodeChange, CodeJson.Default.CodeState,
-        "Give new objects another erasure code. The cluster rewrites the others in the background; their ids, ETags and times stay.");
+        "Give new objects another erasure code. The cluster rewrites the others in the background; their ids, ETags and "
+        + "times stay.");
 }
 
 /// <summary>What <c>code/set</c> takes.</summary>

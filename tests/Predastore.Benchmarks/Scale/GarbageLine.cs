@@ -17,8 +17,11 @@ internal sealed class GarbageLine : IScaleLine
         int objects = rack.Fill(run.Sized(100_000), 5_000, []).Count;
         foreach (int[] keys in Enumerable.Range(0, objects).Chunk(1000))
         {
-            var delete = new DeleteVersions { Bucket = rack.Bucket.Name,
-                Items = { keys.Select(key => new DeleteItem { Key = $"{key}" }) } };
+            var delete = new DeleteVersions
+            {
+                Bucket = rack.Bucket.Name,
+                Items = { keys.Select(key => new DeleteItem { Key = $"{key}" }) }
+            };
             rack.Metadata.Require(new Command { DeleteVersions = delete });
         }
 

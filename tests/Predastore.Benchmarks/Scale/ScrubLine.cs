@@ -25,7 +25,8 @@ internal sealed class ScrubLine : IScaleLine
         using var rack = new SimulatedRack(run.Folder);
         var files = new FaultDisk(new MemoryDisk());
         var options = new SegmentStoreOptions(
-            "/disk", Guid.Empty, Disk, Guid.NewGuid()) { SegmentBytesMax = 8 << 20, PreallocateBytes = 0 };
+            "/disk", Guid.Empty, Disk, Guid.NewGuid())
+        { SegmentBytesMax = 8 << 20, PreallocateBytes = 0 };
         using SegmentStore store = SegmentStore.Open(files, new Elsewhere(run.Folder), options);
         foreach (
             DataRow[] rows in rack.Fill(run.Sized(100_000), 40_000, [Disk]).Where(row => row.Placement.Contains(Disk)).Chunk(100))

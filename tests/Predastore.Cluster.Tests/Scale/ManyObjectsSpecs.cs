@@ -70,7 +70,8 @@ public sealed class ManyObjectsSpecs(ITestOutputHelper output)
     private static async Task SendAsync(HttpClient http, HttpMethod method, string path, byte[]? body = null)
     {
         using var request = new HttpRequestMessage(
-            method, $"/{Bucket}{path}") { Content = body is null ? null : new ByteArrayContent(body) };
+            method, $"/{Bucket}{path}")
+        { Content = body is null ? null : new ByteArrayContent(body) };
         using HttpResponseMessage response = await http.SendAsync(request);
         Assert.Equal(HttpStatusCode.OK, response.StatusCode);
     }

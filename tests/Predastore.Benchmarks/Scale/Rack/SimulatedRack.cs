@@ -93,8 +93,13 @@ internal sealed class SimulatedRack : IDisposable
             IReadOnlyList<uint> placement = View.Ring.Place(hash, Code.Total);
             if (onlyDoomed && !placement.Any(doomed.Contains))
                 continue;
-            var row = new DataRow { ObjectHash = ByteString.CopyFrom(hash.ToArray()), Size = (ulong)bytes, Epoch = 1,
-                Keys = { wrapped } };
+            var row = new DataRow
+            {
+                ObjectHash = ByteString.CopyFrom(hash.ToArray()),
+                Size = (ulong)bytes,
+                Epoch = 1,
+                Keys = { wrapped }
+            };
             (row.DataShards, row.ParityShards) = ((uint)Code.K, (uint)Code.M);
             foreach ((int shard, uint storageId) in placement.Index())
             {
@@ -110,8 +115,13 @@ internal sealed class SimulatedRack : IDisposable
         {
             Metadata.Apply(batch.Select(row => new Command
             {
-                PutVersion = new PutVersion { Bucket = Bucket.Name, BucketId = Bucket.Id,
-                    Version = new() { Key = $"{row.Index}" }, Data = row.Item },
+                PutVersion = new PutVersion
+                {
+                    Bucket = Bucket.Name,
+                    BucketId = Bucket.Id,
+                    Version = new() { Key = $"{row.Index}" },
+                    Data = row.Item
+                },
             }));
         }
 
@@ -153,8 +163,15 @@ internal sealed class SimulatedRack : IDisposable
     public void Report()
     {
         foreach (WriteSession session in _nodes.Select(node => node.Proposer.Sessions.Require()))
-            Metadata.Require(new Command { ReportSession = new() { Session = session.Id, Low = session.Low,
-                OldestRead = Metadata.Index + 1 } });
+            Metadata.Require(new Command
+            {
+                ReportSession = new()
+                {
+                    Session = session.Id,
+                    Low = session.Low,
+                    OldestRead = Metadata.Index + 1
+                }
+            });
     }
 
     public void Dispose()
