@@ -124,6 +124,8 @@ public sealed class RebalanceWorkSpecs
         }
 
         Assert.NotEqual(0u, fixture.Refresh().Use[4]);
+        // The first round sees only that fewer rows name the disk than before.
+        await fixture.RoundAsync();
         await fixture.RoundAsync();
         Assert.Equal(0u, fixture.Refresh().Use[4]);
         for (int i = 0; i < late.Count; i++)
