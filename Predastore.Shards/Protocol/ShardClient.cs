@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Buffers.Binary;
-using System.Security.Cryptography;
 using Predastore.Shards.Transport;
 
 namespace Predastore.Shards.Protocol;
@@ -75,7 +74,7 @@ public sealed class ShardClient(ITransport transport, TimeProvider? time = null)
     /// <summary>Asks the peer to answer, and returns how long that took.</summary>
     public async ValueTask<TimeSpan> PingAsync(Peer peer, CancellationToken cancel = default)
     {
-        ulong nonce = BinaryPrimitives.ReadUInt64BigEndian(RandomNumberGenerator.GetBytes(8));
+        ulong nonce = Entropy.NextUInt64();
         long start = TimeProvider.System.GetTimestamp();
         ulong echo = await AskAsync(
             peer, FrameType.Ping, Wire.EncodePing(nonce), FrameType.Pong, static body => Wire.DecodePing(body), cancel).ConfigureAwait(false);
