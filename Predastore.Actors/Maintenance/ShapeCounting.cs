@@ -12,7 +12,7 @@ public static class ShapeCounting
 {
     private const uint StepRows = 500;
     private static readonly TimeSpan StepPause = TimeSpan.FromMilliseconds(25);
-    private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(3);
 
     /// <summary>Each step stores its cursor in the counters.</summary>
     public static Job JobOf(ILeaderRows rows) => new("count of redundancy", LookInterval, round => StepAsync(rows, round))

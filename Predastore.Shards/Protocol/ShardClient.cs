@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Buffers.Binary;
 using Predastore.Shards.Transport;
 
 namespace Predastore.Shards.Protocol;

@@ -20,7 +20,8 @@ public sealed class GoldenClusterSpecs(ITestOutputHelper output)
     public async Task Cluster_of_a_released_program_should_open_and_read_the_same(string release)
     {
         // The open upload in these folders gets older every day.
-        await using S3Cluster cluster = await S3Cluster.CreateAsync(ClusterShape.Three with { Hocon = "predastore.maintenance.abort-uploads-after = 10000d" }, output);
+        const string Hocon = "predastore.maintenance { abort-uploads-after = 10000d, orphan-interval-moved = 1s }";
+        await using S3Cluster cluster = await S3Cluster.CreateAsync(ClusterShape.Three with { Hocon = Hocon }, output);
         await cluster.RunAsync(async () =>
         {
             IReadOnlyList<string> expected = GoldenCluster.Unpack(Path.Combine(Folder, release), cluster);
@@ -54,7 +55,8 @@ public sealed class GoldenClusterSpecs(ITestOutputHelper output)
                 Assert.Contains("admin upgrade/finish", await new Administrator(cluster).AdminAsync("audit", "--json"),
                     StringComparison.Ordinal);
             output.WriteLine($"{Assert.Single((await admin.CheckUsageAsync()).Accounts)}");
-            await ChangeCodeAsync(cluster);
+            if (!GoldenLevelThree.IsIn(expected))
+                await ChangeCodeAsync(cluster);
         });
     }
 
