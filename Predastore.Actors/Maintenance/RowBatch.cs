@@ -19,7 +19,7 @@ internal sealed record RowTask(ByteString DataId, int Spare, Func<RowTurn, Task<
 /// </summary>
 internal sealed class RowBatch : IDisposable
 {
-    private const int RoundsMax = 3;
+    private const int RoundsMax = 6;
 
     private readonly List<(PlaceShards Place, ulong Since, TaskCompletionSource<ResultCode> Answer)> _places = [];
 

@@ -55,8 +55,7 @@ internal sealed class ShardRebuilder(MaintenanceParts parts)
         sources.Missing.AddRange(tasks.Select(task => task.Shard)
             .Where(shard => !row.Missing.Contains(shard) && !parts.Usable(row.Placement[(int)shard])));
         DataKey key = parts.Keys.Unwrap(bucket, row.Keys);
-        // Rows that follow each other lie on the same disks, so each reads another K of them.
-        using var reader = new DataReader(parts.Shards, sources, key, _hedge, static _ => { }) { Turn = row.ObjectHash[^1] };
+        using var reader = new DataReader(parts.Shards, sources, key, _hedge, static _ => { });
         var hash = new ObjectHash(row.ObjectHash.Span);
         using var sealer = new FragmentSealer(key, hash, row.WriteId);
         var targets = new List<Target>();

@@ -64,9 +64,6 @@ internal sealed class DataReader : IDisposable
     /// <summary>Which shards this reader prefers.</summary>
     internal ShardChoice Choice { get; }
 
-    /// <summary>Rotates the order in which shards stand in for a missing one; null to take data shards first.</summary>
-    internal int? Turn { get; init; }
-
     /// <summary>
     /// Says that the following reads come one after the other and end at an offset of the object. Each shard is then asked once for all of them.
     /// </summary>

@@ -143,7 +143,6 @@ internal sealed class ShardRace(
             .Where(shard => !_failed.Contains(shard) && !whole.ContainsKey(shard) && !reader.IsMissing(shard)
                 && !(_running.ContainsKey(shard) && first[shard] == union))
             .OrderBy(shard => _got.ContainsKey(shard) ? 0 : _running.ContainsKey(shard) ? 2 : reader.IsLeaving(shard) ? 3 : 1)
-            .ThenBy(shard => reader.Turn is int turn ? (shard + turn) % total : 0)
             .ThenByDescending(reader.IsLocal));
         var extra = new Dictionary<int, Task<ShardRun?>>();
         try

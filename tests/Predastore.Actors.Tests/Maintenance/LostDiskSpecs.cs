@@ -33,7 +33,7 @@ public sealed class LostDiskSpecs
         int partition = fixture.FullestPartition(out _);
         DataRow first = Rows(fixture, partition).First(row => row.Placement.Contains(4u));
         fixture.SetRing(1, 2, 3);
-        fixture.Stores.Committed = _ => fixture.Time.Advance(TimeSpan.FromMinutes(1));
+        fixture.Stores.Committed = _ => fixture.Time.Advance(TimeSpan.FromMinutes(2));
         await fixture.RoundAsync(partition);
 
         fixture.Restart();
