@@ -71,10 +71,12 @@ internal sealed class PartitionWalk(MaintenanceParts parts, string name, uint pa
             await SaveAsync(cancel).ConfigureAwait(false);
     }
 
-    /// <summary>Begins another lap if this one has left rows, once it has ended long enough ago.</summary>
+    /// <summary>
+    /// Begins another lap if this one has left more rows than it can remember, once it has ended long enough ago.
+    /// </summary>
     public void RepeatIfLeft()
     {
-        if (!IsWhole)
+        if (_state is { Left: true })
             Repeat();
     }
 
@@ -107,7 +109,7 @@ internal sealed class PartitionWalk(MaintenanceParts parts, string name, uint pa
             await StepAsync(disks, plan, started, cancel).ConfigureAwait(false);
         while (!HasEnded && !parts.IsOver(started));
 
-        // A partition of one page is read again sooner than its position is stored.
+        // A partition of a few pages is read again sooner than its position is stored.
         if (HasEnded ? _isStored || _lap.Pages > PagesOfBatch : parts.Time.GetElapsedTime(_savedAt) >= SaveInterval)
             await SaveAsync(cancel).ConfigureAwait(false);
     }
@@ -120,7 +122,7 @@ internal sealed class PartitionWalk(MaintenanceParts parts, string name, uint pa
 
     private void Repeat()
     {
-        if (HasEnded && _failed.Count == 0 && HasRested(_endedAt, _lap.Reading))
+        if (HasEnded && HasRested(_endedAt, _lap.Reading))
             Begin(1);
     }
 

@@ -18,22 +18,17 @@ public static class Redundancy
     /// <param name="cluster">Has the counts.</param>
     /// <param name="lacking">How many of its shards each disk cannot give now.</param>
     public static IReadOnlyList<RedundancyLevel>? Levels(ClusterView cluster, IReadOnlyDictionary<uint, long> lacking)
-    {
-        if (cluster.Shapes is not { } shapes)
-            return null;
-        long all = shapes.Sum(rows => rows.Rows);
-        IEnumerable<(DataShape Shape, double Rows)> groups = shapes.Select(rows => (rows.Shape, (double)rows.Rows));
-        foreach (var host in lacking.Where(disk => disk.Value > 0).GroupBy(disk => HostOf(cluster, disk.Key)))
-        {
-            double hit = Math.Min(1, (double)host.Sum(disk => disk.Value) / all);
-            groups = [.. groups.SelectMany(group => Split(group.Shape, group.Rows, hit, host.Count()))
-                .Where(group => group.Rows > 0)
-                .GroupBy(group => group.Shape.ToBytes(), (_, same) => (same.First().Shape, same.Sum(group => group.Rows)))];
-        }
+        => cluster.Shapes is null ? null :
+        [
+            .. Left(cluster, lacking).GroupBy(group => group.Shape.HostsSpared, group => group.Rows).OrderBy(level => level.Key)
+                .Select(level => new RedundancyLevel(level.Key, Math.Max(1, (long)Math.Round(level.Sum())))),
+        ];
 
-        return [.. groups.GroupBy(group => group.Shape.HostsSpared, group => group.Rows).OrderBy(level => level.Key)
-            .Select(level => new RedundancyLevel(level.Key, Math.Max(1, (long)Math.Round(level.Sum()))))];
-    }
+    /// <summary>
+    /// How many more disks every object can lose; negative if one may not be readable, and null without counted rows.
+    /// </summary>
+    public static int? DisksSpared(ClusterView cluster, IReadOnlyDictionary<uint, long> lacking)
+        => Left(cluster, lacking).Min(group => (int?)(group.Shape.Code.M - group.Shape.Lacks));
 
     /// <summary>How many hosts a new object of a code could lose on this ring.</summary>
     public static int HostsSpared(Ring ring, Shards.Striping.Geometry code)
@@ -62,6 +57,23 @@ public static class Redundancy
     internal static int ShardsOn(ClusterView cluster, IEnumerable<uint> disks) => Math.Min(
         cluster.Geometry.M, disks.CountBy(id => HostOf(cluster, id))
             .Sum(host => Math.Min(host.Value, cluster.Spread.PerHost ?? host.Value)));
+
+    // The shapes without the shards that disks lack.
+    private static IEnumerable<(DataShape Shape, double Rows)> Left(ClusterView cluster, IReadOnlyDictionary<uint, long> lacking)
+    {
+        IReadOnlyList<ShapeCount> shapes = cluster.Shapes ?? [];
+        long all = shapes.Sum(rows => rows.Rows);
+        IEnumerable<(DataShape Shape, double Rows)> groups = shapes.Select(rows => (rows.Shape, (double)rows.Rows));
+        foreach (var host in lacking.Where(disk => disk.Value > 0).GroupBy(disk => HostOf(cluster, disk.Key)))
+        {
+            double hit = Math.Min(1, (double)host.Sum(disk => disk.Value) / all);
+            groups = [.. groups.SelectMany(group => Split(group.Shape, group.Rows, hit, host.Count()))
+                .Where(group => group.Rows > 0)
+                .GroupBy(group => group.Shape.ToBytes(), (_, same) => (same.First().Shape, same.Sum(group => group.Rows)))];
+        }
+
+        return groups;
+    }
 
     // Nobody knows on which of its hosts a row loses shards, so take the one that has most.
     private static (DataShape Shape, double Rows)[] Split(DataShape shape, double rows, double hit, int disks)

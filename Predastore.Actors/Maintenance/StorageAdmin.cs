@@ -86,7 +86,7 @@ public sealed class StorageAdmin(IMetadata metadata, TimeProvider time)
             throw new StorageChangeException(refused: true, CodeCheck.NeedsLevel("Maintenance", Feature.Maintenance));
         var set = new SetMaintenance { Node = node, UntilMs = until?.ToUnixTimeMilliseconds() ?? 0 };
         if ((await ProposeAsync(new Command { SetMaintenance = set }, cancel).ConfigureAwait(false)).Code != ResultCode.ResultOk)
-            throw new StorageChangeException(refused: false, $"Node {node} has no disks in this cluster, so its absence moves nothing.");
+            throw new StorageChangeException(refused: false, $"The cluster has no disk on a node {node}: 's3d status' lists the nodes.");
     }
 
     /// <summary>The rows that all of this is decided on.</summary>

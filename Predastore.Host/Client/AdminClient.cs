@@ -22,7 +22,7 @@ internal sealed class AdminClient(TimeProvider time)
     public async Task<TAnswer> RunAsync<TRequest, TAnswer>(
         StatusTarget target, AdminContract<TRequest, TAnswer> action, TRequest request, TimeSpan timeout, CancellationToken cancel)
     {
-        bool changes = action.Effect == AdminEffect.Changes;
+        bool changes = action.Effect == AdminEffect.Changes, isForbidden = false;
         byte[] body = JsonSerializer.SerializeToUtf8Bytes(request, action.Request);
         using SocketsHttpHandler handler = ClusterHttp.CreateHandler(target.CaFile, ConnectTimeout, target.TrustsSystem);
         using var http = new HttpClient(handler) { Timeout = timeout, MaxResponseContentBufferSize = AnswerBytesMax };
@@ -44,6 +44,7 @@ internal sealed class AdminClient(TimeProvider time)
                     throw InDoubt(endpoint, why.TrimEnd('.'));
                 if (!isOlder && response.StatusCode is not (HttpStatusCode.ServiceUnavailable or HttpStatusCode.Forbidden))
                     throw new StartupException(why, ExitCode.Refused);
+                isForbidden |= response.StatusCode == HttpStatusCode.Forbidden;
                 reasons.Add($"{endpoint.Authority}: {why}");
             }
             catch (HttpRequestException error) when (!changes || error.HttpRequestError is HttpRequestError.ConnectionError
@@ -68,7 +69,8 @@ internal sealed class AdminClient(TimeProvider time)
             }
         }
 
-        throw new StartupException($"no node answered ({string.Join("; ", reasons)})", ExitCode.Unreachable);
+        string hint = isForbidden ? "; the key is wrong, or may not manage the cluster" : "";
+        throw new StartupException($"no node answered ({string.Join("; ", reasons)}){hint}", ExitCode.Unreachable);
     }
 
     /// <summary>Writes what an action answers with to a file that can be written anew, from the first node that gives all of it.</summary>

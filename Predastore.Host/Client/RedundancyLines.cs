@@ -9,7 +9,11 @@ internal static class RedundancyLines
 {
     public static IEnumerable<string> Of(ClusterStatus status)
     {
-        foreach (RedundancyLevel level in status.Redundancy?.Levels ?? [])
+        // Everybody knows that a store on one machine cannot lose that machine.
+        if (status.Redundancy is { Hosts: 1, DisksSpared: >= 0 and int disks })
+            yield return disks == 0 ? "objects cannot lose a disk" : $"every object can lose {Count(disks, "disk")}";
+        IEnumerable<RedundancyLevel> levels = status.Redundancy?.Levels ?? [];
+        foreach (RedundancyLevel level in levels.Where(level => status.Redundancy!.Hosts > 1 || level.Hosts < 0))
         {
             string objects = (status.Redundancy!.Exact ? "" : "about ") + Count(level.Objects, "object");
             yield return level.Hosts switch
@@ -28,7 +32,7 @@ internal static class RedundancyLines
                     CultureInfo.InvariantCulture,
                     $"{work.Kind}: {left} left, {work.PerSecond:#,0.##} a second, ends about "
                     + $"{ends.UtcDateTime:yyyy-MM-dd HH:mm} UTC")
-                : $"{work.Kind}: {left} left, none done in the last minute";
+                : $"{work.Kind}: {left} left, its end is not known yet";
         }
     }
 

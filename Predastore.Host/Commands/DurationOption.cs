@@ -17,7 +17,7 @@ internal static class DurationOption
             if (unitMs > 0 && double.TryParse(number, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out double value)
                 && value * unitMs is >= 0 and <= TimeSpan.MillisecondsPerDay)
                 return TimeSpan.FromMilliseconds(value * unitMs);
-            result.AddError($"{name} {text} is not a time of at most 24h; write it like 100ms, 1.5s or 2m");
+            result.AddError($"{name} {text} is not a time of at most 24h; write one number with ms, s, m or h, like 100ms, 1.5s, 90m or 4h");
             return null;
         },
     };

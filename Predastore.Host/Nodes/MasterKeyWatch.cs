@@ -47,7 +47,11 @@ internal sealed partial class MasterKeyWatch
         catch (MasterKeyException error)
         {
             read?.Dispose();
-            LogRefused(_log, error.Message);
+            // The reason would advise a new key, and that opens nothing.
+            if (_files.FirstOrDefault(file => !Path.Exists(file)) is { } gone)
+                LogGone(_log, gone);
+            else
+                LogRefused(_log, error.Message);
         }
     }
 
@@ -56,4 +60,7 @@ internal sealed partial class MasterKeyWatch
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "The master key files have changed, and the node cannot use them: {Reason}. It goes on with the keys that it has, but could not start again: correct the files")]
     private static partial void LogRefused(ILogger log, string reason);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "The master key file {File} is gone. The node goes on with the keys that it has. Put the same file back before the next start; s3d server takes it from its other folders")]
+    private static partial void LogGone(ILogger log, string file);
 }

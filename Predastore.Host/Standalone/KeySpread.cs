@@ -95,6 +95,9 @@ internal sealed class KeySpread(StoreFolders store, IReadOnlyList<string> named)
             return;
         try
         {
+            // A home without the note is a new disk. One that lacks only a key has lost it on purpose.
+            if (StoreFolders.HasDisk(store.Home) && !File.Exists(Path.Combine(store.Home, StoreNote.FileName)))
+                Gather();
             Spread(isNew: false);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or StartupException)

@@ -126,6 +126,7 @@ internal static class ClusterStatusOf
             (int?)member?.Weight ?? entry?.Weight ?? 0, member?.Zone ?? entry?.Zone ?? "")
         {
             Scrub = MaintenanceStatusOf.Make(disk?.Scrub),
+            Unused = inputs.View is { } view && member is null && view.Use.GetValueOrDefault(id) == 0,
             FileSystem = open?.FileSystem is { Length: > 0 } shared ? shared : null,
         };
     }

@@ -19,7 +19,10 @@ internal static class RedundancyStatusOf
             Redundancy.Levels(cluster, lacking)!, Exact: lacking.Count == 0, Redundancy.Hosts(cluster.Ring),
             Redundancy.HostsSpared(cluster.Ring, cluster.Geometry), Redundancy.OfOtherCodes(cluster).Rows
                 + Redundancy.CrowdedRows(cluster),
-            SparesAnswerer: Redundancy.Levels(cluster, WorkLeft.Lacking(cluster, staying)) is not [{ Hosts: < 0 }, ..]);
+            SparesAnswerer: Redundancy.Levels(cluster, WorkLeft.Lacking(cluster, staying)) is not [{ Hosts: < 0 }, ..])
+        {
+            DisksSpared = Redundancy.DisksSpared(cluster, lacking),
+        };
     }
 
     public static IReadOnlyList<WorkStatus> Work(StatusInputs inputs) => inputs.View is not { } cluster ? [] :
@@ -36,7 +39,13 @@ internal static class RedundancyStatusOf
         if (inputs.View is not { } cluster)
             yield break;
         int hosts = Redundancy.Hosts(cluster.Ring);
-        if (hosts > 1 && Redundancy.HostsSpared(cluster.Ring, cluster.Geometry) == 0)
+        if (hosts == 1 && cluster.Storages.Values.FirstOrDefault(
+            disk => disk.State == StorageState.StorageNormal && !cluster.Ring.Nodes.Values.Contains(disk.Node)) is { } waiting)
+        {
+            yield return $"All objects are on one host, because node {waiting.Node} is not part of the cluster yet: "
+                + $"run 's3d grow finish', or 's3d admin node add --node {waiting.Node}'.";
+        }
+        else if (hosts > 1 && Redundancy.HostsSpared(cluster.Ring, cluster.Geometry) == 0)
         {
             (int data, int parity) = hosts switch { 2 => (1, 1), 3 => (2, 1), <= 10 => (hosts - 2, 2), _ => (8, 3) };
             yield return $"With the code {cluster.Geometry.K}+{cluster.Geometry.M}, one lost host would take objects "

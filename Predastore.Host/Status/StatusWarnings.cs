@@ -108,7 +108,7 @@ internal static class StatusWarnings
             if (report.Replica.Full)
                 yield return $"The disk of the metadata replica of node {number} has less than 5 % free space, so uploads are refused there: free some space.";
             if (report.Replica.Role is ReplicaRoles.Waiting or ReplicaRoles.Removed)
-                yield return $"The metadata replica of node {number} is not in the group: look at 's3d admin replica list'.";
+                yield return $"The metadata replica of node {number} is not in the group: look at 's3d admin replica list'. After 's3d grow', run 's3d grow finish'.";
         }
     }
 

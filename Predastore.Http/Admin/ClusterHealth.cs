@@ -31,7 +31,7 @@ public static class ClusterHealth
     {
         RaftStatus raft = status.Raft;
         int quorum = (raft.Voters / 2) + 1;
-        StorageStatus[] disks = [.. status.Storages.Where(storage => storage.State is not DiskStates.Removed)];
+        StorageStatus[] disks = [.. status.Storages.Where(storage => storage is { State: not DiskStates.Removed, Unused: false })];
         int away = ShardsOn(disks.Where(disk => disk.State is DiskStates.Unreachable or DiskStates.Fenced), status.Ring);
         int lacking = ShardsOn(disks.Where(Lacks), status.Ring);
         if (raft.Leader is null || raft.VotersReachable < quorum || away > status.Ring.Parity)
@@ -58,9 +58,10 @@ public static class ClusterHealth
             return false;
         NodeStatus[] leaving = [.. status.Nodes.Where(node => node.Stopping || node.Node == status.AnsweredBy)];
         int voters = status.Raft.VotersReachable - leaving.Count(node => ReplicaRoles.Votes(node.Replica?.Role));
-        StorageStatus[] gone = [.. status.Storages.Where(disk => Lacks(disk)
+        StorageStatus[] used = [.. status.Storages.Where(disk => !disk.Unused)];
+        StorageStatus[] gone = [.. used.Where(disk => Lacks(disk)
             || (disk.State is not DiskStates.Removed && leaving.Any(node => node.Node == disk.Node)))];
-        int writable = status.Storages.Except(gone).Count(disk => disk.State is DiskStates.Ok or DiskStates.Low);
+        int writable = used.Except(gone).Count(disk => disk.State is DiskStates.Ok or DiskStates.Low);
         // The counts go by hosts, so they cannot tell what one of several nodes of a host holds. The ring can, if all objects follow it.
         // Without counts, shards on the move may be leaving a crowded host.
         bool allFollow = status.Maintenance.HealBacklog == 0

@@ -142,6 +142,9 @@ public sealed record StorageStatus(
 
     /// <summary>The same for disks that share a file system, and so their free space; null when it is not known.</summary>
     public string? FileSystem { get; init; }
+
+    /// <summary>True if it is not in the ring and holds no shard, like a disk that is still to be added. No object depends on it.</summary>
+    public bool Unused { get; init; }
 }
 
 /// <summary><paramref name="Kind"/> is <c>quic</c>, <c>tls</c>, <c>in-process</c> or <c>none</c> (no connection yet).</summary>

@@ -18,7 +18,11 @@ namespace Predastore.Http.Admin;
 /// True if every object can be read without the node that answers, and without those that stop.
 /// </param>
 public sealed record RedundancyStatus(
-    IReadOnlyList<RedundancyLevel> Levels, bool Exact, int Hosts, int HostsSpared, long Irregular, bool SparesAnswerer);
+    IReadOnlyList<RedundancyLevel> Levels, bool Exact, int Hosts, int HostsSpared, long Irregular, bool SparesAnswerer)
+{
+    /// <summary>How many more disks every object can lose; null if there is no object.</summary>
+    public int? DisksSpared { get; init; }
+}
 
 /// <summary>Background work that is left.</summary>
 /// <param name="Kind"><c>healing</c>, <c>moving</c> or <c>rewriting</c>.</param>

@@ -49,6 +49,26 @@ public sealed class NewCodeSpecs
         Assert.Equal(2u, fixture.Row("late").ParityShards);
     }
 
+    [Fact]
+    public async Task Object_that_cannot_be_read_should_not_keep_others_of_its_partition_from_the_new_code()
+    {
+        await using var fixture = new MaintenanceFixture(2, 1, 4);
+        DataRow lost = await fixture.PutAsync("lost", 5000);
+        fixture.Lose(lost, 0);
+        fixture.Lose(lost, 1);
+        fixture.RaiseLevel();
+        var old = fixture.Refresh();
+        await Admin(fixture).SetCodeAsync(new Geometry(2, 2), acceptFewer: false, CancellationToken.None);
+        await fixture.RoundAsync();
+
+        fixture.Parts.Cluster.Current = old;
+        while ((await fixture.PutAsync("late", 5000)).DataId[0] >> 2 != lost.DataId[0] >> 2)
+            fixture.Delete("late");
+        await fixture.RoundAsync();
+
+        Assert.Equal(2u, fixture.Row("late").ParityShards);
+    }
+
     [Theory]
     [InlineData(false, 2, 2, "needs feature level 3")]
     [InlineData(true, 3, 2, "3+2 needs 5 disks, and the ring has 4")]

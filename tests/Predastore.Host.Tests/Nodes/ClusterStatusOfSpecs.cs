@@ -265,6 +265,32 @@ public sealed class ClusterStatusOfSpecs
         Assert.Equal(stoppable, ClusterHealth.CanSpareAnswerer(Make()));
     }
 
+    [Fact]
+    public void Disks_that_are_still_to_be_added_should_not_make_a_store_down()
+    {
+        RingRow ring = _rows!.Rings[0];
+        (ring.DataShards, ring.ParityShards) = (1, 0);
+        ring.Members.RemoveAt(2);
+        ring.Members.RemoveAt(1);
+        _reports[2].Storages.Clear();
+        _reports[3].Storages.Clear();
+
+        Assert.Equal("warning", Make().Health);
+        Assert.StartsWith("All objects are on one host", Assert.Single(Make().Warnings), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Store_on_one_machine_should_say_how_many_disks_its_objects_can_lose()
+    {
+        Count(([2, 1, 0, 3], 42));
+        foreach (RingMember disk in _rows!.Rings[0].Members)
+            disk.Host = "one";
+
+        Assert.Equal(["every object can lose 1 disk"], Predastore.Host.Client.RedundancyLines.Of(Make()));
+        _reports[3].Storages.Clear();
+        Assert.Equal(["objects cannot lose a disk"], Predastore.Host.Client.RedundancyLines.Of(Make()));
+    }
+
     private void Count(params (byte[] Shape, ulong Rows)[] shapes)
     {
         _rows!.Counters = new Counters { ShapesCounted = ByteString.CopyFrom(0xFF) };

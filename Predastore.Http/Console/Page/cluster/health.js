@@ -67,13 +67,14 @@ const disks = status => card('Disks', null, table('Disks', [
 
 const workFact = ({ kind, left, ends }) => [
   { healing: 'Left to heal', moving: 'Left to move', rewriting: 'Left to rewrite' }[kind] ?? kind,
-  `${count(left, kind === 'rewriting' ? 'object' : 'shard')}, ${ends ? `ends about ${time(ends)}` : 'none done in the last minute'}`,
+  `${count(left, kind === 'rewriting' ? 'object' : 'shard')}, ${ends ? `ends about ${time(ends)}` : 'its end is not known yet'}`,
 ];
 
 const levelName = hosts => hosts < 0 ? 'May not be readable now' : hosts === 0 ? 'Cannot lose a host' : `Can lose ${count(hosts, 'host')}`;
 
 const redundancy = ({ ring, redundancy: counts }) => counts && card('Redundancy', null, el('div.padded.stack', {}, facts([
   ['New objects', `${ring.data}+${ring.parity} shards, can lose ${counts.hostsSpared} of ${count(counts.hosts, 'host')}`],
+  ...counts.disksSpared >= 0 && counts.disksSpared !== null ? [['Every object can lose', count(counts.disksSpared, 'disk')]] : [],
   ...counts.levels.map(({ hosts, objects }) => [levelName(hosts), `${counts.exact ? '' : 'about '}${count(objects, 'object')}`]),
 ])));
 
