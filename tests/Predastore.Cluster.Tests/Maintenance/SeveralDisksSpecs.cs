@@ -34,7 +34,9 @@ public sealed class SeveralDisksSpecs(ITestOutputHelper output)
     public async Task Shards_should_go_back_to_a_host_that_was_lost_and_replaced()
     {
         ChaosOptions.RequireLong();
-        await using S3Cluster cluster = await S3Cluster.StartAsync(Shape with { Hocon = "predastore.maintenance.relocate-after = 5s" }, output);
+        // Two copies never crowd a host.
+        await using S3Cluster cluster = await S3Cluster.StartAsync(
+            Shape with { CopiesUpToKib = 0, Hocon = "predastore.maintenance.relocate-after = 5s" }, output);
         await cluster.RunAsync(async () =>
         {
             await WriteAsync(cluster);
