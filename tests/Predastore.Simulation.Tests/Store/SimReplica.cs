@@ -168,6 +168,9 @@ internal sealed class SimReplica : IObservedReplica, IReplicaHost, IRaftPeers
 
     Task<bool> IRaftPeers.SendSnapshotAsync(uint node, RaftMessage message, ISnapshotSource snapshot, CancellationToken cancel)
     {
+        // The receiver here keeps nothing of a cut transfer, so the leader gives that snapshot up and takes a new one.
+        if (snapshot is ResumableSnapshot { ReadBytes: > 0 } cut && !cut.TryResumeAt(0))
+            return Task.FromResult(false);
         var chunks = new List<byte[]>();
         byte[] buffer = new byte[4096];
         for (int read; (read = snapshot.Read(buffer)) > 0;)
