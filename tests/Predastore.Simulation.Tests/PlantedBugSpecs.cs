@@ -29,7 +29,7 @@ public sealed class PlantedBugSpecs(ITestOutputHelper output)
         [nameof(PlantedBug.ClosedSessionApplied)] = 2,
         [nameof(PlantedBug.NonceKept)] = 2,
         [nameof(PlantedBug.CopyWithOldKey)] = 5,
-        [nameof(PlantedBug.HealedUnseen)] = 7,
+        [nameof(PlantedBug.HealedUnseen)] = 66,
     };
 
     public static TheoryData<string> Bugs
