@@ -55,7 +55,7 @@ public sealed class GoldenClusterSpecs(ITestOutputHelper output)
                 Assert.Contains("admin upgrade/finish", await new Administrator(cluster).AdminAsync("audit", "--json"),
                     StringComparison.Ordinal);
             output.WriteLine($"{Assert.Single((await admin.CheckUsageAsync()).Accounts)}");
-            if (!GoldenLevelThree.IsIn(expected))
+            if (Chaos.ChaosOptions.IsLong)
                 await ChangeCodeAsync(cluster);
         });
     }
