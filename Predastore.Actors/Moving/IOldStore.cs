@@ -1,0 +1,62 @@
+using Predastore.Actors.Metadata;
+
+namespace Predastore.Actors.Moving;
+
+/// <summary>
+/// The S3 store that buckets move in from. It is only read. Each call has a timeout of its own, and so has each read of a body.
+/// Members and bodies throw <see cref="OldStoreException"/>. Thread-safe.
+/// </summary>
+public interface IOldStore
+{
+    /// <summary>
+    /// One page of versions and delete markers, in the order in which the store sends them. A store without ListObjectVersions
+    /// gives its objects as null versions.
+    /// </summary>
+    /// <param name="bucket">Its name.</param>
+    /// <param name="prefix">Of all keys.</param>
+    /// <param name="after">The page begins behind this key; empty for the first key.</param>
+    /// <param name="next">Instead of <paramref name="after"/>: <see cref="OldPage.Next"/> of the page before.</param>
+    /// <param name="limit">Of entries.</param>
+    /// <param name="cancel">Ends the call.</param>
+    Task<OldPage> ListAsync(string bucket, string prefix, string after, object? next, int limit, CancellationToken cancel);
+
+    /// <summary>The current version or delete marker of a key, asked for without a listing; null if there is none.</summary>
+    Task<ListedVersion?> FindAsync(string bucket, string key, CancellationToken cancel);
+
+    /// <summary>The headers, tags and locks of a version.</summary>
+    /// <param name="version">It must still have its ETag.</param>
+    /// <param name="withBytes">True for <see cref="OldObject.Body"/> as well.</param>
+    /// <param name="cancel">Ends the call.</param>
+    Task<OldObject> OpenAsync(OldVersion version, bool withBytes, CancellationToken cancel);
+
+    /// <summary>Number and size of each part, in order, and its checksum if the store tells. Empty if it tells no parts.</summary>
+    Task<IReadOnlyList<PartRow>> PartsAsync(OldVersion version, CancellationToken cancel);
+
+    /// <summary>A range of at least one byte. The version must still have its ETag.</summary>
+    Task<Stream> ReadAsync(OldVersion version, long offset, long length, CancellationToken cancel);
+}
+
+/// <summary>A page of a listing.</summary>
+/// <param name="Versions">By key, and within a key newest first.</param>
+/// <param name="Next">The markers of the next page as the store sent them; null on the last page.</param>
+public sealed record OldPage(IReadOnlyList<ListedVersion> Versions, object? Next);
+
+/// <summary>Names a version in the old store.</summary>
+/// <param name="Bucket">Its bucket.</param>
+/// <param name="Listed">Its key, id, size and ETag.</param>
+/// <param name="HasLocks">The bucket has object lock, so a key that may not see locks must not look like a version without.</param>
+public sealed record OldVersion(string Bucket, ListedVersion Listed, bool HasLocks);
+
+/// <summary>What the old store says of a version.</summary>
+/// <param name="Headers">Size, attributes, tags, retention, legal hold and checksum.</param>
+public sealed record OldObject(VersionRow Headers)
+{
+    /// <summary>All bytes, if they were asked for. The caller disposes it.</summary>
+    public Stream? Body { get; init; }
+
+    /// <summary>True if the store has encrypted it in a way that makes its ETag no MD5.</summary>
+    public bool HasOpaqueEtag { get; init; }
+
+    /// <summary>What does not carry over, as a sentence; empty for nothing.</summary>
+    public string Loss { get; init; } = "";
+}

@@ -1,0 +1,21 @@
+namespace Predastore.Actors.Moving;
+
+/// <summary>Why the old store did not give what was asked for.</summary>
+public enum OldStoreFault
+{
+    /// <summary>It is away, too slow, refuses the key, lacks the bucket, or sends no sound listing. Other calls fail too.</summary>
+    Unusable,
+
+    /// <summary>The version is not there, or has another ETag by now.</summary>
+    Gone,
+
+    /// <summary>This version cannot be read: it is denied, archived, damaged, or needs the key of a client.</summary>
+    Unreadable,
+}
+
+/// <summary>A fault of the old store. Its message is for administrators: where, why, and what to do.</summary>
+public sealed class OldStoreException(OldStoreFault fault, string message, Exception? inner = null) : Exception(message, inner)
+{
+    /// <summary>Why.</summary>
+    public OldStoreFault Fault { get; } = fault;
+}
