@@ -100,6 +100,27 @@ internal enum PlantedBug
 
     /// <summary>A store opens without the rows that it has not synced.</summary>
     TailNotReplayed,
+
+    /// <summary>A move answers from its rows for keys that it has not compared with the old store.</summary>
+    UnwalkedKeysBelieved,
+
+    /// <summary>A version that is deleted during a move leaves no tombstone.</summary>
+    MoveTombstoneDropped,
+
+    /// <summary>Tags and locks that were read before the cut of a move count as final.</summary>
+    HeadersNotReadAgain,
+
+    /// <summary>A listing that was read before the cut of a move is merged after it.</summary>
+    StaleListingMerged,
+
+    /// <summary>A version that is still in the old store is deleted although its lock is not known.</summary>
+    UnknownLockIgnored,
+
+    /// <summary>A merge does not raise the clock of the stamps.</summary>
+    ClockNotRaised,
+
+    /// <summary>Lifecycle rules run in a bucket that is being moved in, and take a delete marker for a lone one.</summary>
+    MarkerExpiredEarly,
 }
 
 /// <summary>

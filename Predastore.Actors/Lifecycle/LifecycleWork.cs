@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Maintenance;
 using Predastore.Actors.Metadata;
+using Predastore.Shards;
 
 namespace Predastore.Actors.Lifecycle;
 
@@ -39,6 +40,9 @@ internal sealed partial class LifecycleWork(MaintenanceParts parts, LifecycleClo
             page = await parts.QueryAsync(new Query { ListBuckets = new ListBuckets { After = after, Limit = PageRows } }, cancel).ConfigureAwait(false);
             foreach (BucketRow bucket in page.Buckets.Where(bucket => string.CompareOrdinal(bucket.Name, fromBucket) >= 0))
             {
+                // Older versions, tags and locks may still come.
+                if (bucket.Move is not null && !Planted.Has(PlantedBug.MarkerExpiredEarly))
+                    continue;
                 LifecycleRules? rules = LifecycleOf.Rules(bucket, out IReadOnlyList<int> unclear);
                 if (unclear.Count > 0)
                     Unclear(log, bucket.Name, unclear);

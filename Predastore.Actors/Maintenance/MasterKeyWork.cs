@@ -62,7 +62,7 @@ internal sealed class MasterKeyWork(IMetadata metadata, MasterKeys masters, int 
                 }
                 catch (KeyUnwrapException error)
                 {
-                    trouble = $"{(secret.BucketId != 0 ? $"the key of the bucket with the id {secret.BucketId}" : $"the secret of {secret.Identity}{secret.Target}")} cannot be unwrapped: {error.Message}";
+                    trouble = $"{(secret.BucketId != 0 ? $"the key of the bucket with the id {secret.BucketId}" : $"the secret of {secret.Identity}{secret.Target}{secret.Remote}")} cannot be unwrapped: {error.Message}";
                 }
             }
 

@@ -22,7 +22,9 @@ public static class CommandLevel
         Op.RegisterStorage => From(Feature.DiskSpace, command.RegisterStorage.Space is not null),
         Op.OpenSession or Op.ReportSession or Op.CloseSession or Op.DeleteBucket or Op.AbortUpload => 1,
         Op.PlaceShards or Op.QueueHeal or Op.CollectGarbage or Op.ExpandGarbage or Op.HealedPartition => 1,
-        Op.UseMasterKey or Op.WrapAnew or Op.RetireMasterKeys => Feature.MasterKeys,
+        Op.UseMasterKey or Op.RetireMasterKeys => Feature.MasterKeys,
+        Op.WrapAnew => Highest(Feature.MasterKeys, From(Feature.Moves, command.WrapAnew.Items.Any(item => item.Remote.Length > 0))),
+        Op.PutRemote or Op.RemoveRemote or Op.ChangeMove or Op.MergeListing => Feature.Moves,
         Op.CountUsage or Op.SetAccountQuota => Feature.Quotas,
         Op.PutTarget or Op.RemoveTarget or Op.SettleEvents or Op.MoveOutbox => Feature.Events,
         Op.SetJobCursor => Feature.JobCursors,
@@ -37,7 +39,7 @@ public static class CommandLevel
         Op.DeleteVersions => Of(command.DeleteVersions),
         Op.UpdateVersion => Of(command.UpdateVersion),
         Op.CreateUpload => Of(command.CreateUpload.Upload),
-        Op.PutPart => Highest(Of(command.PutPart.Part), Of(command.PutPart.Data)),
+        Op.PutPart => Highest(Of(command.PutPart.Part), Of(command.PutPart.Data), From(Feature.Moves, command.PutPart.Fill is not null)),
         Op.CompleteUpload => Of(command.CompleteUpload),
         Op.ChangeIdentities => Highest([Feature.Identities, .. command.ChangeIdentities.Puts.Select(Of)]),
         _ => throw new ArgumentException($"The command {command.OpCase} has no feature level: add it to {nameof(CommandLevel)}."),
@@ -62,7 +64,8 @@ public static class CommandLevel
         => Highest([.. names.Select(name => DocumentLevels.OfBucket(name, settings))]);
 
     private static uint Of(PutVersion put) => Highest(
-        From(Feature.Events, put.Origin is not null), From(Feature.QuickWrites, put.DecidedOn is not null), Of(put.Version), Of(put.Data));
+        From(Feature.Events, put.Origin is not null), From(Feature.QuickWrites, put.DecidedOn is not null), Of(put.Version), Of(put.Data),
+        From(Feature.Moves, put.Fill is not null), From(Feature.Stamps, put.Merge));
 
     private static uint Of(DataRow? data)
         => Highest(From(Feature.Copies, data is { Copies: true }), From(Feature.Shapes, data is { Shape.IsEmpty: false }));
@@ -79,6 +82,7 @@ public static class CommandLevel
     private static uint Of(CompleteUpload complete) => Highest(
     [
         From(Feature.Events, complete.Origin is not null),
+        From(Feature.Stamps, complete.Merge is not null),
         Of(complete.ExpectedChecksum),
         .. complete.Parts.Select(part => Of(part.Checksum)),
     ]);
@@ -97,8 +101,11 @@ public static class CommandLevel
         Of(upload.ChecksumAlgorithm),
         Of(upload.Completed));
 
-    private static uint Of(VersionRow? version)
-        => Highest(From(Feature.InnerSeals, version?.InnerSeal is not null), Of(version?.Checksum));
+    private static uint Of(VersionRow? version) => Highest(
+        From(Feature.InnerSeals, version?.InnerSeal is not null),
+        From(Feature.Stamps, version is { Stamps: not null } or { ForeignId.Length: > 0 }),
+        From(Feature.Moves, version is { Remote: not null } or { Unlisted: true } or { Headers: not HeadersRead.HeadersFinal }),
+        Of(version?.Checksum));
 
     private static uint Of(Checksum? checksum) => checksum is null ? 1 : Of(checksum.Algorithm);
 

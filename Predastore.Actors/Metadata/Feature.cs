@@ -137,4 +137,10 @@ public static class Feature
 
     /// <summary>The totals of segments in the index of a disk.</summary>
     public const uint SegmentTotals = 3;
+
+    /// <summary>Stamps as the ids of versions, and versions from outside that keep theirs.</summary>
+    public const uint Stamps = 3;
+
+    /// <summary>Remotes, and buckets that move in from them.</summary>
+    public const uint Moves = 3;
 }

@@ -3,8 +3,8 @@ using System.Globalization;
 namespace Predastore.Actors.Metadata;
 
 /// <summary>
-/// The text of a version id: 24 lower-case hexadecimal digits of the position (log index 8, place 4), so that text order is the
-/// order of writing; or "null" for the version written while versioning was off or suspended.
+/// The text of a version id: 24 lower-case hexadecimal digits of the position (a <see cref="Stamp"/>), so that text order is the
+/// order of writing; or "null" for the version written while versioning was off or suspended; or the id that another store gave it.
 /// </summary>
 public static class VersionId
 {
@@ -14,7 +14,8 @@ public static class VersionId
     private const int Digits = 24;
 
     /// <summary>The id by which clients know a version.</summary>
-    public static string Format(VersionRow version) => version.IsNull ? Null : Format(version.Position);
+    public static string Format(VersionRow version) =>
+        version.IsNull ? Null : version.ForeignId.Length > 0 ? version.ForeignId : Format(version.Position);
 
     /// <summary>The text of a position.</summary>
     public static string Format(Position position) =>

@@ -39,7 +39,10 @@ public sealed class NodeLevels
         {
             var command = new Command
             {
-                RaiseLevel = new RaiseLevel { Level = level, Version = FeatureLevels.Version },
+                RaiseLevel = new RaiseLevel
+                {
+                    Level = level, Version = FeatureLevels.Version, Origin = level == Feature.Stamps ? StampClock.NewOrigin() : 0,
+                },
                 TimeMs = TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds(),
             };
             command.FeatureLevel = CommandLevel.Of(command);

@@ -34,6 +34,7 @@ internal sealed partial class CommandApplier
             ObjectLock = create.ObjectLock,
             Versioning = create.ObjectLock ? Versioning.Enabled : Versioning.Off,
             Generation = 1,
+            Uid = NextStamp(),
         };
         row.Tags.AddRange(create.Tags);
         SetDocuments(row, [], create.Documents);
@@ -104,6 +105,8 @@ internal sealed partial class CommandApplier
     {
         BucketRow? row = BucketFor(delete.Name, delete.BucketId);
         if (row is null) return Refuse(ResultCode.ResultNoSuchBucket);
+        if (row.Move is not null)
+            return Refuse(ResultCode.ResultInvalidState, "The bucket is being moved in. Finish or cancel the move first.");
         if (HasVersions(row)) return Refuse(ResultCode.ResultBucketNotEmpty);
 
         // As S3 does: open uploads do not keep a bucket alive, they end with it.
@@ -118,6 +121,7 @@ internal sealed partial class CommandApplier
         }
 
         ForgetUsage(row);
+        ForgetMove(row);
         _rows.DeleteBucket(row);
         _rows.Counters().Buckets--;
         return new CommandResult { Bucket = row };

@@ -47,6 +47,8 @@ internal sealed partial class CommandApplier
         if (complete.ExpectedChecksum is { } expected && !MultipartChecksum.Meets(checksum, expected))
             return Refuse(ResultCode.ResultBadDigest, "the checksum of the object differs from the one given");
         VersionRow? newest = _rows.Newest(bucket, upload.Key);
+        if (CheckMove(bucket, upload.Key, complete.Preconditions, newest) is { } moving) return moving;
+        if (complete.Merge is { } merged && CheckMerge(bucket, upload.Key, merged) is { } unfit) return unfit;
         ResultCode condition = Preconditioning.ForWrite(complete.Preconditions, newest);
         if (condition != ResultCode.ResultOk) return Refuse(condition);
 
@@ -75,8 +77,17 @@ internal sealed partial class CommandApplier
         upload.State = UploadState.UploadCompleted;
         upload.References = 1;
         upload.CompletedDigest = digest;
-        AddVersion(bucket, row, newest);
-        TellCreated(bucket, row, complete.Origin);
+        if (complete.Merge is null)
+        {
+            AddVersion(bucket, row, newest);
+            TellCreated(bucket, row, complete.Origin);
+        }
+        else
+        {
+            row = new VersionRow(complete.Merge) { Size = size, Parts = row.Parts, UploadId = row.UploadId, InnerSeal = row.InnerSeal };
+            AddMerged(bucket, row);
+        }
+
         upload.Completed = WithoutData(row);
         _rows.PutUpload(upload);
         _rows.Delete(KeySchema.OpenUpload(upload.BucketId, upload.Key, upload.UploadId.Span));
@@ -154,7 +165,7 @@ internal sealed partial class CommandApplier
     }
 
     // The composite ETag of S3: MD5 over the parts' binary MD5s, "-", number of parts.
-    private static string EtagOf(List<PartRow> parts)
+    internal static string EtagOf(List<PartRow> parts)
     {
         using var md5 = IncrementalHash.CreateHash(HashAlgorithmName.MD5);
         Span<byte> digest = stackalloc byte[16];

@@ -47,7 +47,7 @@ internal sealed partial class CommandApplier
 
     private VersionRow? FindSource(CopySource source) =>
         source.Position is null ? null
-        : _rows.Version(source.BucketId, source.Key, source.Position) is { DeleteMarker: false } row ? row : null;
+        : _rows.Version(source.BucketId, source.Key, source.Position) is { DeleteMarker: false, Remote: null } row ? row : null;
 
     private static CommandResult SourceGone() => Refuse(ResultCode.ResultConflict, "the source version is gone");
 

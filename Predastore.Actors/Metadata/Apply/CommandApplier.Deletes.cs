@@ -7,6 +7,7 @@ internal sealed partial class CommandApplier
     {
         if (BucketFor(delete.Bucket, delete.BucketId) is not { } bucket) return Refuse(ResultCode.ResultNoSuchBucket);
         if (CheckBasis(bucket, delete.DecidedOn) is { } changed) return changed;
+        if (CheckMove(bucket, needs => delete.Items.Select(item => NeedOf(needs, bucket, item))) is { } moving) return moving;
         CommandResult result = Ok();
         foreach (DeleteItem item in delete.Items)
         {
@@ -50,7 +51,7 @@ internal sealed partial class CommandApplier
 
     private DeleteResult DeleteVersion(BucketRow bucket, DeleteVersions delete, DeleteItem item)
     {
-        VersionRow? row = _rows.VersionById(bucket.Id, item.Key, item.VersionId, out bool valid);
+        VersionRow? row = _rows.VersionById(bucket, item.Key, item.VersionId, out bool valid);
         if (!valid) return new DeleteResult { Code = ResultCode.ResultInvalidArgument, VersionId = item.VersionId };
         if (row is null) return new DeleteResult { VersionId = item.VersionId };
         ResultCode condition = Preconditioning.ForDelete(item.Preconditions, row);

@@ -3,7 +3,7 @@ namespace Predastore.Actors.Metadata.Apply;
 /// <content>Which change makes which event. The event is written in the batch of its change, so there is never one without the other.</content>
 internal sealed partial class CommandApplier
 {
-    private void TellCreated(BucketRow bucket, VersionRow row, EventOrigin? origin) => Tell(bucket, row, origin, row.Position, origin?.Cause switch
+    private void TellCreated(BucketRow bucket, VersionRow row, EventOrigin? origin) => Tell(bucket, row, origin, _made, origin?.Cause switch
     {
         EventCause.Form => EventNames.Post,
         EventCause.Copy => EventNames.Copy,
@@ -14,7 +14,7 @@ internal sealed partial class CommandApplier
         => Tell(bucket, row, origin, null, origin?.Cause == EventCause.Lifecycle ? EventNames.Expired : EventNames.Delete);
 
     private void TellMarked(BucketRow bucket, VersionRow marker, EventOrigin? origin)
-        => Tell(bucket, marker, origin, marker.Position, origin?.Cause == EventCause.Lifecycle ? EventNames.ExpiredMarker : EventNames.Marker);
+        => Tell(bucket, marker, origin, _made, origin?.Cause == EventCause.Lifecycle ? EventNames.ExpiredMarker : EventNames.Marker);
 
     private void TellUpdated(BucketRow bucket, VersionRow row, UpdateVersion update)
     {

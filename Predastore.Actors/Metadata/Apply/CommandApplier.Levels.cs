@@ -6,7 +6,7 @@ internal sealed partial class CommandApplier
     private CommandResult Raise(RaiseLevel raise)
     {
         ClusterRow cluster = _rows.Cluster()!;
-        if (raise.Level == cluster.FeatureLevel) return new CommandResult { Cluster = cluster };
+        if (raise.Level == cluster.FeatureLevel) return Raised(cluster, raise);
         if (raise.Level != cluster.FeatureLevel + 1)
         {
             return Refuse(ResultCode.ResultConflict,
@@ -16,6 +16,12 @@ internal sealed partial class CommandApplier
         (cluster.FeatureLevel, cluster.LevelVersion) = (raise.Level, raise.Version);
         _rows.PutCluster(cluster);
         _rows.PutSchemaVersion(raise.Level);
+        return Raised(cluster, raise);
+    }
+
+    private CommandResult Raised(ClusterRow cluster, RaiseLevel raise)
+    {
+        if (raise.Level >= Feature.Stamps && _rows.Counters().Origin == 0) _rows.Counters().Origin = raise.Origin;
         return new CommandResult { Cluster = cluster };
     }
 

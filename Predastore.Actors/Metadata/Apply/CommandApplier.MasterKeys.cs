@@ -41,6 +41,11 @@ internal sealed partial class CommandApplier
                 wrapped.Blob = item.Renewed;
                 _rows.PutBucket(bucket);
             }
+            else if (_rows.Remote(item.Remote) is { } remote && remote.Secret == item.Blob)
+            {
+                remote.Secret = item.Renewed;
+                _rows.Put(KeySchema.Remote(remote.Name), remote);
+            }
             else if (_rows.Target(item.Target) is { } target && target.Secrets == item.Blob)
             {
                 target.Secrets = item.Renewed;

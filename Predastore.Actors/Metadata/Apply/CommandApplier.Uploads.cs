@@ -16,6 +16,7 @@ internal sealed partial class CommandApplier
         BucketRow? bucket = BucketFor(create.Bucket, create.BucketId);
         if (bucket is null) return Refuse(ResultCode.ResultNoSuchBucket);
         if (create.Upload is not { } row || !ValidKey(row.Key)) return Refuse(ResultCode.ResultInvalidArgument, "key");
+        if (CheckMove(bucket, _ => []) is { } moving) return moving;
         if (CheckLock(bucket, row.Retention, row.LegalHold) is { } locked) return locked;
         row.BucketId = bucket.Id;
         row.UploadId = UploadIdAt(NextPosition(), row);
@@ -61,14 +62,28 @@ internal sealed partial class CommandApplier
     private CommandResult Put(PutPart put)
     {
         if (BucketFor(put.Bucket, put.BucketId) is not { } bucket) return Refuse(ResultCode.ResultNoSuchBucket);
+        if (put.Fill is not null) return Fill(bucket, put);
         if (OpenUploadOf(put.Bucket, put.BucketId, put.Key, put.UploadId) is not { } upload) return Refuse(ResultCode.ResultNoSuchUpload);
         if (put.Part is not { Number: >= 1 and <= PartNumberMax } part) return Refuse(ResultCode.ResultInvalidArgument, "part number");
         if (upload.InnerSeal is null != part.InnerSalt.IsEmpty) return Refuse(ResultCode.ResultInvalidArgument, "inner seal");
         PartRow? replaced = _rows.Part(put.UploadId, part.Number);
         if (CheckQuota(bucket, put, replaced) is { } full) return full;
+        part.UploadId = put.UploadId;
+        if (TakeData(bucket, put, part) is { } wrong) return wrong;
+        part.ModifiedMs = Math.Max(TimeMs, replaced?.ModifiedMs ?? 0);
+        if (replaced is not null) DropPartData(replaced);
+        _rows.PutPart(part);
+        CountUpload(bucket, upload, 0, (long)part.Size - (long)(replaced?.Size ?? 0));
+        PartRow answer = part.Clone();
+        answer.ClearData();
+        return new CommandResult { Part = answer };
+    }
+
+    // Gives the part the bytes that the command brings. Null, or the refusal with nothing written.
+    private CommandResult? TakeData(BucketRow bucket, PutPart put, PartRow part)
+    {
         InlineData? inline = part.Inline;
         part.ClearData();
-        part.UploadId = put.UploadId;
         part.Offset = 0;
         if (put.Data is not null)
         {
@@ -91,13 +106,7 @@ internal sealed partial class CommandApplier
             return Refuse(ResultCode.ResultInvalidArgument, "a part with bytes needs data");
         }
 
-        part.ModifiedMs = Math.Max(TimeMs, replaced?.ModifiedMs ?? 0);
-        if (replaced is not null) DropPartData(replaced);
-        _rows.PutPart(part);
-        CountUpload(bucket, upload, 0, (long)part.Size - (long)(replaced?.Size ?? 0));
-        PartRow answer = part.Clone();
-        answer.ClearData();
-        return new CommandResult { Part = answer };
+        return null;
     }
 
     private CommandResult Abort(AbortUpload abort)

@@ -16,15 +16,27 @@ internal sealed partial class CommandApplier
         if (bucket is null) return Refuse(ResultCode.ResultNoSuchBucket);
         if (CheckBasis(bucket, put.DecidedOn) is { } changed) return changed;
         if (put.Version is not { } row || !ValidKey(row.Key)) return Refuse(ResultCode.ResultInvalidArgument, "key");
+        if (put.Fill is not null) return Fill(bucket, put);
+        if (put.Merge) return Merge(bucket, put);
         VersionRow? newest = _rows.Newest(bucket, row.Key);
+        if (CheckMove(bucket, row.Key, put.Preconditions, newest) is { } moving) return moving;
         ResultCode condition = Preconditioning.ForWrite(put.Preconditions, newest);
         if (condition != ResultCode.ResultOk && !Planted.Has(PlantedBug.PreconditionsIgnored)) return Refuse(condition);
         if (CheckLock(bucket, row.Retention, row.LegalHold) is { } locked) return locked;
         if (CheckQuota(bucket, put) is { } full) return full;
+        row.DeleteMarker = false;
+        if (TakeData(bucket, put, row) is { } wrong) return wrong;
+        AddVersion(bucket, row, newest);
+        TellCreated(bucket, row, put.Origin);
+        return new CommandResult { Version = WithoutData(row) };
+    }
+
+    // Gives the row the bytes that the command brings or names. Null, or the refusal with nothing written.
+    private CommandResult? TakeData(BucketRow bucket, PutVersion put, VersionRow row)
+    {
 
         InlineData? inline = row.Inline;
         row.ClearData();
-        row.DeleteMarker = false;
         row.Parts = 0;
         if (put.Source is not null)
         {
@@ -51,9 +63,7 @@ internal sealed partial class CommandApplier
             return Refuse(ResultCode.ResultInvalidArgument, "a version with bytes needs data");
         }
 
-        AddVersion(bucket, row, newest);
-        TellCreated(bucket, row, put.Origin);
-        return new CommandResult { Version = WithoutData(row) };
+        return null;
     }
 
     private CommandResult Update(UpdateVersion update)
@@ -62,7 +72,9 @@ internal sealed partial class CommandApplier
         bool valid = true;
         VersionRow? row = update.VersionId.Length == 0
             ? _rows.Newest(bucket, update.Key)
-            : _rows.VersionById(bucket.Id, update.Key, update.VersionId, out valid);
+            : _rows.VersionById(bucket, update.Key, update.VersionId, out valid);
+        if (CheckMove(bucket, needs => [needs.OfKey(update.Key, row) ?? needs.OfHeaders(row)]) is { } moving) return moving;
+        Retention? before = row?.Retention;
         if (!valid) return Refuse(ResultCode.ResultInvalidArgument, "version id");
         if (row is null)
             return Refuse(update.VersionId.Length == 0 ? ResultCode.ResultNoSuchKey : ResultCode.ResultNoSuchVersion);
@@ -98,6 +110,7 @@ internal sealed partial class CommandApplier
             (row.Attributes.Acl, row.Attributes.Grants) = (update.HasAcl ? update.Acl : "", update.Grants);
         }
 
+        StampFields(row, update, before);
         _rows.PutVersion(row);
         TellUpdated(bucket, row, update);
         return new CommandResult { Version = WithoutData(row) };
@@ -130,7 +143,9 @@ internal sealed partial class CommandApplier
     private void AddVersion(BucketRow bucket, VersionRow row, VersionRow? newest)
     {
         row.BucketId = bucket.Id;
-        row.Position = NextPosition();
+        _made = NextPosition();
+        row.Position = NextStamp() ?? _made;
+        (row.ForeignId, row.Headers, row.Unlisted, row.Stamps) = ("", HeadersRead.HeadersFinal, false, null);
         row.IsNull = bucket.Versioning != Versioning.Enabled;
         row.ModifiedMs = Planted.Has(PlantedBug.ModifiedGoesBack) ? TimeMs : Math.Max(TimeMs, newest?.ModifiedMs ?? 0);
         if (row.Retention is { Mode: LockMode.LockNone }) row.Retention = null;
@@ -138,13 +153,26 @@ internal sealed partial class CommandApplier
 
         // The null version is read only if it can lie behind a newer one.
         if (row.IsNull && (newest is { IsNull: false } ? _rows.NullVersion(bucket.Id, row.Key) : newest) is { } replaced) RemoveVersion(bucket, replaced);
+        InsertVersion(bucket, row);
+    }
+
+    private void InsertVersion(BucketRow bucket, VersionRow row)
+    {
         _rows.PutVersion(row);
         _rows.Counters().Versions++;
         CountVersion(bucket, row, 1);
+        Track(bucket, row, 1);
     }
 
     private void RemoveVersion(BucketRow bucket, VersionRow row)
     {
+        Bury(bucket, row);
+        EraseVersion(bucket, row);
+    }
+
+    private void EraseVersion(BucketRow bucket, VersionRow row)
+    {
+        Track(bucket, row, -1);
         _rows.DeleteVersion(row);
         _rows.Counters().Versions--;
         CountVersion(bucket, row, -1);
@@ -155,6 +183,9 @@ internal sealed partial class CommandApplier
                 break;
             case VersionRow.DataOneofCase.UploadId:
                 DereferenceUpload(row.UploadId);
+                break;
+            case VersionRow.DataOneofCase.Remote when !row.Remote.UploadId.IsEmpty:
+                DereferenceUpload(row.Remote.UploadId);
                 break;
             case VersionRow.DataOneofCase.Inline:
                 _rows.Counters().Bytes -= row.Inline.Size;

@@ -24,6 +24,9 @@ internal sealed partial class CommandApplier
     private readonly ulong _index;
     private uint _place;
 
+    // The place in the log of the version that was made last. It is the sequencer of its events.
+    private Position? _made;
+
     private CommandApplier(MetadataWriter rows, Command command, ulong index)
     {
         _rows = rows;
@@ -135,12 +138,19 @@ internal sealed partial class CommandApplier
             Command.OpOneofCase.SettleEvents => Settle(_command.SettleEvents),
             Command.OpOneofCase.MoveOutbox => Move(_command.MoveOutbox),
             Command.OpOneofCase.SetJobCursor => Set(_command.SetJobCursor),
+            Command.OpOneofCase.PutRemote => Put(_command.PutRemote),
+            Command.OpOneofCase.RemoveRemote => Remove(_command.RemoveRemote),
+            Command.OpOneofCase.ChangeMove => Change(_command.ChangeMove),
+            Command.OpOneofCase.MergeListing => Merge(_command.MergeListing),
             _ => throw Unknown(_index, $"command {_command.OpCase} is unknown here"),
         };
+        if (_move is not null && result.Code == ResultCode.ResultOk) _rows.Put(KeySchema.Move(_move.BucketId), _move);
         if (_command.Audit is not null && result.Code == ResultCode.ResultOk) NoteChange(new IdentityTables(_rows.Now).Newest().Index, _command.Audit);
         return result;
     }
 
     // The next position of this entry; every version made takes one.
     private Position NextPosition() => new() { Index = _index, Place = _place++ };
+
+    private Position? NextStamp() => StampClock.Next(_rows.Counters(), TimeMs);
 }

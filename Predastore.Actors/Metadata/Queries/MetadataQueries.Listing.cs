@@ -10,7 +10,7 @@ namespace Predastore.Actors.Metadata.Queries;
 /// </content>
 public sealed partial class MetadataQueries
 {
-    private QueryResult Answer(ListVersions query)
+    private QueryResult Answer(ListVersions query, Walked? walked)
     {
         if (_rows.Bucket(query.Bucket) is not { } bucket) return Refuse(ResultCode.ResultNoSuchBucket);
         var result = new QueryResult { Bucket = bucket };
@@ -22,10 +22,11 @@ public sealed partial class MetadataQueries
         byte[] latestOf = [];
         if (window.HasMarker)
         {
-            byte[] marker = AfterMarker(bucket.Id, query, ref latestOf);
+            byte[] marker = AfterMarker(bucket, query, ref latestOf);
             if (marker.AsSpan().SequenceCompareTo(range) > 0) start = marker;
         }
 
+        WalkedListing? moving = MoveNeeds.Of(_rows, bucket, walked) is { } needs ? new WalkedListing(needs, query, window) : null;
         int scanned = 0;
         using IKvCursor cursor = _view.CursorBefore(KeySchema.After(range));
         cursor.Seek(start);
@@ -40,6 +41,7 @@ public sealed partial class MetadataQueries
             }
 
             VersionRow row = VersionRow.Parser.ParseFrom(cursor.Value);
+            if (moving?.Reach(row.Key) is { } need) return Moving(result, need);
             if (!query.AllVersions && row.DeleteMarker)
             {
                 PassKey(cursor, bucket.Id, row.Key);
@@ -68,6 +70,7 @@ public sealed partial class MetadataQueries
                 byte[] past = KeySchema.After(KeySchema.VersionsFrom(bucket.Id, group));
                 result.Entries.Add(new ListEntry { CommonPrefix = commonPrefix });
                 result.NextAfter = commonPrefix;
+                moving?.Pass(commonPrefix);
                 result.NextAfterVersion = "";
                 cursor.Seek(past);
                 continue;
@@ -85,6 +88,7 @@ public sealed partial class MetadataQueries
 
         if (!result.Truncated)
         {
+            if (moving?.ReachEnd() is { } need) return Moving(result, need);
             result.NextAfter = "";
             result.NextAfterVersion = "";
         }
@@ -93,12 +97,13 @@ public sealed partial class MetadataQueries
     }
 
     // Where the page after the marker starts. With a version marker: among the versions of that key, of which the newest was then shown.
-    private byte[] AfterMarker(ulong bucketId, ListVersions query, ref byte[] latestOf)
+    private byte[] AfterMarker(BucketRow bucket, ListVersions query, ref byte[] latestOf)
     {
+        ulong bucketId = bucket.Id;
         byte[] key = KeySchema.VersionsOf(bucketId, query.After);
         if (!query.AllVersions || query.AfterVersion.Length == 0) return KeySchema.After(key);
-        Position? position = null;
-        if (VersionId.TryParse(query.AfterVersion, out Position parsed)) position = parsed;
+        Position? position = _rows.ForeignPosition(bucket, query.After, query.AfterVersion);
+        if (position is null && VersionId.TryParse(query.AfterVersion, out Position parsed)) position = parsed;
         else if (query.AfterVersion == VersionId.Null) position = _rows.NullVersion(bucketId, query.After)?.Position;
 
         // The marker is gone: show the key's versions again rather than miss one.
@@ -202,16 +207,17 @@ public sealed partial class MetadataQueries
         return result;
     }
 
-    private QueryResult Answer(ListVersionParts query)
+    private QueryResult Answer(ListVersionParts query, Walked? walked)
     {
-        QueryResult result = Answer(new GetVersion { Bucket = query.Bucket, Key = query.Key, VersionId = query.VersionId, WithData = true });
+        QueryResult result = Answer(new GetVersion { Bucket = query.Bucket, Key = query.Key, VersionId = query.VersionId, WithData = true }, walked);
         if (result.Code != ResultCode.ResultOk) return result;
         VersionRow version = result.Version;
         result.Parts.Clear();
         result.Truncated = false;
         result.Data = null;
         if (version.DataCase == VersionRow.DataOneofCase.UploadId) AddPartRows(result, version.UploadId, query.After, query.Limit);
-        version.ClearData();
+        if (walked is { All: true } && version.Remote is { UploadId.IsEmpty: false } remote) AddPartRows(result, remote.UploadId, query.After, query.Limit);
+        if (version.Remote is null) version.ClearData();
         return result;
     }
 

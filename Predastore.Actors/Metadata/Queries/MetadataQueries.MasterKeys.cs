@@ -15,7 +15,7 @@ public sealed partial class MetadataQueries
             .SelectMany(key => new[] { key.Id, key.SecretsId })];
         if (former.Count == 0) return result;
         int limit = Limit(query.Limit, RowsMax), scanned = 0;
-        foreach (byte table in (byte[])[KeySchema.BucketTable, KeySchema.IdentityTable, KeySchema.TargetTable])
+        foreach (byte table in (byte[])[KeySchema.BucketTable, KeySchema.IdentityTable, KeySchema.TargetTable, KeySchema.RemoteTable])
         {
             if (!query.After.IsEmpty && query.After[0] > table) continue;
             byte[] start = query.After.IsEmpty || query.After[0] < table ? [table] : [.. query.After.Span, 0];
@@ -49,6 +49,12 @@ public sealed partial class MetadataQueries
         {
             TargetRow target = TargetRow.Parser.ParseFrom(value);
             return [new WrappedSecret { Target = target.Name, Blob = target.Secrets }];
+        }
+
+        if (table == KeySchema.RemoteTable)
+        {
+            RemoteRow remote = RemoteRow.Parser.ParseFrom(value);
+            return [new WrappedSecret { Remote = remote.Name, Blob = remote.Secret }];
         }
 
         IdentityRow row = IdentityRow.Parser.ParseFrom(value);

@@ -7,14 +7,17 @@ namespace Predastore.Actors.Metadata.Queries;
 /// <content>One version, and what is needed to read its bytes.</content>
 public sealed partial class MetadataQueries
 {
-    private QueryResult Answer(GetVersion query)
+    private QueryResult Answer(GetVersion query, Walked? walked)
     {
         if (_rows.Bucket(query.Bucket) is not { } bucket) return Refuse(ResultCode.ResultNoSuchBucket);
         bool current = query.VersionId.Length == 0;
         bool valid = true;
         VersionRow? newest = _rows.Newest(bucket, query.Key);
-        VersionRow? row = current ? newest : _rows.VersionById(bucket.Id, query.Key, query.VersionId, out valid);
+        VersionRow? row = current ? newest : _rows.VersionById(bucket, query.Key, query.VersionId, out valid);
         var result = new QueryResult { Bucket = bucket };
+        if (MoveNeeds.Of(_rows, bucket, walked) is { } needs && query is { Key.Length: > 0, Known: false }
+            && (needs.OfKey(query.Key, row) ?? needs.OfHeaders(row)) is { } need)
+            return Moving(result, need);
         if (!valid)
         {
             result.Code = ResultCode.ResultInvalidArgument;
@@ -49,6 +52,7 @@ public sealed partial class MetadataQueries
 
     private ResultCode AddData(QueryResult result, VersionRow row, GetVersion query)
     {
+        if (row.Remote is not null) return ResultCode.ResultOk;
         bool parts = row.DataCase == VersionRow.DataOneofCase.UploadId;
         if (!parts)
         {

@@ -32,9 +32,9 @@ public sealed partial class MetadataQueries(IKvView view)
         {
             Query.OpOneofCase.GetBucket => Answer(query.GetBucket),
             Query.OpOneofCase.ListBuckets => Answer(query.ListBuckets),
-            Query.OpOneofCase.GetVersion => Answer(query.GetVersion),
+            Query.OpOneofCase.GetVersion => Answer(query.GetVersion, query.Walked),
             Query.OpOneofCase.ReadParts => Answer(query.ReadParts),
-            Query.OpOneofCase.ListVersions => Answer(query.ListVersions),
+            Query.OpOneofCase.ListVersions => Answer(query.ListVersions, query.Walked),
             Query.OpOneofCase.ListUploads => Answer(query.ListUploads),
             Query.OpOneofCase.GetUpload => Answer(query.GetUpload),
             Query.OpOneofCase.ListParts => Answer(query.ListParts),
@@ -46,7 +46,7 @@ public sealed partial class MetadataQueries(IKvView view)
             Query.OpOneofCase.GetCluster => Answer(query.GetCluster),
             Query.OpOneofCase.WalkUploads => Answer(query.WalkUploads),
             Query.OpOneofCase.CheckExtents => Answer(query.CheckExtents),
-            Query.OpOneofCase.ListVersionParts => Answer(query.ListVersionParts),
+            Query.OpOneofCase.ListVersionParts => Answer(query.ListVersionParts, query.Walked),
             Query.OpOneofCase.FindIdentities => Answer(query.FindIdentities),
             Query.OpOneofCase.ListIdentities => Answer(query.ListIdentities),
             Query.OpOneofCase.ListAudit => Answer(query.ListAudit),
@@ -56,6 +56,9 @@ public sealed partial class MetadataQueries(IKvView view)
             Query.OpOneofCase.ListEvents => Answer(query.ListEvents),
             Query.OpOneofCase.ListOutboxes => AllOutboxes(),
             Query.OpOneofCase.GetJobCursor => Answer(query.GetJobCursor),
+            Query.OpOneofCase.ListMoves => Answer(query.ListMoves),
+            Query.OpOneofCase.ListMoveNotes => Answer(query.ListMoveNotes),
+            Query.OpOneofCase.ListOwed => Answer(query.ListOwed),
             _ => Refuse(ResultCode.ResultUnsupported, "this replica does not know the query"),
         };
         result.ReadIndex = _rows.Applied().Index;

@@ -25,6 +25,8 @@ namespace Predastore.Actors.Metadata.Storage;
 /// 23 bucket 8, key*, upload id 16                   open upload      -> created_ms 8
 /// 24 upload id 16, part number 4                    part             -> PartRow
 /// 25 upload id 16, offset 8, part number 4          part by offset   -> empty (completed uploads only)
+/// 26 bucket 8, key*, foreign id                     foreign id       -> position 12
+/// 27 bucket 8, key*, version id                     tombstone        -> ListedVersion (while the bucket is moved in)
 /// 30 data id 32                                     data             -> DataRow
 /// 31 object hash 32                                 alias            -> data id 32 (only where the hash is not the data id)
 /// 32 partition 1, index 8, id                       garbage          -> GarbageRow
@@ -46,6 +48,12 @@ namespace Predastore.Actors.Metadata.Storage;
 /// 70 name                                           target of events -> TargetRow
 /// 71 target                                         outbox           -> OutboxRow
 /// 72 target, 00, number 8                           event            -> EventRow
+/// 80 name                                           remote           -> RemoteRow
+/// 81 bucket 8                                       move             -> MoveRow
+/// 82 bucket 8, end of a range of keys               settled range    -> its beginning
+/// 83 bucket 8, key*, stamp 8 inverted               owed bytes       -> OwedRow
+/// 84 bucket 8, key*, stamp 8 inverted               owed headers     -> OwedRow
+/// 85 bucket 8, key*, kind 1, version id             note of a move   -> MoveNote
 ///
 /// key* = UTF-8 of the key with 00 -> 00 FF, then the terminator 00 01: the raw byte order of keys holds, and a key never
 ///        runs into what follows it. FF never occurs in UTF-8, so a search for escaped text cannot match misaligned.

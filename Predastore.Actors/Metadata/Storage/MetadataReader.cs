@@ -6,7 +6,7 @@ namespace Predastore.Actors.Metadata.Storage;
 
 /// <summary>Typed reads of the tables of <see cref="KeySchema"/>. Rows returned are the caller's to change.</summary>
 /// <param name="view">What is read; the caller disposes it.</param>
-public class MetadataReader(IKvView view)
+public partial class MetadataReader(IKvView view)
 {
     /// <summary>What is read.</summary>
     protected internal IKvView View { get; } = view;
@@ -60,14 +60,16 @@ public class MetadataReader(IKvView view)
             : null;
 
     /// <summary>A version by the id clients use; <paramref name="valid"/> is false if the text is no version id.</summary>
-    public VersionRow? VersionById(ulong bucketId, string key, string versionId, out bool valid)
+    public VersionRow? VersionById(BucketRow bucket, string key, string versionId, out bool valid)
     {
         valid = true;
-        if (versionId == VersionId.Null) return NullVersion(bucketId, key);
-        valid = VersionId.TryParse(versionId, out Position position);
+        if (versionId == VersionId.Null) return NullVersion(bucket.Id, key);
+        if (ForeignPosition(bucket, key, versionId) is { } foreign) return Version(bucket.Id, key, foreign);
+        bool isOwn = VersionId.TryParse(versionId, out Position position);
+        valid = isOwn || bucket.HasAliases;
 
-        // The null version is known as "null" only: its position is not its id.
-        return valid && Version(bucketId, key, position) is { IsNull: false } row ? row : null;
+        // The null version is known as "null" only, and a foreign one by its foreign id: their positions are not their ids.
+        return isOwn && Version(bucket.Id, key, position) is { IsNull: false, ForeignId: "" } row ? row : null;
     }
 
     /// <summary>An upload, open or completed.</summary>

@@ -83,16 +83,16 @@ internal sealed partial class MetadataWriter : MetadataReader
     public void PutVersion(VersionRow row)
     {
         Put(KeySchema.VersionAt(row.BucketId, row.Key, row.Position), row);
-        if (!row.IsNull) return;
+        if (!row.IsNull && row.ForeignId.Length == 0) return;
         byte[] pointer = new byte[KeySchema.PositionBytes];
         KeySchema.WritePosition(pointer, row.Position);
-        PutRaw(KeySchema.NullVersion(row.BucketId, row.Key), pointer);
+        PutRaw(PointerTo(row), pointer);
     }
 
     public void DeleteVersion(VersionRow row)
     {
         Delete(KeySchema.VersionAt(row.BucketId, row.Key, row.Position));
-        if (row.IsNull) Delete(KeySchema.NullVersion(row.BucketId, row.Key));
+        if (row.IsNull || row.ForeignId.Length > 0) Delete(PointerTo(row));
     }
 
     public void PutUpload(UploadRow row) => Put(KeySchema.Upload(row.UploadId.Span), row);
@@ -175,4 +175,8 @@ internal sealed partial class MetadataWriter : MetadataReader
             PutRaw(KeySchema.StorageUse(id), value);
         }
     }
+
+    // Finds a version whose id is not its position.
+    private static byte[] PointerTo(VersionRow row)
+        => row.IsNull ? KeySchema.NullVersion(row.BucketId, row.Key) : KeySchema.ForeignId(row.BucketId, row.Key, row.ForeignId);
 }

@@ -112,7 +112,7 @@ public sealed class CommandLevelListSpecs
         FieldType.String => "x",
         FieldType.Bytes => ByteString.CopyFrom(1),
         FieldType.Bool => true,
-        FieldType.UInt32 => 1u,
+        FieldType.UInt32 or FieldType.Fixed32 => 1u,
         FieldType.UInt64 or FieldType.Fixed64 => 1ul,
         FieldType.Int64 => 1L,
         _ => throw new NotSupportedException($"this test has no value for {field.FullName}"),

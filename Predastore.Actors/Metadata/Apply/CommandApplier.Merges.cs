@@ -1,0 +1,88 @@
+using Predastore.Shards;
+
+namespace Predastore.Actors.Metadata.Apply;
+
+/// <content>Versions from outside that bring their bytes and keep their stamps, and the stamps of a version's fields.</content>
+internal sealed partial class CommandApplier
+{
+    private const int ForeignIdBytesMax = 1024;
+
+    private CommandResult Merge(BucketRow bucket, PutVersion put)
+    {
+        VersionRow row = put.Version;
+        if (CheckMerge(bucket, row.Key, row) is { } unfit)
+            return unfit;
+        if (row.DeleteMarker && (put.Data is not null || put.Source is not null || row.Inline is not null))
+            return Refuse(ResultCode.ResultInvalidArgument, "a delete marker has no bytes");
+        if (!row.DeleteMarker && CheckQuota(bucket, put) is { } full)
+            return full;
+        if (TakeData(bucket, put, row) is { } wrong)
+            return wrong;
+        AddMerged(bucket, row);
+        return new CommandResult { Version = WithoutData(row) };
+    }
+
+    private CommandResult? CheckMerge(BucketRow bucket, string key, VersionRow row)
+    {
+        if (row.Position is null || row.Key != key || row.Remote is not null || !ValidForeignId(row.ForeignId))
+            return Refuse(ResultCode.ResultInvalidArgument, "a merged version needs its key, its position and its bytes");
+        if (bucket.Move is not null)
+            return Refuse(ResultCode.ResultInvalidState, "The bucket is being moved in. Finish the move first.");
+        if (_rows.Counters().Origin == 0)
+            return NoStamps();
+        if (!row.IsNull && bucket.Versioning == Versioning.Off)
+            return Refuse(ResultCode.ResultInvalidState, "The version has an id, but the bucket has no versioning. Enable it first.");
+        if ((row.LegalHold || row.Retention is not null) && !bucket.ObjectLock)
+            return NoLock();
+        if (_rows.Version(bucket.Id, key, row.Position) is not null || _rows.ForeignPosition(bucket, key, row.ForeignId) is not null)
+            return Refuse(ResultCode.ResultTaken, "The bucket has this version already.");
+        if (!row.IsNull || _rows.NullVersion(bucket.Id, key) is not { } holder)
+            return null;
+        if (Stamp.IsBelow(row.Position, holder.Position))
+            return Refuse(ResultCode.ResultConflict, "A newer null version has taken its place.");
+        return ObjectLocking.Holds(holder, TimeMs, bypassGovernance: false) ? Refuse(ResultCode.ResultObjectLocked) : null;
+    }
+
+    private void AddMerged(BucketRow bucket, VersionRow row)
+    {
+        (row.BucketId, row.Headers) = (bucket.Id, HeadersRead.HeadersFinal);
+        if (row.IsNull && _rows.NullVersion(bucket.Id, row.Key) is { } replaced)
+            RemoveVersion(bucket, replaced);
+        if (row.ForeignId.Length > 0 && !bucket.HasAliases)
+            ChangeBucket(bucket, () => bucket.HasAliases = true);
+        foreach (Position? seen in (Position?[])[row.Position, row.Stamps?.Tags, row.Stamps?.Acl, row.Stamps?.LegalHold, row.Stamps?.Retention])
+        {
+            if (seen is not null && !Planted.Has(PlantedBug.ClockNotRaised))
+                StampClock.Meet(_rows.Counters(), seen);
+        }
+
+        InsertVersion(bucket, row);
+    }
+
+    private void StampFields(VersionRow row, UpdateVersion update, Retention? before)
+    {
+        bool isAcl = update.HasAcl || update.Grants is not null;
+        bool isShorter = before is not null
+            && (row.Retention is null || row.Retention.UntilMs < before.UntilMs || row.Retention.Mode < before.Mode);
+        if (!(update.SetTags || isAcl || update.HasLegalHold || isShorter) || NextStamp() is not { } stamp)
+            return;
+        FieldStamps stamps = row.Stamps ??= new FieldStamps();
+        stamps.Tags = update.SetTags ? stamp : stamps.Tags;
+        stamps.Acl = isAcl ? stamp : stamps.Acl;
+        stamps.LegalHold = update.HasLegalHold ? stamp : stamps.LegalHold;
+        stamps.Retention = isShorter ? stamp : stamps.Retention;
+    }
+
+    // Gates decide on rows that they have cached, and notice a change by the generation.
+    private void ChangeBucket(BucketRow bucket, Action change)
+    {
+        change();
+        bucket.Generation++;
+        _rows.PutBucket(bucket);
+    }
+
+    private static CommandResult NoStamps()
+        => Refuse(ResultCode.ResultUnsupported, "This cluster gives its versions no stamps, so it takes none from outside.");
+
+    private static bool ValidForeignId(string id) => System.Text.Encoding.UTF8.GetByteCount(id) <= ForeignIdBytesMax;
+}

@@ -1,0 +1,182 @@
+using Predastore.Actors.Metadata.Storage;
+using Predastore.Shards;
+
+namespace Predastore.Actors.Metadata.Apply;
+
+/// <content>The phases of a move, its report, and what it lets clients do.</content>
+internal sealed partial class CommandApplier
+{
+    private const int MoveNeedsMax = 32;
+    private const int MoveNotesMax = 100_000;
+    private const int MoveRowsSweptMax = 1000;
+
+    // The move that this command changes. It is stored once, if the command succeeds.
+    private MoveRow? _move;
+
+    private MoveRow MoveOf(BucketRow bucket) => _move ??= _rows.Move(bucket.Id)!;
+
+    private CommandResult Change(ChangeMove change)
+    {
+        if (_rows.Bucket(change.Bucket) is not { } bucket)
+            return Refuse(ResultCode.ResultNoSuchBucket);
+        _move = _rows.Move(bucket.Id);
+        if (change.Start.Length > 0 && Start(bucket, change.Start) is { } refused)
+            return refused;
+        if (_move is not { } move)
+            return Refuse(ResultCode.ResultNotFound, $"The bucket {bucket.Name} is in no move. Begin one with 's3d admin move start'.");
+        if (change.Finish && !change.Cut && move.Move.Phase == MovePhase.MoveCopying)
+        {
+            return Refuse(
+                ResultCode.ResultInvalidState,
+                $"The move of {bucket.Name} is not cut. Stop the writes to the old store, and run 's3d admin move cut'.");
+        }
+
+        if (change.Cut && move.Move.Phase == MovePhase.MoveCopying)
+        {
+            (move.CutMs, move.Cursor) = (TimeMs, "");
+            Enter(bucket, MovePhase.MoveCut);
+        }
+
+        if (change.Finish && move.Move.Phase == MovePhase.MoveCut)
+            (move.Finish, move.Drop, move.CleanChecks) = (true, change.Drop, 0);
+        if (change.Cancel && move.Move.Phase <= MovePhase.MoveCut)
+        {
+            move.Cancelled = true;
+            Enter(bucket, MovePhase.MoveDropping);
+        }
+
+        move.BytesPerSecond = change.HasBytesPerSecond ? change.BytesPerSecond : move.BytesPerSecond;
+        move.Error = change.HasError && move.Move.Phase <= MovePhase.MoveCut ? change.Error : move.Error;
+        foreach (MoveNote note in change.Notes)
+            Note(bucket, note.Kind, note.Key, note.VersionId, note.Text);
+        if (change.Sweep > 0)
+            Sweep(bucket, (int)Math.Min(change.Sweep, MoveRowsSweptMax));
+        return new CommandResult { Bucket = bucket, Moves = new MovePage { Moves = { move } } };
+    }
+
+    private CommandResult? Start(BucketRow bucket, string remote)
+    {
+        if (_rows.Remote(remote) is null)
+            return NoRemote(remote);
+        if (_move is { Move.Phase: < MovePhase.MoveDone } or { Cancelled: false } && _move.Move.Remote == remote)
+            return null;
+        if (_move is { Move.Phase: < MovePhase.MoveDone })
+            return Refuse(ResultCode.ResultInvalidState, $"The bucket {bucket.Name} is being moved in from {_move.Move.Remote}.");
+        if (_rows.Counters().Origin == 0)
+            return NoStamps();
+        if (HasVersions(bucket) || _rows.Page(KeySchema.OpenUploads(bucket.Id), [], 1).Count > 0)
+        {
+            return Refuse(
+                ResultCode.ResultBucketNotEmpty,
+                $"The bucket {bucket.Name} has objects or uploads here already. A move needs an empty bucket, so empty or delete it.");
+        }
+
+        ForgetMove(bucket);
+        _move = new MoveRow
+        {
+            Bucket = bucket.Name, BucketId = bucket.Id, StartedMs = TimeMs, Move = new BucketMove { Id = _index, Remote = remote },
+            Rate = new FillRate { SinceMs = TimeMs },
+        };
+        bucket.HasAliases = true;
+        Enter(bucket, MovePhase.MoveCopying);
+        return null;
+    }
+
+    private void Enter(BucketRow bucket, MovePhase phase)
+    {
+        MoveRow move = MoveOf(bucket);
+        (move.Move.Phase, move.Error) = (phase, "");
+        move.EndedMs = phase == MovePhase.MoveDone ? TimeMs : 0;
+        ChangeBucket(bucket, () => bucket.Move = phase < MovePhase.MoveSweeping ? move.Move.Clone() : null);
+    }
+
+    private void Sweep(BucketRow bucket, int limit)
+    {
+        MovePhase phase = MoveOf(bucket).Move.Phase;
+        if (phase is not (MovePhase.MoveDropping or MovePhase.MoveSweeping))
+            return;
+        byte[] tables = phase == MovePhase.MoveDropping
+            ? [KeySchema.OwedBytesTable, KeySchema.OwedHeadersTable]
+            : [KeySchema.TombstoneTable, KeySchema.SettledTable];
+        foreach (byte table in tables)
+        {
+            List<(byte[] Key, byte[] Value)> rows = _rows.Page(KeySchema.OfBucket(table, bucket.Id), [], limit);
+            foreach ((byte[] key, byte[] value) in rows)
+            {
+                if (phase == MovePhase.MoveDropping)
+                    GiveUp(bucket, KeySchema.VersionOfOwed(key), OwedRow.Parser.ParseFrom(value).Error);
+                else
+                    _rows.Delete(key);
+            }
+
+            if (rows.Count == limit)
+                return;
+        }
+
+        Enter(bucket, phase + 1);
+    }
+
+    private void GiveUp(BucketRow bucket, (string Key, Position Position) at, string error)
+    {
+        VersionRow row = _rows.Version(bucket.Id, at.Key, at.Position)!;
+        if (row.Remote is not null)
+        {
+            EraseVersion(bucket, row);
+            Note(bucket, NoteKind.NoteDropped, row.Key, VersionId.Format(row), error.Length > 0 ? error : "The move was cancelled.");
+            return;
+        }
+
+        Rewrite(bucket, row, () => row.Headers = HeadersRead.HeadersFinal);
+        if (error.Length > 0)
+            Note(bucket, NoteKind.NoteChanged, row.Key, VersionId.Format(row), $"Its tags and locks are from before the cut. {error}");
+    }
+
+    private void ForgetMove(BucketRow bucket)
+    {
+        if (!bucket.HasAliases)
+            return;
+        foreach (byte table in (byte[])[KeySchema.TombstoneTable, KeySchema.MoveTable, KeySchema.SettledTable, KeySchema.MoveNoteTable])
+        {
+            foreach ((byte[] key, _) in _rows.Page(KeySchema.OfBucket(table, bucket.Id), [], int.MaxValue))
+                _rows.Delete(key);
+        }
+    }
+
+    private void Note(BucketRow bucket, NoteKind kind, string key, string id, string text)
+    {
+        byte[] at = KeySchema.MoveNote(bucket.Id, kind, key, id);
+        if (_rows.View.Get(at) is not null || ++MoveOf(bucket).Notes <= MoveNotesMax)
+            _rows.Put(at, new MoveNote { Kind = kind, Key = key, VersionId = id, Text = text });
+    }
+
+    // Without it, the check at the end would take a version that was deleted here for a late write.
+    private void Bury(BucketRow bucket, VersionRow row)
+    {
+        if (bucket.Move is not null && Stamp.IsImported(row.Position) && !Planted.Has(PlantedBug.MoveTombstoneDropped))
+            _rows.Put(KeySchema.Tombstone(bucket.Id, row.Key, VersionId.Format(row)), ListedVersion.Of(row));
+    }
+
+    // Null if a client may change the bucket now.
+    private CommandResult? CheckMove(BucketRow bucket, Func<MoveNeeds, IEnumerable<MoveNeed?>> needsOf)
+    {
+        if (MoveNeeds.Of(_rows, bucket) is not { } needs)
+            return null;
+        var result = new CommandResult { Code = ResultCode.ResultMoving, Moves = new MovePage() };
+        if (bucket.Move.Phase == MovePhase.MoveCopying)
+            return result;
+        result.Moves.Needs.AddRange(needsOf(needs).OfType<MoveNeed>().Distinct().Take(MoveNeedsMax));
+        return result.Moves.Needs.Count > 0 ? result : null;
+    }
+
+    // A plain write need not wait, because it lies above all that may still come.
+    private CommandResult? CheckMove(BucketRow bucket, string key, Preconditions? wanted, VersionRow? newest)
+        => bucket.Move is null ? null : CheckMove(bucket, needs => wanted is null ? [] : [needs.OfKey(key, newest)]);
+
+    private MoveNeed? NeedOf(MoveNeeds needs, BucketRow bucket, DeleteItem item)
+    {
+        if (!ValidKey(item.Key))
+            return null;
+        bool mayBeLocked = bucket.ObjectLock && item.VersionId.Length > 0 && !Planted.Has(PlantedBug.UnknownLockIgnored);
+        return needs.OfKey(item.Key) ?? (mayBeLocked ? needs.OfHeaders(_rows.VersionById(bucket, item.Key, item.VersionId, out _)) : null);
+    }
+}

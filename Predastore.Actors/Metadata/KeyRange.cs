@@ -1,0 +1,37 @@
+using System.Text;
+using Google.Protobuf;
+
+namespace Predastore.Actors.Metadata;
+
+/// <content>Bounds of ranges of keys. A bound is UTF-8, and may end with 00 (behind that key) or FF (behind that prefix).</content>
+public sealed partial class KeyRange
+{
+    private const string HighestCharacter = "\U0010FFFF";
+
+    /// <summary>Between two bounds.</summary>
+    public static KeyRange Of(byte[] from, byte[] to) => new() { From = ByteString.CopyFrom(from), To = ByteString.CopyFrom(to) };
+
+    /// <summary>The bound in front of a key or prefix.</summary>
+    public static byte[] Before(string key) => Encoding.UTF8.GetBytes(key);
+
+    /// <summary>The bound behind a key.</summary>
+    public static byte[] Behind(string key) => [.. Before(key), 0];
+
+    /// <summary>The bound behind all keys with a prefix.</summary>
+    public static byte[] BehindAll(string prefix) => [.. Before(prefix), 0xFF];
+
+    /// <summary>Where a listing with this prefix and marker begins.</summary>
+    public static byte[] StartOf(string prefix, string after)
+        => after.Length > 0 && Compare(Behind(after), Before(prefix)) > 0 ? Behind(after) : Before(prefix);
+
+    /// <summary>The marker with which a listing of a prefix misses no key from a bound on.</summary>
+    public static string MarkerOf(string prefix, byte[] bound) => Compare(bound, Before(prefix)) <= 0
+        ? ""
+        : Encoding.UTF8.GetString(bound.AsSpan(..^1)) + (bound[^1] == 0xFF ? HighestCharacter : "");
+
+    /// <summary>The order of two keys in a listing.</summary>
+    public static int Compare(string left, string right) => left == right ? 0 : Compare(Before(left), Before(right));
+
+    /// <summary>The order of two bounds.</summary>
+    public static int Compare(ReadOnlySpan<byte> left, ReadOnlySpan<byte> right) => left.SequenceCompareTo(right);
+}

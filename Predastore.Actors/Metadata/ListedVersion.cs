@@ -1,0 +1,26 @@
+namespace Predastore.Actors.Metadata;
+
+/// <content>Between a line of the old store's listing and the row that it becomes.</content>
+public sealed partial class ListedVersion
+{
+    /// <summary>True for the null version.</summary>
+    public bool IsNull => Id == VersionId.Null;
+
+    /// <summary>An imported version as the old store has listed it.</summary>
+    public static ListedVersion Of(VersionRow row) => new()
+    {
+        Key = row.Key, Id = VersionId.Format(row), DeleteMarker = row.DeleteMarker, Size = row.Size, Etag = row.Etag,
+        ModifiedMs = row.ModifiedMs, Stamp = row.Position.Index,
+    };
+
+    /// <summary>True if both name the same write. A null version has no id that tells.</summary>
+    public bool IsSame(ListedVersion other)
+        => Id == other.Id && DeleteMarker == other.DeleteMarker && Size == other.Size && Etag == other.Etag
+            && (!IsNull || ModifiedMs == other.ModifiedMs);
+
+    /// <summary>The number of parts that the ETag names; 0 for an object of one write.</summary>
+    public uint PartsByEtag()
+        => Etag.LastIndexOf('-') is > 0 and var dash && uint.TryParse(Etag.AsSpan(dash + 1), out uint parts) && parts <= 10_000
+            ? parts
+            : 0;
+}

@@ -1,0 +1,80 @@
+using Google.Protobuf;
+using Predastore.Actors.Metadata.Storage;
+
+namespace Predastore.Actors.Metadata.Queries;
+
+/// <content>Moves, their reports, and the versions that they still owe.</content>
+public sealed partial class MetadataQueries
+{
+    // A listing keeps the entries that it has found so far.
+    private static QueryResult Moving(QueryResult result, MoveNeed need)
+    {
+        (result.Code, result.Moves) = (ResultCode.ResultMoving, new MovePage { Needs = { need } });
+        return result;
+    }
+
+    private QueryResult Answer(ListMoves query)
+    {
+        var result = new QueryResult { Moves = new MovePage { Remotes = { _rows.Remotes() } } };
+        if (query.Bucket.Length == 0)
+        {
+            IEnumerable<MoveRow> rows = PageOf(result, [KeySchema.MoveTable], query.After, RowsMax)
+                .Select(one => MoveRow.Parser.ParseFrom(one.Value));
+            result.Moves.Moves.AddRange(rows.Where(row => !query.Running || row.Move.Phase != MovePhase.MoveDone));
+            return result;
+        }
+
+        if ((result.Bucket = _rows.Bucket(query.Bucket)) is not { } bucket)
+            return Refuse(ResultCode.ResultNoSuchBucket);
+        if (_rows.Move(bucket.Id) is { } move)
+            result.Moves.Moves.Add(move);
+        if (bucket.Move?.Phase == MovePhase.MoveCut && MoveNeeds.Of(_rows, bucket)!.OfRange("", [], KeyRange.BehindAll("")) is { } gap)
+            result.Moves.Needs.Add(gap);
+        return result;
+    }
+
+    private QueryResult Answer(ListMoveNotes query)
+    {
+        QueryResult result = Answer(new ListMoves { Bucket = query.Bucket });
+        if (result.Bucket is not { } bucket)
+            return Refuse(ResultCode.ResultNoSuchBucket);
+        byte[] notes = KeySchema.OfBucket(KeySchema.MoveNoteTable, bucket.Id);
+        result.Moves.Notes.AddRange(
+            PageOf(result, notes, query.After, Limit(query.Limit, RowsMax)).Select(one => MoveNote.Parser.ParseFrom(one.Value)));
+        return result;
+    }
+
+    // Bytes come first. Headers are read again only after the cut.
+    private QueryResult Answer(ListOwed query)
+    {
+        QueryResult result = Answer(new ListMoves { Bucket = query.Bucket });
+        if (result.Bucket is not { } bucket)
+            return Refuse(ResultCode.ResultNoSuchBucket);
+        byte table = query.After.IsEmpty ? KeySchema.OwedBytesTable : query.After[0];
+        if (table is not (KeySchema.OwedBytesTable or KeySchema.OwedHeadersTable))
+            return Refuse(ResultCode.ResultInvalidArgument, "cursor");
+        foreach ((byte[] key, byte[] value) in PageOf(result, KeySchema.OfBucket(table, bucket.Id), query.After, Limit(query.Limit, RowsMax)))
+        {
+            (string name, Position position) = KeySchema.VersionOfOwed(key);
+            VersionRow row = _rows.Version(bucket.Id, name, position)!;
+            if (row.Remote is null)
+                row.ClearData();
+            result.Entries.Add(new ListEntry { Version = row });
+            result.Moves.Owed.Add(OwedRow.Parser.ParseFrom(value));
+        }
+
+        if (!result.Truncated && table == KeySchema.OwedBytesTable && bucket.Move?.Phase == MovePhase.MoveCut)
+            (result.Truncated, result.NextCursor) = (true, ByteString.CopyFrom(KeySchema.OwedHeadersTable));
+        return result;
+    }
+
+    private List<(byte[] Key, byte[] Value)> PageOf(QueryResult result, byte[] prefix, ByteString after, int limit)
+    {
+        List<(byte[] Key, byte[] Value)> rows = _rows.Page(prefix, [.. after.Span, 0], limit + 1);
+        if (rows.Count <= limit)
+            return rows;
+        rows.RemoveAt(limit);
+        (result.Truncated, result.NextCursor) = (true, ByteString.CopyFrom(rows[^1].Key));
+        return rows;
+    }
+}

@@ -1,0 +1,41 @@
+namespace Predastore.Actors.Metadata;
+
+/// <summary>
+/// A position that orders a version alike in every cluster. Its index has a band of 2 bits, milliseconds of 46 and a counter of 16,
+/// and its place is the origin: the cluster that gave it. Band 00 is a place in the log, 01 is imported, and 10 was written by a
+/// Predastore. So imported history lies below every write made here, whatever the clock of the old store says.
+/// </summary>
+public static class Stamp
+{
+    /// <summary>Between imported versions of one millisecond. It leaves room for a version that is found late.</summary>
+    public const ulong ImportedGap = 256;
+
+    private const int BandShift = 62;
+    private const int CounterBits = 16;
+    private const ulong ImportedBand = 1UL << BandShift;
+    private const ulong WrittenBand = 2UL << BandShift;
+
+    // The year 3084. Whatever time comes in, the counter has room above it.
+    private const long MsMax = 1L << 45;
+
+    /// <summary>True for a version that came from another store.</summary>
+    public static bool IsImported(Position position) => IsImported(position.Index);
+
+    /// <summary>True for the index of such a version.</summary>
+    public static bool IsImported(ulong stamp) => stamp >> BandShift == 1;
+
+    /// <summary>The lowest imported stamp of a time.</summary>
+    public static ulong Imported(long ms) => ImportedBand | TicksOf(ms);
+
+    /// <summary>The position of an imported stamp.</summary>
+    public static Position At(ulong stamp) => new() { Index = stamp };
+
+    internal static ulong TicksOf(long ms) => (ulong)Math.Clamp(ms, 0, MsMax) << CounterBits;
+
+    // 0 for the bands that the clock does not give.
+    internal static ulong TicksOf(Position position) => position.Index >> BandShift == 2 ? position.Index - WrittenBand : 0;
+
+    internal static Position Written(ulong ticks, uint origin) => new() { Index = WrittenBand | ticks, Place = origin };
+
+    internal static bool IsBelow(Position left, Position right) => (left.Index, left.Place).CompareTo((right.Index, right.Place)) < 0;
+}

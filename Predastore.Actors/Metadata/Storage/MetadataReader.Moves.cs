@@ -1,0 +1,51 @@
+using Predastore.Shards.Disk;
+
+namespace Predastore.Actors.Metadata.Storage;
+
+/// <content>Foreign ids, remotes and moves.</content>
+public partial class MetadataReader
+{
+    /// <summary>Where the version with a foreign id is. Only buckets that have imported look.</summary>
+    public Position? ForeignPosition(BucketRow bucket, string key, string id)
+        => bucket.HasAliases && View.Get(KeySchema.ForeignId(bucket.Id, key, id)) is { } pointer
+            ? KeySchema.ReadPosition(pointer)
+            : null;
+
+    /// <summary>Another store.</summary>
+    public RemoteRow? Remote(string name) => Row(KeySchema.Remote(name), RemoteRow.Parser);
+
+    /// <summary>All other stores, by name.</summary>
+    public List<RemoteRow> Remotes() => Rows([KeySchema.RemoteTable], RemoteRow.Parser);
+
+    /// <summary>The last move of a bucket.</summary>
+    public MoveRow? Move(ulong bucketId) => Row(KeySchema.Move(bucketId), MoveRow.Parser);
+
+    /// <summary>The moves of all buckets.</summary>
+    public List<MoveRow> Moves() => Rows([KeySchema.MoveTable], MoveRow.Parser);
+
+    /// <summary>The first settled range that ends at a bound or behind it.</summary>
+    internal KeyRange? SettledFrom(ulong bucketId, ReadOnlySpan<byte> bound)
+    {
+        byte[] prefix = KeySchema.OfBucket(KeySchema.SettledTable, bucketId);
+        return Page(prefix, KeySchema.Settled(bucketId, bound), 1) is [var (key, from)]
+            ? KeyRange.Of(from, key[prefix.Length..])
+            : null;
+    }
+
+    /// <summary>The first rows under a prefix, from a key on.</summary>
+    internal List<(byte[] Key, byte[] Value)> Page(byte[] prefix, ReadOnlySpan<byte> from, int limit)
+    {
+        List<(byte[], byte[])> rows = [];
+        using IKvCursor cursor = View.CursorBefore(KeySchema.After(prefix));
+        cursor.Seek(from.SequenceCompareTo(prefix) > 0 ? from : prefix);
+        while (cursor.Valid && cursor.Key.StartsWith(prefix))
+        {
+            rows.Add((cursor.Key.ToArray(), cursor.Value.ToArray()));
+            if (rows.Count >= limit)
+                break;
+            cursor.Next();
+        }
+
+        return rows;
+    }
+}

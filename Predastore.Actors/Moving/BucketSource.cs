@@ -1,0 +1,15 @@
+using Predastore.Actors.Metadata;
+
+namespace Predastore.Actors.Moving;
+
+/// <summary>A bucket that is being moved in, as one query has seen it, and its old store.</summary>
+internal sealed record BucketSource(BucketRow Bucket, MoveRow Move, IOldStore Old)
+{
+    /// <summary>True if clients had stopped writing to the old store before this was read.</summary>
+    public bool IsCut => Move.Move.Phase != MovePhase.MoveCopying;
+
+    /// <summary>Where the walk after the cut goes on; null if all keys are settled.</summary>
+    public MoveNeed? Gap { get; init; }
+
+    public OldVersion NameOf(ListedVersion version) => new(Bucket.Name, version, Bucket.ObjectLock);
+}

@@ -1,0 +1,128 @@
+using Predastore.Actors.Metadata;
+
+namespace Predastore.Actors.Moving;
+
+/// <summary>
+/// One step of the walk: compares a page of the old store's listing with the rows, and merges the difference. Any number of steps
+/// may run at once, on any nodes. Thread-safe.
+/// </summary>
+internal sealed class KeyWalk(MoveRows rows)
+{
+    /// <summary>Versions of a page.</summary>
+    public const int PageRows = 1000;
+
+    // An entry of the log holds 256 KiB.
+    private const int CommandBytesMax = 192 << 10;
+
+    /// <summary>Compares the first keys of a prefix behind a marker.</summary>
+    /// <returns>The range that was compared; null if somebody else was faster, and the step must be done again.</returns>
+    public async Task<KeyRange?> StepAsync(BucketSource source, WalkPage page, CancellationToken cancel)
+    {
+        // The rows are read first. So a row that the listing lacks is really gone, and was not added by a later listing.
+        WholeKeys<VersionRow> here = await ReadRowsAsync(source, page.Prefix, page.After, page.Limit, cancel).ConfigureAwait(false);
+        WholeKeys<ListedVersion> there = await OldListing.ReadAsync(source, page.Prefix, page.After, page.Limit, cancel)
+            .ConfigureAwait(false);
+        string? last = here.Last is null || (there.Last is not null && KeyRange.Compare(there.Last, here.Last) < 0)
+            ? there.Last
+            : here.Last;
+
+        MergeListing merge = MergeOf(source, !source.IsCut ? MergeMode.MergeFollow : page.Checks ? MergeMode.MergeCheck : MergeMode.MergeSettle);
+        ILookup<string, ListedVersion> listed = there.Versions.ToLookup(one => one.Key);
+        ILookup<string, VersionRow> imported = here.Versions.Where(row => Stamp.IsImported(row.Position)).ToLookup(row => row.Key);
+        foreach (string key in listed.Select(one => one.Key).Union(imported.Select(one => one.Key)))
+        {
+            if (last is null || KeyRange.Compare(key, last) <= 0)
+                VersionOrder.Compare([.. listed[key]], [.. imported[key]], merge);
+        }
+
+        KeyRange range = KeyRange.Of(
+            KeyRange.StartOf(page.Prefix, page.After), last is null ? KeyRange.BehindAll(page.Prefix) : KeyRange.Behind(last));
+        merge.Settles = merge.Mode == MergeMode.MergeSettle ? range : null;
+        merge.Step = page.MovesCursor ? new WalkStep { From = page.After, To = last ?? "" } : null;
+        return await ProposeAsync(merge, cancel).ConfigureAwait(false) ? range : null;
+    }
+
+    /// <summary>Asks for a key that no listing shows. False if that must be done again.</summary>
+    /// <param name="source">The bucket.</param>
+    /// <param name="key">The key.</param>
+    /// <param name="keepsMiss">True to store also that there is no such key. A mere read must leave no row.</param>
+    /// <param name="cancel">Ends it.</param>
+    public async Task<bool> ProbeAsync(BucketSource source, string key, bool keepsMiss, CancellationToken cancel)
+    {
+        WholeKeys<VersionRow> here = await ReadRowsAsync(source, key, "", 100, cancel).ConfigureAwait(false);
+        ListedVersion? current = await source.Old.FindAsync(source.Bucket.Name, key, cancel).ConfigureAwait(false);
+        MergeListing merge = MergeOf(source, MergeMode.MergeProbe);
+        VersionOrder.CompareCurrent(current, here.Versions.FindAll(row => row.Key == key && Stamp.IsImported(row.Position)), merge);
+        if (source.IsCut && (keepsMiss || current is not null || merge.Gone.Count > 0))
+            merge.Probed = key;
+        return await ProposeAsync(merge, cancel).ConfigureAwait(false);
+    }
+
+    private static MergeListing MergeOf(BucketSource source, MergeMode mode)
+        => new() { Bucket = source.Bucket.Name, Move = source.Move.Move.Id, Mode = mode };
+
+    private async Task<WholeKeys<VersionRow>> ReadRowsAsync(
+        BucketSource source, string prefix, string after, int limit, CancellationToken cancel)
+    {
+        List<VersionRow> found = [];
+        var query = new ListVersions { Bucket = source.Bucket.Name, Prefix = prefix, After = after, AllVersions = true, Limit = (uint)limit };
+        while (true)
+        {
+            QueryResult page = await rows.PeekAsync(new Query { ListVersions = query.Clone() }, cancel).ConfigureAwait(false);
+
+            // What clients write here has no bound, so of that only the key is kept.
+            foreach (VersionRow row in page.Entries.Select(entry => entry.Version))
+            {
+                if (Stamp.IsImported(row.Position) || found.Count == 0 || found[^1].Key != row.Key)
+                    found.Add(row);
+            }
+
+            // A version that is replaced between two pages comes twice.
+            found = [.. found.DistinctBy(row => (row.Key, VersionId.Format(row), Stamp.IsImported(row.Position)))];
+            if (!page.Truncated)
+                return new WholeKeys<VersionRow>(found, null);
+            if (OldListing.WithoutLastKey(found, row => row.Key) is { } keys)
+                return keys;
+            (query.After, query.AfterVersion, query.Limit) = (page.NextAfter, page.NextAfterVersion, PageRows);
+        }
+    }
+
+    // What is new goes first, so that a key that has changed is never missing. Only the last command settles the range.
+    private async Task<bool> ProposeAsync(MergeListing all, CancellationToken cancel)
+    {
+        if (all is { Found.Count: 0, Gone.Count: 0, Settles: null, Step: null, Probed: "" })
+            return true;
+        MergeListing part = Empty();
+        int bytes = 0;
+        foreach ((ListedVersion one, bool isGone) in all.Found.Select(one => (one, false)).Concat(all.Gone.Select(one => (one, true))))
+        {
+            (isGone ? part.Gone : part.Found).Add(one);
+            if ((bytes += one.CalculateSize() + 4) < CommandBytesMax)
+                continue;
+            if (!await RunAsync(part).ConfigureAwait(false))
+                return false;
+            (part, bytes) = (Empty(), 0);
+        }
+
+        (part.Settles, part.Step) = (all.Settles, all.Step);
+        return await RunAsync(part).ConfigureAwait(false);
+
+        MergeListing Empty() => new() { Bucket = all.Bucket, Move = all.Move, Mode = all.Mode, Probed = all.Probed };
+
+        async Task<bool> RunAsync(MergeListing merge)
+            => MoveRows.Applied(await rows.Store.ExecuteAsync(new Command { MergeListing = merge }, cancel).ConfigureAwait(false));
+    }
+}
+
+/// <summary>What one step of the walk compares.</summary>
+/// <param name="Prefix">Of all keys.</param>
+/// <param name="After">The key behind which it begins.</param>
+/// <param name="Limit">Of versions that are asked for at once.</param>
+internal sealed record WalkPage(string Prefix, string After, int Limit)
+{
+    /// <summary>True for the walk in the background, whose place is stored.</summary>
+    public bool MovesCursor { get; init; }
+
+    /// <summary>True for the walk that ends a move.</summary>
+    public bool Checks { get; init; }
+}

@@ -1,0 +1,87 @@
+using System.Text;
+using Predastore.Actors.Metadata;
+
+namespace Predastore.Actors.Moving;
+
+/// <summary>The versions of some keys, each key whole.</summary>
+/// <param name="Versions">By key, and within a key newest first.</param>
+/// <param name="Last">The last key that is covered; null if all up to the end of the prefix are.</param>
+internal sealed record WholeKeys<T>(List<T> Versions, string? Last);
+
+/// <summary>Reads whole keys from the listing of an old store, and refuses a listing that a move cannot rely on.</summary>
+internal static class OldListing
+{
+    /// <summary>The versions of one key are held in memory, because the oldest gets its stamp first.</summary>
+    public const int KeyVersionsMax = 1_000_000;
+
+    private const int PagesMax = 100_000;
+    private const int TriesMax = 3;
+    private const int TextBytesMax = 1024;
+
+    public static async Task<WholeKeys<ListedVersion>> ReadAsync(
+        BucketSource source, string prefix, string after, int limit, CancellationToken cancel)
+    {
+        for (int tries = 0; tries < TriesMax; tries++)
+        {
+            if (await TryReadAsync(source, prefix, after, limit, cancel).ConfigureAwait(false) is { } keys)
+                return keys;
+        }
+
+        throw Unsound($"repeats versions behind the key '{after}'. They may change too fast; the move tries again");
+    }
+
+    /// <summary>Leaves out the last key, of which more versions may follow. Null if there is no other.</summary>
+    public static WholeKeys<T>? WithoutLastKey<T>(List<T> versions, Func<T, string> keyOf)
+    {
+        if (versions.Count == 0 || keyOf(versions[0]) == keyOf(versions[^1]))
+            return null;
+        int last = versions.FindLastIndex(one => keyOf(one) != keyOf(versions[^1]));
+        return new WholeKeys<T>(versions[..(last + 1)], keyOf(versions[last]));
+    }
+
+    // Null if a version came twice. MinIO begins a key again if the version of the marker was deleted.
+    private static async Task<WholeKeys<ListedVersion>?> TryReadAsync(
+        BucketSource source, string prefix, string after, int limit, CancellationToken cancel)
+    {
+        List<ListedVersion> versions = [];
+        HashSet<string> ids = [];
+        object? next = null;
+        for (int pages = 0; pages < PagesMax && versions.Count <= KeyVersionsMax; pages++)
+        {
+            OldPage page = await source.Old.ListAsync(source.Bucket.Name, prefix, after, next, limit, cancel).ConfigureAwait(false);
+            foreach (ListedVersion one in page.Versions.Where(one => one.Key != after))
+            {
+                string before = versions.Count > 0 ? versions[^1].Key : after;
+                Check(one, prefix, before);
+                if (one.Key != before)
+                    ids.Clear();
+                if (!ids.Add(one.Id))
+                    return null;
+                versions.Add(one);
+            }
+
+            if ((next = page.Next) is null)
+                return new WholeKeys<ListedVersion>(versions, null);
+            if (WithoutLastKey(versions, one => one.Key) is { } keys)
+                return keys;
+        }
+
+        throw Unsound($"does not get past the key that follows '{after}'. A key can move with up to {KeyVersionsMax} versions");
+    }
+
+    private static void Check(ListedVersion one, string prefix, string before)
+    {
+        if (!one.Key.StartsWith(prefix, StringComparison.Ordinal) || KeyRange.Compare(one.Key, before) < 0)
+        {
+            throw Unsound(
+                $"has the key '{one.Key}' behind '{before}' for the prefix '{prefix}'. A move needs keys in the order of their "
+                + "bytes, as S3 lists them. Copy this bucket with another tool");
+        }
+
+        if (Encoding.UTF8.GetByteCount(one.Key) is 0 or > TextBytesMax || Encoding.UTF8.GetByteCount(one.Id) is 0 or > TextBytesMax
+            || one.Etag.Length > TextBytesMax || one.StorageClass.Length > TextBytesMax)
+            throw Unsound($"has a version of '{one.Key}' whose key, id or ETag is empty or longer than S3 allows. Delete it there");
+    }
+
+    private static OldStoreException Unsound(string why) => new(OldStoreFault.Unusable, $"The listing of the old store {why}.");
+}
