@@ -118,9 +118,6 @@ internal enum PlantedBug
 
     /// <summary>A merge does not raise the clock of the stamps.</summary>
     ClockNotRaised,
-
-    /// <summary>Lifecycle rules run in a bucket that is being moved in, and take a delete marker for a lone one.</summary>
-    MarkerExpiredEarly,
 }
 
 /// <summary>

@@ -104,7 +104,8 @@ public static class CommandLevel
     private static uint Of(VersionRow? version) => Highest(
         From(Feature.InnerSeals, version?.InnerSeal is not null),
         From(Feature.Stamps, version is { Stamps: not null } or { ForeignId.Length: > 0 }),
-        From(Feature.Moves, version is { Remote: not null } or { Unlisted: true } or { Headers: not HeadersRead.HeadersFinal }),
+        From(Feature.Moves, version is { Remote: not null } or { Unlisted: true } or { OldKmsKey.Length: > 0 }),
+        From(Feature.Moves, version is { Headers: not HeadersRead.HeadersFinal }),
         Of(version?.Checksum));
 
     private static uint Of(Checksum? checksum) => checksum is null ? 1 : Of(checksum.Algorithm);

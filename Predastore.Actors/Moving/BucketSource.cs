@@ -11,5 +11,8 @@ internal sealed record BucketSource(BucketRow Bucket, MoveRow Move, IOldStore Ol
     /// <summary>Where the walk after the cut goes on; null if all keys are settled.</summary>
     public MoveNeed? Gap { get; init; }
 
-    public OldVersion NameOf(ListedVersion version) => new(Bucket.Name, version, Bucket.ObjectLock);
+    /// <summary>For the one version that a client has brought it for.</summary>
+    public ClientKey? Key { get; init; }
+
+    public OldVersion NameOf(ListedVersion version) => new(Bucket.Name, version, Bucket.ObjectLock) { Key = Key };
 }

@@ -45,10 +45,14 @@ public sealed record OldPage(IReadOnlyList<ListedVersion> Versions, object? Next
 /// <param name="Bucket">Its bucket.</param>
 /// <param name="Listed">Its key, id, size and ETag.</param>
 /// <param name="HasLocks">The bucket has object lock, so a key that may not see locks must not look like a version without.</param>
-public sealed record OldVersion(string Bucket, ListedVersion Listed, bool HasLocks);
+public sealed record OldVersion(string Bucket, ListedVersion Listed, bool HasLocks)
+{
+    /// <summary>The key of a client (SSE-C), if one has brought it.</summary>
+    public ClientKey? Key { get; init; }
+}
 
 /// <summary>What the old store says of a version.</summary>
-/// <param name="Headers">Size, attributes, tags, retention, legal hold and checksum.</param>
+/// <param name="Headers">Size, attributes, tags, retention, legal hold, checksum and KMS key.</param>
 public sealed record OldObject(VersionRow Headers)
 {
     /// <summary>All bytes, if they were asked for. The caller disposes it.</summary>

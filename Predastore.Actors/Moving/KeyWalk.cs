@@ -31,8 +31,14 @@ internal sealed class KeyWalk(MoveRows rows)
         ILookup<string, VersionRow> imported = here.Versions.Where(row => Stamp.IsImported(row.Position)).ToLookup(row => row.Key);
         foreach (string key in listed.Select(one => one.Key).Union(imported.Select(one => one.Key)))
         {
-            if (last is null || KeyRange.Compare(key, last) <= 0)
-                VersionOrder.Compare([.. listed[key]], [.. imported[key]], merge);
+            if (last is not null && KeyRange.Compare(key, last) > 0)
+                continue;
+            VersionOrder.Compare([.. listed[key]], [.. imported[key]], merge);
+
+            // A hidden key that came before the cut may have changed since, and the listing does not tell.
+            if (merge.Mode == MergeMode.MergeSettle && !listed.Contains(key) && imported[key].Any(row => row.Unlisted)
+                && !await ProbeAsync(source, key, keepsMiss: true, cancel).ConfigureAwait(false))
+                return null;
         }
 
         KeyRange range = KeyRange.Of(

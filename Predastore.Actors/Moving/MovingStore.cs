@@ -7,7 +7,7 @@ namespace Predastore.Actors.Moving;
 /// The store as clients see it while buckets move in. Where the metadata says that it does not know yet, this asks the old store and
 /// tries again. Requests to other buckets pass through. Thread-safe.
 /// </summary>
-internal sealed class MovingStore(IObjectStore store, ReadThrough old) : IObjectStore
+internal sealed class MovingStore(IObjectStore store, ReadThrough old) : IObjectStore, IMovingStore
 {
     private const int GroupPageRows = 200;
     private const int RangesMax = 200;
@@ -75,6 +75,9 @@ internal sealed class MovingStore(IObjectStore store, ReadThrough old) : IObject
         return Require(await store.CopyAsync(filled ?? source, target, put, cancel).ConfigureAwait(false));
     }
 
+    public Task FetchAsync(GetVersion query, ClientKey key, CancellationToken cancel)
+        => old.WithinAsync(limit => old.FillAsync(query, key, limit), cancel);
+
     private static IStagedObject Inner(IStagedObject staged) => (staged as MovingStaged)?.Inner ?? staged;
 
     private static CommandResult Require(CommandResult result) => result.Code != ResultCode.ResultMoving
@@ -108,10 +111,11 @@ internal sealed class MovingStore(IObjectStore store, ReadThrough old) : IObject
             {
                 await old.FillAsync(result, cancel).ConfigureAwait(false);
             }
-            else if (result is { Code: ResultCode.ResultNoSuchKey, Version.DeleteMarker: true, Bucket.Move.Phase: MovePhase.MoveCopying }
-                && !await old.IsDeletedAsync(result.Bucket.Name, result.Version.Key, cancel).ConfigureAwait(false))
+            else if (result is { Code: ResultCode.ResultNoSuchKey, Bucket.Move.Phase: MovePhase.MoveCopying }
+                && !await old.IsMissingAsync(result.Bucket.Name, query.GetVersion?.Key ?? query.ListVersionParts.Key, cancel)
+                    .ConfigureAwait(false))
             {
-                // A slow walk may have brought a marker back that is gone there.
+                // The old store has changed meanwhile, or a slow walk has brought a delete marker back.
                 query.Walked = new Walked();
             }
             else
@@ -172,7 +176,6 @@ internal sealed class MovingStore(IObjectStore store, ReadThrough old) : IObject
                 while (await store.QueryAsync(query, limit).ConfigureAwait(false)
                     is { Moves.Needs: [{ Headers: null } need], Bucket.Move.Phase: MovePhase.MoveCut })
                     await old.MeetAsync(put.Bucket, [need], null, 0, limit).ConfigureAwait(false);
-                return true;
             },
             cancel).ConfigureAwait(false);
     }

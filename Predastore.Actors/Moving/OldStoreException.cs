@@ -9,8 +9,11 @@ public enum OldStoreFault
     /// <summary>The version is not there, or has another ETag by now.</summary>
     Gone,
 
-    /// <summary>This version cannot be read: it is denied, archived, damaged, or needs the key of a client.</summary>
+    /// <summary>This version cannot be read: it is denied, archived or damaged.</summary>
     Unreadable,
+
+    /// <summary>Only the key of a client opens this version (SSE-C).</summary>
+    NeedsKey,
 }
 
 /// <summary>A fault of the old store. Its message is for administrators: where, why, and what to do.</summary>

@@ -21,9 +21,12 @@ internal sealed class ReadThrough(MoveRows rows, KeyWalk walk, VersionFiller fil
     /// <summary>What a client is told of a fault of the old store. Only administrators see the store's own words.</summary>
     public static StoreException Refusal(OldStoreException fault) => new(StoreFailure.Unavailable, fault.Message, fault)
     {
-        Advice = fault.Fault == OldStoreFault.Unusable
-            ? "This bucket is being moved in, and the old store does not answer. Try again later."
-            : "This bucket is being moved in, and the old store does not give this version. Ask the administrator.",
+        Advice = "This bucket is being moved in, and " + fault.Fault switch
+        {
+            OldStoreFault.Unusable => "the old store does not answer. Try again later.",
+            OldStoreFault.NeedsKey => "this version needs the key of its client. After the cut, read it once with that key.",
+            _ => "the old store does not give this version. Ask the administrator.",
+        },
     };
 
     /// <summary>Runs the part of a request that needs the old store, within its time.</summary>
@@ -48,6 +51,15 @@ internal sealed class ReadThrough(MoveRows rows, KeyWalk walk, VersionFiller fil
         }
     }
 
+    /// <summary>As above, without a result.</summary>
+    public Task WithinAsync(Func<CancellationToken, Task> work, CancellationToken cancel) => WithinAsync(
+        async limit =>
+        {
+            await work(limit).ConfigureAwait(false);
+            return true;
+        },
+        cancel);
+
     /// <summary>Meets needs, and notes that in <paramref name="walked"/>.</summary>
     /// <param name="bucket">Its name.</param>
     /// <param name="needs">As a query or command has answered.</param>
@@ -60,8 +72,8 @@ internal sealed class ReadThrough(MoveRows rows, KeyWalk walk, VersionFiller fil
             await Task.WhenAll(needs.Select(need => MeetAsync(source, need, walked, pageRows, cancel))).ConfigureAwait(false);
     }
 
-    /// <summary>False if the old store has the key, although the rows of a bucket before its cut end with a delete marker.</summary>
-    public async Task<bool> IsDeletedAsync(string bucket, string key, CancellationToken cancel)
+    /// <summary>True if the bucket is not cut, and the old store lacks the key too.</summary>
+    public async Task<bool> IsMissingAsync(string bucket, string key, CancellationToken cancel)
         => await rows.FindAsync(bucket, cancel).ConfigureAwait(false) is { IsCut: false } source
             && await source.Old.FindAsync(bucket, key, cancel).ConfigureAwait(false) is null or { DeleteMarker: true };
 
@@ -88,6 +100,26 @@ internal sealed class ReadThrough(MoveRows rows, KeyWalk walk, VersionFiller fil
             .ConfigureAwait(false);
     }
 
+    /// <summary>As above, with the key of a client. Only after the cut, because nobody could read the headers again.</summary>
+    public async Task FillAsync(GetVersion query, ClientKey key, CancellationToken cancel)
+    {
+        ClientKey? unused = key;
+        try
+        {
+            var named = new GetVersion(query) { WithData = true, PartNumber = 0 };
+            QueryResult found = await rows.PeekAsync(new Query { GetVersion = named }, cancel).ConfigureAwait(false);
+            if (found.Version?.Remote is null || await rows.FindAsync(query.Bucket, cancel).ConfigureAwait(false) is not { IsCut: true } source)
+                return;
+            unused = null;
+            await (BeginFill(source with { Key = key }, ListedVersion.Of(found.Version)) ?? Task.CompletedTask).WaitAsync(cancel)
+                .ConfigureAwait(false);
+        }
+        finally
+        {
+            unused?.Dispose();
+        }
+    }
+
     // Null if too many are running. A fault is met again by the job, which reports it.
     private Task? BeginFill(BucketSource source, ListedVersion listed)
     {
@@ -100,9 +132,16 @@ internal sealed class ReadThrough(MoveRows rows, KeyWalk walk, VersionFiller fil
             }
 
             (ulong, string, ulong) name = (source.Bucket.Id, listed.Key, listed.Stamp);
-            if (_fills.TryGetValue(name, out Task? running) || _fills.Count >= FillsMax)
-                return running;
-            return _fills[name] = filler.FillAsync(source, listed, static _ => Task.CompletedTask, CancellationToken.None);
+            if (!_fills.TryGetValue(name, out Task? running) && _fills.Count < FillsMax)
+                return _fills[name] = RunAsync();
+            source.Key?.Dispose();
+            return running;
+        }
+
+        async Task RunAsync()
+        {
+            using ClientKey? key = source.Key;
+            await filler.FillAsync(source, listed, static _ => Task.CompletedTask, CancellationToken.None).ConfigureAwait(false);
         }
     }
 

@@ -1,5 +1,6 @@
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
+using Predastore.Shards.Crypto;
 
 namespace Predastore.Actors.Moving;
 
@@ -88,7 +89,8 @@ internal sealed class VersionFiller(MoveRows rows, TimeProvider time)
     // Null unless the bytes differ from what was promised.
     private async Task<Verdict?> TryFillAsync(Try one)
     {
-        IReadOnlyList<PartRow> parts = one.Listed is { Size: > 0 } && one.Listed.PartsByEtag() > 0
+        // Each node that a client brings the key to makes another seal, so their parts must not mix.
+        IReadOnlyList<PartRow> parts = one is { Listed.Size: > 0, Source.Key: null } && one.Listed.PartsByEtag() > 0
             ? await one.Source.Old.PartsAsync(one.Source.NameOf(one.Listed), one.Cancel).ConfigureAwait(false)
             : [];
         bool inParts = parts.Count > 0 && parts.Count == one.Listed.PartsByEtag() && parts.Sum(part => (decimal)part.Size) == one.Listed.Size
@@ -101,13 +103,17 @@ internal sealed class VersionFiller(MoveRows rows, TimeProvider time)
         await one.Pace((long)one.Listed.Size).ConfigureAwait(false);
         OldObject told = await OpenAsync(one.Source, one.Listed, withBytes: true, one.Cancel).ConfigureAwait(false);
         using var body = new CheckedBody(told.Body!, (long)one.Listed.Size, told.Headers.Checksum?.Algorithm ?? default);
-        await using IStagedObject staged = await rows.Store.StageAsync(one.Source.Bucket, body, (long)one.Listed.Size, one.Cancel)
+        ClientKey? key = one.Source.Key;
+        await using ChunkedBody? chunks = key is null ? null : new ChunkedBody(body, key.Inner, key.Seal.Salt.Span);
+        long size = key is null ? (long)one.Listed.Size : ChunkLayout.SealedLength((long)one.Listed.Size);
+        await using IStagedObject staged = await rows.Store.StageAsync(one.Source.Bucket, chunks ?? (Stream)body, size, one.Cancel)
             .ConfigureAwait(false);
         Verdict verdict = Verdict.Of(one.Listed, told, [body.Finish()], inParts: false);
         if (LastPutOf(one, told, verdict) is not { } put)
             return verdict;
         if (one.Listed is { Size: > 0 } && one.Listed.PartsByEtag() > 0)
-            put.Fill.Note = $"{put.Fill.Note} The old store does not tell its parts, so it is stored as one.".TrimStart();
+            put.Fill.Note = $"{put.Fill.Note} Its parts could not be kept, so it is stored as one.".TrimStart();
+        put.Version.InnerSeal = key?.Seal;
 
         // Clients could not verify a checksum that is made of those of parts.
         if (put.Version.Checksum?.Type == ChecksumType.ChecksumComposite)

@@ -45,7 +45,7 @@ internal static class VersionOrder
 
         HashSet<string> ids = [.. listed.Select(one => one.Id)];
         if (!onlyAdds)
-            merge.Gone.AddRange(rows.Where(row => !row.Unlisted && !ids.Contains(VersionId.Format(row))).Select(ListedVersion.Of));
+            merge.Gone.AddRange(rows.Where(row => (!row.Unlisted || listed.Count > 0) && !ids.Contains(VersionId.Format(row))).Select(ListedVersion.Of));
     }
 
     /// <summary>Likewise for a key that no listing shows, of which only the current version is known.</summary>

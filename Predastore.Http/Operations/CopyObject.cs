@@ -57,7 +57,7 @@ internal static class CopyObject
 
         if (!replace)
             version.Attributes = Inherit(version.Attributes, from.Attributes);
-        version.Etag = from.Etag;
+        (version.Etag, version.OldKmsKey) = (from.Etag, from.OldKmsKey);
         CopySources.WriteVersionId(request, source);
         using OpenSeal? seal = await Seals.NewAsync(request, bucket, SealedCopy.ToKeep(from, opened, bucket));
         version.InnerSeal = seal?.OfVersion();

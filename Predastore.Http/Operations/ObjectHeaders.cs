@@ -4,6 +4,7 @@ using Predastore.Actors.Metadata;
 using Predastore.Http.Auth;
 using Predastore.Http.Protocol;
 using Predastore.Http.Requests;
+using Predastore.Http.Requests.Encryption;
 using Predastore.Http.Requests.Rights;
 using Predastore.Http.Settings;
 
@@ -116,6 +117,10 @@ internal static class ObjectHeaders
         headers.LastModified = HttpDate.Format(version.ModifiedMs);
         headers.AcceptRanges = "bytes";
         ServerSideEncryption.Write(request, version.InnerSeal);
+
+        // Else SDKs take the ETag for an MD5, and refuse the download.
+        if (version is { OldKmsKey.Length: > 0, InnerSeal: null })
+            (request.Response.Headers[KmsHeaders.Method], request.Response.Headers[KeyName.Header]) = (KmsHeaders.Kms, version.OldKmsKey);
         BucketLifecycle.WriteExpiry(request, bucket, version);
         WriteVersionId(request, bucket, version);
         if (version.Retention is { Mode: not LockMode.LockNone } retention && May("s3:GetObjectRetention"))

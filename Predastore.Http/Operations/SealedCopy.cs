@@ -41,7 +41,7 @@ internal static class SealedCopy
         await using var copied = new CopyStream(source, request.Cancel);
         await using var body = new VerifiedBody(copied, new BodyExpectations(size, null, null, wanted, null, null), null);
         await using IStagedObject staged = await OpenSeal.StageAsync(request, target, body, size, seal);
-        put.Version.Etag = OpenSeal.ETagOf(body, seal);
+        (put.Version.Etag, put.Version.OldKmsKey) = (OpenSeal.ETagOf(body, seal), "");
         put.Version.Checksum = body.Digest.Checksum;
         put.Version.InnerSeal = seal?.OfVersion();
         return await request.Store.PutAsync(staged, put, request.Cancel);

@@ -1,5 +1,7 @@
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Moving;
 using Predastore.Actors.Objects;
+using Predastore.Http.Requests.Encryption;
 
 namespace Predastore.Http.Requests;
 
@@ -23,7 +25,7 @@ internal sealed class HeedfulStore(IObjectStore store, S3Request request) : IObj
     /// <inheritdoc/>
     public async Task<IObjectReader> OpenAsync(GetVersion query, CancellationToken cancel)
     {
-        IObjectReader reader = await store.OpenAsync(query, cancel);
+        IObjectReader reader = await OpenOrFetchAsync(query, cancel);
         try
         {
             await request.HeedAsync(reader.Version);
@@ -56,6 +58,22 @@ internal sealed class HeedfulStore(IObjectStore store, S3Request request) : IObj
     /// <inheritdoc/>
     public async Task<CommandResult> CopyAsync(IObjectReader source, BucketRow target, PutVersion put, CancellationToken cancel)
         => Tell(await store.CopyAsync(source, target, put, cancel));
+
+    // A version that is sealed with a client's key moves in when a client brings that key.
+    private async Task<IObjectReader> OpenOrFetchAsync(GetVersion query, CancellationToken cancel)
+    {
+        try
+        {
+            return await store.OpenAsync(query, cancel);
+        }
+        catch (StoreException error) when (error.InnerException is OldStoreException { Fault: OldStoreFault.NeedsKey })
+        {
+            if (store is not IMovingStore moving || Seals.OfMove(request) is not { } key)
+                throw;
+            await moving.FetchAsync(query, key, cancel);
+            return await store.OpenAsync(query, cancel);
+        }
+    }
 
     private CommandResult Tell(CommandResult result)
     {

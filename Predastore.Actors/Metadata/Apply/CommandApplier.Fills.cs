@@ -24,7 +24,7 @@ internal sealed partial class CommandApplier
             return Ok();
         }
 
-        var filled = new VersionRow { Size = put.Version.Size, Inline = put.Version.Inline };
+        var filled = new VersionRow { Size = put.Version.Size, Inline = put.Version.Inline, InnerSeal = put.Version.InnerSeal };
         if (fill.HasBytes && TakeFilledData(bucket, put, row, filled) is { } wrong)
             return wrong;
         Rewrite(bucket, row, () =>
@@ -52,7 +52,7 @@ internal sealed partial class CommandApplier
         ByteString uploadId = row.Remote.UploadId;
         if (put.Fill.Parts == 0)
         {
-            if ((put.Data?.Size ?? filled.Inline?.Size ?? 0) != row.Size)
+            if (PlainSize(put.Data?.Size ?? filled.Inline?.Size ?? 0, filled.InnerSeal is not null) != row.Size)
                 return Refuse(ResultCode.ResultInvalidArgument, "the bytes have another size than the version");
             if (TakeData(bucket, put, filled) is { } wrong)
                 return wrong;
@@ -79,7 +79,7 @@ internal sealed partial class CommandApplier
         if (!fill.Headers)
             return;
         (row.Attributes, row.Retention) = (read.Attributes, read.Retention is { Mode: LockMode.LockNone } ? null : read.Retention);
-        (row.LegalHold, row.LegalHoldKnown) = (read.LegalHold, read.LegalHoldKnown);
+        (row.LegalHold, row.LegalHoldKnown, row.OldKmsKey) = (read.LegalHold, read.LegalHoldKnown, read.OldKmsKey);
         row.Checksum = row.Remote is null ? row.Checksum : read.Checksum;
         Assign(row.Tags, read.Tags);
         if ((row.LegalHold || row.Retention is not null) && bucket is { ObjectLock: false, Versioning: Versioning.Enabled })

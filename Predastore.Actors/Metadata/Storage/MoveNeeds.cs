@@ -60,29 +60,29 @@ internal sealed class MoveNeeds
     // With the objects p and p/x, MinIO lists only p.
     private MoveNeed? OfHidden(string key)
     {
-        if (_walked.Probed || !key.AsSpan(1).Contains('/') || WasSeen(key, listedOnly: true))
+        if (_walked.Probed || !key.AsSpan(1).Contains('/') || HasTombstones(key))
             return null;
+        if (NewestImported(key) is { } row)
+            return row.Unlisted ? new MoveNeed { Probe = key } : null;
         for (int slash = key.IndexOf('/', 1); slash > 0; slash = key.IndexOf('/', slash + 1))
         {
             string above = key[..slash];
             if (!Knows(above))
                 return new MoveNeed { Prefix = above };
-            if (WasSeen(above, listedOnly: false))
+            if (NewestImported(above) is not null || HasTombstones(above))
                 return new MoveNeed { Probe = key };
         }
 
         return null;
     }
 
-    // Imported versions lie below all others, and a move that was cut keeps a tombstone of each.
-    private bool WasSeen(string key, bool listedOnly)
+    private VersionRow? NewestImported(string key)
     {
-        byte[] imported = KeySchema.VersionAt(_bucket.Id, key, new Position { Index = long.MaxValue, Place = uint.MaxValue });
-        if (_rows.Page(KeySchema.VersionsOf(_bucket.Id, key), imported, 1) is [var (_, value)]
-            && !(listedOnly && VersionRow.Parser.ParseFrom(value).Unlisted))
-            return true;
-        return _rows.Page(KeySchema.Tombstone(_bucket.Id, key), [], 1).Count > 0;
+        byte[] top = KeySchema.VersionAt(_bucket.Id, key, new Position { Index = long.MaxValue, Place = uint.MaxValue });
+        return _rows.Page(KeySchema.VersionsOf(_bucket.Id, key), top, 1) is [var (_, value)] ? VersionRow.Parser.ParseFrom(value) : null;
     }
+
+    private bool HasTombstones(string key) => _rows.Page(KeySchema.Tombstone(_bucket.Id, key), [], 1).Count > 0;
 
     private KeyRange? KnownAt(byte[] bound)
     {

@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Moving;
 using Predastore.Http.Identity;
 using Predastore.Http.Protocol;
 using Predastore.Http.Settings;
@@ -63,6 +64,17 @@ internal static class Seals
             key.Dispose();
             throw;
         }
+    }
+
+    /// <summary>The key with which a request reads, and a new seal under it; null if it brings none.</summary>
+    public static ClientKey? OfMove(S3Request request)
+    {
+        bool isCopy = request.Header("x-amz-copy-source") is not null;
+        using CustomerKey? customer = CustomerKey.Read(request, isCopy ? CustomerKey.Source : CustomerKey.Own);
+        if (customer is null)
+            return null;
+        InnerKey key = InnerKey.Generate();
+        return new ClientKey(customer.Bytes.ToArray(), new InnerSeal(Wrap(key, customer)) { Salt = OpenSeal.NewSalt() }, key);
     }
 
     /// <summary>Opens the seal of a stored object; null if it has none.</summary>

@@ -30,6 +30,7 @@ public sealed class LevelThreeGoldenLogWriter
         Run(bench, disk);
 
         Redundancy(bench);
+        new MoveCommands(bench).Run();
         if (Environment.GetEnvironmentVariable("GOLDEN_LOGS") is { } folder)
             new GoldenLog(GoldenLog.HashOf(bench.Store), bench.Log).Write(Path.Combine(folder, "level-3.log.gz"));
     }
@@ -134,10 +135,11 @@ public sealed class LevelThreeGoldenLogWriter
 
     private static AuditRow By(string who) => new() { Who = who, Action = "Change" };
 
-    private static void Run(Bench bench, Command command, ResultCode expected = ResultCode.ResultOk)
+    internal static CommandResult Run(Bench bench, Command command, ResultCode expected = ResultCode.ResultOk)
     {
         command.FeatureLevel = CommandLevel.Of(command);
         CommandResult result = bench.Execute(command);
         Assert.True(result.Code == expected, $"{command.OpCase}: {result.Code} {result.Message}");
+        return result;
     }
 }

@@ -77,6 +77,29 @@ public sealed class LifecycleWorkSpecs
     }
 
     [Fact]
+    public async Task Walk_should_leave_a_lone_marker_while_its_bucket_is_being_moved_in()
+    {
+        await using MaintenanceFixture fixture = WithRule();
+        string name = fixture.Bucket.Name;
+        Apply(fixture, new Command { RaiseLevel = new RaiseLevel { Level = 3, Origin = 1 } });
+        Apply(fixture, new Command { PutRemote = new RemoteRow { Name = "old" } });
+        Apply(fixture, new Command { ChangeMove = new ChangeMove { Bucket = name, Start = "old", Cut = true } });
+        var marker = new ListedVersion { Key = "k", Id = "1", DeleteMarker = true, Stamp = Stamp.Imported(1) };
+        Apply(fixture, new Command
+        {
+            MergeListing = new MergeListing
+            {
+                Bucket = name, Mode = MergeMode.MergeSettle, Found = { marker }, Settles = KeyRange.Of([], KeyRange.BehindAll("")),
+                Move = fixture.Metadata.Apply(new Command { ChangeMove = new ChangeMove { Bucket = name } }).Bucket.Move.Id,
+            },
+        });
+
+        Assert.Equal([""], await WalkAsync(fixture));
+        Apply(fixture, new Command { ChangeMove = new ChangeMove { Bucket = name, Cancel = true, Sweep = 9 } });
+        Assert.Empty(await WalkAsync(fixture));
+    }
+
+    [Fact]
     public async Task Long_walk_should_store_only_keys_that_are_done()
     {
         await using MaintenanceFixture fixture = WithRule();

@@ -39,7 +39,7 @@ public sealed class ModelStore : IObjectStore, IDisposable
         for (uint id = 1; id <= 3; id++)
             Apply(new Command { RegisterStorage = new RegisterStorage { Id = id, Node = id, DiskUuid = Hash($"disk {id}"), Empty = true } });
         for (uint level = 2; level <= FeatureLevels.Max; level++)
-            Apply(new Command { FeatureLevel = level, RaiseLevel = new RaiseLevel { Level = level } });
+            Apply(new Command { FeatureLevel = level, RaiseLevel = new RaiseLevel { Level = level, Origin = 7 } });
     }
 
     /// <summary>Feature level in force: a test may set an older one.</summary>

@@ -14,6 +14,8 @@ internal sealed partial record ClusterSettings
 
     private static ClusterSettings Lean(ClusterSettings drawn, SimRandom random)
     {
+        if (drawn.Bug == nameof(Moves))
+            return Moving(drawn);
         if (!Enum.TryParse(drawn.Bug, out PlantedBug bug))
             return drawn;
         int soon = 200 + random.Next(800);
@@ -71,6 +73,9 @@ internal sealed partial record ClusterSettings
 
             // Rules of the highest feature level.
             PlantedBug.TailNotReplayed => drawn with { Troubles = Crashes, TroubleMs = soon + 2_000, RaisePerMille = 0 },
+            PlantedBug.UnwalkedKeysBelieved or PlantedBug.MoveTombstoneDropped or PlantedBug.ClockNotRaised => CalmMove(drawn),
+            PlantedBug.HeadersNotReadAgain or PlantedBug.UnknownLockIgnored => CalmMove(drawn) with { MoveJobMs = 200_000 },
+            PlantedBug.StaleListingMerged => CalmMove(drawn) with { MoveJobMs = 100, OldSlowPerMille = 400 },
             PlantedBug.BucketGenerationIgnored => drawn with { RaisePerMille = 0 },
             PlantedBug.ReturnedDiskNotHealed => Returning(drawn with { Troubles = [], TroubleMs = soon, RaisePerMille = 0 }),
             _ => drawn,
@@ -84,6 +89,8 @@ internal sealed partial record ClusterSettings
         MaintenanceMs = 100,
         DelayMs = 20 + random.Next(80),
     };
+
+    private static ClusterSettings CalmMove(ClusterSettings drawn) => Moving(drawn with { Troubles = [], LossPerMille = 0 });
 
     private static ClusterSettings Grouped(ClusterSettings drawn) => drawn with { Nodes = Math.Max(3, drawn.Nodes), Replicas = Math.Max(3, drawn.Replicas) };
 

@@ -75,6 +75,15 @@ internal sealed partial record ClusterSettings
     /// <summary>The part of the troubled time after which the feature level rises; null if it stays at 1.</summary>
     public int? RaisePerMille { get; init; }
 
+    /// <summary>Two buckets move in from another store.</summary>
+    public bool Moves { get; init; }
+
+    /// <summary>The longest pause between two rounds of a job of the move.</summary>
+    public int MoveJobMs { get; init; }
+
+    /// <summary>How often a request to the old store, or its answer, takes seconds before the cut.</summary>
+    public int OldSlowPerMille { get; init; } = 40;
+
     /// <summary>A disk that was replaced returns to its node.</summary>
     public bool DisksReturn { get; init; }
 
@@ -136,11 +145,17 @@ internal sealed partial record ClusterSettings
             drawn = drawn with { Troubles = [.. drawn.Troubles, .. changes], TroubledMs = 80_000 };
         if (drawn.Seed % 3 == 0 && drawn.SegmentBytes >= 1 << 20)
             drawn = drawn with { HasLargeObjects = true };
+        if (drawn.Seed % 8 == 2)
+            return Moving(drawn);
         if (drawn.Seed % 4 != 1)
             return drawn;
         drawn = drawn with { RaisePerMille = random.Next(1000) };
         return random.Chance(400) ? Returning(drawn) : drawn;
     }
+
+    // The clients of the move take the place of most others.
+    private static ClusterSettings Moving(ClusterSettings drawn)
+        => drawn with { Moves = true, Clients = 2, Operations = 40, MoveJobMs = drawn.Keys % 2 == 0 ? 2000 : 20_000 };
 
     // The node is away twice: for the exchange, and for the return.
     private static ClusterSettings Returning(ClusterSettings drawn) => drawn with
@@ -156,7 +171,7 @@ internal sealed partial record ClusterSettings
         + $"[{string.Join(' ', Troubles)}], {Clients} clients, {Keys} keys, {BytesMax} bytes, segments {SegmentBytes}, compact {CompactMs} ms, "
         + $"log {CompactEntries}+{CompactTail}, maintenance {MaintenanceMs}/{OrphanRounds}, until {TroubledMs}"
         + (RaisePerMille is { } raise ? $", level rises at {raise}" : "") + (DisksReturn ? ", disks return" : "")
-        + (HasLargeObjects ? ", large objects" : "");
+        + (Moves ? ", buckets move in" : "") + (HasLargeObjects ? ", large objects" : "");
 }
 
 /// <summary>Kinds of faults.</summary>

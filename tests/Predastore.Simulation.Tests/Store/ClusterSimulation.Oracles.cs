@@ -138,10 +138,10 @@ internal sealed partial class ClusterSimulation
 
         // Whatever clocks say, a later version of a key is not older. The furthest replica that runs may be behind what was seen before.
         (ulong index, long before) = _modified.GetValueOrDefault(name);
-        if (!_deleting.Contains(name) && found.Version.Position.Index > index)
+        if (!_deleting.Contains(name) && found.ReadIndex > index)
         {
             InvariantException.Check(found.Version.ModifiedMs >= before, $"{name} was modified at {found.Version.ModifiedMs}, before {before}");
-            _modified[name] = (found.Version.Position.Index, found.Version.ModifiedMs);
+            _modified[name] = (found.ReadIndex, found.Version.ModifiedMs);
         }
 
         foreach (DataRow row in found.Parts.Select(part => part.Data).Append(found.Data).OfType<DataRow>())
@@ -196,6 +196,8 @@ internal sealed partial class ClusterSimulation
         foreach (SimReplica replica in replicas)
             InvariantException.Check(replica.Node.Leader == leader.Id, $"{replica.Id} follows {replica.Node.Leader} and not {leader.Id}");
         CheckSessions();
+        if (Settings.Moves)
+            CheckMoved();
         ReadAll();
         CheckStates(replicas);
         AwaitCensus();

@@ -32,6 +32,8 @@ internal sealed partial class ClusterSimulation
             await Clock.DelayAsync(50);
         foreach (string bucket in Buckets)
             await first.Store.ExecuteAsync(new Command { CreateBucket = new CreateBucket { Name = bucket, Owner = "o" } }, CancellationToken.None);
+        if (Settings.Moves)
+            await PrepareMoveAsync(first);
         _ready = true;
     }
 
@@ -126,7 +128,7 @@ internal sealed partial class ClusterSimulation
 
     private static async Task<CommandResult> RaiseAsync(SimProcess process, uint level)
     {
-        var command = new Command { FeatureLevel = level, RaiseLevel = new RaiseLevel { Level = level } };
+        var command = new Command { FeatureLevel = level, RaiseLevel = new RaiseLevel { Level = level, Origin = StampClock.NewOrigin() } };
         try
         {
             return await process.Metadata.ProposeAsync(command, TimeSpan.FromSeconds(5), CancellationToken.None);

@@ -30,6 +30,8 @@ internal sealed partial class ClusterSimulation
         _working = true;
         for (int i = 0; i < Settings.Clients; i++)
             _ = ClientAsync();
+        if (Settings.Moves)
+            StartMove();
         if (Settings.RaisePerMille is not { } raise)
             return;
         _ = RaiseLevelAsync(Settings.TroubledMs * raise / 1000);

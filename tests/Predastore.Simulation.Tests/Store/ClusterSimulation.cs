@@ -115,10 +115,10 @@ internal sealed partial class ClusterSimulation : IDisposable
             RunUntil(Clock.Now + StartMsMax, () => _ready);
             InvariantException.Check(_ready, "the cluster did not start");
             Network.Calm = false;
+            _healsAt = Clock.Now + Settings.TroubledMs;
             StartWork();
             StartMaintenance();
             Clock.After(Settings.TroubleMs, Disturb);
-            _healsAt = Clock.Now + Settings.TroubledMs;
             RunUntil(_healsAt);
             Heal();
             RunUntil(Clock.Now + ConvergeMs);

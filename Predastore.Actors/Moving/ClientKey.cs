@@ -1,0 +1,31 @@
+using System.Security.Cryptography;
+using Predastore.Actors.Metadata;
+using Predastore.Shards.Crypto;
+
+namespace Predastore.Actors.Moving;
+
+/// <summary>The key that a client brings for a version in the old store (SSE-C), and the seal that the version gets here.</summary>
+public sealed class ClientKey(byte[] bytes, InnerSeal seal, InnerKey inner) : IDisposable
+{
+    /// <summary>The key itself. It goes to the old store, and is never stored.</summary>
+    public ReadOnlySpan<byte> Bytes => bytes;
+
+    internal InnerSeal Seal => seal;
+
+    internal InnerKey Inner => inner;
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        CryptographicOperations.ZeroMemory(bytes);
+        inner.Dispose();
+    }
+}
+
+/// <summary>A store that moves buckets in.</summary>
+public interface IMovingStore
+{
+    /// <summary>Fetches a version that has failed with <see cref="OldStoreFault.NeedsKey"/>, and disposes the key.</summary>
+    /// <exception cref="StoreException">It has not come yet, or the old store refuses the key.</exception>
+    Task FetchAsync(GetVersion query, ClientKey key, CancellationToken cancel);
+}

@@ -1,0 +1,232 @@
+using Predastore.Actors.Hosting;
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Moving;
+using Predastore.Simulation.Tests.Raft;
+using Predastore.Testing.Linearizability;
+
+namespace Predastore.Simulation.Tests.Store;
+
+/// <content>A move of two buckets from a model of another store: its operator, its jobs, the store's own clients, and its end.</content>
+internal sealed partial class ClusterSimulation
+{
+    private const string Plain = "moved-plain";
+    private const string Locked = "moved-locked";
+    private const string LateKey = "late";
+    private const int MoveEndMsMax = 240_000;
+    private static readonly string[] MovedBuckets = [Plain, Locked];
+
+    private readonly OldBuckets _old = new();
+    private readonly Dictionary<SimProcess, Mover> _movers = [];
+    private SimRandom _moveRandom = null!;
+    private long _oldAwayUntil;
+    private bool _isCut;
+    private bool _wroteLate;
+
+    // The last one is hidden while the first exists.
+    private static string[] MovedKeys(string bucket) => bucket == Plain ? ["a", "b", "d/1", "d/2", "e", "a/x"] : ["a", "b", "d/1", "d/2", "e"];
+
+    private static string NameOf(string bucket, string key) => key == "a/x" ? $"hidden {bucket}/{key}" : $"{bucket}/{key}";
+
+    private async Task PrepareMoveAsync(SimProcess first)
+    {
+        _moveRandom = new SimRandom(Settings.Seed ^ 0x6d6f7665);
+        _old.PageMax = _moveRandom.Chance(500) ? 2 + _moveRandom.Next(5) : 1000;
+        for (uint level = 2; level <= FeatureLevels.Max;)
+            level += (await RaiseAsync(first, level)).Code == ResultCode.ResultOk ? 1u : 0;
+        await first.Store.ExecuteAsync(new Command { PutRemote = new RemoteRow { Name = "old" } }, CancellationToken.None);
+        foreach (string bucket in MovedBuckets)
+        {
+            var create = new CreateBucket { Name = bucket, Owner = "o", ObjectLock = bucket == Locked };
+            await first.Store.ExecuteAsync(new Command { CreateBucket = create }, CancellationToken.None);
+            await first.Store.ExecuteAsync(new Command { ChangeMove = new ChangeMove { Bucket = bucket, Start = "old" } }, CancellationToken.None);
+        }
+
+        for (int i = 0; i < 30; i++)
+        {
+            ChangeOldStore();
+            await Clock.DelayAsync(1);
+        }
+    }
+
+    private void StartMove()
+    {
+        _ = GuardAsync(OperatorAsync());
+        for (int i = 0; i < 3; i++)
+            _ = GuardAsync(RepeatAsync(1500, () => _working, MovedOperationAsync));
+        _ = GuardAsync(RepeatAsync(4000, () => _working, MergeAsync));
+
+        // Two rounds of a job may run at once, as they do when the leader changes.
+        for (int i = 0; i < 4; i++)
+        {
+            int job = i % 2;
+            _ = GuardAsync(RepeatAsync(
+                Settings.MoveJobMs, () => !AllMoves(move => move.Move.Phase == MovePhase.MoveDone),
+                gate => MoverOf(gate).Jobs[job].Round(new JobRound(CancellationToken.None))));
+        }
+    }
+
+    private async Task RepeatAsync(int pauseMsMax, Func<bool> goesOn, Func<SimProcess, Task> work)
+    {
+        while (true)
+        {
+            await Clock.DelayAsync(1 + Math.Min(_moveRandom.Next(pauseMsMax), Math.Max(_healsAt - Clock.Now, 0) + 1000));
+            SimProcess[] gates = [.. Hosts.Select(host => host.Process).OfType<SimProcess>()];
+            if (gates.Length == 0 || Newest() is null)
+                continue;
+            if (!goesOn())
+                return;
+            SimProcess gate = _moveRandom.Pick(gates);
+            await Task.WhenAny(GuardAsync(work(gate)), gate.Died.Task, Clock.DelayAsync(ClientMsMax));
+        }
+    }
+
+    private async Task OperatorAsync()
+    {
+        for (long cutAt = Clock.Now + _moveRandom.Next(Settings.TroubledMs * 2 / 3); Clock.Now < cutAt;)
+        {
+            ChangeOldStore();
+            await Clock.DelayAsync(1 + _moveRandom.Next(600));
+        }
+
+        // The last writes before the cut are those that a listing under way lacks.
+        for (int i = 0; i < 10; i++)
+        {
+            ChangeOldStore();
+            await Clock.DelayAsync(1);
+        }
+
+        await ChangeMovesAsync(new ChangeMove { Cut = true });
+        _isCut = true;
+        while (_working)
+            await Clock.DelayAsync(500);
+
+        // The operator passes the list of hidden keys.
+        bool isRead = false;
+        await RepeatAsync(500, () => !isRead, async gate =>
+        {
+            var query = new Query { GetVersion = new GetVersion { Bucket = Plain, Key = "a/x" } };
+            await MoverOf(gate).Store.QueryAsync(query, CancellationToken.None);
+            isRead |= gate.Acts;
+        });
+        await RepeatAsync(500, () => !AllMoves(move => move.Settled), _ => Task.CompletedTask);
+        if (_wroteLate = _moveRandom.Chance(300))
+            _old.Put(Locked, LateKey, isNull: false, Clock.Now, BodyOf());
+        await ChangeMovesAsync(new ChangeMove { Finish = true });
+    }
+
+    private async Task ChangeMovesAsync(ChangeMove change)
+    {
+        foreach (string bucket in MovedBuckets)
+        {
+            bool isDone = false;
+            await RepeatAsync(300, () => !isDone, async gate =>
+            {
+                var command = new Command { ChangeMove = new ChangeMove(change) { Bucket = bucket } };
+                CommandResult result = await gate.Store.ExecuteAsync(command, CancellationToken.None);
+                isDone |= result.Code == ResultCode.ResultOk && gate.Acts;
+            });
+        }
+    }
+
+    // What one client of the old store does. Its clock is wrong, and many writes share a millisecond.
+    private void ChangeOldStore()
+    {
+        string bucket = _moveRandom.Pick(MovedBuckets), key = _moveRandom.Pick(MovedKeys(bucket));
+        List<OldEntry> versions = _old.Of(bucket, key);
+        long timeMs = 2_000_000_000_000 + (_moveRandom.Chance(300) ? _moveRandom.Next(3) : Clock.Now);
+        OldEntry? some = versions.Count > 0 ? _moveRandom.Pick(versions) : null;
+        switch (_moveRandom.Next(10))
+        {
+            case < 4:
+                byte[][] parts = [.. Enumerable.Range(0, _moveRandom.Chance(250) ? 2 + _moveRandom.Next(2) : 1).Select(_ => BodyOf())];
+                if (parts.Length > 1)
+                    _bodies.Join("old", parts);
+                _old.Put(bucket, key, bucket == Plain, timeMs, parts).Headers.LegalHold = bucket == Locked && _moveRandom.Chance(500);
+                break;
+            case < 5 when bucket == Locked:
+                _old.Put(bucket, key, isNull: false, timeMs);
+                break;
+            case < 7 when some is not null:
+                versions.Remove(some);
+                break;
+            case >= 7 when some is { Listed.DeleteMarker: false }:
+                some.Headers.Tags.Clear();
+                some.Headers.Tags.Add(new Pair { Name = "at", Value = $"{Clock.Now}" });
+                some.Headers.LegalHold = bucket == Locked && !some.Headers.LegalHold;
+                return;
+            default:
+                return;
+        }
+
+        string? etag = versions.FirstOrDefault() is { Listed.DeleteMarker: false } current ? current.Listed.Etag : null;
+        History.Add(NameOf(bucket, key), Clock.Now, Clock.Now, new KeyOperation(etag is null ? KeyAction.Delete : KeyAction.Write, KeyOutcome.Done, etag));
+    }
+
+    // Never so short that two bodies are equal.
+    private byte[] BodyOf()
+    {
+        _bodies.MakePart(64 + _moveRandom.Next(_moveRandom.Chance(500) ? 4000 : 12_000), out byte[] body);
+        return body;
+    }
+
+    private Mover MoverOf(SimProcess gate)
+    {
+        if (_movers.TryGetValue(gate, out Mover? mover))
+            return mover;
+        var old = new ModelOldStore(_old, async () =>
+        {
+            bool isSlow = !_healed && _moveRandom.Chance(_isCut ? 40 : Settings.OldSlowPerMille);
+            await Task.Delay(TimeSpan.FromMilliseconds(1 + _moveRandom.Next(isSlow ? 8000 : 30)), gate.Time);
+            if (!_healed && _moveRandom.Chance(3))
+                _oldAwayUntil = Clock.Now + _moveRandom.Next(4000);
+            if (!_healed && Clock.Now < _oldAwayUntil)
+                throw new OldStoreException(OldStoreFault.Unusable, "The old store is away.");
+        });
+        return _movers[gate] = new Mover(gate.Store, _ => old, gate.Time);
+    }
+
+    private List<MoveRow> MovesOf() => [.. Newest()!.Machine.Peek(new Query { ListMoves = new ListMoves() }).Moves.Moves];
+
+    // A replica that has just started may not have applied their beginning.
+    private bool AllMoves(Func<MoveRow, bool> holds) => MovesOf().Count(holds) == MovedBuckets.Length;
+
+    // The old store is gone, and the buckets have all that it had, but what clients have deleted here.
+    private void CheckMoved()
+    {
+        bool HasEnded() => AllMoves(move => move.Move.Phase == MovePhase.MoveDone);
+        for (long end = Clock.Now + MoveEndMsMax; !HasEnded() && Clock.Now < end;)
+            RunUntil(Clock.Now + 1000);
+        InvariantException.Check(HasEnded(), $"the move does not end: {string.Join(' ', MovesOf())}");
+        MoveNote[] notes = [.. MovedBuckets.SelectMany(bucket
+            => Newest()!.Machine.Peek(new Query { ListMoveNotes = new ListMoveNotes { Bucket = bucket } }).Moves.Notes)];
+        InvariantException.Check(
+            _wroteLate ? notes is [{ Key: LateKey, Kind: NoteKind.NoteLateWrite }] : notes.Length == 0,
+            $"the report of the move is wrong: {string.Join(' ', notes.AsEnumerable())}");
+
+        var list = new ListVersions { Bucket = Locked, AllVersions = true, Limit = 1000 };
+        VersionRow[] rows = [.. Newest()!.Machine.Peek(new Query { ListVersions = list }).Entries.Select(entry => entry.Version)
+            .Where(row => Stamp.IsImported(row.Position))];
+        OldEntry[] wanted = [.. _old.All(Locked).Where(entry => !_deletedIds.TryGetValue(entry.Listed.Id, out bool isSure)
+            || (!isSure && rows.Any(row => row.ForeignId == entry.Listed.Id)))];
+        InvariantException.Check(
+            rows.Select(row => row.ForeignId).SequenceEqual(wanted.Select(entry => entry.Listed.Id)),
+            $"the move has {string.Join(' ', rows.Select(row => row.ForeignId))}, not {string.Join(' ', wanted.Select(entry => entry.Listed.Id))}");
+        foreach ((VersionRow row, OldEntry entry) in rows.Zip(wanted))
+            CheckSame(row, entry);
+
+        SimProcess gate = Hosts[0].Process!;
+        Task[] reads =
+        [
+            .. MovedBuckets.SelectMany(bucket => MovedKeys(bucket).Select(key => GetMovedAsync(gate, gate.Store, bucket, key))),
+            .. wanted.Where(entry => !entry.Listed.DeleteMarker).Select(entry => GetByIdAsync(gate, gate.Store, entry)),
+        ];
+        RunUntil(Clock.Now + 20_000, () => reads.All(read => read.IsCompleted));
+        InvariantException.Check(
+            reads.All(read => read.IsCompletedSuccessfully), $"a moved object cannot be read: {reads.FirstOrDefault(read => read.IsFaulted)?.Exception}");
+    }
+
+    private static void CheckSame(VersionRow row, OldEntry entry) => InvariantException.Check(
+        ListedVersion.Of(row).IsSame(entry.Listed) && row.ModifiedMs == entry.Listed.ModifiedMs && row.LegalHold == entry.Headers.LegalHold
+            && row.Tags.Equals(entry.Headers.Tags) && row.Parts == entry.Listed.PartsByEtag(),
+        $"the moved version {row} differs from {entry.Listed} {entry.Headers}");
+}
