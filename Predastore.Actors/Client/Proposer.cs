@@ -21,6 +21,9 @@ public sealed class Proposer(IMetadata metadata, SessionHolder sessions, TimePro
     /// <summary>The feature levels of the documents of bucket settings, by name. Null if the node has no gate.</summary>
     public IReadOnlyDictionary<string, uint>? SettingLevels { get; init; }
 
+    /// <summary>The time that commands carry.</summary>
+    public Func<DateTimeOffset> Now { get; init; } = time.GetUtcNow;
+
     /// <summary>The session that write ids come from.</summary>
     public SessionHolder Sessions => sessions;
 
@@ -55,7 +58,7 @@ public sealed class Proposer(IMetadata metadata, SessionHolder sessions, TimePro
     private async Task<CommandResult> AwaitOutcomeAsync(Command command, WriteSession session, ulong writeId, CancellationToken cancel)
     {
         command.WriteId = writeId;
-        command.TimeMs = time.GetUtcNow().ToUnixTimeMilliseconds();
+        command.TimeMs = Now().ToUnixTimeMilliseconds();
         using Phase? phase = RequestTrace.Begin("commit");
         Task<CommandResult> outcome = PursueAsync(command, session);
         try

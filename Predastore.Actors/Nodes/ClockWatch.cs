@@ -1,11 +1,12 @@
 using Microsoft.Extensions.Logging;
 using Predastore.Actors.Hosting;
+using Predastore.Actors.Maintenance;
 using Predastore.Actors.Maintenance.Wire;
 
 namespace Predastore.Actors.Nodes;
 
 /// <summary>Names a clock that is wrong. Its node refuses every client, and clients only say that their signature is refused.</summary>
-internal sealed class ClockWatch(NodePeers peers, ILogger log)
+internal sealed class ClockWatch(NodePeers peers, MedianClock median, ILogger log)
 {
     private static readonly TimeSpan FirstClockLook = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan ClockInterval = TimeSpan.FromSeconds(30);
@@ -30,6 +31,7 @@ internal sealed class ClockWatch(NodePeers peers, ILogger log)
         (uint Node, TimeSpan? Ahead)[] looks = await Task.WhenAll(
             peers.Others.Select(node => ReadClockAsync(node, round.Cancel))).ConfigureAwait(false);
         _clocksAhead = looks.Where(look => look.Ahead is not null).ToDictionary(look => look.Node, look => look.Ahead!.Value);
+        median.Look([.. _clocksAhead.Values]);
         _refusesClients = ClockSights.RefusesClients(_clocksAhead);
         foreach (ClockNews news in _sights.Look(_clocksAhead))
             Say(news);

@@ -131,7 +131,7 @@ public sealed class ClusterNode : IAsyncDisposable
         Reports.AddWarnings(() => Jobs.Troubles);
         Levels = new NodeLevels(metadata, peers, Reports, _log);
         _reporter = new HealReporter(_objects.Proposer, _log, Jobs);
-        _clocks = new ClockWatch(peers, _log);
+        _clocks = new ClockWatch(peers, _objects.Clock, _log);
         _readiness = new NodeReadiness(_settings.System, _keeper, _replica, _objects, _clocks);
         _meter = new NodeMetrics(this, _settings, _disk, _replica, _objects.Maintenance.Progress).MakeMeter();
         Jobs.Observe(_meter);

@@ -46,7 +46,8 @@ internal sealed class ObjectLayer : IDisposable
     {
         (_below, _hedge) = (below, new HedgeDelay(below.Time));
         Keys = new KeyCache(below.Masters);
-        Proposer = new Proposer(below.Metadata, Sessions, below.Time) { SettingLevels = below.SettingLevels };
+        Clock = new MedianClock(below.Time);
+        Proposer = new Proposer(below.Metadata, Sessions, below.Time) { SettingLevels = below.SettingLevels, Now = Clock.Now };
         Reads = MakeReads();
         Store = new ObjectStore(new ObjectStoreParts(below.Metadata, Proposer, Sessions, Cluster, Keys, Uploader(Sessions, IsWorthWriting), Reads)
         {
@@ -71,6 +72,8 @@ internal sealed class ObjectLayer : IDisposable
     public ClusterViewHolder Cluster { get; } = new();
 
     public IMetadata Metadata => _below.Metadata;
+
+    public MedianClock Clock { get; }
 
     public KeyCache Keys { get; }
 
