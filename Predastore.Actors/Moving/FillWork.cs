@@ -48,7 +48,7 @@ internal sealed class FillWork(MoveRows rows, VersionFiller filler, TimeProvider
                 foreach ((ListEntry entry, OwedRow state) in page.Entries.Zip(page.Moves.Owed).Where(one => one.Second.NextMs <= nowMs))
                 {
                     await LeaveAsync(running, AtOnceMax - 1).ConfigureAwait(false);
-                    running.Add(OneAsync(source, entry.Version, state, ending.Token));
+                    running.Add(OneAsync(source, entry.Version, state, ending.Token, cancel));
                 }
 
                 // A long pass must not show the error of the one before until its end.
@@ -65,6 +65,7 @@ internal sealed class FillWork(MoveRows rows, VersionFiller filler, TimeProvider
         }
         finally
         {
+            // What waits for the limit gives up. What is under way may still succeed.
             ending.Cancel();
             await Task.WhenAll(running).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
@@ -80,14 +81,14 @@ internal sealed class FillWork(MoveRows rows, VersionFiller filler, TimeProvider
         }
     }
 
-    private async Task OneAsync(BucketSource source, VersionRow row, OwedRow owed, CancellationToken cancel)
+    private async Task OneAsync(BucketSource source, VersionRow row, OwedRow owed, CancellationToken ending, CancellationToken cancel)
     {
         ListedVersion listed = ListedVersion.Of(row);
         try
         {
             await (row.Remote is null
                 ? filler.ReadHeadersAsync(source, listed, cancel)
-                : filler.FillAsync(source, listed, bytes => PaceAsync(source, bytes, cancel), cancel)).ConfigureAwait(false);
+                : filler.FillAsync(source, listed, bytes => PaceAsync(source, bytes, ending), cancel)).ConfigureAwait(false);
         }
         catch (OldStoreException fault) when (fault.Fault != OldStoreFault.Unusable)
         {
