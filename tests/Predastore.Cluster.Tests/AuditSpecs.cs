@@ -95,10 +95,12 @@ public sealed class AuditSpecs(ITestOutputHelper output)
         yield return ("events/remove", "RemoveEventTarget", Type(admin, "events remove --name hook --force"));
         yield return ("master-key/use", "admin master-key/use master key", async () => await admin.UseNewMasterKeyAsync());
 
+        // Event 1 is the test event of the new rule, which is tried once and then gone. That of the object waits.
         async Task SkipAsync()
         {
             await events.NotifyAsync(Bucket, "hook");
-            await admin.AdminAsync("events", "skip", "--name", "hook", "--through", "1");
+            await cluster.Client().PutObjectAsync(new() { BucketName = Bucket, Key = "noticed", ContentBody = "x" });
+            await admin.AdminAsync("events", "skip", "--name", "hook", "--through", "2");
         }
     }
 

@@ -49,6 +49,8 @@ internal static class GoldenLevelThree
         Assert.False((await cluster.Client().GetBucketVersioningAsync(Bucket)).VersioningConfig.EnableMfaDelete);
         string arn = $"{(await cluster.IdentityAsync("ListOpenIDConnectProviders"))["OpenIDConnectProviderList"]![0]!["Arn"]}";
         Assert.Contains("CaList", await admin.AdminAsync("provider", "show", "--arn", arn, "--json"), StringComparison.Ordinal);
-        Assert.Equal(1, (int)(await new ClusterAdmin(cluster).WaitForAsync(Target, _ => true)).Waiting);
+
+        // The test event of the rule waits too, until it has had its one try.
+        Assert.Equal(1, (int)(await new ClusterAdmin(cluster).WaitForAsync(Target, status => status.Waiting < 2)).Waiting);
     }
 }
