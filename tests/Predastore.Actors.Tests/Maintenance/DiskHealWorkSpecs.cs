@@ -1,3 +1,4 @@
+using Predastore.Actors.Maintenance;
 using Predastore.Actors.Metadata;
 
 namespace Predastore.Actors.Tests.Maintenance;
@@ -5,6 +6,9 @@ namespace Predastore.Actors.Tests.Maintenance;
 public sealed class DiskHealWorkSpecs
 {
     private const int Objects = 60;
+
+    // For tests that count shards on the way: rows that run at once would race with the one that ends the round.
+    private static readonly MaintenanceSettings OneByOne = new() { RowsAtOnceIdle = 1, PageRows = 3 };
 
     [Fact]
     public async Task Two_wiped_disks_should_get_all_their_shards_back_without_a_read()
@@ -65,7 +69,7 @@ public sealed class DiskHealWorkSpecs
     [Fact]
     public async Task Restart_on_the_way_should_go_on_and_write_no_shard_twice()
     {
-        await using MaintenanceFixture fixture = await FilledAsync(2, 1, 3);
+        await using MaintenanceFixture fixture = await FilledAsync(2, 1, 3, OneByOne);
         fixture.Insert(1);
         int stored = 0;
         fixture.Stores.Committed = _ =>
@@ -101,7 +105,7 @@ public sealed class DiskHealWorkSpecs
     [Fact]
     public async Task Round_should_end_in_the_middle_of_a_page_and_the_next_one_go_on_there()
     {
-        await using MaintenanceFixture fixture = await FilledAsync(2, 1, 3);
+        await using MaintenanceFixture fixture = await FilledAsync(2, 1, 3, OneByOne);
         int partition = fixture.FullestPartition(out int rows);
         Assert.True(rows > 1);
         fixture.Insert(1);
@@ -136,9 +140,9 @@ public sealed class DiskHealWorkSpecs
         Assert.Equal(0u, fixture.Storage(1).Healed);
     }
 
-    private static async Task<MaintenanceFixture> FilledAsync(int k, int m, int storages)
+    private static async Task<MaintenanceFixture> FilledAsync(int k, int m, int storages, MaintenanceSettings? settings = null)
     {
-        var fixture = new MaintenanceFixture(k, m, storages);
+        var fixture = new MaintenanceFixture(k, m, storages, settings: settings);
         for (int i = 0; i < Objects; i++)
             await fixture.PutAsync($"k{i}", Size(i), i);
         return fixture;
