@@ -3,7 +3,8 @@
 #   scripts/test.sh [WORD...]           all tests but the long ones, of the projects whose name contains a word: Shards Http
 #   scripts/test.sh --ci [WORD...]      the same with analyzers and lint.sh; a skip that .ci/skips.txt does not list is a failure
 #   scripts/test.sh --long [WORD...]    the tests that .ci/skips.txt lists as long and whose name contains a word; prints a table
-# TEST_JOBS (default 2): test projects at the same time; the cluster tests always run alone. TEST_CONFIGURATION: default Release.
+# TEST_JOBS (default 2): test projects at the same time, beside the simulation; the cluster tests always run alone.
+# TEST_CONFIGURATION: default Release.
 # TEST_ANALYZERS=true runs the analyzers as well, which makes the build half as long again.
 # Two runs may be started at once, also in one clone. They keep their results apart, and take turns building and testing: the
 # tests have deadlines, and two runs beside each other take no less time than one after the other.
@@ -33,6 +34,8 @@ WORDS=$(printf '%s\n' "$@")
 
 # Test processes live for seconds: the compiler that works for long-lived ones would take a third of the cores. (The threshold is hexadecimal.)
 export DOTNET_TieredPGO=${DOTNET_TieredPGO:-0} DOTNET_TC_CallCountThreshold=${DOTNET_TC_CallCountThreshold:-100}
+# The runtime maps all code twice so that no page is both writable and executable. That costs a short process an eighth of its time.
+export DOTNET_EnableWriteXorExecute=${DOTNET_EnableWriteXorExecute:-0}
 RESULTS=$ROOT/artifacts/test-results/$(date +%Y%m%d-%H%M%S)-$$
 # Rows of .ci/skips.txt: all of them, or with --long the chosen ones.
 LISTED=$RESULTS/listed
@@ -108,6 +111,8 @@ run_project() {
     # On a busy machine it may get no core until the other projects have ended.
     local HANG_LIMIT=30m
   fi
+  # Its nodes are compiled ahead of time, and most end before a second compilation pays.
+  [[ $name != *Cluster.Tests || $MODE == long ]] || local -x DOTNET_TC_CallCountThreshold=4000
   [[ $MODE != long ]] || filter=(--filter "$(cut -f 3 "$LISTED" | sed 's/^/FullyQualifiedName=Predastore./' | paste -sd '|' -)")
   echo "The script ended while the tests ran; see $log" | failure_row "$name" "$name did not end" > "$rows"
   # --no-build: a build during the other script's run would replace assemblies it has loaded.
@@ -129,7 +134,8 @@ judge() {
   esac
 }
 
-# Builds the programs that the cluster tests run. Each of the two builds uses about one core, so they run beside each other.
+# Builds the programs that the cluster tests run, unless they are there, and names them.
+# Each of the two builds uses about one core, so they run beside each other.
 build_programs() {
   if [[ -z ${UPGRADE_FROM:-} ]] && { [[ $MODE != long ]] || grep -q 'older program' "$LISTED"; }; then
     if has_last_release; then
@@ -177,14 +183,13 @@ else
   listed_skips "$ROOT/.ci/skips.txt" > "$LISTED"
 fi
 
-alone=() together=()
+alone=() together=() beside=()
 for project in "$ROOT"/tests/*.Tests; do
   name=$(basename "$project")
   grep -qF -e "$WORDS" <<< "$name" || continue
   case $name in
     *Cluster.Tests) alone+=("$project") ;;
-    # It takes longest, and would run on alone at the end.
-    *Simulation.Tests) together=("$project" ${together[@]+"${together[@]}"}) ;;
+    *Simulation.Tests) beside+=("$project") ;;
     *) together+=("$project") ;;
   esac
 done
@@ -198,7 +203,7 @@ if ! (with_lock "$ROOT/artifacts/build.lock" build_all); then
 fi
 wait
 
-run_all() {
+run_together() {
   local project
   for project in ${together[@]+"${together[@]}"}; do
     while (($(jobs -rp | wc -l) >= JOBS)); do
@@ -206,6 +211,17 @@ run_all() {
     done
     run_project "$project" &
   done
+  wait
+}
+
+run_all() {
+  local project
+  # These take only the time in which the other tests wait.
+  for project in ${beside[@]+"${beside[@]}"}; do
+    run_project "$project" &
+  done
+  ((${#alone[@]} == 0)) || (yield_cores && build_programs) > "$RESULTS/programs.log" 2>&1 &
+  (run_together)
   wait
   ((${#alone[@]} == 0)) || build_programs
   for project in ${alone[@]+"${alone[@]}"}; do

@@ -50,6 +50,10 @@ public sealed class ClientSpecs(SharedCluster cluster, ITestOutputHelper output)
         {
             ["PATH"] = $"{System.Environment.GetEnvironmentVariable("PATH")}:{fetched}/bin:{fetched}/python/bin",
             ["PYTHONPATH"] = Path.Combine(fetched, "python"),
+
+            // Some machines forbid Python to keep bytecode, and each call of a client would compile it again.
+            ["PYTHONDONTWRITEBYTECODE"] = "",
+            ["PYTHONPYCACHEPREFIX"] = Path.Combine(folder, "bytecode"),
             ["AWS_CONFIG_FILE"] = Path.Combine(folder, "config"),
             ["AWS_SHARED_CREDENTIALS_FILE"] = Path.Combine(folder, "credentials"),
             ["JS_PACKAGES"] = Path.Combine(fetched, "js"),

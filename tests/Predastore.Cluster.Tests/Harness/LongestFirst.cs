@@ -2,11 +2,18 @@ using Xunit.Abstractions;
 
 [assembly: TestCollectionOrderer("Predastore.Cluster.Tests.Harness.LongestFirst", "Predastore.Cluster.Tests")]
 
+// A cluster waits about half of its time, for elections and timeouts. So two at once would leave two cores partly idle.
+[assembly: CollectionBehavior(MaxParallelThreads = 3)]
+
 namespace Predastore.Cluster.Tests.Harness;
 
-/// <summary>Begins with the tests that share one cluster: one after the other they take longest, and would run on alone at the end.</summary>
+/// <summary>Begins with the collections that take longest, because they would run on alone at the end.</summary>
 public sealed class LongestFirst : ITestCollectionOrderer
 {
-    public IEnumerable<ITestCollection> OrderTestCollections(IEnumerable<ITestCollection> testCollections) =>
-        testCollections.OrderBy(collection => collection.DisplayName != SharedCluster.Name).ThenBy(collection => collection.DisplayName, StringComparer.Ordinal);
+    private static readonly string[] Longest =
+        [SharedCluster.Name, ".GoldenClusterSpecs", ".ServerSpecs", ".LastReleaseSpecs", ".StatusSpecs", ".ShortTourSpecs"];
+
+    public IEnumerable<ITestCollection> OrderTestCollections(IEnumerable<ITestCollection> testCollections) => testCollections
+        .OrderBy(collection => Longest.TakeWhile(name => !collection.DisplayName.EndsWith(name, StringComparison.Ordinal)).Count())
+        .ThenBy(collection => collection.DisplayName, StringComparer.Ordinal);
 }
