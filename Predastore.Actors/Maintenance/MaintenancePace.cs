@@ -19,6 +19,10 @@ internal sealed class MaintenancePace(MaintenanceSettings settings, Func<bool> b
     // Each row holds up to half a megabyte of each shard.
     private const int RowsMax = 64;
 
+    // Disks stand idle at times unless several rows wait for each. Clients then wait longer too, so only a large loss is worth that.
+    private const int LostDisksPerRow = 4;
+    private const int RowsOfLossMax = 3;
+
     // Rows meet on a disk by chance, and each would wait for the slowest of its disks.
     private const double DiskBurstSeconds = 2;
     private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(1);
@@ -39,6 +43,9 @@ internal sealed class MaintenancePace(MaintenanceSettings settings, Func<bool> b
     /// <summary>Says how many disks and nodes share the work.</summary>
     public Func<ClusterView?> Cluster { get; init; } = static () => null;
 
+    /// <summary>The disks that are given up, and whose shards are not yet rebuilt.</summary>
+    public int LostDisks { get; set; }
+
     /// <summary>True while clients wait.</summary>
     public bool IsBusy => busy();
 
@@ -55,7 +62,7 @@ internal sealed class MaintenancePace(MaintenanceSettings settings, Func<bool> b
 
     private double DisksPerNode => Cluster() is { } cluster ? (double)cluster.Ring.Members.Count / cluster.StorageNodes : 1;
 
-    // So many nodes share the budget of a disk. Rows that follow each other lie on the same disks, so a partition uses few at a time.
+    // So many nodes share the budget of a disk. In a large cluster each node uses other disks most, so an even share is too small.
     private double NodesOnDisk => Cluster() is { } cluster
         ? Math.Clamp((double)KeySchema.Partitions * cluster.Geometry.K / cluster.Ring.Members.Count, 1, cluster.StorageNodes)
         : 1;
@@ -111,7 +118,8 @@ internal sealed class MaintenancePace(MaintenanceSettings settings, Func<bool> b
 
     private void Admit()
     {
-        int most = Math.Max(1, busy() ? settings.RowsAtOnceBusy : settings.RowsAtOnceIdle);
+        int ofLoss = Math.Min(settings.RowsAtOnceIdle, Math.Min(RowsOfLossMax, LostDisks / LostDisksPerRow));
+        int most = Math.Max(1, busy() ? Math.Max(settings.RowsAtOnceBusy, ofLoss) : settings.RowsAtOnceIdle);
         most = Math.Max(most, Math.Min(RowsMax, (int)(most * DisksPerNode)));
         while (true)
         {

@@ -4,6 +4,7 @@ using System.Text;
 using Google.Protobuf;
 using Predastore.Actors.Maintenance.Wire;
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Metadata.Queries;
 using Predastore.Actors.Metadata.Storage;
 
 namespace Predastore.Actors.Maintenance;
@@ -34,6 +35,7 @@ internal sealed class PartitionWalk(MaintenanceParts parts, string name, uint pa
     private readonly string _cursor = $"{name}-{partition}";
     private WalkState? _state;
     private bool _isStored;
+    private bool _inLanes;
     private long _savedAt = parts.Time.GetTimestamp();
     private long _endedAt = parts.Time.GetTimestamp();
     private (long Rows, long Since) _stuck;
@@ -61,8 +63,10 @@ internal sealed class PartitionWalk(MaintenanceParts parts, string name, uint pa
     /// <param name="cancel">Ends the wait for the metadata.</param>
     public async Task AimAsync(string about, int namedMax, CancellationToken cancel)
     {
+        // Older replicas know only the order of the ids. A lap that changed its order half-way would miss rows.
+        _inLanes = parts.Cluster.Require().FeatureLevel >= Feature.RowBatches;
         _state ??= await LoadAsync(cancel).ConfigureAwait(false);
-        var digest = ByteString.CopyFrom(SHA256.HashData(Encoding.UTF8.GetBytes(about)), 0, AboutBytes);
+        var digest = ByteString.CopyFrom(SHA256.HashData(Encoding.UTF8.GetBytes($"{about}/{_inLanes}")), 0, AboutBytes);
         if (_state.About == digest)
             return;
         _state.About = digest;
@@ -114,8 +118,10 @@ internal sealed class PartitionWalk(MaintenanceParts parts, string name, uint pa
             await SaveAsync(cancel).ConfigureAwait(false);
     }
 
-    private static double PlaceOf(ByteString dataId)
-        => dataId.IsEmpty ? 0 : (BinaryPrimitives.ReadUInt64BigEndian(dataId.Span) << 6) / (double)ulong.MaxValue;
+    private double PlaceOf(ByteString dataId)
+        => dataId.IsEmpty ? 0 : (BinaryPrimitives.ReadUInt64BigEndian(dataId.Span) << (_inLanes ? 12 : 6)) / (double)ulong.MaxValue;
+
+    private ReadOnlySpan<byte> SortKeyOf(ByteString dataId) => _inLanes && !dataId.IsEmpty ? LaneOrder.KeyOf(dataId.Span) : dataId.Span;
 
     private bool HasRested(long since, TimeSpan work)
         => parts.Time.GetElapsedTime(since) >= work * RestPerWork * KeySchema.Partitions / parts.Cluster.Require().StorageNodes;
@@ -158,7 +164,7 @@ internal sealed class PartitionWalk(MaintenanceParts parts, string name, uint pa
         {
             var walk = new WalkData { Partition = partition, After = _read.After, Limit = parts.Settings.PageRows };
             walk.StorageIds.AddRange(disks);
-            walk.NamedMin = state.NamedMin;
+            (walk.NamedMin, walk.InLanes) = (state.NamedMin, _inLanes);
             QueryResult page = await parts.QueryAsync(new Query { WalkData = walk }, cancel).ConfigureAwait(false);
             _planned.AddRange(await plan([.. page.DataRows.Where(row => !IsPastStart(row.DataId))]).ConfigureAwait(false));
             _read = (page.NextCursor, !page.Truncated || IsPastStart(page.NextCursor));
@@ -167,7 +173,7 @@ internal sealed class PartitionWalk(MaintenanceParts parts, string name, uint pa
         while (!_read.IsEnd && _planned.Count < PagesOfBatch * parts.Settings.PageRows && !parts.IsOver(started));
         _lap.Reading += parts.Time.GetElapsedTime(reading);
 
-        bool IsPastStart(ByteString dataId) => state.Wrapped && dataId.Span.SequenceCompareTo(state.Start.Span) > 0;
+        bool IsPastStart(ByteString dataId) => state.Wrapped && SortKeyOf(dataId).SequenceCompareTo(SortKeyOf(state.Start)) > 0;
     }
 
     // At the end of the partition, or of the lap.

@@ -56,6 +56,7 @@ internal sealed class RebalanceWork(MaintenanceParts parts, RowKeeper keeper, Re
         uint partition, ClusterView cluster, ILookup<StorageCondition, uint> disks, PlanRows plan, CancellationToken cancel)
     {
         uint[] lost = [.. disks[StorageCondition.Lost].Where(IsNamed)], leaving = [.. disks[StorageCondition.Leaving].Where(IsNamed)];
+        parts.Pace.LostDisks = lost.Length;
         if (lost.Length + leaving.Length == 0)
         {
             _empties.TryRemove(partition, out _);

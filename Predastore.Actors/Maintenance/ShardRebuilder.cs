@@ -39,6 +39,7 @@ internal sealed class ShardRebuilder(MaintenanceParts parts)
     private const long StepBytes = 512 << 10;
 
     private readonly HedgeDelay _hedge = new(parts.Time);
+    private readonly DiskSpeeds _speeds = new(parts.Time);
 
     /// <summary>Rebuilds; a storage id that fails fails its shard only.</summary>
     /// <param name="row">The row as just read.</param>
@@ -55,7 +56,7 @@ internal sealed class ShardRebuilder(MaintenanceParts parts)
         sources.Missing.AddRange(tasks.Select(task => task.Shard)
             .Where(shard => !row.Missing.Contains(shard) && !parts.Usable(row.Placement[(int)shard])));
         DataKey key = parts.Keys.Unwrap(bucket, row.Keys);
-        using var reader = new DataReader(parts.Shards, sources, key, _hedge, static _ => { });
+        using var reader = new DataReader(parts.Shards, sources, key, _hedge, static _ => { }) { Speeds = _speeds };
         var hash = new ObjectHash(row.ObjectHash.Span);
         using var sealer = new FragmentSealer(key, hash, row.WriteId);
         var targets = new List<Target>();

@@ -61,6 +61,9 @@ internal sealed class DataReader : IDisposable
     /// <summary>If false, parity is read only in the place of a data shard that fails or is late.</summary>
     public bool PrefersNear { get; set; } = true;
 
+    /// <summary>If set, it times the reads, and a missing shard is computed from the fastest disks.</summary>
+    public DiskSpeeds? Speeds { get; init; }
+
     /// <summary>Which shards this reader prefers.</summary>
     internal ShardChoice Choice { get; }
 
@@ -209,6 +212,7 @@ internal sealed class DataReader : IDisposable
             bool plain = await reading.ConfigureAwait(false);
             if (counts)
                 _hedge.Observe(_hedge.Time.GetElapsedTime(started));
+            Speeds?.Observe(storageId, _hedge.Time.GetElapsedTime(started));
             run = ShardRun.Rent(shard, fragments, shardBytes);
             using var opener = new FragmentOpener(_key, _objectHash, row.WriteId);
             FragmentRunResult result = opener.OpenShardRun(

@@ -38,8 +38,7 @@ internal sealed class ShardRace(
                     Start(shard, fragments, reads.Token);
             }
 
-            if (_failed.Count == 0)
-                await WaitAsync(hedgeAfter, cancel).ConfigureAwait(false);
+            await WaitUntilLateAsync(cancel).ConfigureAwait(false);
             cancel.ThrowIfCancellationRequested();
             if (!HasAllWanted())
                 await ComputeAsync(reads.Token, cancel).ConfigureAwait(false);
@@ -96,6 +95,18 @@ internal sealed class ShardRace(
     private void Start(int shard, IndexRange fragments, CancellationToken cancel)
         => _running.Add(shard, reader.ReadRunAsync(shard, fragments, chosen: true, OnTrouble, cancel));
 
+    // If more reads are late than parity can replace, this node or all disks are slow, and further reads would only add to that.
+    private async Task WaitUntilLateAsync(CancellationToken cancel)
+    {
+        long started = time.GetTimestamp();
+        while (_failed.Count == 0 && !cancel.IsCancellationRequested)
+        {
+            await WaitAsync(hedgeAfter, cancel).ConfigureAwait(false);
+            if (_running.Count <= reader.Layout.Geometry.M || time.GetElapsedTime(started) >= HedgeDelay.Max)
+                return;
+        }
+    }
+
     // Waits until every running read has ended, one has failed, or the time is over.
     private async Task WaitAsync(TimeSpan atMost, CancellationToken cancel)
     {
@@ -143,7 +154,7 @@ internal sealed class ShardRace(
             .Where(shard => !_failed.Contains(shard) && !whole.ContainsKey(shard) && !reader.IsMissing(shard)
                 && !(_running.ContainsKey(shard) && first[shard] == union))
             .OrderBy(shard => _got.ContainsKey(shard) ? 0 : _running.ContainsKey(shard) ? 2 : reader.IsLeaving(shard) ? 3 : 1)
-            .ThenByDescending(reader.IsLocal));
+            .ThenByDescending(reader.IsLocal).ThenBy(shard => reader.Speeds?.SecondsOf(reader.StorageOf(shard))));
         var extra = new Dictionary<int, Task<ShardRun?>>();
         try
         {

@@ -45,6 +45,25 @@ public sealed class LostDiskSpecs
     }
 
     [Fact]
+    public async Task Walk_should_miss_no_row_when_a_new_level_changes_its_order()
+    {
+        await using var fixture = new MaintenanceFixture(2, 1, 3, settings: OneByOne with { PageRows = 1 });
+        for (int i = 0; i < 200; i++)
+            await fixture.PutAsync($"k{i}", 4097, i);
+        fixture.Insert(3);
+        fixture.Stores.Committed = _ => fixture.Time.Advance(OneByOne.RoundMax * 2);
+        await fixture.RoundAsync();
+        Assert.Equal(StorageState.StorageHealing, fixture.Storage(3).State);
+
+        fixture.Stores.Committed = null;
+        fixture.RaiseLevel();
+        await fixture.RoundAsync();
+
+        Assert.Equal(StorageState.StorageNormal, fixture.Storage(3).State);
+        fixture.AssertCensus();
+    }
+
+    [Fact]
     public async Task Disk_that_comes_and_goes_should_start_no_walk()
     {
         await using MaintenanceFixture fixture = await FilledAsync(2, 1, 4, objects: 20);
@@ -149,7 +168,7 @@ public sealed class LostDiskSpecs
     }
 
     private static IList<DataRow> Rows(MaintenanceFixture fixture, int partition)
-        => fixture.Metadata.Ask(new Query { WalkData = new WalkData { Partition = (uint)partition } }).DataRows;
+        => fixture.Metadata.Ask(new Query { WalkData = new WalkData { Partition = (uint)partition, InLanes = true } }).DataRows;
 
     private static void GiveUp(MaintenanceFixture fixture, params uint[] disks)
     {

@@ -69,6 +69,23 @@ public sealed class PaceSpecs
         Assert.Equal(0, pace.Rows);
     }
 
+    [Theory]
+    [InlineData(7, 4, 1)]
+    [InlineData(8, 4, 2)]
+    [InlineData(40, 4, 3)]
+    [InlineData(40, 1, 1)]
+    public async Task Loss_of_many_disks_should_allow_more_rows_while_requests_are_served(int lost, int idle, int rows)
+    {
+        var settings = new MaintenanceSettings { RowsAtOnceIdle = idle };
+        var pace = new MaintenancePace(settings, () => true, new FakeTimeProvider()) { LostDisks = lost };
+        using var end = new CancellationTokenSource();
+
+        Task[] asked = [.. Enumerable.Range(0, 5).Select(_ => pace.EnterAsync(0, end.Token))];
+
+        Assert.Equal(rows, asked.Count(row => row.IsCompleted));
+        await end.CancelAsync();
+    }
+
     [Fact]
     public async Task Rows_should_be_followed_by_a_rest_while_requests_are_served()
     {

@@ -75,6 +75,55 @@ public sealed class ShardRaceSpecs
     }
 
     [Fact]
+    public async Task Parity_should_wait_while_more_reads_are_late_than_it_can_replace()
+    {
+        var time = new FakeTimeProvider();
+        await using var fixture = new StreamFixture(2, 1, 3) { Hedge = new HedgeDelay(time) };
+        await using StagedShards staged = await fixture.UploadAsync(StreamFixture.Bytes(2 * Cell, 3));
+        staged.HandOver();
+        var data = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        fixture.Shards.OnRead = (_, _) => data.Task;
+        using DataReader reader = fixture.OpenData(staged.Row);
+        long started = time.GetTimestamp();
+
+        Task<Dictionary<int, ShardRun>> race = reader.ReadShardsAsync(
+            new Dictionary<int, IndexRange> { [0] = new(0, 1), [1] = new(0, 1) }, CancellationToken.None);
+        await ScriptedMetadata.UntilAsync(() =>
+        {
+            time.Advance(HedgeDelay.Min);
+            return fixture.Shards.Reads.ContainsKey(staged.Row.Placement[2]);
+        });
+
+        Assert.InRange(time.GetElapsedTime(started), HedgeDelay.Max, TimeSpan.MaxValue);
+        data.SetResult();
+        foreach (ShardRun run in (await race.WaitAsync(TimeSpan.FromSeconds(20))).Values)
+            run.Dispose();
+    }
+
+    [Fact]
+    public async Task Missing_shard_should_be_computed_without_the_disk_that_was_slowest()
+    {
+        var time = new FakeTimeProvider();
+        await using var fixture = new StreamFixture(2, 2, 4);
+        await using StagedShards staged = await fixture.UploadAsync(StreamFixture.Bytes(2 * Cell, 3));
+        staged.HandOver();
+        DataRow row = staged.Row.Clone();
+        row.Missing.Add(0);
+        fixture.Shards.OnRead = (storage, _) =>
+        {
+            time.Advance(TimeSpan.FromMilliseconds(storage == row.Placement[1] ? 100 : 0));
+            return Task.CompletedTask;
+        };
+        DataKey key = fixture.Keys.Unwrap(fixture.Bucket, row.Keys);
+        using var reader = new DataReader(fixture.Shards, row, key, new(time), static _ => { }) { Speeds = new DiskSpeeds(time) };
+
+        for (int i = 0; i < 3; i++)
+            (await reader.ReadShardsAsync(new Dictionary<int, IndexRange> { [0] = new(0, 1) }, default))[0].Dispose();
+
+        Assert.Equal(1, fixture.Shards.Reads[row.Placement[1]]);
+    }
+
+    [Fact]
     public async Task Both_late_reads_of_a_shard_should_be_cut()
     {
         var time = new FakeTimeProvider();

@@ -7,7 +7,7 @@ internal sealed class CensusLine : IScaleLine
 {
     public int Number => 15;
 
-    public string Title => "A census whose node is killed. Backups and lifecycle rules are not measured";
+    public string Title => "A census whose node is killed";
 
     public string Basis => SimulatedRack.Basis;
 

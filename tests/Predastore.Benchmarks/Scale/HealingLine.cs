@@ -43,6 +43,7 @@ internal sealed class HealingLine : IScaleLine
         double rate = rack.Lose(lost);
         ScaleRun.Note($"shards rebuilt in a second, with {lost.Length} of 192 disks lost", rate);
         ScaleRun.Note("seeks for each", (double)rack.Disks.Seeks / objects);
+        ScaleRun.Note("mean wait of a request for its disk", rack.Disks.Waited.TotalMilliseconds / rack.Disks.Seeks, "ms");
         return (rate, (double)objects / rack.Metadata.Placings);
     }
 

@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Metadata.Queries;
 using Predastore.Actors.Metadata.Storage;
 using Predastore.Shards.Disk;
 
@@ -16,6 +17,9 @@ internal sealed class CountedMetadata(string folder) : IMetadata, IDisposable
     public MetadataNews? News => IsLocal ? _store.News : null;
 
     public ulong Index => _store.AppliedIndex;
+
+    /// <summary>Sees every answer before the one who asked does.</summary>
+    public Action<QueryResult>? Answered { get; set; }
 
     public long Queries { get; private set; }
 
@@ -46,6 +50,7 @@ internal sealed class CountedMetadata(string folder) : IMetadata, IDisposable
         RowsFetched += query.GetDataRows?.ObjectHashes.Count ?? (query.GetData is null ? 0 : 1);
         if (query.WalkData is { } walk && !answer.NextCursor.IsEmpty)
             RowsWalked += RowsBetween(walk, answer.NextCursor);
+        Answered?.Invoke(answer);
         return Task.FromResult(answer);
     }
 
@@ -67,6 +72,12 @@ internal sealed class CountedMetadata(string folder) : IMetadata, IDisposable
     private long RowsBetween(WalkData walk, ByteString last)
     {
         using IKvView view = _store.View();
+        if (walk.InLanes)
+        {
+            return 1 + LaneOrder.Rows(view, (int)walk.Partition, walk.After.Memory)
+                .TakeWhile(row => DataRow.Parser.ParseFrom(row).DataId != last).Count();
+        }
+
         using IKvCursor cursor = view.CursorBefore([.. KeySchema.Data(last.Span), 0]);
         long rows = 0;
         byte[] first = walk.After.IsEmpty

@@ -31,6 +31,9 @@ internal sealed class SimulatedDisks(SimulatedTime time, DataKey key) : IShardAc
     /// <summary>Reads and writes.</summary>
     public long Seeks { get; private set; }
 
+    /// <summary>How long they have all waited for their turns.</summary>
+    public TimeSpan Waited { get; private set; }
+
     public long Syncs { get; private set; }
 
     public SortedSet<(ObjectHash Hash, uint Shard)> this[uint storageId] => Of(storageId).Shards;
@@ -121,6 +124,7 @@ internal sealed class SimulatedDisks(SimulatedTime time, DataKey key) : IShardAc
     {
         TimeSpan takes = (Seek + TimeSpan.FromSeconds(bytes / BytesPerSecond)) / (1 - ClientShare);
         Seeks++;
+        Waited += disk.FreeAt > time.Now ? disk.FreeAt - time.Now : TimeSpan.Zero;
         disk.FreeAt = (disk.FreeAt > time.Now ? disk.FreeAt : time.Now) + takes;
         return time.WaitAsync(disk.FreeAt - time.Now);
     }
