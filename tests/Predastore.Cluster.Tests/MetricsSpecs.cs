@@ -48,6 +48,7 @@ public sealed partial class MetricsSpecs(ITestOutputHelper output) : ClusterSpec
 
         Assert.Matches(@"\npredastore_cluster_objects\{.*\} 1\b", string.Concat(texts));
         Assert.Empty(texts.SelectMany(Families).Where(name => name.StartsWith("predastore_", StringComparison.Ordinal)).Except(named["docs/monitoring.md"]).Order());
+        await CheckRedundancyAsync(http, pages);
     });
 
     private static string Root()
@@ -64,6 +65,28 @@ public sealed partial class MetricsSpecs(ITestOutputHelper output) : ClusterSpec
 
     // A histogram is many series; the manual calls it by the name that they have in common.
     private static IEnumerable<string> Families(string page) => Family().Matches(page).Select(match => match.Groups[1].Value);
+
+    // The cluster has one object with 2+1. Another one, written without a host, gets fewer shards and waits for a rewrite.
+    private async Task CheckRedundancyAsync(HttpClient http, Uri[] pages)
+    {
+        const string Objects = "predastore_redundancy_objects", Left = "predastore_work_left";
+        const string Remaining = "predastore_work_remaining_seconds";
+        await ShowsAsync(pages, (Objects, "1", "1"), (Objects, "0", "0"), (Left, "rewriting", "0"), (Remaining, "rewriting", "0"));
+
+        await Cluster.KillAsync(3);
+        await ShowsAsync(pages[..2], (Objects, "1", "0"), (Objects, "0", "1"), (Objects, "-1", "0"));
+        await S3Cluster.WaitUntilAsync(
+            async () => await Cluster.TryStatusAsync() is { Nodes: [_, _, { State: not "up" }] }, Limit, "node 3 is away");
+        await Cluster.Client().PutObjectAsync(
+            new PutObjectRequest { BucketName = "metrics", Key = "b", InputStream = new MemoryStream(new byte[1 << 20]) });
+        await ShowsAsync(pages[..2], (Left, "rewriting", "1"), (Remaining, "rewriting", ""));
+
+        // A metric without a value must be missing.
+        Task ShowsAsync(Uri[] living, params (string Name, string Label, string Value)[] wanted) => S3Cluster.WaitUntilAsync(
+            async () => string.Concat(await Task.WhenAll(living.Select(http.GetStringAsync))) is var text && wanted.All(one
+                => Regex.Match(text, $@"\n{one.Name}\{{.*(hosts|work)=""{one.Label}"".*\}} (\S+)").Groups[2].Value == one.Value),
+            Limit, string.Join(", ", wanted));
+    }
 
     // One request for each thing that is counted.
     private async Task UseAsync()

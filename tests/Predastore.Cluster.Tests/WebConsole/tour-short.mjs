@@ -1,5 +1,5 @@
 // The steps of the tour that every run of the tests has time for. They need only one node.
-import { run, see, visit } from './browser.mjs';
+import { look, role, run, see, visit } from './browser.mjs';
 import access from './tour-access.mjs';
 import objects from './tour-objects.mjs';
 
@@ -19,5 +19,9 @@ await run({
   async 'see the health of the cluster'() {
     await visit('health');
     await see('1 of 1');
+    const redundancy = role('region', 'Redundancy');
+    await see('1+0 shards, can lose 0 of 1 host', redundancy);
+    await see(/Cannot lose a host\s*[1-9]\d* object/, redundancy);
+    await look('redundancy');
   },
 });
