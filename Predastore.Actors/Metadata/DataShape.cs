@@ -42,13 +42,15 @@ public sealed record DataShape(Geometry Code, bool IsCopies, IReadOnlyList<int> 
 
     /// <summary>True if a row has the code that a new write would get.</summary>
     public static bool Follows(DataRow row, Geometry code)
-        => row.ParityShards == code.M && (row.Copies || row.DataShards == code.K);
+        => Follows((int)row.DataShards, (int)row.ParityShards, row.Copies, code);
 
     /// <summary>True if rows of this shape have the code that a new write would get.</summary>
-    public bool Follows(Geometry code) => Code.M == code.M && (IsCopies || Code.K == code.K);
+    public bool Follows(Geometry code) => Follows(Code.K, Code.M, IsCopies, code);
 
     /// <summary>The bytes of the shape.</summary>
     public ByteString ToBytes()
         => ByteString.CopyFrom(
             [(byte)Code.K, (byte)Code.M, IsCopies ? (byte)1 : (byte)0, .. OnHosts.Select(shards => (byte)shards)]);
+
+    private static bool Follows(int k, int m, bool isCopies, Geometry code) => m == code.M && (isCopies || k == code.K);
 }

@@ -18,6 +18,7 @@ internal sealed class NodePeers(uint self, IReadOnlyDictionary<uint, Peer> peers
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
+    /// <summary>The level in force, which says what questions the other nodes know.</summary>
     public Func<uint> FeatureLevel { get; init; } = static () => 0;
 
     public uint Self => self;

@@ -10,7 +10,7 @@ using Predastore.Shards.Disk;
 namespace Predastore.Actors.Nodes;
 
 /// <summary>Tells the cluster of this node's program, replica and disks, and asks until it has an answer. Thread-safe.</summary>
-internal sealed class Registrar(ClusterNodeSettings settings, IDisk disk, IMetadata metadata, IMetadata others, ILogger log)
+internal sealed class Registrar(ClusterNodeSettings settings, IDisk disk, ObjectLayer objects, IMetadata others, ILogger log)
 {
     /// <summary>Time for one attempt.</summary>
     public static readonly TimeSpan Attempt = TimeSpan.FromSeconds(1.5);
@@ -19,8 +19,6 @@ internal sealed class Registrar(ClusterNodeSettings settings, IDisk disk, IMetad
     public static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
 
     private readonly byte[] _process = RandomNumberGenerator.GetBytes(16);
-
-    public Func<uint> FeatureLevel { get; init; } = static () => 0;
 
     public Task RegisterAsync(RaftReplica replica, ReplicaIdentity identity, CancellationToken cancel) => RegisterAsync(
         new Command
@@ -50,7 +48,7 @@ internal sealed class Registrar(ClusterNodeSettings settings, IDisk disk, IMetad
                     Replaces = replaces,
                     Boots = identity.Boots,
                     Nonce = ByteString.CopyFrom(_process),
-                    Space = FeatureLevel() >= Feature.DiskSpace && disk.Space(folder) is var space
+                    Space = objects.Store.FeatureLevel >= Feature.DiskSpace && disk.Space(folder) is var space
                         ? new SpaceRow { BytesTotal = (ulong)space.TotalBytes, BytesFree = (ulong)space.FreeBytes }
                         : null,
                 },
@@ -78,7 +76,7 @@ internal sealed class Registrar(ClusterNodeSettings settings, IDisk disk, IMetad
         {
             try
             {
-                QueryResult answer = await metadata.QueryAsync(new Query { GetCluster = new GetCluster() }, Attempt, cancel)
+                QueryResult answer = await objects.Metadata.QueryAsync(new Query { GetCluster = new GetCluster() }, Attempt, cancel)
                     .ConfigureAwait(false);
                 if (ClusterView.From(answer) is not null)
                     return answer;
@@ -101,7 +99,7 @@ internal sealed class Registrar(ClusterNodeSettings settings, IDisk disk, IMetad
         for (int attempt = 0; ; attempt++)
         {
             // If the folder is an old copy, the group ignores this replica, so it never applies the command that refuses it. Ask other nodes as well.
-            IMetadata door = attempt % 2 == 0 ? metadata : others;
+            IMetadata door = attempt % 2 == 0 ? objects.Metadata : others;
             try
             {
                 CommandResult result = await door.ProposeAsync(command, Attempt, cancel).ConfigureAwait(false);

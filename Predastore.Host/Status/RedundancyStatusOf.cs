@@ -2,6 +2,7 @@ using Predastore.Actors.Client;
 using Predastore.Actors.Maintenance;
 using Predastore.Actors.Metadata;
 using Predastore.Host.Client;
+using Predastore.Host.Config;
 using Predastore.Http.Admin;
 
 namespace Predastore.Host.Status;
@@ -47,7 +48,7 @@ internal static class RedundancyStatusOf
         }
         else if (hosts > 1 && Redundancy.HostsSpared(cluster.Ring, cluster.Geometry) == 0)
         {
-            (int data, int parity) = hosts switch { 2 => (1, 1), 3 => (2, 1), <= 10 => (hosts - 2, 2), _ => (8, 3) };
+            (int data, int parity, _) = ClusterLayout.For(hosts, disksPerHost: 1);
             yield return $"With the code {cluster.Geometry.K}+{cluster.Geometry.M}, one lost host would take objects "
                 + "away, although the "
                 + $"cluster has {hosts}: run 's3d admin code set --data {data} --parity {parity}'.";

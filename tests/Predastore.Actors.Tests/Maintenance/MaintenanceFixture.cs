@@ -12,7 +12,6 @@ using Predastore.Actors.Objects;
 using Predastore.Actors.Topology;
 using Predastore.Shards.Crypto;
 using Predastore.Shards.Protocol;
-using Predastore.Testing.Disk;
 using RingMember = Predastore.Actors.Metadata.RingMember;
 
 namespace Predastore.Actors.Tests.Maintenance;
@@ -21,7 +20,7 @@ namespace Predastore.Actors.Tests.Maintenance;
 /// A whole object store with its maintenance: the real state machine, segment stores over memory disks, the real upload and read
 /// paths, a gate's session and a maintenance session. Rounds run when a test says so.
 /// </summary>
-internal sealed class MaintenanceFixture : IAsyncDisposable
+internal sealed partial class MaintenanceFixture : IAsyncDisposable
 {
     public static readonly Guid ClusterId = Guid.Parse("00112233-4455-6677-8899-aabbccddeeff");
 
@@ -34,8 +33,6 @@ internal sealed class MaintenanceFixture : IAsyncDisposable
     private readonly Proposer _gateProposer;
     private readonly Proposer _workerProposer;
     private readonly ConcurrentDictionary<uint, long> _refused = [];
-    private readonly Dictionary<uint, OrphanSearch> _searches = [];
-    private readonly MemoryDisk _positions = new();
     private PartitionWork _work;
 
     private readonly int _places;
@@ -211,29 +208,8 @@ internal sealed class MaintenanceFixture : IAsyncDisposable
         Refresh();
         for (int partition = 0; partition < 64; partition++)
             await _work.RunAsync(partition, CancellationToken.None);
-        foreach (uint id in Refresh().NodesOfStorages().Keys.Where(id => !Stores.Down.ContainsKey(id) && !Stores.Dead.ContainsKey(id)))
-        {
-            try
-            {
-                while (await SearchOf(id).StepAsync(CancellationToken.None))
-                {
-                }
-            }
-            catch (ShardException)
-            {
-                // Another disk is away. The job tolerates that, and goes on in its next round.
-            }
-        }
-
+        await SearchAsync();
         Refresh();
-    }
-
-    /// <summary>The search for orphans of a disk. Its position survives <see cref="Restart"/>.</summary>
-    public OrphanSearch SearchOf(uint id)
-    {
-        _positions.CreateDirectory($"/{id}");
-        return _searches.TryGetValue(id, out OrphanSearch? search) ? search
-            : _searches[id] = new(Parts, id, () => Stores[id].Shards, new(_positions, $"/{id}", OrphanSearch.FileName), NullLogger.Instance);
     }
 
     /// <summary>Raises the feature level to the highest, and counts the shapes.</summary>
@@ -287,44 +263,6 @@ internal sealed class MaintenanceFixture : IAsyncDisposable
         Assert.True(await step);
     }
 
-    /// <summary>Time for orphans to be looked for again, with reports on the way, and a round.</summary>
-    public async Task CollectAsync()
-    {
-        Report();
-        Time.Advance(Parts.Settings.OrphanInterval + TimeSpan.FromSeconds(1));
-        await RoundAsync();
-    }
-
-    /// <summary>
-    /// Counts shards on disks against rows: every shard a row names is there exactly once with the bytes it had, and nothing else is.
-    /// </summary>
-    public void AssertCensus()
-    {
-        Dictionary<(uint, ShardKey), DataRow> named = [];
-        for (uint partition = 0; partition < 64; partition++)
-        {
-            QueryResult page = Metadata.Ask(new Query { WalkData = new WalkData { Partition = partition } });
-            Assert.False(page.Truncated);
-            foreach (DataRow row in page.DataRows)
-            {
-                Assert.Empty(row.Missing);
-                for (uint shard = 0; shard < row.Placement.Count; shard++)
-                    named.Add((row.Placement[(int)shard], KeyOf(row, shard)), row);
-            }
-        }
-
-        List<(uint, ShardKey)> found = [];
-        foreach (uint id in _view.Require().NodesOfStorages().Keys)
-            found.AddRange(Stores.Rows(id).Select(row => (id, row.Key)));
-        Assert.Equal(named.Keys.Order(Order), found.Order(Order));
-        foreach (((uint id, ShardKey key), DataRow row) in named)
-        {
-            using var digest = new ShardDigest();
-            digest.AppendFragments(Stores.Bytes(id, key));
-            Assert.Equal(row.Digests[(int)key.ShardIndex].ToByteArray(), digest.Finish());
-        }
-    }
-
     public ulong HealBacklog() => Metadata.Ask(new Query { GetCluster = new GetCluster() }).HealBacklog;
 
     public ulong GarbageBacklog() => Metadata.Ask(new Query { GetCluster = new GetCluster() }).GarbageBacklog;
@@ -360,9 +298,6 @@ internal sealed class MaintenanceFixture : IAsyncDisposable
         Keys.Dispose();
         await _system.Terminate();
     }
-
-    private static readonly Comparer<(uint Id, ShardKey Key)> Order = Comparer<(uint Id, ShardKey Key)>.Create((a, b) =>
-        (a.Id, a.Key.ObjectHash, a.Key.ShardIndex).CompareTo((b.Id, b.Key.ObjectHash, b.Key.ShardIndex)));
 
     // As the topology has it: what refused is avoided for a while, and only for that.
     private bool IsUsable(uint id) => !Stores.Down.ContainsKey(id)

@@ -1,4 +1,4 @@
-namespace Predastore.Host.Setup;
+namespace Predastore.Host.Config;
 
 /// <summary>How a cluster spreads its data: shards of each object, and hosts with a metadata replica.</summary>
 internal sealed record ClusterLayout(int Data, int Parity, int Replicas)

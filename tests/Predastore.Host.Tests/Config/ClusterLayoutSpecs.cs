@@ -1,7 +1,7 @@
-using Predastore.Host.Setup;
+using Predastore.Host.Config;
 using Xunit;
 
-namespace Predastore.Host.Tests.Setup;
+namespace Predastore.Host.Tests.Config;
 
 public sealed class ClusterLayoutSpecs
 {
