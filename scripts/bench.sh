@@ -11,7 +11,7 @@
 #   scripts/bench.sh disk                      raw writes with fsync
 #   scripts/bench.sh listing                   pages of buckets with 10,000 and with 1,000,000 keys; fails if the large one costs over 1.5 times as much
 #   scripts/bench.sh scale [--share P] [N...]  the limits of scale of docs/sizing.md, or some of them, at a part of their size; fails if one is missed
-#   scripts/bench.sh real OBJECTS              three nodes with so many objects against a hundredth of them, and 16 nodes with 192 disks
+#   scripts/bench.sh real OBJECTS [TEST]       Hundred: three nodes with so many objects against a hundredth; Sixteen: 16 nodes with 192 disks
 #   scripts/bench.sh policies                  decisions of the policy engine; fails if one costs over 10 us
 # BENCH_DIR (default $PREDA_DIR/bench) is a folder on the disk to measure. BENCH_CELLS is a regular expression that chooses cells.
 # BENCH_SECONDS and BENCH_ROUNDS are the time and the number of rounds of each cell.
@@ -129,7 +129,7 @@ if [[ $# -gt 1 && ${!#} == --quick ]]; then
   set -- "${@:1:$#-1}"
 fi
 case ${1:-}/$# in
-  against/2 | minio/2 | other/3 | scale/* | real/2) ;;
+  against/2 | minio/2 | other/3 | scale/* | real/2 | real/3) ;;
   against/* | other/* | real/* | -*) usage ;;
   */1) ;;
   *) usage ;;
@@ -137,8 +137,10 @@ esac
 require_dotnet
 if [[ $1 == real ]]; then
   [[ $2 =~ ^[1-9][0-9]{3,8}$ ]] || usage
-  PREDASTORE_SCALE_OBJECTS=$2 exec dotnet test "$ROOT/tests/Predastore.Cluster.Tests" -c Release --filter ManyObjectsSpecs \
-    --logger 'console;verbosity=detailed'
+  # A node of the packages is compiled ahead of time too, and the times of starts are compared.
+  [[ -n ${S3D_PROGRAM:-} ]] || precompile_s3d
+  PREDASTORE_SCALE_OBJECTS=$2 run_specs Predastore.Cluster.Tests "ManyObjectsSpecs.${3:-}"
+  exit
 fi
 BENCH_DIR=${BENCH_DIR:-${PREDA_DIR%/}/bench}
 mkdir -p "$BENCH_DIR"

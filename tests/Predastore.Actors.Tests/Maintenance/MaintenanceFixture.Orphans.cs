@@ -21,7 +21,8 @@ internal sealed partial class MaintenanceFixture
     {
         _positions.CreateDirectory($"/{id}");
         return _searches.TryGetValue(id, out OrphanSearch? search) ? search
-            : _searches[id] = new(Parts, id, () => Stores[id].Shards, new(_positions, $"/{id}", OrphanSearch.FileName), NullLogger.Instance);
+            : _searches[id] = new(
+                Parts, id, () => Stores[id].Shards, new(_positions, $"/{id}", OrphanSearch.FileName), NullLogger.Instance);
     }
 
     /// <summary>Time for orphans to be looked for again, with reports on the way, and a round.</summary>
@@ -33,7 +34,8 @@ internal sealed partial class MaintenanceFixture
     }
 
     /// <summary>
-    /// Counts shards on disks against rows: every shard a row names is there exactly once with the bytes it had, and nothing else is.
+    /// Counts shards on disks against rows: every shard a row names is there exactly once with the bytes it had, and nothing else
+    /// is.
     /// </summary>
     public void AssertCensus()
     {
@@ -64,7 +66,7 @@ internal sealed partial class MaintenanceFixture
 
     private async Task SearchAsync()
     {
-        foreach (uint id in Refresh().NodesOfStorages().Keys.Where(id => !Stores.Down.ContainsKey(id) && !Stores.Dead.ContainsKey(id)))
+        foreach (uint id in Refresh().NodesOfStorages().Keys.Except(Stores.Down.Keys).Except(Stores.Dead.Keys))
         {
             try
             {

@@ -18,7 +18,8 @@ public sealed class LaneOrderSpecs
         var random = new Random(count);
         byte[][] ids = [.. Enumerable.Range(0, 3 * count).Select(_ => Draw()).DistinctBy(Convert.ToHexString)];
         using IOrderedKv kv = new MemoryKvFactory().Open("/db", new OrderedKvOptions());
-        kv.Write(ids.Aggregate(new KvBatch(), (batch, id) => batch.Put(KeySchema.Data(id), id)).Put(KeySchema.Heal(ids[0]), []), false);
+        KvBatch rows = ids.Aggregate(new KvBatch(), (batch, id) => batch.Put(KeySchema.Data(id), id));
+        kv.Write(rows.Put(KeySchema.Heal(ids[0]), []), sync: false);
         using IKvView view = kv.View();
         byte[][] wanted = [.. ids.Where(id => id[0] >> 2 == partition).OrderBy(KeyOf, StringComparer.Ordinal)];
 

@@ -9,7 +9,7 @@ namespace Predastore.Cluster.Tests.Scale;
 public sealed class ManyObjectsSpecs(ITestOutputHelper output)
 {
     private const string Bucket = "many";
-    private const int Clients = 96, Samples = 2000, Rounds = 3;
+    private const int Clients = 128, Rounds = 3;
     private const double GrowthMax = 1.5;
     private static readonly TimeSpan Idle = TimeSpan.FromSeconds(30), Limit = TimeSpan.FromMinutes(30);
 
@@ -17,6 +17,8 @@ public sealed class ManyObjectsSpecs(ITestOutputHelper output)
     private static readonly byte[] Small = new byte[100], Large = new byte[5000];
 
     private static int Objects => TestVariables.Number("PREDASTORE_SCALE_OBJECTS", 0);
+
+    private static int Samples => Math.Clamp(Objects / 200, 100, 2000);
 
     [SkippableFact]
     public async Task Hundred_times_the_objects_should_cost_little_more_and_a_wiped_replica_one_snapshot()
@@ -56,9 +58,12 @@ public sealed class ManyObjectsSpecs(ITestOutputHelper output)
             foreach (int node in cluster.Nodes)
                 cluster.StartNode(node);
             await S3Cluster.WaitUntilAsync(
-                async () => await cluster.TryStatusAsync() is { Health: "ok", Storages.Count: 192 }, Limit, "the status is ok");
+                async () => await cluster.TryStatusAsync() is { Health: "ok", Storages.Count: 192 },
+                TimeSpan.FromSeconds(TestVariables.Number("READY_SECONDS", 600)), "the status is ok");
             await cluster.WaitReadyAsync();
             output.WriteLine($"16 nodes with 192 disks were ready after {watch.Elapsed.TotalSeconds:0} s");
+            output.WriteLine($"idle, each takes {await IdlePercentAsync(cluster) / 16:0.0} % of a core "
+                + $"and {cluster.Nodes.Average(node => cluster.Process(node).ResidentBytes >> 20):0} MiB");
             Assert.All(cluster.Nodes, node =>
                 Assert.DoesNotContain("left the cluster", cluster.Files.LogOf(node), StringComparison.Ordinal));
         });
@@ -84,6 +89,15 @@ public sealed class ManyObjectsSpecs(ITestOutputHelper output)
         using var process = Process.GetProcessById(cluster.Process(node).Pid);
         return process.TotalProcessorTime.TotalSeconds;
     });
+
+    private static async Task<double> IdlePercentAsync(S3Cluster cluster)
+    {
+        double before = CpuSeconds(cluster);
+
+        // This is the measurement, and no wait for something.
+        await Task.Delay(Idle);
+        return 100 * (CpuSeconds(cluster) - before) / Idle.TotalSeconds;
+    }
 
     // The best of some rounds, because the first one runs code that is not optimised yet.
     private static async Task<double> P99Async(Func<Task> request)
@@ -119,10 +133,7 @@ public sealed class ManyObjectsSpecs(ITestOutputHelper output)
 
         await S3Cluster.WaitUntilAsync(
             async () => await cluster.TryStatusAsync() is { Maintenance.GarbageBacklog: 0 }, Limit, "the garbage is collected");
-        double before = CpuSeconds(cluster);
-        // This is the measurement, and no wait for something.
-        await Task.Delay(Idle);
-        figures["idle CPU of three nodes in % of a core"] = 100 * (CpuSeconds(cluster) - before) / Idle.TotalSeconds;
+        figures["idle CPU of three nodes in % of a core"] = await IdlePercentAsync(cluster);
 
         await cluster.KillAsync(3);
         var watch = Stopwatch.StartNew();
@@ -134,13 +145,19 @@ public sealed class ManyObjectsSpecs(ITestOutputHelper output)
 
     private async Task FillAsync(S3Cluster cluster, int from, int to)
     {
-        HttpClient[] nodes = [.. cluster.Nodes.Select(cluster.Http)];
+        // The other nodes would pass each command on to the leader. So many handshakes at once take long on few cores.
+        using SocketsHttpHandler handler = new TrustedHttp(cluster.Files.CaFile).CreateHandler();
+        handler.ConnectTimeout = TimeSpan.FromMinutes(1);
+        int leader = (int)(await cluster.StatusAsync()).Raft.Leader!;
+        using var http = new HttpClient(handler) { BaseAddress = cluster.Endpoint(leader) };
         var watch = Stopwatch.StartNew();
+        (double nodesBefore, TimeSpan ownBefore) = (CpuSeconds(cluster), Environment.CpuUsage.TotalTime);
         await Parallel.ForAsync(
             from, to, new ParallelOptions { MaxDegreeOfParallelism = Clients },
-            async (number, _) => await PutAsync(nodes[number % nodes.Length], number));
-        output.WriteLine($"{to - from:N0} objects at {(to - from) / watch.Elapsed.TotalSeconds:N0} a second");
-        Array.ForEach(nodes, http => http.Dispose());
+            async (number, _) => await PutAsync(http, number));
+        output.WriteLine($"{to - from:N0} objects at {(to - from) / watch.Elapsed.TotalSeconds:N0} a second; CPU for each: "
+            + $"{1e6 * (CpuSeconds(cluster) - nodesBefore) / (to - from):0} us of the nodes, "
+            + $"{(Environment.CpuUsage.TotalTime - ownBefore).TotalMicroseconds / (to - from):0} us of the client");
     }
 
     private async Task CatchUpAsync(S3Cluster cluster)

@@ -92,7 +92,8 @@ public sealed class KeySpreadSpecs : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    private static byte[] Keys(params byte[] fills) => [.. fills.SelectMany(fill => Enumerable.Repeat(fill, MasterKey.SizeBytes))];
+    private static byte[] Keys(params byte[] fills)
+        => [.. fills.SelectMany(fill => Enumerable.Repeat(fill, MasterKey.SizeBytes))];
 
     private KeySpread Spread(params string[] named)
         => new(new StoreFolders(_folder["home"], [.. Owns.Select(own => _folder[$"{own}/disk"])], null), named);
