@@ -118,10 +118,12 @@ internal sealed class PartitionWalk(MaintenanceParts parts, string name, uint pa
             await SaveAsync(cancel).ConfigureAwait(false);
     }
 
-    private double PlaceOf(ByteString dataId)
-        => dataId.IsEmpty ? 0 : (BinaryPrimitives.ReadUInt64BigEndian(dataId.Span) << (_inLanes ? 12 : 6)) / (double)ulong.MaxValue;
+    private double PlaceOf(ByteString dataId) => dataId.IsEmpty
+        ? 0
+        : (BinaryPrimitives.ReadUInt64BigEndian(dataId.Span) << (_inLanes ? 12 : 6)) / (double)ulong.MaxValue;
 
-    private ReadOnlySpan<byte> SortKeyOf(ByteString dataId) => _inLanes && !dataId.IsEmpty ? LaneOrder.KeyOf(dataId.Span) : dataId.Span;
+    private ReadOnlySpan<byte> SortKeyOf(ByteString dataId)
+        => _inLanes && !dataId.IsEmpty ? LaneOrder.KeyOf(dataId.Span) : dataId.Span;
 
     private bool HasRested(long since, TimeSpan work)
         => parts.Time.GetElapsedTime(since) >= work * RestPerWork * KeySchema.Partitions / parts.Cluster.Require().StorageNodes;
