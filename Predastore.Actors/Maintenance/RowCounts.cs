@@ -23,10 +23,15 @@ public static class RowCounts
     });
 
     /// <summary>Counts the data rows by their shape, after an upgrade and again when a disk has come to another host.</summary>
-    public static Job OfShapes(ILeaderRows rows) => JobOf(rows, "count of redundancy", TimeSpan.FromSeconds(3), (cluster, _)
-        => cluster is { Cluster.FeatureLevel: >= Feature.Shapes, Counters.HasAllShapes: false }
-            ? new Command { CountShapes = new CountShapes { Limit = ShapeRows } }
-            : null) with { FirstPause = TimeSpan.FromSeconds(1) };
+    public static Job OfShapes(ILeaderRows rows)
+    {
+        return JobOf(rows, "count of redundancy", TimeSpan.FromSeconds(3), Step) with { FirstPause = TimeSpan.FromSeconds(1) };
+
+        static Command? Step(QueryResult cluster, JobRound round)
+            => cluster is { Cluster.FeatureLevel: >= Feature.Shapes, Counters.HasAllShapes: false }
+                ? new Command { CountShapes = new CountShapes { Limit = ShapeRows } }
+                : null;
+    }
 
     // nextStep returns null while there is nothing to count.
     private static Job JobOf(ILeaderRows rows, string name, TimeSpan pause, Func<QueryResult, JobRound, Command?> nextStep)
