@@ -17,9 +17,12 @@ public abstract class ClusterFixture(ClusterShape shape) : IAsyncLifetime
 }
 
 /// <summary>The cluster of all tests that harm no node.</summary>
-public sealed class SharedCluster() : ClusterFixture(ClusterShape.Three)
+public sealed class SharedCluster() : ClusterFixture(ClusterShape.Three with { Environment = LongLived })
 {
     public const string Name = "shared cluster";
+
+    // These nodes move much data, so it pays to compile their hot code again sooner than scripts/test.sh lets other nodes.
+    private static Dictionary<string, string> LongLived => new() { ["DOTNET_TC_CallCountThreshold"] = "100" };
 }
 
 [CollectionDefinition(SharedCluster.Name)]
