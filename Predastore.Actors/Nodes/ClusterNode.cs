@@ -84,7 +84,7 @@ public sealed class ClusterNode : IAsyncDisposable
         var service = new ShardService();
         peers = new NodePeers(Node, _addresses.Peers, Topology, client, service) { FeatureLevel = () => Store.FeatureLevel };
         peers.Serve(QuestionKinds.Topology, () => _keeper.DescribeTopology());
-        Traces = new NodeTraces(peers, id => Disks!.Ids.Contains(id), () => Store.FeatureLevel);
+        Traces = new NodeTraces(peers, id => Disks!.Ids.Contains(id));
         _guard = new ShardGuard(service, Traces.Tracer);
 
         var databases = new RocksKvFactory
@@ -330,10 +330,7 @@ public sealed class ClusterNode : IAsyncDisposable
             _ = _replica?.Raft.Refused.ContinueWith(
                 refused => _ended.TrySetException(new NodeRefusedException(refused.Result)),
                 cancel, TaskContinuationOptions.OnlyOnRanToCompletion, TaskScheduler.Default);
-            var registrar = new Registrar(_settings, _disk, _objects.Metadata, _others, _log)
-            {
-                FeatureLevel = () => Store.FeatureLevel,
-            };
+            var registrar = new Registrar(_settings, _disk, _objects, _others, _log);
             Guid clusterId = await new NodeJoin(_settings, registrar, Masters, _log).RunAsync(_replica?.Raft, cancel)
                 .ConfigureAwait(false);
             if (_replica is { MadeClusterNow: true } || _readiness.LacksLevel)

@@ -11,11 +11,10 @@ public sealed class NodeTraces
 
     private readonly NodePeers _peers;
     private readonly Func<uint, bool> _isLocal;
-    private readonly Func<uint> _level;
 
-    internal NodeTraces(NodePeers peers, Func<uint, bool> isLocal, Func<uint> level)
+    internal NodeTraces(NodePeers peers, Func<uint, bool> isLocal)
     {
-        (_peers, _isLocal, _level) = (peers, isLocal, level);
+        (_peers, _isLocal) = (peers, isLocal);
         Tracer = new Tracer(peers.Self, AskDiskAsync, TimeProvider.System);
         peers.Serve(QuestionKinds.Watch, WatchQuestion.Parser, QuestionBytesMax, (_, question) => Watch(question));
         peers.Serve(QuestionKinds.DiskTrace, DiskQuestion.Parser, QuestionBytesMax, Tracer.Disks.Answer);
@@ -29,7 +28,7 @@ public sealed class NodeTraces
     {
         uint[] nodes = [.. _peers.All.Order()];
         WatchAnswer?[] answers = await Task.WhenAll(nodes.Select(async node => node == _peers.Self ? Watch(question)
-            : _level() < Feature.Traces ? null
+            : _peers.FeatureLevel() < Feature.Traces ? null
             : await _peers.AskAsync(node, QuestionKinds.Watch, question.ToByteArray(), WatchAnswer.Parser, cancel).ConfigureAwait(false))).ConfigureAwait(false);
         var all = new WatchAnswer();
         foreach (WatchAnswer answer in answers.OfType<WatchAnswer>())
@@ -54,7 +53,7 @@ public sealed class NodeTraces
     {
         if (_isLocal(storageId))
             return Tracer.Disks.Answer(_peers.Self, question);
-        return _level() >= Feature.Traces && _peers.Topology.TryNodeOf(storageId, out uint node)
+        return _peers.FeatureLevel() >= Feature.Traces && _peers.Topology.TryNodeOf(storageId, out uint node)
             ? await _peers.AskAsync(node, QuestionKinds.DiskTrace, question.ToByteArray(), DiskAnswer.Parser, CancellationToken.None).ConfigureAwait(false)
             : null;
     }

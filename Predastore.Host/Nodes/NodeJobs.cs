@@ -28,8 +28,8 @@ internal static class NodeJobs
         // Only a node with a replica can lead.
         if (node.LeaderRows is not { } rows)
             yield break;
-        yield return UsageCount.JobOf(rows);
-        yield return ShapeCounting.JobOf(rows);
+        yield return RowCounts.OfUsage(rows);
+        yield return RowCounts.OfShapes(rows);
         yield return new EventDispatcher(
             rows, TargetAccess.Opener(node.Masters.Keys), TimeProvider.System, loggers.CreateLogger<EventDispatcher>()).Job;
     }

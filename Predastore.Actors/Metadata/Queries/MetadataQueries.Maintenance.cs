@@ -15,7 +15,9 @@ public sealed partial class MetadataQueries
         int limit = Limit(query.Limit, RowsMax);
         int scanned = 0;
         HashSet<uint> disks = [.. query.StorageIds];
-        foreach (byte[] value in Partition(KeySchema.DataTable, (int)query.Partition, query.After))
+        foreach (byte[] value in query.InLanes
+            ? LaneOrder.Rows(_view, (int)query.Partition, query.After.Memory)
+            : Partition(KeySchema.DataTable, (int)query.Partition, query.After))
         {
             if (result.DataRows.Count == limit || scanned++ == ScanMax)
             {
