@@ -13,7 +13,9 @@ internal sealed class MedianClock(TimeProvider time)
     {
         DateTimeOffset own = time.GetUtcNow();
         TimeSpan ahead = ClockGuard.AheadOfMedian(own, othersAhead.Select(one => own + one));
-        _distrusted = othersAhead.Count >= 2 && ahead.Duration() > ClockGuard.OffsetMax ? new Sight(own - ahead, time.GetTimestamp()) : null;
+        _distrusted = othersAhead.Count >= 2 && ahead.Duration() > ClockGuard.OffsetMax
+            ? new Sight(own - ahead, time.GetTimestamp())
+            : null;
     }
 
     public DateTimeOffset Now()

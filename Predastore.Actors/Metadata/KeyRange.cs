@@ -3,7 +3,7 @@ using Google.Protobuf;
 
 namespace Predastore.Actors.Metadata;
 
-/// <content>Bounds of ranges of keys. A bound is UTF-8, and may end with 00 (behind that key) or FF (behind that prefix).</content>
+/// <content>A bound of a range is UTF-8, and may end with 00 (behind that key) or FF (behind that prefix).</content>
 public sealed partial class KeyRange
 {
     private const string HighestCharacter = "\U0010FFFF";

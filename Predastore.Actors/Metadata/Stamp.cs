@@ -1,9 +1,9 @@
 namespace Predastore.Actors.Metadata;
 
 /// <summary>
-/// A position that orders a version alike in every cluster. Its index has a band of 2 bits, milliseconds of 46 and a counter of 16,
-/// and its place is the origin: the cluster that gave it. Band 00 is a place in the log, 01 is imported, and 10 was written by a
-/// Predastore. So imported history lies below every write made here, whatever the clock of the old store says.
+/// A position that orders a version alike in every cluster. Its index has a band of 2 bits, milliseconds of 46 and a counter of
+/// 16, and its place is the origin: the cluster that gave it. Band 00 is a place in the log, 01 is imported, and 10 was written
+/// by a Predastore. So imported history lies below every write made here, whatever the clock of the old store says.
 /// </summary>
 public static class Stamp
 {
@@ -37,5 +37,6 @@ public static class Stamp
 
     internal static Position Written(ulong ticks, uint origin) => new() { Index = WrittenBand | ticks, Place = origin };
 
-    internal static bool IsBelow(Position left, Position right) => (left.Index, left.Place).CompareTo((right.Index, right.Place)) < 0;
+    internal static bool IsBelow(Position left, Position right)
+        => (left.Index, left.Place).CompareTo((right.Index, right.Place)) < 0;
 }

@@ -5,7 +5,9 @@ using Predastore.Shards;
 
 namespace Predastore.Actors.Moving;
 
-/// <summary>Bytes of the old store on their way in. It fails unless there are exactly as many as promised, and hashes them.</summary>
+/// <summary>
+/// Bytes of the old store on their way in. It fails unless there are exactly as many as promised, and hashes them.
+/// </summary>
 internal sealed class CheckedBody(Stream body, long size, ChecksumAlgorithm algorithm, bool hashes = true) : ForwardStream
 {
     private readonly IncrementalHash? _md5 = hashes ? IncrementalHash.CreateHash(HashAlgorithmName.MD5) : null;
@@ -33,7 +35,9 @@ internal sealed class CheckedBody(Stream body, long size, ChecksumAlgorithm algo
     {
         Size = (ulong)size,
         Etag = Convert.ToHexStringLower(_md5!.GetHashAndReset()),
-        Checksum = _checksum is null ? null : new Checksum { Algorithm = algorithm, Value = ByteString.CopyFrom(_checksum.Finish()) },
+        Checksum = _checksum is null
+            ? null
+            : new Checksum { Algorithm = algorithm, Value = ByteString.CopyFrom(_checksum.Finish()) },
     };
 
     protected override void Dispose(bool disposing)

@@ -4,7 +4,9 @@ using Predastore.Shards.Crypto;
 
 namespace Predastore.Actors.Moving;
 
-/// <summary>The key that a client brings for a version in the old store (SSE-C), and the seal that the version gets here.</summary>
+/// <summary>
+/// The key that a client brings for a version in the old store (SSE-C), and the seal that the version gets here.
+/// </summary>
 public sealed class ClientKey(byte[] bytes, InnerSeal seal, InnerKey inner) : IDisposable
 {
     /// <summary>The key itself. It goes to the old store, and is never stored.</summary>

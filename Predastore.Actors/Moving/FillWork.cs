@@ -4,7 +4,9 @@ using Predastore.Actors.Metadata;
 
 namespace Predastore.Actors.Moving;
 
-/// <summary>Fetches in the background what imported versions still lack. A version that fails waits alone, and is tried for ever.</summary>
+/// <summary>
+/// Fetches in the background what imported versions still lack. A version that fails waits alone, and is tried for ever.
+/// </summary>
 internal sealed class FillWork(MoveRows rows, VersionFiller filler, TimeProvider time)
 {
     private const string Failed = "The copy failed.";
@@ -45,7 +47,8 @@ internal sealed class FillWork(MoveRows rows, VersionFiller filler, TimeProvider
                 if (rows.SourceOf(page) is not { Move.Move.Phase: <= MovePhase.MoveCut } source)
                     return;
                 long nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
-                foreach ((ListEntry entry, OwedRow state) in page.Entries.Zip(page.Moves.Owed).Where(one => one.Second.NextMs <= nowMs))
+                foreach ((ListEntry entry, OwedRow state) in page.Entries.Zip(page.Moves.Owed)
+                    .Where(one => one.Second.NextMs <= nowMs))
                 {
                     await LeaveAsync(running, AtOnceMax - 1).ConfigureAwait(false);
                     running.Add(OneAsync(source, entry.Version, state, ending.Token, cancel));
@@ -81,7 +84,8 @@ internal sealed class FillWork(MoveRows rows, VersionFiller filler, TimeProvider
         }
     }
 
-    private async Task OneAsync(BucketSource source, VersionRow row, OwedRow owed, CancellationToken ending, CancellationToken cancel)
+    private async Task OneAsync(
+        BucketSource source, VersionRow row, OwedRow owed, CancellationToken ending, CancellationToken cancel)
     {
         ListedVersion listed = ListedVersion.Of(row);
         try
@@ -120,7 +124,8 @@ internal sealed class FillWork(MoveRows rows, VersionFiller filler, TimeProvider
                 }
             }
 
-            await Task.Delay(wait < LookAfter ? wait + TimeSpan.FromMilliseconds(1) : LookAfter, time, cancel).ConfigureAwait(false);
+            await Task.Delay(wait < LookAfter ? wait + TimeSpan.FromMilliseconds(1) : LookAfter, time, cancel)
+                .ConfigureAwait(false);
             if (wait >= LookAfter)
                 move = (await rows.FindAsync(source.Bucket.Name, cancel).ConfigureAwait(false))?.Move;
         }

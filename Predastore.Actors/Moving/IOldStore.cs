@@ -29,7 +29,9 @@ public interface IOldStore
     /// <param name="cancel">Ends the call.</param>
     Task<OldObject> OpenAsync(OldVersion version, bool withBytes, CancellationToken cancel);
 
-    /// <summary>Number and size of each part, in order, and its checksum if the store tells. Empty if it tells no parts.</summary>
+    /// <summary>
+    /// Number and size of each part, in order, and its checksum if the store tells. Empty if it tells no parts.
+    /// </summary>
     Task<IReadOnlyList<PartRow>> PartsAsync(OldVersion version, CancellationToken cancel);
 
     /// <summary>A range of at least one byte. The version must still have its ETag.</summary>
@@ -44,7 +46,9 @@ public sealed record OldPage(IReadOnlyList<ListedVersion> Versions, object? Next
 /// <summary>Names a version in the old store.</summary>
 /// <param name="Bucket">Its bucket.</param>
 /// <param name="Listed">Its key, id, size and ETag.</param>
-/// <param name="HasLocks">The bucket has object lock, so a key that may not see locks must not look like a version without.</param>
+/// <param name="HasLocks">
+/// The bucket has object lock, so a key that may not see locks must not look like a version without.
+/// </param>
 public sealed record OldVersion(string Bucket, ListedVersion Listed, bool HasLocks)
 {
     /// <summary>The key of a client (SSE-C), if one has brought it.</summary>

@@ -19,16 +19,19 @@ internal sealed class KeyWalk(MoveRows rows)
     public async Task<KeyRange?> StepAsync(BucketSource source, WalkPage page, CancellationToken cancel)
     {
         // The rows are read first. So a row that the listing lacks is really gone, and was not added by a later listing.
-        WholeKeys<VersionRow> here = await ReadRowsAsync(source, page.Prefix, page.After, page.Limit, cancel).ConfigureAwait(false);
+        WholeKeys<VersionRow> here = await ReadRowsAsync(source, page.Prefix, page.After, page.Limit, cancel)
+            .ConfigureAwait(false);
         WholeKeys<ListedVersion> there = await OldListing.ReadAsync(source, page.Prefix, page.After, page.Limit, cancel)
             .ConfigureAwait(false);
         string? last = here.Last is null || (there.Last is not null && KeyRange.Compare(there.Last, here.Last) < 0)
             ? there.Last
             : here.Last;
 
-        MergeListing merge = MergeOf(source, !source.IsCut ? MergeMode.MergeFollow : page.Checks ? MergeMode.MergeCheck : MergeMode.MergeSettle);
+        MergeListing merge = MergeOf(
+            source, !source.IsCut ? MergeMode.MergeFollow : page.Checks ? MergeMode.MergeCheck : MergeMode.MergeSettle);
         ILookup<string, ListedVersion> listed = there.Versions.ToLookup(one => one.Key);
-        ILookup<string, VersionRow> imported = here.Versions.Where(row => Stamp.IsImported(row.Position)).ToLookup(row => row.Key);
+        ILookup<string, VersionRow> imported = here.Versions.Where(row => Stamp.IsImported(row.Position))
+            .ToLookup(row => row.Key);
         foreach (string key in listed.Select(one => one.Key).Union(imported.Select(one => one.Key)))
         {
             if (last is not null && KeyRange.Compare(key, last) > 0)
@@ -58,7 +61,8 @@ internal sealed class KeyWalk(MoveRows rows)
         WholeKeys<VersionRow> here = await ReadRowsAsync(source, key, "", 100, cancel).ConfigureAwait(false);
         ListedVersion? current = await source.Old.FindAsync(source.Bucket.Name, key, cancel).ConfigureAwait(false);
         MergeListing merge = MergeOf(source, MergeMode.MergeProbe);
-        VersionOrder.CompareCurrent(current, here.Versions.FindAll(row => row.Key == key && Stamp.IsImported(row.Position)), merge);
+        VersionOrder.CompareCurrent(
+            current, here.Versions.FindAll(row => row.Key == key && Stamp.IsImported(row.Position)), merge);
         if (source.IsCut && (keepsMiss || current is not null || merge.Gone.Count > 0))
             merge.Probed = key;
         return await ProposeAsync(merge, cancel).ConfigureAwait(false);
@@ -71,7 +75,10 @@ internal sealed class KeyWalk(MoveRows rows)
         BucketSource source, string prefix, string after, int limit, CancellationToken cancel)
     {
         List<VersionRow> found = [];
-        var query = new ListVersions { Bucket = source.Bucket.Name, Prefix = prefix, After = after, AllVersions = true, Limit = (uint)limit };
+        var query = new ListVersions
+        {
+            Bucket = source.Bucket.Name, Prefix = prefix, After = after, AllVersions = true, Limit = (uint)limit,
+        };
         while (true)
         {
             QueryResult page = await rows.PeekAsync(new Query { ListVersions = query.Clone() }, cancel).ConfigureAwait(false);
@@ -100,9 +107,9 @@ internal sealed class KeyWalk(MoveRows rows)
             return true;
         MergeListing part = Empty();
         int bytes = 0;
-        foreach ((ListedVersion one, bool isGone) in all.Found.Select(one => (one, false)).Concat(all.Gone.Select(one => (one, true))))
+        foreach ((int place, ListedVersion one) in all.Found.Concat(all.Gone).Index())
         {
-            (isGone ? part.Gone : part.Found).Add(one);
+            (place < all.Found.Count ? part.Found : part.Gone).Add(one);
             if ((bytes += one.CalculateSize() + 4) < CommandBytesMax)
                 continue;
             if (!await RunAsync(part).ConfigureAwait(false))
@@ -116,7 +123,8 @@ internal sealed class KeyWalk(MoveRows rows)
         MergeListing Empty() => new() { Bucket = all.Bucket, Move = all.Move, Mode = all.Mode, Probed = all.Probed };
 
         async Task<bool> RunAsync(MergeListing merge)
-            => MoveRows.Applied(await rows.Store.ExecuteAsync(new Command { MergeListing = merge }, cancel).ConfigureAwait(false));
+            => MoveRows.Applied(
+                await rows.Store.ExecuteAsync(new Command { MergeListing = merge }, cancel).ConfigureAwait(false));
     }
 }
 

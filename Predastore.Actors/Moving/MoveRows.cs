@@ -36,7 +36,8 @@ internal sealed class MoveRows(IObjectStore store, Func<RemoteRow, IOldStore> op
 
     /// <summary>Null if the bucket needs no old store.</summary>
     public async Task<BucketSource?> FindAsync(string bucket, CancellationToken cancel)
-        => SourceOf(await store.QueryAsync(new Query { ListMoves = new ListMoves { Bucket = bucket } }, cancel).ConfigureAwait(false));
+        => SourceOf(
+            await store.QueryAsync(new Query { ListMoves = new ListMoves { Bucket = bucket } }, cancel).ConfigureAwait(false));
 
     /// <summary>As above, from the answer of a query about the move.</summary>
     public BucketSource? SourceOf(QueryResult found)
@@ -84,6 +85,7 @@ internal sealed class MoveRows(IObjectStore store, Func<RemoteRow, IOldStore> op
     {
         ResultCode.ResultOk => result.Moves is not { Again: true },
         ResultCode.ResultConflict or ResultCode.ResultNoSuchBucket => false,
-        _ => throw new StoreException(StoreFailure.Unavailable, $"The metadata refused a step of a move: {result.Code} {result.Message}"),
+        _ => throw new StoreException(
+            StoreFailure.Unavailable, $"The metadata refused a step of a move: {result.Code} {result.Message}"),
     };
 }

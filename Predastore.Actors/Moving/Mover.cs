@@ -19,7 +19,11 @@ public sealed class Mover
         var walk = new KeyWalk(rows);
         var filler = new VersionFiller(rows, time);
         Store = new MovingStore(store, new ReadThrough(rows, walk, filler, time));
-        Jobs = [JobOf("walk of moves", new WalkWork(rows, walk, time).RunAsync), JobOf("copy of moves", new FillWork(rows, filler, time).RunAsync)];
+        Jobs =
+        [
+            JobOf("walk of moves", new WalkWork(rows, walk, time).RunAsync),
+            JobOf("copy of moves", new FillWork(rows, filler, time).RunAsync),
+        ];
     }
 
     /// <summary>The store for requests of clients.</summary>

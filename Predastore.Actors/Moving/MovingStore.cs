@@ -4,8 +4,8 @@ using Predastore.Actors.Objects;
 namespace Predastore.Actors.Moving;
 
 /// <summary>
-/// The store as clients see it while buckets move in. Where the metadata says that it does not know yet, this asks the old store and
-/// tries again. Requests to other buckets pass through. Thread-safe.
+/// The store as clients see it while buckets move in. Where the metadata says that it does not know yet, this asks the old store
+/// and tries again. Requests to other buckets pass through. Thread-safe.
 /// </summary>
 internal sealed class MovingStore(IObjectStore store, ReadThrough old) : IObjectStore, IMovingStore
 {
@@ -20,7 +20,9 @@ internal sealed class MovingStore(IObjectStore store, ReadThrough old) : IObject
     public async Task<QueryResult> QueryAsync(Query query, CancellationToken cancel)
     {
         QueryResult result = await store.QueryAsync(query, cancel).ConfigureAwait(false);
-        return IsAnswer(query, result) ? result : await old.WithinAsync(limit => AskAsync(query, result, limit), cancel).ConfigureAwait(false);
+        return IsAnswer(query, result)
+            ? result
+            : await old.WithinAsync(limit => AskAsync(query, result, limit), cancel).ConfigureAwait(false);
     }
 
     public async Task<IObjectReader> OpenAsync(GetVersion query, CancellationToken cancel)
@@ -29,13 +31,15 @@ internal sealed class MovingStore(IObjectStore store, ReadThrough old) : IObject
         if (reader.Version.Code != ResultCode.ResultMoving && reader.Version.Version?.Remote is null)
             return reader;
         await reader.DisposeAsync().ConfigureAwait(false);
-        return await old.WithinAsync(limit => OpenMovingAsync(query, reader.Version, needsBytes: false, limit), cancel).ConfigureAwait(false);
+        return await old.WithinAsync(limit => OpenMovingAsync(query, reader.Version, needsBytes: false, limit), cancel)
+            .ConfigureAwait(false);
     }
 
     public async Task<CommandResult> ExecuteAsync(Command command, CancellationToken cancel)
     {
         CommandResult result = await store.ExecuteAsync(command, cancel).ConfigureAwait(false);
-        return Require(result.Moves is { Needs.Count: > 0 } ? await old.WithinAsync(RepeatAsync, cancel).ConfigureAwait(false) : result);
+        return Require(
+            result.Moves is { Needs.Count: > 0 } ? await old.WithinAsync(RepeatAsync, cancel).ConfigureAwait(false) : result);
 
         async Task<CommandResult> RepeatAsync(CancellationToken limit)
         {
@@ -71,7 +75,9 @@ internal sealed class MovingStore(IObjectStore store, ReadThrough old) : IObject
     {
         if (target.Move is not null)
             await PrepareAsync(put, cancel).ConfigureAwait(false);
-        await using IObjectReader? filled = source is RemoteReader remote ? await remote.OpenFilledAsync(cancel).ConfigureAwait(false) : null;
+        await using IObjectReader? filled = source is RemoteReader remote
+            ? await remote.OpenFilledAsync(cancel).ConfigureAwait(false)
+            : null;
         return Require(await store.CopyAsync(filled ?? source, target, put, cancel).ConfigureAwait(false));
     }
 
@@ -86,13 +92,16 @@ internal sealed class MovingStore(IObjectStore store, ReadThrough old) : IObject
         {
             Advice = result.Moves.Needs.Count > 0
                 ? "This bucket is being moved in, and what the request needs has not come yet. Try again."
-                : "This bucket is being moved in, and takes writes only after 's3d admin move cut'. Until then, write to the old store.",
+                : "This bucket is being moved in, and takes writes only after 's3d admin move cut'. "
+                    + "Until then, write to the old store.",
         };
 
     private static bool NeedsParts(Query query, QueryResult result)
-        => result.Version is { Remote: not null, Parts: > 0 } && (query.ListVersionParts is { Limit: > 0 } || query.GetVersion is { PartNumber: > 0 });
+        => result.Version is { Remote: not null, Parts: > 0 }
+            && (query.ListVersionParts is { Limit: > 0 } || query.GetVersion is { PartNumber: > 0 });
 
-    private static bool IsAnswer(Query query, QueryResult result) => result.Code != ResultCode.ResultMoving && !NeedsParts(query, result);
+    private static bool IsAnswer(Query query, QueryResult result)
+        => result.Code != ResultCode.ResultMoving && !NeedsParts(query, result);
 
     private async Task<QueryResult> AskAsync(Query query, QueryResult result, CancellationToken cancel)
     {
@@ -103,7 +112,8 @@ internal sealed class MovingStore(IObjectStore store, ReadThrough old) : IObject
             cancel.ThrowIfCancellationRequested();
             if (result.Code == ResultCode.ResultMoving)
             {
-                if (result.Entries.Count > 0 && (old.Time.GetElapsedTime(began) > PageMax || query.Walked.Ranges.Count > RangesMax))
+                if (result.Entries.Count > 0
+                    && (old.Time.GetElapsedTime(began) > PageMax || query.Walked.Ranges.Count > RangesMax))
                     return new QueryResult(result) { Code = ResultCode.ResultOk, Truncated = true, Moves = null };
                 await old.MeetAsync(result.Bucket.Name, result.Moves.Needs, query.Walked, pageRows, cancel).ConfigureAwait(false);
             }
@@ -125,7 +135,8 @@ internal sealed class MovingStore(IObjectStore store, ReadThrough old) : IObject
         }
     }
 
-    private async Task<IObjectReader> OpenMovingAsync(GetVersion query, QueryResult found, bool needsBytes, CancellationToken cancel)
+    private async Task<IObjectReader> OpenMovingAsync(
+        GetVersion query, QueryResult found, bool needsBytes, CancellationToken cancel)
     {
         var asked = new Query { GetVersion = new GetVersion(query) { WithData = true } };
         while (true)
@@ -155,7 +166,8 @@ internal sealed class MovingStore(IObjectStore store, ReadThrough old) : IObject
 
     private async Task<IObjectReader> OpenFilledAsync(QueryResult found, CancellationToken cancel)
     {
-        var named = new GetVersion { Bucket = found.Bucket.Name, Key = found.Version.Key, VersionId = VersionId.Format(found.Version) };
+        var named =
+            new GetVersion { Bucket = found.Bucket.Name, Key = found.Version.Key, VersionId = VersionId.Format(found.Version) };
         IObjectReader reader = await old.WithinAsync(limit => OpenMovingAsync(named, found, needsBytes: true, limit), cancel)
             .ConfigureAwait(false);
         if (reader.Version.Code == ResultCode.ResultOk && reader.Version.Version.Position.Equals(found.Version.Position))

@@ -48,7 +48,8 @@ internal static class OldListing
         object? next = null;
         for (int pages = 0; pages < PagesMax && versions.Count <= KeyVersionsMax; pages++)
         {
-            OldPage page = await source.Old.ListAsync(source.Bucket.Name, prefix, after, next, limit, cancel).ConfigureAwait(false);
+            OldPage page = await source.Old.ListAsync(source.Bucket.Name, prefix, after, next, limit, cancel)
+                .ConfigureAwait(false);
             foreach (ListedVersion one in page.Versions.Where(one => one.Key != after))
             {
                 string before = versions.Count > 0 ? versions[^1].Key : after;
@@ -78,9 +79,11 @@ internal static class OldListing
                 + "bytes, as S3 lists them. Copy this bucket with another tool");
         }
 
-        if (Encoding.UTF8.GetByteCount(one.Key) is 0 or > TextBytesMax || Encoding.UTF8.GetByteCount(one.Id) is 0 or > TextBytesMax
+        if (Encoding.UTF8.GetByteCount(one.Key) is 0 or > TextBytesMax
+            || Encoding.UTF8.GetByteCount(one.Id) is 0 or > TextBytesMax
             || one.Etag.Length > TextBytesMax || one.StorageClass.Length > TextBytesMax)
-            throw Unsound($"has a version of '{one.Key}' whose key, id or ETag is empty or longer than S3 allows. Delete it there");
+            throw Unsound(
+                $"has a version of '{one.Key}' whose key, id or ETag is empty or longer than S3 allows. Delete it there");
     }
 
     private static OldStoreException Unsound(string why) => new(OldStoreFault.Unusable, $"The listing of the old store {why}.");

@@ -3,7 +3,9 @@ namespace Predastore.Actors.Moving;
 /// <summary>Why the old store did not give what was asked for.</summary>
 public enum OldStoreFault
 {
-    /// <summary>It is away, too slow, refuses the key, lacks the bucket, or sends no sound listing. Other calls fail too.</summary>
+    /// <summary>
+    /// It is away, too slow, refuses the key, lacks the bucket, or sends no sound listing. Other calls fail too.
+    /// </summary>
     Unusable,
 
     /// <summary>The version is not there, or has another ETag by now.</summary>

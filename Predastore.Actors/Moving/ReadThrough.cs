@@ -4,7 +4,9 @@ using Predastore.Shards.Protocol;
 
 namespace Predastore.Actors.Moving;
 
-/// <summary>Asks the old store for what a client's request needs now. If that fails, the client gets 503 and never 404. Thread-safe.</summary>
+/// <summary>
+/// Asks the old store for what a client's request needs now. If that fails, the client gets 503 and never 404. Thread-safe.
+/// </summary>
 internal sealed class ReadThrough(MoveRows rows, KeyWalk walk, VersionFiller filler, TimeProvider time)
 {
     private const int RequestsMax = 128;
@@ -66,7 +68,8 @@ internal sealed class ReadThrough(MoveRows rows, KeyWalk walk, VersionFiller fil
     /// <param name="walked">Of a query; null for a command, which relies on rows alone.</param>
     /// <param name="pageRows">Of a walk; 0 for one key.</param>
     /// <param name="cancel">Ends it.</param>
-    public async Task MeetAsync(string bucket, IEnumerable<MoveNeed> needs, Walked? walked, int pageRows, CancellationToken cancel)
+    public async Task MeetAsync(
+        string bucket, IEnumerable<MoveNeed> needs, Walked? walked, int pageRows, CancellationToken cancel)
     {
         if (await rows.FindAsync(bucket, cancel).ConfigureAwait(false) is { } source)
             await Task.WhenAll(needs.Select(need => MeetAsync(source, need, walked, pageRows, cancel))).ConfigureAwait(false);
@@ -91,7 +94,9 @@ internal sealed class ReadThrough(MoveRows rows, KeyWalk walk, VersionFiller fil
         return new CheckedBody(body, length, ChecksumAlgorithm.ChecksumNone, hashes: false);
     }
 
-    /// <summary>Fetches the bytes of a remote version, or waits a moment for whoever does. That goes on if the client gives up.</summary>
+    /// <summary>
+    /// Fetches the bytes of a remote version, or waits a moment for whoever does. That goes on if the client gives up.
+    /// </summary>
     public async Task FillAsync(QueryResult found, CancellationToken cancel)
     {
         if (await rows.FindAsync(found.Bucket.Name, cancel).ConfigureAwait(false) is not { } source)
@@ -108,7 +113,8 @@ internal sealed class ReadThrough(MoveRows rows, KeyWalk walk, VersionFiller fil
         {
             var named = new GetVersion(query) { WithData = true, PartNumber = 0 };
             QueryResult found = await rows.PeekAsync(new Query { GetVersion = named }, cancel).ConfigureAwait(false);
-            if (found.Version?.Remote is null || await rows.FindAsync(query.Bucket, cancel).ConfigureAwait(false) is not { IsCut: true } source)
+            if (found.Version?.Remote is null
+                || await rows.FindAsync(query.Bucket, cancel).ConfigureAwait(false) is not { IsCut: true } source)
                 return;
             unused = null;
             await (BeginFill(source with { Key = key }, ListedVersion.Of(found.Version)) ?? Task.CompletedTask).WaitAsync(cancel)
@@ -162,7 +168,8 @@ internal sealed class ReadThrough(MoveRows rows, KeyWalk walk, VersionFiller fil
         }
         else if (need.Probe.Length > 0)
         {
-            if (await walk.ProbeAsync(source, need.Probe, keepsMiss: walked is null, cancel).ConfigureAwait(false) && walked is not null)
+            if (await walk.ProbeAsync(source, need.Probe, keepsMiss: walked is null, cancel).ConfigureAwait(false)
+                && walked is not null)
                 walked.Probed = true;
         }
         else

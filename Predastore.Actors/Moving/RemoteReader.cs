@@ -5,7 +5,9 @@ using Predastore.Shards.Crypto;
 
 namespace Predastore.Actors.Moving;
 
-/// <summary>An open version whose bytes are still in the old store. They pass through, so a client need not wait for all of them.</summary>
+/// <summary>
+/// An open version whose bytes are still in the old store. They pass through, so a client need not wait for all of them.
+/// </summary>
 internal sealed class RemoteReader(ReadThrough old, QueryResult version, Func<CancellationToken, Task<IObjectReader>> openFilled)
     : IObjectReader
 {

@@ -5,8 +5,8 @@ using Predastore.Shards.Crypto;
 namespace Predastore.Actors.Moving;
 
 /// <summary>
-/// Fetches the headers and bytes of one imported version. Large ones come part by part, and go on where they were. Two may work on
-/// one version: the first write wins. Thread-safe.
+/// Fetches the headers and bytes of one imported version. Large ones come part by part, and go on where they were. Two may work
+/// on one version: the first write wins. Thread-safe.
 /// </summary>
 internal sealed class VersionFiller(MoveRows rows, TimeProvider time)
 {
@@ -72,7 +72,8 @@ internal sealed class VersionFiller(MoveRows rows, TimeProvider time)
         Fill = new Fill { Version = listed, AfterCut = source.IsCut, Headers = told is not null },
     };
 
-    private static async Task<OldObject> OpenAsync(BucketSource source, ListedVersion listed, bool withBytes, CancellationToken cancel)
+    private static async Task<OldObject> OpenAsync(
+        BucketSource source, ListedVersion listed, bool withBytes, CancellationToken cancel)
     {
         OldObject told = await source.Old.OpenAsync(source.NameOf(listed), withBytes, cancel).ConfigureAwait(false);
         if (told.Headers.Size == listed.Size)
@@ -93,8 +94,10 @@ internal sealed class VersionFiller(MoveRows rows, TimeProvider time)
         IReadOnlyList<PartRow> parts = one is { Listed.Size: > 0, Source.Key: null } && one.Listed.PartsByEtag() > 0
             ? await one.Source.Old.PartsAsync(one.Source.NameOf(one.Listed), one.Cancel).ConfigureAwait(false)
             : [];
-        bool inParts = parts.Count > 0 && parts.Count == one.Listed.PartsByEtag() && parts.Sum(part => (decimal)part.Size) == one.Listed.Size
-            && parts.Zip(parts.Skip(1)).All(pair => pair.First.Number < pair.Second.Number) && parts[0].Number > 0 && parts[^1].Number <= 10_000;
+        bool inParts = parts.Count > 0 && parts.Count == one.Listed.PartsByEtag()
+            && parts.Sum(part => (decimal)part.Size) == one.Listed.Size
+            && parts.Zip(parts.Skip(1)).All(pair => pair.First.Number < pair.Second.Number)
+            && parts[0].Number > 0 && parts[^1].Number <= 10_000;
         return await (inParts ? FillPartsAsync(one, parts) : FillWholeAsync(one)).ConfigureAwait(false);
     }
 
@@ -106,7 +109,8 @@ internal sealed class VersionFiller(MoveRows rows, TimeProvider time)
         ClientKey? key = one.Source.Key;
         await using ChunkedBody? chunks = key is null ? null : new ChunkedBody(body, key.Inner, key.Seal.Salt.Span);
         long size = key is null ? (long)one.Listed.Size : ChunkLayout.SealedLength((long)one.Listed.Size);
-        await using IStagedObject staged = await rows.Store.StageAsync(one.Source.Bucket, chunks ?? (Stream)body, size, one.Cancel)
+        await using IStagedObject staged = await rows.Store.StageAsync(
+            one.Source.Bucket, chunks ?? (Stream)body, size, one.Cancel)
             .ConfigureAwait(false);
         Verdict verdict = Verdict.Of(one.Listed, told, [body.Finish()], inParts: false);
         if (LastPutOf(one, told, verdict) is not { } put)
@@ -155,7 +159,8 @@ internal sealed class VersionFiller(MoveRows rows, TimeProvider time)
             ? new MemoryStream()
             : await one.Source.Old.ReadAsync(one.Source.NameOf(one.Listed), offset, size, one.Cancel).ConfigureAwait(false);
         using var body = new CheckedBody(bytes, size, told.Headers.Checksum?.Algorithm ?? default);
-        await using IStagedObject staged = await rows.Store.StageAsync(one.Source.Bucket, body, size, one.Cancel).ConfigureAwait(false);
+        await using IStagedObject staged = await rows.Store.StageAsync(one.Source.Bucket, body, size, one.Cancel)
+            .ConfigureAwait(false);
         var put = new PutPart
         {
             Bucket = one.Source.Bucket.Name, BucketId = one.Source.Bucket.Id, Key = one.Listed.Key,
@@ -170,7 +175,9 @@ internal sealed class VersionFiller(MoveRows rows, TimeProvider time)
         if (verdict.Differs is not null && verdict.Digest != one.DigestBefore)
             return null;
         PutVersion put = PutOf(one.Source, one.Listed, told);
-        string differs = verdict.Differs is null ? "" : $"Its bytes do not match its {verdict.Differs}, but two reads gave the same.";
+        string differs = verdict.Differs is null
+            ? ""
+            : $"Its bytes do not match its {verdict.Differs}, but two reads gave the same.";
         (put.Fill.HasBytes, put.Fill.SizeOnly, put.Fill.Note) = (true, verdict.SizeOnly, $"{differs} {told.Loss}".Trim());
         return put;
     }
@@ -181,7 +188,8 @@ internal sealed class VersionFiller(MoveRows rows, TimeProvider time)
         List<PartRow> parts = [];
         while (true)
         {
-            QueryResult page = await PartsPageAsync(one.Source, one.Listed, parts.LastOrDefault()?.Number ?? 0, KeyWalk.PageRows, one.Cancel)
+            QueryResult page = await PartsPageAsync(
+                one.Source, one.Listed, parts.LastOrDefault()?.Number ?? 0, KeyWalk.PageRows, one.Cancel)
                 .ConfigureAwait(false);
             if (page.Version is not { Remote: not null } row || row.Position.Index != one.Listed.Stamp)
                 return null;
@@ -191,11 +199,16 @@ internal sealed class VersionFiller(MoveRows rows, TimeProvider time)
         }
     }
 
-    private Task<QueryResult> PartsPageAsync(BucketSource source, ListedVersion listed, uint after, uint limit, CancellationToken cancel)
+    private Task<QueryResult> PartsPageAsync(
+        BucketSource source, ListedVersion listed, uint after, uint limit, CancellationToken cancel)
     {
-        var parts = new ListVersionParts { Bucket = source.Bucket.Name, Key = listed.Key, VersionId = listed.Id, After = after, Limit = limit };
+        var parts = new ListVersionParts
+        {
+            Bucket = source.Bucket.Name, Key = listed.Key, VersionId = listed.Id, After = after, Limit = limit,
+        };
         return rows.PeekAsync(new Query { ListVersionParts = parts }, cancel);
     }
 
-    private sealed record Try(BucketSource Source, ListedVersion Listed, Func<long, Task> Pace, string? DigestBefore, CancellationToken Cancel);
+    private sealed record Try(
+        BucketSource Source, ListedVersion Listed, Func<long, Task> Pace, string? DigestBefore, CancellationToken Cancel);
 }

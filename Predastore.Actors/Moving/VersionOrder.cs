@@ -37,7 +37,8 @@ internal static class VersionOrder
                     stamp = below + Math.Max(1, (above[i].Stamp - below) / (ulong)(above[i].Steps + 1));
                 while (!used.Add(stamp))
                     stamp++;
-                merge.Found.Add(new ListedVersion(listed[i]) { Stamp = stamp, Replaces = here.GetValueOrDefault(listed[i].Id)?.Stamp ?? 0 });
+                merge.Found.Add(
+                    new ListedVersion(listed[i]) { Stamp = stamp, Replaces = here.GetValueOrDefault(listed[i].Id)?.Stamp ?? 0 });
             }
 
             below = Math.Max(below, stamp);
@@ -45,7 +46,8 @@ internal static class VersionOrder
 
         HashSet<string> ids = [.. listed.Select(one => one.Id)];
         if (!onlyAdds)
-            merge.Gone.AddRange(rows.Where(row => (!row.Unlisted || listed.Count > 0) && !ids.Contains(VersionId.Format(row))).Select(ListedVersion.Of));
+            merge.Gone.AddRange(rows.Where(row => (!row.Unlisted || listed.Count > 0) && !ids.Contains(VersionId.Format(row)))
+                .Select(ListedVersion.Of));
     }
 
     /// <summary>Likewise for a key that no listing shows, of which only the current version is known.</summary>

@@ -4,8 +4,8 @@ using Predastore.Actors.Metadata;
 namespace Predastore.Actors.Moving;
 
 /// <summary>
-/// The walk in the background: again and again before the cut, once over what is not settled after it, and as the check at the end.
-/// Its place is in the rows, so any node can go on.
+/// The walk in the background: again and again before the cut, once over what is not settled after it, and as the check at the
+/// end. Its place is in the rows, so any node can go on.
 /// </summary>
 internal sealed class WalkWork(MoveRows rows, KeyWalk walk, TimeProvider time)
 {
@@ -22,11 +22,13 @@ internal sealed class WalkWork(MoveRows rows, KeyWalk walk, TimeProvider time)
             moves++;
             if (move.Move.Phase >= MovePhase.MoveDropping)
             {
-                await rows.ChangeAsync(new ChangeMove { Bucket = move.Bucket, Sweep = KeyWalk.PageRows }, round.Cancel).ConfigureAwait(false);
+                await rows.ChangeAsync(new ChangeMove { Bucket = move.Bucket, Sweep = KeyWalk.PageRows }, round.Cancel)
+                    .ConfigureAwait(false);
                 round.Pause = TimeSpan.Zero;
             }
             else if (IsDue(move)
-                && !await rows.WatchAsync(move, "The listing failed.", () => TurnAsync(move.Bucket, round), round.Cancel).ConfigureAwait(false))
+                && !await rows.WatchAsync(move, "The listing failed.", () => TurnAsync(move.Bucket, round), round.Cancel)
+                    .ConfigureAwait(false))
             {
                 round.Fault = $"the old store does not list the bucket {move.Bucket}; 's3d admin move status' says why";
             }
@@ -44,15 +46,16 @@ internal sealed class WalkWork(MoveRows rows, KeyWalk walk, TimeProvider time)
             return move.Cursor.Length > 0 || hasRested;
         long owed = move.RemoteVersions + move.Unchecked;
         return !move.Settled
-            || (move.Finish && owed == move.Failing && (move.Cursor.Length > 0 || move.CleanChecks == 0 || owed == 0 || hasRested));
+            || (move.Finish && owed == move.Failing
+                && (move.Cursor.Length > 0 || move.CleanChecks == 0 || owed == 0 || hasRested));
     }
 
     private async Task TurnAsync(string bucket, JobRound round)
     {
         for (int steps = 0; steps < StepsMax; steps++)
         {
-            if (await rows.FindAsync(bucket, round.Cancel).ConfigureAwait(false) is not { Move.Move.Phase: <= MovePhase.MoveCut } source
-                || !IsDue(source.Move))
+            BucketSource? source = await rows.FindAsync(bucket, round.Cancel).ConfigureAwait(false);
+            if (source is not { Move.Move.Phase: <= MovePhase.MoveCut } || !IsDue(source.Move))
                 return;
             WalkPage page = source.Gap is { } gap
                 ? new WalkPage("", gap.After, KeyWalk.PageRows)

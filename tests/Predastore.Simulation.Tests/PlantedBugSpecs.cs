@@ -29,6 +29,8 @@ public sealed class PlantedBugSpecs(ITestOutputHelper output)
         [nameof(PlantedBug.ClosedSessionApplied)] = 2,
         [nameof(PlantedBug.NonceKept)] = 2,
         [nameof(PlantedBug.CopyWithOldKey)] = 5,
+        [nameof(PlantedBug.HeadersNotReadAgain)] = 6,
+        [nameof(PlantedBug.UnknownLockIgnored)] = 2,
         [nameof(PlantedBug.HealedUnseen)] = 66,
     };
 

@@ -4,8 +4,8 @@ using Predastore.Actors.Metadata.Storage;
 namespace Predastore.Actors.Metadata.Apply;
 
 /// <content>
-/// Gives imported versions their headers and bytes, and keeps the list of those that still need the old store. Default retention and
-/// quotas do not apply, and there are no events.
+/// Gives imported versions their headers and bytes, and keeps the list of those that still need the old store. Default retention
+/// and quotas do not apply, and there are no events.
 /// </content>
 internal sealed partial class CommandApplier
 {
@@ -78,7 +78,8 @@ internal sealed partial class CommandApplier
         row.Headers = fill.AfterCut ? HeadersRead.HeadersFinal : HeadersRead.HeadersBeforeCut;
         if (!fill.Headers)
             return;
-        (row.Attributes, row.Retention) = (read.Attributes, read.Retention is { Mode: LockMode.LockNone } ? null : read.Retention);
+        (row.Attributes, row.Retention) = (
+            read.Attributes, read.Retention is { Mode: LockMode.LockNone } ? null : read.Retention);
         (row.LegalHold, row.LegalHoldKnown, row.OldKmsKey) = (read.LegalHold, read.LegalHoldKnown, read.OldKmsKey);
         row.Checksum = row.Remote is null ? row.Checksum : read.Checksum;
         Assign(row.Tags, read.Tags);
@@ -98,7 +99,8 @@ internal sealed partial class CommandApplier
             return wrong;
         if (remote.UploadId.IsEmpty)
         {
-            var upload = new UploadRow { BucketId = bucket.Id, Key = row.Key, State = UploadState.UploadCompleted, References = 1 };
+            var upload =
+                new UploadRow { BucketId = bucket.Id, Key = row.Key, State = UploadState.UploadCompleted, References = 1 };
             remote.UploadId = upload.UploadId = UploadIdAt(NextPosition(), upload);
             _rows.PutUpload(upload);
             _rows.PutVersion(row);
@@ -128,7 +130,8 @@ internal sealed partial class CommandApplier
     }
 
     private VersionRow? Owing(BucketRow bucket, Fill fill)
-        => bucket.Move is not null && fill.Version is not null && Imported(bucket, fill.Version) is { } row && OwedKeyOf(row) is not null
+        => bucket.Move is not null && fill.Version is not null && Imported(bucket, fill.Version) is { } row
+            && OwedKeyOf(row) is not null
             ? row
             : null;
 
@@ -188,7 +191,8 @@ internal sealed partial class CommandApplier
     {
         FillRate rate = move.Rate;
         while (TimeMs - rate.SinceMs > FillRateWindowMs)
-            (rate.SinceMs, rate.Versions, rate.Bytes) = (rate.SinceMs + ((TimeMs - rate.SinceMs) / 2), rate.Versions / 2, rate.Bytes / 2);
+            (rate.SinceMs, rate.Versions, rate.Bytes) = (
+                rate.SinceMs + ((TimeMs - rate.SinceMs) / 2), rate.Versions / 2, rate.Bytes / 2);
         (rate.Versions, rate.Bytes) = (rate.Versions + versions, rate.Bytes + bytes);
     }
 }

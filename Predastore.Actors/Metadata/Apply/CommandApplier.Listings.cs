@@ -4,8 +4,8 @@ using Predastore.Shards;
 namespace Predastore.Actors.Metadata.Apply;
 
 /// <content>
-/// Merges what a listing of the old store shows. Repeats change nothing. After the cut the first listing of a key settles it: from
-/// then on clients change its rows, and a listing only adds what was written late.
+/// Merges what a listing of the old store shows. Repeats change nothing. After the cut the first listing of a key settles it:
+/// from then on clients change its rows, and a listing only adds what was written late.
 /// </content>
 internal sealed partial class CommandApplier
 {
@@ -13,7 +13,8 @@ internal sealed partial class CommandApplier
     {
         if (_rows.Bucket(merge.Bucket) is not { Move: { } state } bucket || state.Id != merge.Move || !Fits(merge, state.Phase))
             return Refuse(ResultCode.ResultConflict, "the move is in another phase by now");
-        if (merge.Found.Any(one => !ValidKey(one.Key) || one.Id.Length == 0 || !ValidForeignId(one.Id) || !Stamp.IsImported(one.Stamp)))
+        if (merge.Found.Any(
+            one => !ValidKey(one.Key) || one.Id.Length == 0 || !ValidForeignId(one.Id) || !Stamp.IsImported(one.Stamp)))
             return Refuse(ResultCode.ResultInvalidArgument, "a listed version needs a key, an id and an imported stamp");
 
         MoveNeeds needs = MoveNeeds.Of(_rows, bucket)!;
@@ -116,7 +117,8 @@ internal sealed partial class CommandApplier
     // Ranges that touch become one.
     private void Settle(BucketRow bucket, KeyRange range)
     {
-        while (_rows.SettledFrom(bucket.Id, range.From.Span) is { } other && KeyRange.Compare(other.From.Span, range.To.Span) <= 0)
+        while (_rows.SettledFrom(bucket.Id, range.From.Span) is { } other
+            && KeyRange.Compare(other.From.Span, range.To.Span) <= 0)
         {
             _rows.Delete(KeySchema.Settled(bucket.Id, other.To.Span));
             range.From = KeyRange.Compare(other.From.Span, range.From.Span) < 0 ? other.From : range.From;

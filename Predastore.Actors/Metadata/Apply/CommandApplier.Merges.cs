@@ -31,10 +31,12 @@ internal sealed partial class CommandApplier
         if (_rows.Counters().Origin == 0)
             return NoStamps();
         if (!row.IsNull && bucket.Versioning == Versioning.Off)
-            return Refuse(ResultCode.ResultInvalidState, "The version has an id, but the bucket has no versioning. Enable it first.");
+            return Refuse(
+                ResultCode.ResultInvalidState, "The version has an id, but the bucket has no versioning. Enable it first.");
         if ((row.LegalHold || row.Retention is not null) && !bucket.ObjectLock)
             return NoLock();
-        if (_rows.Version(bucket.Id, key, row.Position) is not null || _rows.ForeignPosition(bucket, key, row.ForeignId) is not null)
+        if (_rows.Version(bucket.Id, key, row.Position) is not null
+            || _rows.ForeignPosition(bucket, key, row.ForeignId) is not null)
             return Refuse(ResultCode.ResultTaken, "The bucket has this version already.");
         if (!row.IsNull || _rows.NullVersion(bucket.Id, key) is not { } holder)
             return null;
@@ -50,7 +52,8 @@ internal sealed partial class CommandApplier
             RemoveVersion(bucket, replaced);
         if (row.ForeignId.Length > 0 && !bucket.HasAliases)
             ChangeBucket(bucket, () => bucket.HasAliases = true);
-        foreach (Position? seen in (Position?[])[row.Position, row.Stamps?.Tags, row.Stamps?.Acl, row.Stamps?.LegalHold, row.Stamps?.Retention])
+        Position?[] stamps = [row.Position, row.Stamps?.Tags, row.Stamps?.Acl, row.Stamps?.LegalHold, row.Stamps?.Retention];
+        foreach (Position? seen in stamps)
         {
             if (seen is not null && !Planted.Has(PlantedBug.ClockNotRaised))
                 StampClock.Meet(_rows.Counters(), seen);

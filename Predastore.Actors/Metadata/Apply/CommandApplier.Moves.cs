@@ -19,11 +19,14 @@ internal sealed partial class CommandApplier
     {
         if (_rows.Bucket(change.Bucket) is not { } bucket)
             return Refuse(ResultCode.ResultNoSuchBucket);
+        if (change is { Start.Length: > 0, Finish: true })
+            return Refuse(ResultCode.ResultInvalidArgument, "a move cannot start and finish at once");
         _move = _rows.Move(bucket.Id);
         if (change.Start.Length > 0 && Start(bucket, change.Start) is { } refused)
             return refused;
         if (_move is not { } move)
-            return Refuse(ResultCode.ResultNotFound, $"The bucket {bucket.Name} is in no move. Begin one with 's3d admin move start'.");
+            return Refuse(
+                ResultCode.ResultNotFound, $"The bucket {bucket.Name} is in no move. Begin one with 's3d admin move start'.");
         if (change.Finish && !change.Cut && move.Move.Phase == MovePhase.MoveCopying)
         {
             return Refuse(
@@ -68,14 +71,15 @@ internal sealed partial class CommandApplier
         {
             return Refuse(
                 ResultCode.ResultBucketNotEmpty,
-                $"The bucket {bucket.Name} has objects or uploads here already. A move needs an empty bucket, so empty or delete it.");
+                $"The bucket {bucket.Name} has objects or uploads here already. "
+                + "A move needs an empty bucket, so empty or delete it.");
         }
 
         ForgetMove(bucket);
         _move = new MoveRow
         {
-            Bucket = bucket.Name, BucketId = bucket.Id, StartedMs = TimeMs, Move = new BucketMove { Id = _index, Remote = remote },
-            Rate = new FillRate { SinceMs = TimeMs },
+            Bucket = bucket.Name, BucketId = bucket.Id, StartedMs = TimeMs,
+            Move = new BucketMove { Id = _index, Remote = remote }, Rate = new FillRate { SinceMs = TimeMs },
         };
         bucket.HasAliases = true;
         Enter(bucket, MovePhase.MoveCopying);
@@ -122,20 +126,23 @@ internal sealed partial class CommandApplier
         if (row.Remote is not null)
         {
             EraseVersion(bucket, row);
-            Note(bucket, NoteKind.NoteDropped, row.Key, VersionId.Format(row), error.Length > 0 ? error : "The move was cancelled.");
+            string why = error.Length > 0 ? error : "The move was cancelled.";
+            Note(bucket, NoteKind.NoteDropped, row.Key, VersionId.Format(row), why);
             return;
         }
 
         Rewrite(bucket, row, () => row.Headers = HeadersRead.HeadersFinal);
         if (error.Length > 0)
-            Note(bucket, NoteKind.NoteChanged, row.Key, VersionId.Format(row), $"Its tags and locks are from before the cut. {error}");
+            Note(bucket, NoteKind.NoteChanged, row.Key, VersionId.Format(row),
+                $"Its tags and locks are from before the cut. {error}");
     }
 
     private void ForgetMove(BucketRow bucket)
     {
         if (!bucket.HasAliases)
             return;
-        foreach (byte table in (byte[])[KeySchema.TombstoneTable, KeySchema.MoveTable, KeySchema.SettledTable, KeySchema.MoveNoteTable])
+        byte[] tables = [KeySchema.TombstoneTable, KeySchema.MoveTable, KeySchema.SettledTable, KeySchema.MoveNoteTable];
+        foreach (byte table in tables)
         {
             foreach ((byte[] key, _) in _rows.Page(KeySchema.OfBucket(table, bucket.Id), [], int.MaxValue))
                 _rows.Delete(key);
@@ -177,6 +184,7 @@ internal sealed partial class CommandApplier
         if (!ValidKey(item.Key))
             return null;
         bool mayBeLocked = bucket.ObjectLock && item.VersionId.Length > 0 && !Planted.Has(PlantedBug.UnknownLockIgnored);
-        return needs.OfKey(item.Key) ?? (mayBeLocked ? needs.OfHeaders(_rows.VersionById(bucket, item.Key, item.VersionId, out _)) : null);
+        return needs.OfKey(item.Key)
+            ?? (mayBeLocked ? needs.OfHeaders(_rows.VersionById(bucket, item.Key, item.VersionId, out _)) : null);
     }
 }

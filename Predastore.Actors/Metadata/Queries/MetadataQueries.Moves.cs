@@ -28,7 +28,8 @@ public sealed partial class MetadataQueries
             return Refuse(ResultCode.ResultNoSuchBucket);
         if (_rows.Move(bucket.Id) is { } move)
             result.Moves.Moves.Add(move);
-        if (bucket.Move?.Phase == MovePhase.MoveCut && MoveNeeds.Of(_rows, bucket)!.OfRange("", [], KeyRange.BehindAll("")) is { } gap)
+        if (bucket.Move?.Phase == MovePhase.MoveCut
+            && MoveNeeds.Of(_rows, bucket)!.OfRange("", [], KeyRange.BehindAll("")) is { } gap)
             result.Moves.Needs.Add(gap);
         return result;
     }
@@ -53,7 +54,8 @@ public sealed partial class MetadataQueries
         byte table = query.After.IsEmpty ? KeySchema.OwedBytesTable : query.After[0];
         if (table is not (KeySchema.OwedBytesTable or KeySchema.OwedHeadersTable))
             return Refuse(ResultCode.ResultInvalidArgument, "cursor");
-        foreach ((byte[] key, byte[] value) in PageOf(result, KeySchema.OfBucket(table, bucket.Id), query.After, Limit(query.Limit, RowsMax)))
+        foreach ((byte[] key, byte[] value) in PageOf(
+            result, KeySchema.OfBucket(table, bucket.Id), query.After, Limit(query.Limit, RowsMax)))
         {
             (string name, Position position) = KeySchema.VersionOfOwed(key);
             VersionRow row = _rows.Version(bucket.Id, name, position)!;

@@ -3,8 +3,8 @@ using Predastore.Shards;
 namespace Predastore.Actors.Metadata.Storage;
 
 /// <summary>
-/// Says what must be asked of the old store before the rows of a bucket that is being moved in may be believed. Queries and commands
-/// use the same rules, so no client sees a key as missing only because the walk has not come to it.
+/// Says what must be asked of the old store before the rows of a bucket that is being moved in may be believed. Queries and
+/// commands use the same rules, so no client sees a key as missing only because the walk has not come to it.
 /// </summary>
 internal sealed class MoveNeeds
 {
@@ -48,12 +48,14 @@ internal sealed class MoveNeeds
     }
 
     /// <summary>As above, but a version that was written here lies above all that may still come.</summary>
-    public MoveNeed? OfKey(string key, VersionRow? found) => found is null || Stamp.IsImported(found.Position) ? OfKey(key) : null;
+    public MoveNeed? OfKey(string key, VersionRow? found)
+        => found is null || Stamp.IsImported(found.Position) ? OfKey(key) : null;
 
     /// <summary>What it takes to know the headers, tags and locks of a version.</summary>
     public MoveNeed? OfHeaders(VersionRow? row)
-        => row?.Headers == HeadersRead.HeadersUnread || (row?.Headers == HeadersRead.HeadersBeforeCut && Phase == MovePhase.MoveCut
-            && !Planted.Has(PlantedBug.HeadersNotReadAgain))
+        => row?.Headers == HeadersRead.HeadersUnread
+            || (row?.Headers == HeadersRead.HeadersBeforeCut && Phase == MovePhase.MoveCut
+                && !Planted.Has(PlantedBug.HeadersNotReadAgain))
             ? new MoveNeed { Headers = ListedVersion.Of(row) }
             : null;
 
@@ -79,7 +81,9 @@ internal sealed class MoveNeeds
     private VersionRow? NewestImported(string key)
     {
         byte[] top = KeySchema.VersionAt(_bucket.Id, key, new Position { Index = long.MaxValue, Place = uint.MaxValue });
-        return _rows.Page(KeySchema.VersionsOf(_bucket.Id, key), top, 1) is [var (_, value)] ? VersionRow.Parser.ParseFrom(value) : null;
+        return _rows.Page(KeySchema.VersionsOf(_bucket.Id, key), top, 1) is [var (_, value)]
+            ? VersionRow.Parser.ParseFrom(value)
+            : null;
     }
 
     private bool HasTombstones(string key) => _rows.Page(KeySchema.Tombstone(_bucket.Id, key), [], 1).Count > 0;

@@ -31,7 +31,8 @@ public sealed class StampSpecs : IDisposable
         BucketRow bucket = _bench.Bucket(versioning: Versioning.Enabled);
         _bench.Execute(new Command { PutTarget = new TargetRow { Name = "hook", BytesMax = 1 << 20, DaysMax = 1 } });
         var rule = new NotificationRule { Target = "hook", Events = { "ObjectCreated:*", "ObjectRemoved:*" } };
-        _bench.Execute(new Command { UpdateBucket = new UpdateBucket { Name = "b", Notifications = new() { Rules = { rule } } } });
+        _bench.Execute(
+            new Command { UpdateBucket = new UpdateBucket { Name = "b", Notifications = new() { Rules = { rule } } } });
         string id = VersionId.Format(_bench.Put(bucket, "k").Version);
         _bench.Delete("b", "k");
         _bench.Delete("b", "k", id);
@@ -47,8 +48,10 @@ public sealed class StampSpecs : IDisposable
         Raise(_bench);
         _bench.Put(_bench.Bucket(objectLock: true), "k");
         FieldStamps? Change(UpdateVersion update) => _bench.Execute(
-            new Command { UpdateVersion = new UpdateVersion(update) { Bucket = "b", Key = "k", BypassGovernance = true } }).Version.Stamps;
-        UpdateVersion Until(long ms) => new() { SetRetention = new Retention { Mode = LockMode.LockGovernance, UntilMs = Bench.Start + ms } };
+            new Command { UpdateVersion = new UpdateVersion(update) { Bucket = "b", Key = "k", BypassGovernance = true } })
+                .Version.Stamps;
+        UpdateVersion Until(long ms)
+            => new() { SetRetention = new Retention { Mode = LockMode.LockGovernance, UntilMs = Bench.Start + ms } };
 
         Assert.Equal((null, null), (Change(Until(5000)), Change(Until(9000))));
         FieldStamps first = Change(Until(7000))!, last = Change(new UpdateVersion { SetTags = true, LegalHold = false })!;
@@ -63,7 +66,9 @@ public sealed class StampSpecs : IDisposable
         [
             .. Enumerable.Range(1, 8).Select(i => new VersionRow
             {
-                Key = "k", IsNull = i % 3 == 0, DeleteMarker = i % 4 == 0, ModifiedMs = 100 - i, ForeignId = i is 1 or 2 ? $"foreign {i}" : "",
+                Key = "k", IsNull = i % 3 == 0, DeleteMarker = i % 4 == 0, ModifiedMs = 100 - i, ForeignId = i is 1 or 2
+                    ? $"foreign {i}"
+                    : "",
                 Position = i < 4 ? Stamp.At(Stamp.Imported(i)) : Stamp.Written(Stamp.TicksOf(Bench.Start + i), 9),
                 Retention = i == 5 ? new Retention { Mode = LockMode.LockCompliance, UntilMs = 1 } : null,
             }),
@@ -76,11 +81,14 @@ public sealed class StampSpecs : IDisposable
             VersionRow[] sent = [.. offers, .. offers];
             new Random(seed).Shuffle(sent);
             foreach (VersionRow offer in sent)
-                bench.Execute(new Command { PutVersion = new PutVersion { Bucket = "b", Version = offer.Clone(), Merge = true } });
+                bench.Execute(
+                    new Command { PutVersion = new PutVersion { Bucket = "b", Version = offer.Clone(), Merge = true } });
 
-            QueryResult listed = bench.Ask(new Query { ListVersions = new ListVersions { Bucket = "b", AllVersions = true, Limit = 99 } });
+            QueryResult listed = bench.Ask(
+                new Query { ListVersions = new ListVersions { Bucket = "b", AllVersions = true, Limit = 99 } });
             Assert.Equal(
-                offers.Reverse().Where(offer => offer != offers[2]).Select(offer => new VersionRow(offer) { BucketId = bucket.Id }),
+                offers.Reverse().Where(offer => offer != offers[2])
+                    .Select(offer => new VersionRow(offer) { BucketId = bucket.Id }),
                 listed.Entries.Select(entry => entry.Version));
             Assert.Equal(99, bench.Get("b", "k", "foreign 1").Version.ModifiedMs);
             Assert.Equal(ResultCode.ResultNoSuchVersion, bench.Get("b", "k", VersionId.Format(offers[0].Position)).Code);

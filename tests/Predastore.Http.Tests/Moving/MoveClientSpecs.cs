@@ -40,17 +40,20 @@ public sealed class MoveClientSpecs
     public async Task Cut_without_any_row_should_serve_ids_ranges_parts_and_copies()
     {
         await using MovingDoor door = await MovingDoor.StartAsync(objectLock: true);
-        OldEntry older = door.PutOld("k", isNull: false, "older"), parts = door.PutOld("k", isNull: false, "one ", "two ", "three");
+        OldEntry older = door.PutOld("k", isNull: false, "older"),
+            parts = door.PutOld("k", isNull: false, "one ", "two ", "three");
         door.PutOld("source", isNull: false, "to be copied");
         await door.ChangeAsync(new ChangeMove { Cut = true, BytesPerSecond = 1 });
 
         Assert.Equal("older", await door.GetAsync("k", older.Listed.Id));
         Assert.Equal("two", await door.GetAsync("k", range: new ByteRange(4, 6)));
         Assert.Equal(2, (await door.RowAsync()).RemoteVersions);
-        using GetObjectResponse part = await door.S3.GetObjectAsync(new GetObjectRequest { BucketName = door.Bucket, Key = "k", PartNumber = 5 });
+        using GetObjectResponse part = await door.S3.GetObjectAsync(
+            new GetObjectRequest { BucketName = door.Bucket, Key = "k", PartNumber = 5 });
         Assert.Equal(
             ("three", parts.Listed.Id, $"\"{parts.Listed.Etag}\"", 3, "text/old"),
-            (await new StreamReader(part.ResponseStream).ReadToEndAsync(), part.VersionId, part.ETag, part.PartsCount, part.Headers.ContentType));
+            (await new StreamReader(part.ResponseStream).ReadToEndAsync(), part.VersionId, part.ETag, part.PartsCount,
+                part.Headers.ContentType));
         await door.S3.CopyObjectAsync(door.Bucket, "source", door.Bucket, "copy");
         Assert.Equal("NoSuchVersion", (await WireDoor.RefusedAsync(() => door.GetAsync("k", "an id of the old store"))).Code);
 
@@ -68,21 +71,25 @@ public sealed class MoveClientSpecs
 
         Func<Task>[] calls =
         [
-            () => door.GetAsync("k"), () => door.GetAsync("never"), door.VersionsAsync, () => door.PutAsync("k", "mine", ifNoneMatch: "*"),
+            () => door.GetAsync("k"), ()
+                => door.GetAsync("never"), door.VersionsAsync, () => door.PutAsync("k", "mine", ifNoneMatch: "*"),
             () => door.S3.DeleteObjectAsync(door.Bucket, "k"),
         ];
         foreach (Func<Task> call in calls)
         {
             AmazonS3Exception refusal = await Assert.ThrowsAsync<AmazonS3Exception>(call);
-            Assert.Equal((HttpStatusCode.ServiceUnavailable, false), (refusal.StatusCode, refusal.Message.Contains("10.0", StringComparison.Ordinal)));
+            Assert.Equal((HttpStatusCode.ServiceUnavailable, false),
+                (refusal.StatusCode, refusal.Message.Contains("10.0", StringComparison.Ordinal)));
         }
 
         await door.PutAsync("k", "mine");
         await door.WalkAsync();
-        Assert.Equal(("mine", "The listing failed. 10.0.0.1 is away."), (await door.GetAsync("k"), (await door.RowAsync()).Error));
+        Assert.Equal(
+            ("mine", "The listing failed. 10.0.0.1 is away."), (await door.GetAsync("k"), (await door.RowAsync()).Error));
         door.IsAway = false;
         await door.S3.DeleteObjectAsync(door.Bucket, "k");
-        Assert.Equal((MovePhase.MoveDone, "", 0), await door.FinishAsync() is var row ? (row.Move.Phase, row.Error, row.Notes) : default);
+        Assert.Equal(
+            (MovePhase.MoveDone, "", 0), await door.FinishAsync() is var row ? (row.Move.Phase, row.Error, row.Notes) : default);
         Assert.Empty(await door.VersionsAsync());
     }
 
@@ -97,7 +104,8 @@ public sealed class MoveClientSpecs
         }
 
         await door.CutAsync();
-        ListObjectsV2Response page = await door.S3.ListObjectsV2Async(new ListObjectsV2Request { BucketName = door.Bucket, Delimiter = "/" });
+        ListObjectsV2Response page = await door.S3.ListObjectsV2Async(
+            new ListObjectsV2Request { BucketName = door.Bucket, Delimiter = "/" });
 
         Assert.Equal(["a/", "b/", "ü/"], page.CommonPrefixes);
         Assert.InRange((await door.RowAsync()).Versions, 3, 600);
@@ -119,7 +127,8 @@ public sealed class MoveClientSpecs
         Assert.Equal("p/read", await door.GetAsync("p/read"));
         await door.S3.DeleteObjectAsync(door.Bucket, "p/deleted");
         Assert.Equal("NoSuchKey", (await WireDoor.RefusedAsync(() => door.GetAsync("p/deleted"))).Code);
-        Assert.Equal("PreconditionFailed", (await WireDoor.RefusedAsync(() => door.PutAsync("p/taken", "mine", ifNoneMatch: "*"))).Code);
+        Assert.Equal(
+            "PreconditionFailed", (await WireDoor.RefusedAsync(() => door.PutAsync("p/taken", "mine", ifNoneMatch: "*"))).Code);
         await door.PutAsync("p/new", "mine", ifNoneMatch: "*");
         await door.FinishAsync();
         Assert.Equal(["p/new", "p/read", "p/taken"], (await door.VersionsAsync()).Select(version => version.Key));
@@ -143,7 +152,8 @@ public sealed class MoveClientSpecs
         held.Headers.LegalHold = true;
         await door.CutAsync();
 
-        Assert.Equal("AccessDenied", (await WireDoor.RefusedAsync(() => door.S3.DeleteObjectAsync(door.Bucket, "held", held.Listed.Id))).Code);
+        Assert.Equal("AccessDenied",
+            (await WireDoor.RefusedAsync(() => door.S3.DeleteObjectAsync(door.Bucket, "held", held.Listed.Id))).Code);
         await door.S3.DeleteObjectAsync(door.Bucket, "free", free.Listed.Id);
         Assert.Equal(MovePhase.MoveDone, (await door.FinishAsync()).Move.Phase);
         Assert.Equal([held.Listed.Id], (await door.VersionsAsync()).Select(version => version.VersionId));
@@ -175,11 +185,13 @@ public sealed class MoveClientSpecs
             ServerSideEncryptionCustomerProvidedKey = Convert.ToBase64String(key),
         });
         Assert.Equal(1, (await door.FinishAsync()).Failing);
-        Assert.Contains("with that key", (await Assert.ThrowsAsync<AmazonS3Exception>(() => door.GetAsync("k"))).Message, StringComparison.Ordinal);
+        Assert.Contains("with that key", (await Assert.ThrowsAsync<AmazonS3Exception>(() => door.GetAsync("k"))).Message,
+            StringComparison.Ordinal);
         Assert.Equal("SlowDown", (await WireDoor.RefusedAsync(() => GetAsync(new byte[32]))).Code);
 
         using GetObjectResponse answer = await GetAsync(entry.Key);
-        Assert.Equal(("a secret in parts", $"\"{entry.Listed.Etag}\""), (await new StreamReader(answer.ResponseStream).ReadToEndAsync(), answer.ETag));
+        Assert.Equal(("a secret in parts", $"\"{entry.Listed.Etag}\""),
+            (await new StreamReader(answer.ResponseStream).ReadToEndAsync(), answer.ETag));
         Assert.Equal(MovePhase.MoveDone, (await door.FinishAsync()).Move.Phase);
         Assert.Equal("InvalidRequest", (await WireDoor.RefusedAsync(() => door.GetAsync("k"))).Code);
         Assert.DoesNotContain(door.Door.Store.Stored, bytes => bytes.AsSpan().IndexOf("secret"u8) >= 0);

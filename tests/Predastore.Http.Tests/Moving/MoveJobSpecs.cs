@@ -42,7 +42,8 @@ public sealed class MoveJobSpecs
         Assert.Equal(
             [("mine", NoteKind.NoteLateWriteLost), ("new", NoteKind.NoteLateWrite), ("replaced", NoteKind.NoteLateWrite)],
             (await door.ReportAsync()).Notes.Select(note => (note.Key, note.Kind)));
-        Assert.Equal(("mine", "late", "late"), (await door.GetAsync("mine"), await door.GetAsync("new"), await door.GetAsync("replaced")));
+        Assert.Equal(
+            ("mine", "late", "late"), (await door.GetAsync("mine"), await door.GetAsync("new"), await door.GetAsync("replaced")));
     }
 
     [Theory]
@@ -79,13 +80,15 @@ public sealed class MoveJobSpecs
     [InlineData(2, 1, "rightright", 0)]
     [InlineData(1, 2, "\0ight", 1)]
     [InlineData(2, 4, "\0ight\0ight", 1)]
-    public async Task Bytes_that_do_not_match_should_be_read_again_and_be_named_if_they_stay(int parts, int damaged, string stored, int notes)
+    public async Task Bytes_that_do_not_match_should_be_read_again_and_be_named_if_they_stay(
+        int parts, int damaged, string stored, int notes)
     {
         await using MovingDoor door = await MovingDoor.StartAsync();
         door.PutOld("k", isNull: true, [.. Enumerable.Repeat("right", parts)]);
         door.Way.Damage = bytes => damaged-- > 0 ? [0, .. bytes[1..]] : bytes;
 
-        Assert.Equal((MovePhase.MoveDone, notes), await door.FinishAsync() is var row ? (row.Move.Phase, (int)row.Notes) : default);
+        Assert.Equal(
+            (MovePhase.MoveDone, notes), await door.FinishAsync() is var row ? (row.Move.Phase, (int)row.Notes) : default);
         Assert.Equal(stored, (await door.Door.Call("GET", $"/{door.Bucket}/k").SendAsync()).Body);
     }
 
@@ -107,7 +110,9 @@ public sealed class MoveJobSpecs
 
         door.Way.Damage = bytes => bytes;
         door.Pass(TimeSpan.FromHours(1));
-        Assert.Equal((MovePhase.MoveDone, 0, 1), await door.FinishAsync() is var row ? (row.Move.Phase, row.Notes, row.SizeOnly) : default);
+        Assert.Equal((MovePhase.MoveDone, 0, 1), await door.FinishAsync() is var row
+            ? (row.Move.Phase, row.Notes, row.SizeOnly)
+            : default);
         Assert.Equal("right", (await door.Door.Call("GET", $"/{door.Bucket}/k").SendAsync()).Body);
     }
 

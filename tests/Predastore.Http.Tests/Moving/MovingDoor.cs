@@ -96,7 +96,8 @@ internal sealed class MovingDoor : IAsyncDisposable
     }
 
     public Task<PutObjectResponse> PutAsync(string key, string text, string? ifNoneMatch = null)
-        => S3.PutObjectAsync(new PutObjectRequest { BucketName = Bucket, Key = key, ContentBody = text, IfNoneMatch = ifNoneMatch });
+        => S3.PutObjectAsync(
+            new PutObjectRequest { BucketName = Bucket, Key = key, ContentBody = text, IfNoneMatch = ifNoneMatch });
 
     public async Task<List<S3ObjectVersion>> VersionsAsync()
         => await S3.Paginators.ListVersions(new ListVersionsRequest { BucketName = Bucket, MaxKeys = 700 }).Responses

@@ -6,8 +6,8 @@ using Predastore.Testing.Linearizability;
 namespace Predastore.Simulation.Tests.Store;
 
 /// <content>
-/// Clients of the buckets that move in. Before the cut they read here what others write to the old store; after it they also write
-/// here. One history holds both.
+/// Clients of the buckets that move in. Before the cut they read here what others write to the old store; after it they also
+/// write here. One history holds both.
 /// </content>
 internal sealed partial class ClusterSimulation
 {
@@ -17,6 +17,7 @@ internal sealed partial class ClusterSimulation
 
     private Task MovedOperationAsync(SimProcess gate)
     {
+        Done = (Done.Definite, Done.All + 1);
         IObjectStore store = MoverOf(gate).Store;
         string bucket = _moveRandom.Pick(MovedBuckets), key = _moveRandom.Pick(MovedKeys(bucket));
         OldEntry[] versions = [.. _old.Of(Locked, key)];
@@ -29,7 +30,8 @@ internal sealed partial class ClusterSimulation
             < 50 when _old.Of(bucket, key) is [{ Listed.DeleteMarker: false } current, ..]
                 => PutMovedAsync(gate, store, bucket, key, new Preconditions { IfMatch = { current.Listed.Etag } }),
             < 62 => RecordAsync(
-                gate, NameOf(bucket, key), Clock.Now, KeyAction.Delete, null, null, false, () => DeleteMovedAsync(store, bucket, key, "")),
+                gate, NameOf(bucket, key), Clock.Now, KeyAction.Delete, null, null, false, ()
+                    => DeleteMovedAsync(store, bucket, key, "")),
             < 72 => ListMovedAsync(gate, store, bucket),
             < 86 when some is not null && some != versions[0] => DeleteByIdAsync(gate, store, some),
             _ when some is { Listed.DeleteMarker: false } => GetByIdAsync(gate, store, some),
@@ -40,8 +42,10 @@ internal sealed partial class ClusterSimulation
     private async Task GetMovedAsync(SimProcess gate, IObjectStore store, string bucket, string key)
     {
         long start = Clock.Now;
-        await using IObjectReader reader = await store.OpenAsync(new GetVersion { Bucket = bucket, Key = key }, CancellationToken.None);
-        InvariantException.Check(reader.Version.Code is ResultCode.ResultOk or ResultCode.ResultNoSuchKey, $"a read answered {reader.Version.Code}");
+        await using IObjectReader reader = await store.OpenAsync(
+            new GetVersion { Bucket = bucket, Key = key }, CancellationToken.None);
+        InvariantException.Check(
+            reader.Version.Code is ResultCode.ResultOk or ResultCode.ResultNoSuchKey, $"a read answered {reader.Version.Code}");
         string? etag = reader.Version.Code == ResultCode.ResultOk ? reader.Version.Version.Etag : null;
         if (Answered(gate))
             History.Add(NameOf(bucket, key), start, Clock.Now, new KeyOperation(KeyAction.Read, KeyOutcome.Done, etag));
@@ -57,7 +61,8 @@ internal sealed partial class ClusterSimulation
         if (!gate.Acts)
             return;
         bool isThere = reader.Version.Code == ResultCode.ResultOk;
-        InvariantException.Check(isThere ? !wasDeleted : _deletedIds.ContainsKey(entry.Listed.Id), $"{entry.Listed} answered {reader.Version.Code}");
+        InvariantException.Check(
+            isThere ? !wasDeleted : _deletedIds.ContainsKey(entry.Listed.Id), $"{entry.Listed} answered {reader.Version.Code}");
         if (!isThere)
             return;
         CheckSame(reader.Version.Version, entry);
@@ -69,15 +74,19 @@ internal sealed partial class ClusterSimulation
         long start = Clock.Now;
         string etag = _bodies.MakePart(64 + _moveRandom.Next(8000), out byte[] body);
         BucketRow row = await BucketAsync(gate, bucket);
-        await using IStagedObject staged = await store.StageAsync(row, new MemoryStream(body), body.Length, CancellationToken.None);
+        await using IStagedObject staged = await store.StageAsync(
+            row, new MemoryStream(body), body.Length, CancellationToken.None);
         var put = new PutVersion { Bucket = bucket, BucketId = row.Id, Version = Version(key, etag), Preconditions = wanted };
         await RecordAsync(
-            gate, NameOf(bucket, key), start, KeyAction.Write, etag, wanted?.IfMatch.FirstOrDefault(), wanted?.IfNoneMatchAny == true,
+            gate, NameOf(bucket, key), start, KeyAction.Write, etag, wanted?.IfMatch.FirstOrDefault(),
+                wanted?.IfNoneMatchAny == true,
             () => store.PutAsync(staged, put, CancellationToken.None));
     }
 
-    private static Task<CommandResult> DeleteMovedAsync(IObjectStore store, string bucket, string key, string id) => store.ExecuteAsync(
-        new Command { DeleteVersions = new DeleteVersions { Bucket = bucket, Items = { new DeleteItem { Key = key, VersionId = id } } } },
+    private static Task<CommandResult> DeleteMovedAsync(IObjectStore store, string bucket, string key, string id)
+        => store.ExecuteAsync(
+        new Command { DeleteVersions = new DeleteVersions { Bucket = bucket,
+            Items = { new DeleteItem { Key = key, VersionId = id } } } },
         CancellationToken.None);
 
     private async Task DeleteByIdAsync(SimProcess gate, IObjectStore store, OldEntry entry)
@@ -89,7 +98,8 @@ internal sealed partial class ClusterSimulation
         if (!gate.Acts || result.Code != ResultCode.ResultOk)
             return;
         ResultCode code = result.Deletes[0].Code;
-        InvariantException.Check(code == (isHeld ? ResultCode.ResultObjectLocked : ResultCode.ResultOk), $"deleting {entry.Listed} answered {code}");
+        InvariantException.Check(
+            code == (isHeld ? ResultCode.ResultObjectLocked : ResultCode.ResultOk), $"deleting {entry.Listed} answered {code}");
         if (!isHeld)
             _deletedIds[entry.Listed.Id] = true;
     }
@@ -106,7 +116,8 @@ internal sealed partial class ClusterSimulation
             for (QueryResult? page = null; page is null or { Truncated: true }; list.After = page.NextAfter)
             {
                 page = await store.QueryAsync(new Query { ListVersions = list.Clone() }, CancellationToken.None);
-                seen.AddRange(page.Entries.Where(entry => entry.Version is not null).Select(entry => $"{bucket}/{entry.Version.Key}"));
+                seen.AddRange(
+                    page.Entries.Where(entry => entry.Version is not null).Select(entry => $"{bucket}/{entry.Version.Key}"));
                 foreach (ListEntry group in page.Entries.Where(entry => entry.Version is null))
                     prefixes.Enqueue(group.CommonPrefix);
             }
@@ -119,13 +130,15 @@ internal sealed partial class ClusterSimulation
     // A version comes from a cluster whose clock is hours ahead. What is written here afterwards must still lie above it.
     private async Task MergeAsync(SimProcess gate)
     {
-        Position stamp = Stamp.Written(Stamp.TicksOf(gate.Time.GetUtcNow().AddHours(++_merges).ToUnixTimeMilliseconds()), origin: 7);
+        Position stamp = Stamp.Written(
+            Stamp.TicksOf(gate.Time.GetUtcNow().AddHours(++_merges).ToUnixTimeMilliseconds()), origin: 7);
         var merged = new VersionRow { Key = "merged", Position = stamp, IsNull = true, ModifiedMs = 1 };
         var merge = new Command { PutVersion = new PutVersion { Bucket = Buckets[1], Version = merged, Merge = true } };
         if ((await gate.Store.ExecuteAsync(merge, CancellationToken.None)).Code != ResultCode.ResultOk)
             return;
         var put = new Command { PutVersion = new PutVersion { Bucket = Buckets[1], Version = Version("merged", "") } };
         if (await gate.Store.ExecuteAsync(put, CancellationToken.None) is { Code: ResultCode.ResultOk, Version: var written })
-            InvariantException.Check(Stamp.IsBelow(stamp, written.Position), $"a write lies below the version {stamp} that was merged before");
+            InvariantException.Check(
+                Stamp.IsBelow(stamp, written.Position), $"a write lies below the version {stamp} that was merged before");
     }
 }

@@ -6,7 +6,8 @@ using Predastore.Testing.Linearizability;
 
 namespace Predastore.Simulation.Tests.Store;
 
-/// <content>A move of two buckets from a model of another store: its operator, its jobs, the store's own clients, and its end.</content>
+/// <content>A move of two buckets from a model of another store: its operator, its jobs, the store's own clients, and its
+/// end.</content>
 internal sealed partial class ClusterSimulation
 {
     private const string Plain = "moved-plain";
@@ -23,7 +24,8 @@ internal sealed partial class ClusterSimulation
     private bool _wroteLate;
 
     // The last one is hidden while the first exists.
-    private static string[] MovedKeys(string bucket) => bucket == Plain ? ["a", "b", "d/1", "d/2", "e", "a/x"] : ["a", "b", "d/1", "d/2", "e"];
+    private static string[] MovedKeys(string bucket)
+        => bucket == Plain ? ["a", "b", "d/1", "d/2", "e", "a/x"] : ["a", "b", "d/1", "d/2", "e"];
 
     private static string NameOf(string bucket, string key) => key == "a/x" ? $"hidden {bucket}/{key}" : $"{bucket}/{key}";
 
@@ -38,7 +40,8 @@ internal sealed partial class ClusterSimulation
         {
             var create = new CreateBucket { Name = bucket, Owner = "o", ObjectLock = bucket == Locked };
             await first.Store.ExecuteAsync(new Command { CreateBucket = create }, CancellationToken.None);
-            await first.Store.ExecuteAsync(new Command { ChangeMove = new ChangeMove { Bucket = bucket, Start = "old" } }, CancellationToken.None);
+            await first.Store.ExecuteAsync(
+                new Command { ChangeMove = new ChangeMove { Bucket = bucket, Start = "old" } }, CancellationToken.None);
         }
 
         for (int i = 0; i < 30; i++)
@@ -138,10 +141,12 @@ internal sealed partial class ClusterSimulation
         switch (_moveRandom.Next(10))
         {
             case < 4:
-                byte[][] parts = [.. Enumerable.Range(0, _moveRandom.Chance(250) ? 2 + _moveRandom.Next(2) : 1).Select(_ => BodyOf())];
+                byte[][] parts =
+                    [.. Enumerable.Range(0, _moveRandom.Chance(250) ? 2 + _moveRandom.Next(2) : 1).Select(_ => BodyOf())];
                 if (parts.Length > 1)
                     _bodies.Join("old", parts);
-                _old.Put(bucket, key, bucket == Plain, timeMs, parts).Headers.LegalHold = bucket == Locked && _moveRandom.Chance(500);
+                _old.Put(bucket, key, bucket == Plain, timeMs, parts).Headers.LegalHold = bucket == Locked
+                    && _moveRandom.Chance(500);
                 break;
             case < 5 when bucket == Locked:
                 _old.Put(bucket, key, isNull: false, timeMs);
@@ -159,7 +164,8 @@ internal sealed partial class ClusterSimulation
         }
 
         string? etag = versions.FirstOrDefault() is { Listed.DeleteMarker: false } current ? current.Listed.Etag : null;
-        History.Add(NameOf(bucket, key), Clock.Now, Clock.Now, new KeyOperation(etag is null ? KeyAction.Delete : KeyAction.Write, KeyOutcome.Done, etag));
+        History.Add(NameOf(bucket, key), Clock.Now, Clock.Now,
+            new KeyOperation(etag is null ? KeyAction.Delete : KeyAction.Write, KeyOutcome.Done, etag));
     }
 
     // Never so short that two bodies are equal.
@@ -210,7 +216,8 @@ internal sealed partial class ClusterSimulation
             || (!isSure && rows.Any(row => row.ForeignId == entry.Listed.Id)))];
         InvariantException.Check(
             rows.Select(row => row.ForeignId).SequenceEqual(wanted.Select(entry => entry.Listed.Id)),
-            $"the move has {string.Join(' ', rows.Select(row => row.ForeignId))}, not {string.Join(' ', wanted.Select(entry => entry.Listed.Id))}");
+            $"the move has {string.Join(' ', rows.Select(row => row.ForeignId))}, "
+            + $"not {string.Join(' ', wanted.Select(entry => entry.Listed.Id))}");
         foreach ((VersionRow row, OldEntry entry) in rows.Zip(wanted))
             CheckSame(row, entry);
 
@@ -222,11 +229,13 @@ internal sealed partial class ClusterSimulation
         ];
         RunUntil(Clock.Now + 20_000, () => reads.All(read => read.IsCompleted));
         InvariantException.Check(
-            reads.All(read => read.IsCompletedSuccessfully), $"a moved object cannot be read: {reads.FirstOrDefault(read => read.IsFaulted)?.Exception}");
+            reads.All(read => read.IsCompletedSuccessfully),
+                $"a moved object cannot be read: {reads.FirstOrDefault(read => read.IsFaulted)?.Exception}");
     }
 
     private static void CheckSame(VersionRow row, OldEntry entry) => InvariantException.Check(
-        ListedVersion.Of(row).IsSame(entry.Listed) && row.ModifiedMs == entry.Listed.ModifiedMs && row.LegalHold == entry.Headers.LegalHold
+        ListedVersion.Of(row).IsSame(entry.Listed) && row.ModifiedMs == entry.Listed.ModifiedMs
+            && row.LegalHold == entry.Headers.LegalHold
             && row.Tags.Equals(entry.Headers.Tags) && row.Parts == entry.Listed.PartsByEtag(),
         $"the moved version {row} differs from {entry.Listed} {entry.Headers}");
 }

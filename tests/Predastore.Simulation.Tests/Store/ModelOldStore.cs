@@ -25,7 +25,9 @@ internal sealed class OldEntry(ListedVersion listed, byte[][] parts)
     public OldStoreException? Fault { get; set; }
 }
 
-/// <summary>The buckets of an S3 store with the oddities of MinIO: it hides p/x behind p, and begins a key again if a marker is gone.</summary>
+/// <summary>
+/// The buckets of an S3 store with the oddities of MinIO: it hides p/x behind p, and begins a key again if a marker is gone.
+/// </summary>
 internal sealed class OldBuckets
 {
     private static readonly Comparer<string> Order = Comparer<string>.Create(KeyRange.Compare);
@@ -70,7 +72,8 @@ internal sealed class OldBuckets
             bool isPassed = marker is { } at ? KeyRange.Compare(key, at.Key) < 0 : KeyRange.Compare(key, after) <= 0;
             if (isPassed || !key.StartsWith(prefix, StringComparison.Ordinal) || IsHidden(bucket, key))
                 continue;
-            foreach (OldEntry entry in versions.Skip(key == marker?.Key ? versions.FindIndex(one => one.Listed.Id == marker.Value.Id) + 1 : 0))
+            foreach (OldEntry entry in versions.Skip(
+                key == marker?.Key ? versions.FindIndex(one => one.Listed.Id == marker.Value.Id) + 1 : 0))
             {
                 if (page.Count == Math.Min(limit, PageMax))
                     return new OldPage(page, (page[^1].Key, page[^1].Id));
@@ -83,10 +86,12 @@ internal sealed class OldBuckets
 
     public OldEntry Require(OldVersion version)
     {
-        OldEntry entry = Of(version.Bucket, version.Listed.Key).Find(one => one.Listed.Id == version.Listed.Id && one.Listed.Etag == version.Listed.Etag)
+        OldEntry entry = Of(version.Bucket, version.Listed.Key)
+            .Find(one => one.Listed.Id == version.Listed.Id && one.Listed.Etag == version.Listed.Etag)
             ?? throw new OldStoreException(OldStoreFault.Gone, "The old store no longer has it.");
         if (entry.Key.Length > 0 && version.Key?.Bytes.SequenceEqual(entry.Key) != true)
-            throw new OldStoreException(version.Key is null ? OldStoreFault.NeedsKey : OldStoreFault.Unreadable, "It needs its key.");
+            throw new OldStoreException(
+                version.Key is null ? OldStoreFault.NeedsKey : OldStoreFault.Unreadable, "It needs its key.");
         return entry.Fault is null ? entry : throw entry.Fault;
     }
 
@@ -96,7 +101,9 @@ internal sealed class OldBuckets
         => key.LastIndexOf('/') is > 0 and var slash && KeysOf(bucket).GetValueOrDefault(key[..slash]) is { Count: > 0 };
 
     private SortedDictionary<string, List<OldEntry>> KeysOf(string bucket)
-        => _buckets.TryGetValue(bucket, out SortedDictionary<string, List<OldEntry>>? keys) ? keys : _buckets[bucket] = new(Order);
+        => _buckets.TryGetValue(bucket, out SortedDictionary<string, List<OldEntry>>? keys)
+            ? keys
+            : _buckets[bucket] = new(Order);
 }
 
 /// <summary>The way of one node to the model of an old store.</summary>
@@ -122,8 +129,10 @@ internal sealed class ModelOldStore(OldBuckets buckets, Func<Task> travel) : IOl
         cancel);
 
     // The numbers have gaps.
-    public Task<IReadOnlyList<PartRow>> PartsAsync(OldVersion version, CancellationToken cancel) => AskAsync<IReadOnlyList<PartRow>>(
-        () => [.. buckets.Require(version).Parts.Select((part, i) => new PartRow { Number = (uint)((2 * i) + 1), Size = (ulong)part.Length })],
+    public Task<IReadOnlyList<PartRow>> PartsAsync(OldVersion version, CancellationToken cancel)
+        => AskAsync<IReadOnlyList<PartRow>>(
+        () => [.. buckets.Require(version)
+            .Parts.Select((part, i) => new PartRow { Number = (uint)((2 * i) + 1), Size = (ulong)part.Length })],
         cancel);
 
     public Task<Stream> ReadAsync(OldVersion version, long offset, long length, CancellationToken cancel) => AskAsync<Stream>(
