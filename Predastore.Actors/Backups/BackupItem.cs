@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using Google.Protobuf;
 using Predastore.Actors.Metadata;
 using Predastore.Shards.Crypto;
 using Predastore.Shards.Striping;
@@ -28,6 +30,12 @@ public sealed record BackupItem(DataRow Row, BucketRow Bucket)
 
     internal ObjectHash Hash { get; } = new(Row.ObjectHash.Span);
 
+    /// <summary>
+    /// Names its sealed bytes: SHA-256 of the object hash and the digests of the data shards, cut to 16 bytes. It stays when shards
+    /// move, and changes with a rewrite. The hash alone would not do, because two restores of one backup can give out the same one.
+    /// </summary>
+    internal ByteString Mark => field ??= MarkOf(Row);
+
     /// <summary>Sealed bytes of a piece, of all data shards together.</summary>
     public int BytesOf(int piece) => ShardBytesOf(piece) * Layout.Geometry.K;
 
@@ -40,5 +48,13 @@ public sealed record BackupItem(DataRow Row, BucketRow Bucket)
     {
         long first = (long)piece * PieceFragments;
         return new IndexRange(first, Math.Min(PieceFragments, FragmentLayout.FragmentCount(Layout.ShardBytes) - first));
+    }
+
+    private static ByteString MarkOf(DataRow row)
+    {
+        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        foreach (ByteString part in row.Digests.Take((int)row.DataShards).Prepend(row.ObjectHash))
+            hash.AppendData(part.Span);
+        return ByteString.CopyFrom(hash.GetHashAndReset(), 0, 16);
     }
 }

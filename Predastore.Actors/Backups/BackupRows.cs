@@ -4,17 +4,23 @@ using Predastore.Actors.Metadata.Storage;
 
 namespace Predastore.Actors.Backups;
 
-/// <summary>The rows of a snapshot that a backup needs for the data of objects. One thread, and one walk at a time.</summary>
+/// <summary>The rows of a snapshot that a backup needs for the data of objects. One thread.</summary>
 public sealed class BackupRows(SnapshotFile snapshot)
 {
     internal ClusterRow Cluster() => snapshot.Values(KeySchema.Cluster, ClusterRow.Parser).FirstOrDefault()
         ?? throw new InvalidDataException("the snapshot has no cluster: it was taken before there was one");
+
+    internal long StoredBytes() => (long)(snapshot.Values(KeySchema.Counters, Counters.Parser).FirstOrDefault()?.Bytes ?? 0);
 
     /// <summary>The region of the cluster.</summary>
     public string Region() => Cluster().Region;
 
     /// <summary>All disks that the cluster had.</summary>
     public List<StorageRow> Storages() => [.. snapshot.Values([KeySchema.StorageTable], StorageRow.Parser)];
+
+    /// <summary>How many versions have their bytes in the store that the cluster moves from. A backup has only their rows.</summary>
+    public long CountRemote() => snapshot.Values([KeySchema.BucketTable], BucketRow.Parser).Any(bucket => bucket.Move is not null)
+        ? snapshot.Values([KeySchema.VersionTable], VersionRow.Parser).LongCount(row => row.Remote is not null) : 0;
 
     /// <summary>All data that somebody can still read, in the order in which a backup holds it.</summary>
     public IEnumerable<BackupItem> Items()

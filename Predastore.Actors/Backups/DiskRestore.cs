@@ -18,7 +18,7 @@ public sealed class DiskRestore(IDisk disk, IOrderedKvFactory databases, MasterK
     private readonly KeyCache _keys = new(masters);
     private readonly Dictionary<uint, RestoredDisk> _disks = [];
     private readonly byte[] _sealed = new byte[RunBytesMax];
-    private byte[] _piece = [], _plain = [];
+    private readonly PieceOpener _opener = new();
 
     /// <summary>Shards that were written.</summary>
     public long Restored { get; private set; }
@@ -30,12 +30,12 @@ public sealed class DiskRestore(IDisk disk, IOrderedKvFactory databases, MasterK
     public static IEnumerable<uint> StorageIdsOf(BackupRows rows) => InUse(rows).Select(row => row.Id);
 
     /// <param name="rows">The metadata of the backup.</param>
-    /// <param name="data">Its data; see <see cref="BackupItem"/>.</param>
+    /// <param name="data">Its data.</param>
     /// <param name="folders">The empty folders by storage id.</param>
     /// <param name="cancel">Ends it, and leaves the disks unfinished.</param>
     /// <exception cref="IOException">A disk fails, or the data ends too early.</exception>
     /// <exception cref="InvalidDataException">The data does not belong to the metadata.</exception>
-    public async Task RunAsync(BackupRows rows, Stream data, IReadOnlyDictionary<uint, string> folders, CancellationToken cancel)
+    public async Task RunAsync(BackupRows rows, IBackupData data, IReadOnlyDictionary<uint, string> folders, CancellationToken cancel)
     {
         ClusterRow cluster = rows.Cluster();
         foreach (StorageRow storage in InUse(rows).Where(storage => folders.ContainsKey(storage.Id)))
@@ -47,8 +47,8 @@ public sealed class DiskRestore(IDisk disk, IOrderedKvFactory databases, MasterK
             Target[] targets = [.. item.Row.Placement.Index().Where(place => _disks.ContainsKey(place.Item)).Select(place => new Target(item, place.Index, _disks[place.Item]))];
             for (int piece = 0; piece < item.Pieces; piece++)
             {
-                if (await ReadAsync(data, item, piece, cancel).ConfigureAwait(false) && targets.Length > 0)
-                    await WriteAsync(item, piece, targets, cancel).ConfigureAwait(false);
+                if (await data.ReadAsync(item, piece, targets.Length > 0, cancel).ConfigureAwait(false) is { } bytes)
+                    await WriteAsync(item, piece, bytes, targets, cancel).ConfigureAwait(false);
             }
 
             int kept = targets.Count(target => target.End());
@@ -65,27 +65,18 @@ public sealed class DiskRestore(IDisk disk, IOrderedKvFactory databases, MasterK
         foreach (RestoredDisk restored in _disks.Values)
             restored.Dispose();
         _keys.Dispose();
-        Array.Clear(_plain);
+        _opener.Dispose();
     }
 
     private static IEnumerable<StorageRow> InUse(BackupRows rows) => rows.Storages().Where(row => row.State != StorageState.StorageRemoved);
 
-    private async Task<bool> ReadAsync(Stream data, BackupItem item, int piece, CancellationToken cancel)
-    {
-        int room = item.Layout.Geometry.Total * RunBytesMax;
-        if (_piece.Length < room)
-            (_piece, _plain) = (new byte[room], new byte[room]);
-        await data.ReadExactlyAsync(_piece.AsMemory(0, 1), cancel).ConfigureAwait(false);
-        if (_piece[0] == BackupItem.Lost)
-            return false;
-        await data.ReadExactlyAsync(_piece.AsMemory(0, item.BytesOf(piece)), cancel).ConfigureAwait(false);
-        return true;
-    }
-
-    private async Task WriteAsync(BackupItem item, int piece, Target[] targets, CancellationToken cancel)
+    private async Task WriteAsync(BackupItem item, int piece, ReadOnlyMemory<byte> bytes, Target[] targets, CancellationToken cancel)
     {
         using DataKey key = _keys.Unwrap(item.Bucket, item.Row.Keys);
-        Memory<byte>[] cells = Open(item, piece, key);
+        Memory<byte>[] cells = _opener.Open(item, piece, key, bytes.Span);
+        Geometry geometry = item.Layout.Geometry;
+        if (geometry.M > 0)
+            geometry.Code.Encode([.. cells.Take(geometry.K).Select(cell => (ReadOnlyMemory<byte>)cell)], cells.AsSpan(geometry.K));
         using var sealer = new FragmentSealer(key, item.Hash, item.Row.WriteId);
         foreach (Target target in targets)
         {
@@ -93,24 +84,6 @@ public sealed class DiskRestore(IDisk disk, IOrderedKvFactory databases, MasterK
             target.Digest.AppendFragments(_sealed.AsSpan(0, length));
             await target.Writer.WriteAsync(_sealed.AsMemory(0, length), cancel).ConfigureAwait(false);
         }
-    }
-
-    // Returns the plain bytes of all K+M shards.
-    private Memory<byte>[] Open(BackupItem item, int piece, DataKey key)
-    {
-        (Geometry geometry, IndexRange fragments, int sealedBytes) = (item.Layout.Geometry, item.FragmentsOf(piece), item.ShardBytesOf(piece));
-        int plainBytes = ShardRun.BodyBytes(fragments, item.Layout.ShardBytes);
-        Memory<byte>[] cells = [.. Enumerable.Range(0, geometry.Total).Select(shard => _plain.AsMemory(shard * plainBytes, plainBytes))];
-        using var opener = new FragmentOpener(key, item.Hash, item.Row.WriteId);
-        for (int shard = 0; shard < geometry.K; shard++)
-        {
-            if (!opener.OpenShardRun((uint)shard, fragments.First, (int)fragments.Count, item.Layout.ShardBytes, _piece.AsSpan(shard * sealedBytes, sealedBytes), cells[shard].Span).Ok)
-                throw new InvalidDataException($"{item} is damaged in the backup");
-        }
-
-        if (geometry.M > 0)
-            geometry.Code.Encode([.. cells.Take(geometry.K).Select(cell => (ReadOnlyMemory<byte>)cell)], cells.AsSpan(geometry.K));
-        return cells;
     }
 
     private sealed record Target(BackupItem Item, int Shard, RestoredDisk Disk)

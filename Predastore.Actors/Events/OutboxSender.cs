@@ -56,7 +56,9 @@ internal sealed partial class OutboxSender(string name, ILeaderRows rows, SinkOp
         _stopping.Dispose();
     }
 
-    private bool HasWork(OutboxState state) => state.Outbox.WaitingCount > 0 || state.Target is null || state.Outbox.Kept < state.Outbox.KeptFrom
+    private bool HasWork(OutboxState state) => state.Target is null || (!state.Outbox.IsPaused && IsDue(state));
+
+    private bool IsDue(OutboxState state) => state.Outbox.WaitingCount > 0 || state.Outbox.Kept < state.Outbox.KeptFrom
         || (state.KeptMs > 0 && state.KeptMs < (time.GetUtcNow() - SweepSlack).ToUnixTimeMilliseconds() - OutboxRow.KeptMsMax);
 
     private async Task GuardAsync(CancellationToken cancel)

@@ -9,6 +9,15 @@ public sealed partial class OutboxRow
     /// <summary>A done event is kept until it is so old.</summary>
     public const long KeptMsMax = TimeSpan.MillisecondsPerDay;
 
+    /// <summary>
+    /// The error that pauses a target after a restore, because a second cluster must not send to the receivers of the first. An
+    /// error fits every feature level, and storing the target again clears it. It is stored, so its text never changes.
+    /// </summary>
+    public const string Paused = "it is paused since a restore";
+
+    /// <summary>True if nothing is sent until an operator says so.</summary>
+    public bool IsPaused => Error == Paused;
+
     /// <summary>Events that wait.</summary>
     public ulong WaitingCount => Next - Waiting;
 

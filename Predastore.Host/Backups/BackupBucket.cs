@@ -1,20 +1,23 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Net;
+using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using Amazon.Runtime;
 using Amazon.S3;
 using Amazon.S3.Model;
+using Predastore.Actors.Backups.Repositories;
 using Predastore.Host.Config;
 
 namespace Predastore.Host.Backups;
 
 /// <summary>
-/// A backup below <c>s3://BUCKET/PREFIX</c>. An interrupted backup must begin again, so it outlasts minutes of trouble.
+/// A backup or a repository below <c>s3://BUCKET/PREFIX</c>. It outlasts minutes of trouble.
 /// </summary>
-internal sealed class BackupBucket : IBackupPlace
+internal sealed class BackupBucket : IBackupPlace, IRepositoryFiles
 {
     private const string Scheme = "s3://";
-    private const int FileBytesMax = 1 << 30;
+    private const int FileBytesMax = 1 << 30, ExpectedBytesMax = 80 << 20;
     private const int PauseSecondsMax = 30;
 
     private static readonly TimeSpan AttemptMax = TimeSpan.FromMinutes(10);
@@ -34,7 +37,7 @@ internal sealed class BackupBucket : IBackupPlace
     {
         (Name, _time, _warnings) = (name.TrimEnd('/'), time, TextWriter.Synchronized(warnings));
         string[] path = name[Scheme.Length..].TrimEnd('/').Split('/');
-        if (path.Length < 2 || path.Any(part => part is "" or "." or "..") || path[0].Contains(':', StringComparison.Ordinal))
+        if (!BackupTable.IsBucketAndPrefix(name))
             throw new StartupException($"{name} does not name a bucket and a prefix; write it like s3://backups/monday", ExitCode.Usage);
         (_bucket, _prefix) = (path[0], string.Join('/', path[1..]) + "/");
         _s3 = BucketStore.Connect(name, environment);
@@ -53,21 +56,50 @@ internal sealed class BackupBucket : IBackupPlace
         "Security", "CA5351", Justification = "A bucket with a default retention refuses uploads without Content-MD5.")]
     public Task WriteAsync(string file, ReadOnlyMemory<byte> content, CancellationToken cancel)
     {
-        byte[] bytes = content.ToArray();
+        ArraySegment<byte> bytes = MemoryMarshal.TryGetArray(content, out ArraySegment<byte> array) ? array : content.ToArray();
         string digest = Convert.ToBase64String(MD5.HashData(bytes));
         return RepeatAsync($"PUT {Name}/{file}", limit => _s3.PutObjectAsync(new PutObjectRequest
         {
-            BucketName = _bucket, Key = _prefix + file, InputStream = new MemoryStream(bytes), MD5Digest = digest,
+            BucketName = _bucket, Key = _prefix + file, InputStream = new MemoryStream(bytes.Array!, bytes.Offset, bytes.Count), MD5Digest = digest,
             ContentType = "application/octet-stream", UseChunkEncoding = false, DisableDefaultChecksumValidation = true,
         }, limit), cancel);
     }
 
-    public Task<byte[]?> ReadAsync(string file, CancellationToken cancel) => RepeatAsync($"GET {Name}/{file}", async limit =>
+    public Task<byte[]?> ReadAsync(string file, CancellationToken cancel) => GetAsync(file, null, cancel);
+
+    public Task<byte[]?> ReadAsync(string file, long offset, int length, CancellationToken cancel)
+        => GetAsync(file, new ByteRange(offset, offset + length - 1), cancel);
+
+    public async IAsyncEnumerable<StoredFile> ListAsync(string prefix, [EnumeratorCancellation] CancellationToken cancel)
+    {
+        var request = new ListObjectsV2Request { BucketName = _bucket, Prefix = _prefix + prefix };
+        for (bool goesOn = true; goesOn;)
+        {
+            ListObjectsV2Response page = await RepeatAsync($"LIST {Name}/{prefix}", limit => _s3.ListObjectsV2Async(request, limit), cancel);
+            goesOn = page.IsTruncated == true;
+
+            // A prune that took half a listing for the whole would delete what the other snapshots need.
+            if (goesOn && (string.IsNullOrEmpty(page.NextContinuationToken) || page.NextContinuationToken == request.ContinuationToken))
+                throw new StartupException($"{Host} does not give the next page of {Name}/{prefix}; use a store that has ListObjectsV2", ExitCode.Refused);
+            request.ContinuationToken = page.NextContinuationToken;
+            foreach (S3Object found in (page.S3Objects ?? []).Where(one => one.Key.StartsWith(_prefix, StringComparison.Ordinal) && one.Key[^1] != '/'))
+                yield return new StoredFile(found.Key[_prefix.Length..], found.Size ?? 0, found.LastModified?.ToUniversalTime() ?? _time.GetUtcNow());
+        }
+    }
+
+    public Task DeleteAsync(string file, CancellationToken cancel)
+        => RepeatAsync($"DELETE {Name}/{file}", limit => _s3.DeleteObjectAsync(_bucket, _prefix + file, limit), cancel);
+
+    public void Dispose() => _s3.Dispose();
+
+    private Task<byte[]?> GetAsync(string file, ByteRange? range, CancellationToken cancel) => RepeatAsync($"GET {Name}/{file}", async limit =>
     {
         try
         {
-            using GetObjectResponse answer = await _s3.GetObjectAsync(_bucket, _prefix + file, limit);
-            using var content = new MemoryStream();
+            using GetObjectResponse answer = await _s3.GetObjectAsync(new GetObjectRequest { BucketName = _bucket, Key = _prefix + file, ByteRange = range }, limit);
+            if (range is not null && answer.HttpStatusCode != HttpStatusCode.PartialContent && (range.Start > 0 || answer.ContentLength > range.End + 1))
+                throw new StartupException($"{Host} answers with all of {Name}/{file} and not with a range; use another store", ExitCode.Refused);
+            using var content = new MemoryStream((int)Math.Clamp(answer.ContentLength, 0, ExpectedBytesMax));
             byte[] buffer = new byte[1 << 16];
             for (int count; (count = await answer.ResponseStream.ReadAsync(buffer, limit)) > 0;)
             {
@@ -77,15 +109,17 @@ internal sealed class BackupBucket : IBackupPlace
                 content.Write(buffer, 0, count);
             }
 
-            return content.ToArray();
+            return content.Length == content.Capacity ? content.GetBuffer() : content.ToArray();
         }
         catch (AmazonS3Exception error) when (error.ErrorCode == "NoSuchKey")
         {
             return null;
         }
+        catch (AmazonS3Exception error) when (error.StatusCode == HttpStatusCode.RequestedRangeNotSatisfiable)
+        {
+            return [];
+        }
     }, cancel);
-
-    public void Dispose() => _s3.Dispose();
 
     private static bool Passes(AmazonServiceException error) => error.ErrorCode == "RequestTimeout"
         || (int)error.StatusCode is >= 500 or 408 or 429;

@@ -16,9 +16,10 @@ namespace Predastore.Host.Backups;
 /// <param name="Metadata">The snapshot.</param>
 /// <param name="Data">The data of objects; null if the backup has none.</param>
 /// <param name="Unreadable">Objects and parts that the cluster could not read.</param>
+/// <param name="Remote">Versions whose bytes were still in the store that the cluster moved from.</param>
 internal sealed record BackupNote(
     int Format, string Cluster, string ClusterId, DateTimeOffset Began, ulong Rows, uint FeatureLevel, string Version, IReadOnlyList<string> MasterKeys,
-    Volumes Metadata, Volumes? Data, long Unreadable)
+    Volumes Metadata, Volumes? Data, long Unreadable, long Remote = 0)
 {
     public const string FileName = "backup.json";
     public const string MetadataName = "metadata", DataName = "data";

@@ -11,8 +11,8 @@ namespace Predastore.Host.Backups;
 /// </summary>
 internal static class BucketStore
 {
-    private const string Endpoint = "AWS_ENDPOINT_URL", KeyId = "AWS_ACCESS_KEY_ID", Secret = "AWS_SECRET_ACCESS_KEY";
-    private const string Ca = "AWS_CA_BUNDLE";
+    public const string Endpoint = "AWS_ENDPOINT_URL", KeyId = "AWS_ACCESS_KEY_ID", Secret = "AWS_SECRET_ACCESS_KEY";
+    public const string Ca = "AWS_CA_BUNDLE", Region = "AWS_DEFAULT_REGION";
 
     /// <param name="name">The place of the backup, for messages.</param>
     /// <param name="environment">Looks up a variable.</param>

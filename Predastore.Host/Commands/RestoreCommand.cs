@@ -1,6 +1,6 @@
 using System.CommandLine;
-using Predastore.Host.Backups;
 using Predastore.Host.Config;
+using Predastore.Host.Restores;
 using Predastore.Host.Terminal;
 
 namespace Predastore.Host.Commands;
@@ -12,7 +12,7 @@ internal static class RestoreCommand
     {
         Option<string[]> from = new("--from")
         {
-            Description = "A backup (DIR or s3://BUCKET/PREFIX), or the metadata folders of the nodes that are left. They are only read.",
+            Description = "A repository or a single backup (DIR or s3://BUCKET/PREFIX), or the metadata folders of the nodes that are left. They are only read.",
             HelpName = "PLACE", Required = true, AllowMultipleArgumentsPerToken = true,
         };
         Option<uint> node = new("--node") { Description = "The node that gets the folders.", HelpName = "N" };
@@ -24,12 +24,15 @@ internal static class RestoreCommand
         Option<string?> config = new("--config", "-c") { Description = "Fill all empty folders that this cluster file gives the node, with the data of objects.", HelpName = "FILE" };
         Option<string?> output = new("--out") { Description = "Make only a metadata folder, at this path.", HelpName = "DIR" };
         Option<bool> accept = new("--accept-loss") { Description = "Do not ask: what is not in these folders is lost." };
+        Option<string?> at = RepositoryOptions.At();
         var flags = new NodeFlagOptions();
         var command = new Command("restore", "Fill an empty node from a backup, or make a metadata folder after a majority of them was lost.")
         {
-            from, node, config, server, flags.BasePath, flags.Keys, output, accept,
+            from, at, node, config, server, flags.BasePath, flags.Keys, output, accept,
         };
-        command.SetAction((result, cancel) => CommandLine.GuardAsync(context, async () =>
+        foreach (Command verb in RestoreVerbs.Create(context))
+            command.Subcommands.Add(verb);
+        command.SetAction((result, cancel) => RepositoryOptions.GuardAsync(context, async () =>
         {
             (string[] sources, uint number, string? file) = (result.GetRequiredValue(from), result.GetValue(node), result.GetValue(config));
             string? folder = result.GetValue(output) is { Length: > 0 } path ? Path.TrimEndingDirectorySeparator(Path.GetFullPath(path)) : null;
@@ -38,7 +41,7 @@ internal static class RestoreCommand
             {
                 if (sources.Length > 1 || number != 0 || (file ?? folder ?? paths.BasePath) is not null)
                     throw new StartupException("--server takes one backup, and no --node, --config, --out or --base-path", ExitCode.Usage);
-                using IBackupPlace backup = IBackupPlace.Open(sources[0], context.Environment, context.Time, context.Error);
+                using RestoreSource backup = await RestoreSource.OpenAsync(sources[0], result.GetValue(at), paths, context, cancel);
                 return await new Restorer(context, 1, result.GetValue(accept)).FillServerAsync(backup, disks, paths, cancel);
             }
 
@@ -50,12 +53,12 @@ internal static class RestoreCommand
             if (folder is not null)
             {
                 EmptyNode.RequireEmpty(folder);
-                if (!sources.Any(source => BackupBucket.Is(source) || BackupFolder.Is(source)))
+                if (result.GetValue(at) is null && !sources.Any(RestoreSource.IsAt))
                     return await restorer.SeedAsync(sources, folder, cancel);
             }
 
-            using IBackupPlace place = sources is [var only]
-                ? IBackupPlace.Open(only, context.Environment, context.Time, context.Error)
+            using RestoreSource place = sources is [var only]
+                ? await RestoreSource.OpenAsync(only, result.GetValue(at), paths, context, cancel)
                 : throw new StartupException("--from can name one backup only", ExitCode.Usage);
             if (folder is not null)
                 return await restorer.SeedAsync(place, folder, cancel);

@@ -41,6 +41,9 @@ public sealed record ClusterFile
     /// <summary>Null if the nodes take no requests from NATS.</summary>
     public NatsTable? Nats { get; init; }
 
+    /// <summary>Null if the cluster makes no backups by itself.</summary>
+    public BackupTable? Backup { get; init; }
+
     /// <summary>True for the store of <c>s3d server</c>: one node that has no file, no certificate and no port for other nodes.</summary>
     public bool IsAlone { get; init; }
 

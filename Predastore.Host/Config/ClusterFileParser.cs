@@ -34,6 +34,7 @@ internal static class ClusterFileParser
         TomlSection? metrics = root.OptionalTable("metrics");
         TomlSection? vault = root.OptionalTable("vault");
         TomlSection? nats = root.OptionalTable("nats");
+        TomlSection? backup = root.OptionalTable("backup");
         // Report unknown keys first: "unknown key storge" helps more than "[[storage]] is missing".
         root.Done();
         RequireSome(root, dbs, "db", "one for each metadata replica (1, 3 or 5)", DbsMax);
@@ -60,6 +61,7 @@ internal static class ClusterFileParser
             Metrics = ReadMetrics(metrics),
             Vault = ReadVault(vault),
             Nats = NatsTable.Read(nats),
+            Backup = BackupTable.Read(backup, source),
         };
     }
 
@@ -70,13 +72,14 @@ internal static class ClusterFileParser
         if (root.Has("rs") || root.Has("db") || root.Has("storage"))
             throw root.Error("rs", "this is the file of a cluster; run it with 's3d --config', without the word server");
         TomlSection? s3 = root.OptionalTable("s3"), metrics = root.OptionalTable("metrics");
-        TomlSection? vault = root.OptionalTable("vault"), nats = root.OptionalTable("nats");
+        TomlSection? vault = root.OptionalTable("vault"), nats = root.OptionalTable("nats"), backup = root.OptionalTable("backup");
         root.Done();
         if (Array.Find(["bind", "port", "plain_port", "console_port"], key => s3?.Has(key) == true) is { } address)
             throw s3!.Error(address, $"'s3d server' takes no {address} from the file; use --address and --console-address");
         return store with
         {
             Source = source, S3 = ReadS3(s3, root.Line), Metrics = ReadMetrics(metrics), Vault = ReadVault(vault), Nats = NatsTable.Read(nats),
+            Backup = BackupTable.Read(backup, source),
         };
     }
 

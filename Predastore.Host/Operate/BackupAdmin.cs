@@ -1,15 +1,21 @@
+using System.Text.Json;
 using Google.Protobuf;
 using Predastore.Actors.Backups;
+using Predastore.Actors.Backups.Repositories;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Nodes;
+using Predastore.Host.Backups;
+using Predastore.Host.Config;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Backups;
 
 namespace Predastore.Host.Operate;
 
-/// <summary>Hands the metadata and the sealed data to a backup.</summary>
-internal sealed class BackupAdmin(ClusterNode node)
+/// <summary>Hands the metadata and the sealed data to a backup, takes single versions back, and answers for the schedule.</summary>
+internal sealed class BackupAdmin(BackupTable? schedule, ClusterNode node)
 {
+    private readonly VersionRestores _restores = new(node.Store, node.Masters.Keys, TimeProvider.System);
+
     public IEnumerable<AdminAction> Actions() =>
     [
         BackupActions.Metadata.By((_, output, cancel) => node.Backups.WriteRowsAsync(output, cancel)),
@@ -20,7 +26,46 @@ internal sealed class BackupAdmin(ClusterNode node)
             node.Backups.Hold(hold.Id, hold.Release);
             return Task.CompletedTask;
         }),
+        BackupActions.Key.By((asked, output, cancel)
+            => JsonSerializer.SerializeAsync(output, KeyOf(asked), BackupActionJson.Default.BackupKey, cancel)),
+        BackupActions.Restore.By((chunk, output, cancel) => AnswerAsync(_restores.BeginAsync(chunk.Id, chunk.Bytes, cancel), output, cancel)),
+        BackupActions.RestoreData.By((chunk, output, cancel)
+            => AnswerAsync(_restores.FeedAsync(chunk.Id, chunk.Offset, chunk.Bytes, cancel), output, cancel)),
+        BackupActions.Status.By(StatusAsync),
+        BackupActions.Resume.By(ResumeAsync),
     ];
+
+    private static async Task AnswerAsync(Task<RestoreAnswer> answer, Stream output, CancellationToken cancel)
+    {
+        try
+        {
+            await output.WriteAsync((await answer).ToByteArray(), cancel);
+        }
+        catch (RestoreRefusedException refused)
+        {
+            throw new AdminException(AdminFault.Refused, refused.Message);
+        }
+    }
+
+    private BackupKey KeyOf(BackupKeyRequest asked)
+    {
+        if (asked.Salt.Length != RowsKey.SaltBytes)
+            throw new AdminException(AdminFault.Invalid, $"The salt must have {RowsKey.SaltBytes} bytes.");
+        return RowsKey.Derive(node.Masters.Keys, asked.MasterKey, asked.Salt.Span) is { } key ? new BackupKey(key.MasterKey, key.Bytes)
+            : throw new AdminException(AdminFault.Refused, $"The snapshot needs the master key {asked.MasterKey}, which node {node.Node} "
+                + "does not have. Start that node with its file as a further --encryption-key-file.");
+    }
+
+    private Task<BackupSchedule> StatusAsync(CancellationToken cancel)
+        => ScheduleState.StatusAsync(node.Store, schedule, TimeProvider.System.GetUtcNow(), cancel);
+
+    private async Task<BackupSchedule> ResumeAsync(CancellationToken cancel)
+    {
+        if (node.Store.FeatureLevel < Feature.JobCursors)
+            throw new AdminException(AdminFault.Refused, "Scheduled backups need the end of the upgrade. Run 's3d admin upgrade finish' first.");
+        await ScheduleState.ResumeAsync(node.Store, cancel);
+        return await StatusAsync(cancel);
+    }
 
     private static BackupItem ItemOf(BackupPiece piece)
     {

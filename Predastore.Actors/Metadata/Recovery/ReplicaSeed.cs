@@ -91,6 +91,13 @@ public static class ReplicaSeed
             }
 
             rows.Counters().LastSession += SessionLeap;
+            StampClock.Renew(rows.Counters());
+
+            foreach (OutboxRow outbox in rows.Outboxes())
+            {
+                outbox.Error = OutboxRow.Paused;
+                rows.PutOutbox(outbox);
+            }
 
             // The replicas of the lost group must never speak in this one.
             foreach (ReplicaRow replica in rows.Replicas())

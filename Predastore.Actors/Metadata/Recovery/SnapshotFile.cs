@@ -29,6 +29,9 @@ public sealed class SnapshotFile : ISnapshotSource
     /// <inheritdoc/>
     public LogPosition Position { get; }
 
+    /// <summary>The number of rows, of a file that was checked.</summary>
+    public ulong Rows => BinaryPrimitives.ReadUInt64BigEndian(Trailer().AsSpan(4));
+
     /// <summary>Reads all of it, and compares it with its checksums.</summary>
     /// <returns>The number of rows.</returns>
     /// <exception cref="InvalidDataException">It is damaged, or its end is missing.</exception>
@@ -68,31 +71,49 @@ public sealed class SnapshotFile : ISnapshotSource
     /// <inheritdoc/>
     public void Dispose() => _stream.Dispose();
 
-    /// <summary>The rows whose keys begin with a prefix, of a file that was checked.</summary>
-    internal IEnumerable<T> Values<T>(byte[] prefix, MessageParser<T> parser)
-        where T : IMessage<T>
+    internal static void WriteChunk(Stream output, ReadOnlySpan<byte> payload)
     {
-        byte[] head = new byte[SnapshotFormat.ChunkHeaderBytes];
-        _stream.Position = SnapshotFormat.HeaderBytes;
-        try
+        Span<byte> head = stackalloc byte[SnapshotFormat.ChunkHeaderBytes];
+        BinaryPrimitives.WriteInt32BigEndian(head, payload.Length);
+        BinaryPrimitives.WriteUInt32BigEndian(head[4..], Crc32C.Of(payload));
+        output.Write(head);
+        output.Write(payload);
+    }
+
+    internal byte[] Header() => ReadAt(0, SnapshotFormat.HeaderBytes);
+
+    internal byte[] Trailer() => ReadAt(_stream.Length - SnapshotFormat.TrailerBytes, SnapshotFormat.TrailerBytes);
+
+    /// <summary>The values of <see cref="Pairs"/>.</summary>
+    internal IEnumerable<T> Values<T>(byte[] prefix, MessageParser<T> parser)
+        where T : IMessage<T> => Pairs(prefix).Select(pair => parser.ParseFrom(pair.Value.Span));
+
+    /// <summary>The rows whose keys begin with a prefix, of a file that was checked. Several walks may take turns.</summary>
+    internal IEnumerable<(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Value)> Pairs(byte[] prefix)
+    {
+        for (long offset = SnapshotFormat.HeaderBytes; BinaryPrimitives.ReadInt32BigEndian(ReadAt(offset, 4)) is > 0 and var length;)
         {
-            for (Fill(_stream, head); BinaryPrimitives.ReadInt32BigEndian(head) is > 0 and var length; Fill(_stream, head))
+            byte[] chunk = ReadAt(offset + SnapshotFormat.ChunkHeaderBytes, length);
+            offset += SnapshotFormat.ChunkHeaderBytes + length;
+            for (int at = 0; at < length;)
             {
-                byte[] chunk = new byte[length];
-                Fill(_stream, chunk);
-                for (int at = 0; at < length;)
-                {
-                    int key = at + 8, value = key + BinaryPrimitives.ReadInt32BigEndian(chunk.AsSpan(at));
-                    at = value + BinaryPrimitives.ReadInt32BigEndian(chunk.AsSpan(at + 4));
-                    if (chunk.AsSpan(key..value).StartsWith(prefix))
-                        yield return parser.ParseFrom(chunk.AsSpan(value..at));
-                }
+                int key = at + 8, value = key + BinaryPrimitives.ReadInt32BigEndian(chunk.AsSpan(at));
+                at = value + BinaryPrimitives.ReadInt32BigEndian(chunk.AsSpan(at + 4));
+                if (chunk.AsSpan(key..value).StartsWith(prefix))
+                    yield return (chunk.AsMemory(key..value), chunk.AsMemory(value..at));
+                else if (chunk.AsSpan(key..value).SequenceCompareTo(prefix) > 0)
+                    yield break;
             }
         }
-        finally
-        {
-            _stream.Position = 0;
-        }
+    }
+
+    private byte[] ReadAt(long offset, int length)
+    {
+        byte[] bytes = new byte[length];
+        _stream.Position = offset;
+        Fill(_stream, bytes);
+        _stream.Position = 0;
+        return bytes;
     }
 
     private static void Fill(Stream stream, Span<byte> buffer)

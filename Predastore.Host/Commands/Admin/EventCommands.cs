@@ -18,6 +18,7 @@ internal static class EventCommands
         Option<int> limit = new("--limit") { Description = "How many to show, up to 1,000.", HelpName = "N", DefaultValueFactory = _ => 20 };
         Option<string> since = new("--since") { Description = "Also send again what was sent since then: an age such as 90m or 2h, or a time such as 2027-01-31T12:00Z.", HelpName = "WHEN" };
         Option<ulong> through = new("--through") { Description = "The number of the last event to drop, as 'waiting' shows it.", HelpName = "N", Required = true };
+        Option<string> only = new("--name") { Description = "Resume only this target.", HelpName = "NAME" };
         return new("events", "Manage the targets that buckets send events to.")
         {
             new AdminVerb<NoArguments, TargetList>(EventActions.List) { Read = _ => new NoArguments(), Show = ShowTargets }
@@ -28,6 +29,10 @@ internal static class EventCommands
             Verb(EventActions.Waiting, ShowWaiting, name, limit),
             Change(EventActions.Resend, since),
             Change(EventActions.Skip, through),
+            new AdminVerb<EventRequest, EventAnswer>(EventActions.Resume)
+            {
+                Options = [only], Read = flags => new EventRequest(flags.GetValue(only)), Show = (console, answer) => console.WriteLine(answer.Message),
+            }.Create(context),
         };
 
         Command Change(AdminContract<EventRequest, EventAnswer> action, params Option[] more)
@@ -67,7 +72,10 @@ internal static class EventCommands
         console.Write(table);
         console.WriteLine($"Buckets call a target by an ARN that ends in its name: {list.Targets[0].Arn}");
         foreach (TargetStatus one in list.Targets.Where(one => one.LastError is not null))
-            console.MarkupLineInterpolated($"[yellow]! The last attempt for {one.Target.Name} failed: {one.LastError}[/]");
+        {
+            string text = one.Paused ? $"{one.Target.Name} is paused since a restore: run 's3d admin events resume'." : $"The last attempt for {one.Target.Name} failed: {one.LastError}";
+            console.MarkupLineInterpolated($"[yellow]! {text}[/]");
+        }
     }
 
     // Users choose keys, and a key must not steer the operator's terminal.

@@ -16,6 +16,64 @@ public static class BackupActions
     public static readonly AdminContract<BackupPiece> Data = new(
         "backup/data", AdminEffect.Reads, BackupActionJson.Default.BackupPiece,
         "Answer with the encrypted bytes of a piece of an object, or refuse one that is lost.");
+
+    public static readonly AdminContract<BackupKeyRequest> Key = new(
+        "backup/key", AdminEffect.Exports, BackupActionJson.Default.BackupKeyRequest,
+        "Answer with the key that seals the rows of a snapshot in a repository. It opens no object and no secret.");
+
+    public static readonly AdminContract<RestoreChunk> Restore = new(
+        "backup/restore", AdminEffect.Converges, BackupActionJson.Default.RestoreChunk,
+        "Begin to take one version of a snapshot. The answer says what became of it, or asks for more bytes.");
+
+    public static readonly AdminContract<RestoreChunk> RestoreData = new(
+        "backup/restore-data", AdminEffect.Reads, BackupActionJson.Default.RestoreChunk,
+        "Give the next bytes to the `backup/restore` that runs on this node. The audit names only that action.");
+
+    public static readonly AdminContract<NoArguments, BackupSchedule> Status = new(
+        "backup/status", AdminEffect.Reads, NoArguments.Form, BackupActionJson.Default.BackupSchedule,
+        "Show how the backups stand that the cluster makes by itself.");
+
+    public static readonly AdminContract<NoArguments, BackupSchedule> Resume = new(
+        "backup/resume", AdminEffect.Converges, NoArguments.Form, BackupActionJson.Default.BackupSchedule,
+        "Let a restored cluster make its scheduled backups again.");
+}
+
+/// <summary>Names the key of the rows of a snapshot.</summary>
+/// <param name="Salt">16 bytes.</param>
+/// <param name="MasterKey">The id of a master key. Without it, the one in force.</param>
+public sealed record BackupKeyRequest(ReadOnlyMemory<byte> Salt, string? MasterKey = null);
+
+/// <summary>The key of the rows of a snapshot, and the id of the master key that it is derived from.</summary>
+public sealed record BackupKey(string MasterKey, ReadOnlyMemory<byte> Key);
+
+/// <summary>Some bytes of the stream that brings one version back.</summary>
+/// <param name="Id">The same for all chunks of the version.</param>
+/// <param name="Offset">Of these bytes in the stream.</param>
+/// <param name="Bytes">Without any, the version is given up.</param>
+public sealed record RestoreChunk(Guid Id, long Offset, ReadOnlyMemory<byte> Bytes);
+
+/// <summary>The backups that the cluster makes by itself.</summary>
+/// <param name="Repository">Null if the cluster file has no <c>[backup]</c>.</param>
+/// <param name="State"><c>off</c>, <c>on</c>, <c>overdue</c>, <c>paused</c> after a restore, or <c>upgrading</c>.</param>
+public sealed record BackupSchedule(string? Repository, string State)
+{
+    public const string Off = "off", On = "on", Overdue = "overdue", Paused = "paused", Upgrading = "upgrading";
+
+    public long? EverySeconds { get; init; }
+
+    /// <summary>When the schedule first ran with this repository.</summary>
+    public DateTimeOffset? Since { get; init; }
+
+    /// <summary>When the last backup began that lacks no object.</summary>
+    public DateTimeOffset? LastGood { get; init; }
+
+    /// <summary>The number of the last snapshot that it has finished.</summary>
+    public long? LastSnapshot { get; init; }
+
+    public DateTimeOffset? Due { get; init; }
+
+    /// <summary>Null if the last attempt had no trouble.</summary>
+    public string? LastFault { get; init; }
 }
 
 /// <summary>Begins, renews or ends the hold of a backup.</summary>
@@ -28,4 +86,8 @@ public sealed record BackupPiece(ReadOnlyMemory<byte> Row, ReadOnlyMemory<byte> 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]
 [JsonSerializable(typeof(BackupHold))]
 [JsonSerializable(typeof(BackupPiece))]
+[JsonSerializable(typeof(BackupKeyRequest))]
+[JsonSerializable(typeof(BackupKey))]
+[JsonSerializable(typeof(RestoreChunk))]
+[JsonSerializable(typeof(BackupSchedule))]
 public sealed partial class BackupActionJson : JsonSerializerContext;

@@ -32,6 +32,10 @@ public static class EventActions
     public static readonly AdminContract<EventRequest, EventAnswer> Skip = new(
         "events/skip", AdminEffect.Changes, EventJson.Default.EventRequest, EventJson.Default.EventAnswer,
         "Drop the oldest waiting events, if the target will never take them.");
+
+    public static readonly AdminContract<EventRequest, EventAnswer> Resume = new(
+        "events/resume", AdminEffect.Changes, EventJson.Default.EventRequest, EventJson.Default.EventAnswer,
+        "Send events again after a restore has paused the targets: to the one that is named, or to all.");
 }
 
 /// <summary>A target of events, as an operator describes it. Answers leave its secrets out. A number that is 0 has its default.</summary>
@@ -96,7 +100,11 @@ public sealed record TargetList(IReadOnlyList<TargetStatus> Targets);
 /// <param name="Failed">Attempts, not events.</param>
 /// <param name="LastError">Null if the last attempt succeeded.</param>
 public sealed record TargetStatus(
-    EventTarget Target, string Arn, ulong Waiting, ulong WaitingBytes, DateTimeOffset? Oldest, ulong Sent, ulong Failed, ulong Dropped, DateTimeOffset? LastSent, string? LastError);
+    EventTarget Target, string Arn, ulong Waiting, ulong WaitingBytes, DateTimeOffset? Oldest, ulong Sent, ulong Failed, ulong Dropped, DateTimeOffset? LastSent, string? LastError)
+{
+    /// <summary>True from a restore until the target is resumed or set.</summary>
+    public bool Paused { get; init; }
+}
 
 /// <summary>The oldest events that wait.</summary>
 public sealed record WaitingEvents(IReadOnlyList<WaitingEvent> Events);

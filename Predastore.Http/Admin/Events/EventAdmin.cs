@@ -20,6 +20,7 @@ public sealed class EventAdmin(Gate gate, SinkOpener open)
         EventActions.Waiting.By(WaitingAsync),
         EventActions.Resend.By(ResendAsync),
         EventActions.Skip.By(SkipAsync),
+        EventActions.Resume.By(ResumeAsync),
     ];
 
     private async Task<TargetList> ListAsync(CancellationToken cancel)
@@ -27,7 +28,10 @@ public sealed class EventAdmin(Gate gate, SinkOpener open)
         QueryResult found = await _rows.QueryAsync(new Query { ListOutboxes = new ListOutboxes() }, cancel);
         return new TargetList([.. found.Outboxes.Where(state => state.Target is not null).Select(state => new TargetStatus(
             TargetRows.Show(state.Target), TargetNames.Arn(found.Cluster.Region, state.Target.Name), state.Outbox.WaitingCount, state.Outbox.WaitingBytes, TimeOf(state.WaitingMs),
-            state.Outbox.Sent, state.Outbox.Failed, state.Outbox.Dropped, TimeOf(state.Outbox.SentMs), state.Outbox.Error.Length > 0 ? state.Outbox.Error : null))]);
+            state.Outbox.Sent, state.Outbox.Failed, state.Outbox.Dropped, TimeOf(state.Outbox.SentMs), state.Outbox.Error.Length > 0 ? state.Outbox.Error : null)
+        {
+            Paused = state.Outbox.IsPaused,
+        })]);
     }
 
     private async Task<WaitingEvents> WaitingAsync(EventRequest asked, CancellationToken cancel)
@@ -76,6 +80,8 @@ public sealed class EventAdmin(Gate gate, SinkOpener open)
     {
         QueryResult found = await FindAsync(asked, cancel, asked.Since is { } since ? new ListEvents { DoneSinceMs = since.ToUnixTimeMilliseconds() } : null);
         OutboxRow outbox = found.Outboxes[0].Outbox;
+        if (outbox.IsPaused)
+            throw new AdminException(AdminFault.Refused, $"The target {outbox.Target} is paused since a restore. Run 's3d admin events resume' first.");
         EventRow? first = asked.Since is null ? null : found.Events.FirstOrDefault();
         var move = new MoveOutbox { Target = outbox.Target, BackTo = first?.Number ?? 0 };
         await _rows.ChangeAsync(new Command { MoveOutbox = move }, "ResendEvents", $"target {outbox.Target}", cancel);
@@ -91,6 +97,15 @@ public sealed class EventAdmin(Gate gate, SinkOpener open)
         var move = new MoveOutbox { Target = outbox.Target, SkipThrough = asked.Through };
         await _rows.ChangeAsync(new Command { MoveOutbox = move }, "SkipEvents", $"target {outbox.Target}", cancel);
         return new EventAnswer($"The waiting events up to number {asked.Through} are dropped.");
+    }
+
+    private async Task<EventAnswer> ResumeAsync(EventRequest asked, CancellationToken cancel)
+    {
+        QueryResult found = await (asked.Name is null ? _rows.QueryAsync(new Query { ListOutboxes = new ListOutboxes() }, cancel) : FindAsync(asked, cancel));
+        TargetRow[] paused = [.. found.Outboxes.Where(state => state is { Outbox.IsPaused: true, Target: not null }).Select(state => state.Target)];
+        foreach (TargetRow target in paused)
+            await _rows.ChangeAsync(new Command { PutTarget = target }, "ResumeEvents", $"target {target.Name}", cancel);
+        return new EventAnswer(paused.Length == 0 ? "Nothing was paused." : $"These targets get their events again: {string.Join(", ", paused.Select(target => target.Name))}.");
     }
 
     private static DateTimeOffset? TimeOf(long ms) => ms == 0 ? null : DateTimeOffset.FromUnixTimeMilliseconds(ms);

@@ -73,7 +73,7 @@ public sealed class BackupSpecs(ITestOutputHelper output)
                 // Without the backup's hold, the session of the dead node would end and the garbage would go in this time.
                 await Task.Delay(TimeSpan.FromSeconds(100));
             });
-            using var writer = new BackupWriter(
+            var writer = new BackupWriter(
                 StatusTarget.Resolve(ClusterFile.Load(cluster.Files.ConfigFile), null, cluster.Files.CaFile, _ => null), place, CommandContext.OfProcess(launcher));
             BackupNote note = await writer.WriteAsync(cluster.Files.ConfigFile, withData: true, CancellationToken.None);
             Assert.Equal(0, note.Unreadable);

@@ -1,10 +1,11 @@
 using Predastore.Actors.Backups;
 using Predastore.Actors.Metadata.Recovery;
+using Predastore.Host.Backups;
 using Predastore.Host.Config;
 using Predastore.Shards.Crypto;
 using Predastore.Shards.Disk;
 
-namespace Predastore.Host.Backups;
+namespace Predastore.Host.Restores;
 
 /// <summary>A node without any data, which gets its disks from a backup.</summary>
 internal sealed class EmptyNode : IDisposable
@@ -52,7 +53,7 @@ internal sealed class EmptyNode : IDisposable
     }
 
     /// <returns>True if no shard is missing.</returns>
-    public async Task<bool> FillAsync(BackupRows rows, Stream data, TextWriter output, CancellationToken cancel)
+    public async Task<bool> FillAsync(BackupRows rows, IBackupData data, TextWriter output, CancellationToken cancel)
     {
         using var restore = new DiskRestore(new FileDisk(), new RocksKvFactory(), _masters);
         await restore.RunAsync(rows, data, _disks, cancel);

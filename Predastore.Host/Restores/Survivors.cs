@@ -5,7 +5,7 @@ using Predastore.Host.Files;
 using Predastore.Actors.Raft.History;
 using Predastore.Shards.Disk;
 
-namespace Predastore.Host.Backups;
+namespace Predastore.Host.Restores;
 
 /// <summary>
 /// What is left of a metadata group whose majority is lost. Databases change their files when they are opened, so the folders are copied first, and

@@ -2,6 +2,7 @@ using Predastore.Actors.Backups;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Metadata.Recovery;
 using Predastore.Actors.Raft;
+using Predastore.Host.Backups;
 using Predastore.Host.Config;
 using Predastore.Host.Files;
 using Predastore.Host.Setup;
@@ -9,7 +10,7 @@ using Predastore.Host.Standalone;
 using Predastore.Host.Terminal;
 using Predastore.Shards.Disk;
 
-namespace Predastore.Host.Backups;
+namespace Predastore.Host.Restores;
 
 /// <summary>The ways of <c>s3d restore</c>. Each says what is lost, and asks before it writes.</summary>
 internal sealed class Restorer(CommandContext context, uint node, bool accepted)
@@ -17,11 +18,13 @@ internal sealed class Restorer(CommandContext context, uint node, bool accepted)
     private const string Consent = "restore";
 
     /// <summary>Fills a node on an empty machine.</summary>
-    public Task<ExitCode> FillAsync(IBackupPlace place, EmptyNode empty, CancellationToken cancel) => FillAsync(
-        place, empty, _ => () => TellNext("Run this command with the same backup for every other node, on its machine.", empty.Founder), cancel);
+    public Task<ExitCode> FillAsync(RestoreSource backup, EmptyNode empty, CancellationToken cancel) => FillAsync(
+        backup, empty, _ => () => TellNext(
+            $"Run this command with the same backup{(backup.Snapshot is { } number ? $" and --at {number}" : "")} for every other node, on its machine.", empty.Founder),
+        cancel);
 
     /// <summary>Fills the empty folders of <c>s3d server</c>, or makes the metadata for those that have objects.</summary>
-    public async Task<ExitCode> FillServerAsync(IBackupPlace place, string[] words, NodeFlags flags, CancellationToken cancel)
+    public async Task<ExitCode> FillServerAsync(RestoreSource backup, string[] words, NodeFlags flags, CancellationToken cancel)
     {
         StoreFolders found = StoreFolders.Look(ServerWords.Folders(words));
         if (found is { Note: not null, LacksMetadata: false })
@@ -32,10 +35,10 @@ internal sealed class Restorer(CommandContext context, uint node, bool accepted)
 
         StoreNote store = found.Note ?? StoreNote.For(found.Disks.Count, null);
         if (found.LacksMetadata)
-            return await SeedAsync(place, found.Db, Check, cancel);
+            return await SeedAsync(backup, found.Db, Check, cancel);
 
         using var empty = new EmptyNode(store.ToCluster(found.NoteFile, found.Disks), node, flags with { BasePath = found.Home }, context.Environment);
-        return await FillAsync(place, empty, Check, cancel);
+        return await FillAsync(backup, empty, Check, cancel);
 
         Action Check(BackupRows rows)
         {
@@ -55,19 +58,19 @@ internal sealed class Restorer(CommandContext context, uint node, bool accepted)
     }
 
     // "check" may refuse the backup, and returns what to do after the folders are filled.
-    private async Task<ExitCode> FillAsync(IBackupPlace place, EmptyNode empty, Func<BackupRows, Action> check, CancellationToken cancel)
+    private async Task<ExitCode> FillAsync(RestoreSource backup, EmptyNode empty, Func<BackupRows, Action> check, CancellationToken cancel)
     {
-        BackupNote note = await BackupNote.ReadAsync(place, cancel);
+        BackupNote note = backup.Note;
         await using FileStream file = PrivateFile.CreateTemporary();
-        using SnapshotFile snapshot = await FetchAsync(place, note, file, cancel);
+        using SnapshotFile snapshot = await backup.FetchAsync(file, cancel);
         var rows = new BackupRows(snapshot);
         Action finish = check(rows);
         empty.Check(note, rows, context.Out);
-        await AskAsync(Describe(note), cancel);
+        await AskAsync(Describe(backup), cancel);
         bool isWhole;
         try
         {
-            await using var data = new VolumeReader(place, BackupNote.DataName, note.Data!, new Progress(context.Out, context.Time));
+            await using IBackupData data = backup.Data(cancel);
             isWhole = await empty.FillAsync(rows, data, context.Out, cancel);
             if (node == empty.Founder)
                 Seed(snapshot, empty.MetadataFolder!, note.Began.ToUnixTimeMilliseconds());
@@ -82,18 +85,18 @@ internal sealed class Restorer(CommandContext context, uint node, bool accepted)
     }
 
     /// <summary>Makes a metadata folder from a backup, for a cluster that still has its disks.</summary>
-    public Task<ExitCode> SeedAsync(IBackupPlace place, string folder, CancellationToken cancel)
-        => SeedAsync(place, folder, _ => TellOthersToBeginAnew, cancel);
+    public Task<ExitCode> SeedAsync(RestoreSource backup, string folder, CancellationToken cancel)
+        => SeedAsync(backup, folder, _ => TellOthersToBeginAnew, cancel);
 
     private async Task<ExitCode> SeedAsync(
-        IBackupPlace place, string folder, Func<BackupRows, Action> check, CancellationToken cancel)
+        RestoreSource backup, string folder, Func<BackupRows, Action> check, CancellationToken cancel)
     {
-        BackupNote note = await BackupNote.ReadAsync(place, cancel);
+        BackupNote note = backup.Note;
         await using FileStream file = PrivateFile.CreateTemporary();
-        using SnapshotFile snapshot = await FetchAsync(place, note, file, cancel);
+        using SnapshotFile snapshot = await backup.FetchAsync(file, cancel);
         Action finish = check(new BackupRows(snapshot));
         await AskAsync($"""
-            {Describe(note)}
+            {Describe(backup)}
             Only the metadata is restored. Objects that were deleted or overwritten since are listed again, and most of them cannot be read.
             The nodes need the master key {string.Join(" and ", note.MasterKeys)}.
             """, cancel);
@@ -116,19 +119,11 @@ internal sealed class Restorer(CommandContext context, uint node, bool accepted)
         return SeedAlone(rows, folder, best.NewestMs, TellOthersToBeginAnew);
     }
 
-    private static string Describe(BackupNote note) => $"""
-        This is a backup of cluster {note.Cluster} ({note.ClusterId}) as of {note.Began:yyyy-MM-dd HH:mm:ss} UTC.
+    private static string Describe(RestoreSource backup) => $"""
+        This is {(backup.Snapshot is { } number ? $"snapshot {number}" : "a backup")} of cluster {backup.Note.Cluster} ({backup.Note.ClusterId}) as of {backup.Note.Began:yyyy-MM-dd HH:mm:ss} UTC.
         Whatever was changed since then is lost: new objects, buckets and users are gone.
-        """ + (note.Unreadable == 0 ? "" : $" The backup also lacks the data of {note.Unreadable} objects or parts.");
-
-    private static async Task<SnapshotFile> FetchAsync(IBackupPlace place, BackupNote note, FileStream file, CancellationToken cancel)
-    {
-        await using var volumes = new VolumeReader(place, BackupNote.MetadataName, note.Metadata);
-        await volumes.CopyToAsync(file, cancel);
-        var snapshot = new SnapshotFile(file);
-        snapshot.Check();
-        return snapshot;
-    }
+        """ + (backup.Note.Unreadable == 0 ? "" : $" The backup also lacks the data of {backup.Note.Unreadable} objects or parts.")
+        + (backup.Note.Remote == 0 ? "" : $" The bytes of {backup.Note.Remote} versions must still come from the store that the cluster moved from.");
 
     private static StartupException Unfinished(Exception error, IEnumerable<string> folders)
         => new($"the restore was not finished: {error.Message.TrimEnd('.')}. Empty {string.Join(" and ", folders)} before you try again");
@@ -164,6 +159,7 @@ internal sealed class Restorer(CommandContext context, uint node, bool accepted)
     {
         ReplicaSeed.Make(new FileDisk(), new RocksKvFactory(), folder, node, rows, context.Time.GetUtcNow().ToUnixTimeMilliseconds(), untilMs);
         context.Out.WriteLine($"{folder} is the metadata folder of node {node} now.");
+        context.Out.WriteLine("Event targets and scheduled backups start paused. 's3d admin events resume' and 's3d admin backup resume' end that.");
     }
 
     private void TellNext(string first, uint founder) => context.Out.WriteLine($"""

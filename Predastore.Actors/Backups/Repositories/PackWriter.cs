@@ -1,0 +1,44 @@
+namespace Predastore.Actors.Backups.Repositories;
+
+/// <summary>Where one piece is.</summary>
+internal readonly record struct PackSlot(string Pack, int Slot);
+
+/// <summary>Writes the packs of one run. One is sent while the next fills, so a kill loses two at most.</summary>
+internal sealed class PackWriter(IRepositoryFiles files, string run, int packBytes)
+{
+    private PackBuilder _filling = new(), _sending = new();
+    private int _number = 1;
+
+    /// <summary>The write that is under way.</summary>
+    public Task Sent { get; private set; } = Task.CompletedTask;
+
+    public long WrittenBytes { get; private set; }
+
+    private string Pack => $"{run}-{_number:d8}";
+
+    public async Task<PackSlot> AddAsync(byte[] key, byte[] piece, CancellationToken cancel)
+    {
+        if (_filling.Bytes + PackIndex.EntryBytes + piece.Length > packBytes || _filling.Count == PackIndex.SlotsMax)
+            await SendAsync(cancel).ConfigureAwait(false);
+        var slot = new PackSlot(Pack, _filling.Count);
+        _filling.Add(key, slot.Slot, piece);
+        return slot;
+    }
+
+    public async Task FinishAsync(CancellationToken cancel)
+    {
+        await SendAsync(cancel).ConfigureAwait(false);
+        await Sent.ConfigureAwait(false);
+    }
+
+    private async Task SendAsync(CancellationToken cancel)
+    {
+        await Sent.ConfigureAwait(false);
+        if (_filling.Count == 0)
+            return;
+        (_filling, _sending) = (_sending, _filling);
+        (string file, ReadOnlyMemory<byte> bytes) = (RepositoryNames.Packs + Pack, _sending.Finish());
+        (_number, WrittenBytes) = (_number + 1, WrittenBytes + bytes.Length);
+        Sent = Task.Run(() => files.WriteAsync(file, bytes, cancel), CancellationToken.None);
+    }
+}

@@ -1,0 +1,56 @@
+using System.Globalization;
+using System.Security.Cryptography;
+using System.Text.RegularExpressions;
+
+namespace Predastore.Actors.Backups.Repositories;
+
+/// <summary>
+/// The names of the files of a repository. No name is written twice with other bytes.
+/// <code>
+/// repository                  says that this is one, and its format
+/// packs/RUN-N                 pieces of objects; a prune may replace it by a thinner packs/RUN-N.XXXXXXXX
+/// tables/RUN-rows-N           a layer of the metadata; tables/RUN-places-N is one of the places of pieces
+/// progress/RUN-N              a TableSet with the table files that an unfinished run has written
+/// claims/RUN                  the run is about to write its note
+/// snapshots/RUN               the SnapshotNote, written last
+///
+/// RUN = the number of the newest snapshot + 1, a hyphen, and 16 random hex digits
+/// </code>
+/// </summary>
+internal static partial class RepositoryNames
+{
+    public const string Marker = "repository", Packs = "packs/", Tables = "tables/", Progress = "progress/";
+    public const string Claims = "claims/", Snapshots = "snapshots/";
+
+    public static string NewRun(long number) => $"{number:d6}-{RandomNumberGenerator.GetHexString(16, lowercase: true)}";
+
+    public static bool IsRun(string name) => Run().Match(name) is { Success: true } run && run.Length == name.Length;
+
+    /// <summary>The name of a file without its folder.</summary>
+    public static string Last(string file) => file[(file.LastIndexOf('/') + 1)..];
+
+    /// <summary>The number of the run that a file or name belongs to; null if no run made it.</summary>
+    public static long? NumberOf(string file)
+        => Run().Match(Last(file)) is { Success: true } run ? long.Parse(run.Groups[1].Value, CultureInfo.InvariantCulture) : null;
+
+    public static string RunOf(string file) => Run().Match(Last(file)).Value;
+
+    /// <summary>The pack that a file holds; null for one that was not finished.</summary>
+    public static string? PackOf(string file) => Pack().Match(file) is { Success: true } pack ? pack.Groups[1].Value : null;
+
+    public static string Thinned(string pack) => $"{Packs}{pack}.{RandomNumberGenerator.GetHexString(8, lowercase: true)}";
+
+    public static string TableFile(Layer layer, int file) => $"{Tables}{layer.Name}-{file + 1:d6}";
+
+    public static IEnumerable<(string Name, TableFile File)> FilesOf(TableSet tables) => tables.Rows.Concat(tables.Places)
+        .SelectMany(layer => layer.Files.Select((file, at) => (TableFile(layer, at), file)));
+
+    /// <summary>Names come from files that somebody may have changed, and must not lead out of the repository.</summary>
+    public static bool IsPlain(string name) => name.Length is > 0 and < 100 && name.All(one => char.IsAsciiLetterOrDigit(one) || one == '-');
+
+    [GeneratedRegex("^([0-9]{6,12})-[0-9a-f]{16}")]
+    private static partial Regex Run();
+
+    [GeneratedRegex(@"^packs/([0-9]{6,12}-[0-9a-f]{16}-[0-9]{8})(\.[0-9a-f]{8})?\z")]
+    private static partial Regex Pack();
+}

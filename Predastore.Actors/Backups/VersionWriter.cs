@@ -1,0 +1,120 @@
+using Google.Protobuf;
+using Predastore.Actors.Client;
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Objects;
+using Predastore.Shards.Crypto;
+
+namespace Predastore.Actors.Backups;
+
+/// <summary>
+/// Writes one version of a backup as an upload does: with new keys, and in today's code and ring. Parts stay parts, and bytes under
+/// a key of the client or of the keyring stay under it.
+/// </summary>
+internal sealed class VersionWriter(IObjectStore store, KeyCache keys, RestoreHead head, RestoreFeed feed, BucketRow bucket)
+{
+    // The feed and the store have time limits of their own, and the work outlives the request that began it.
+    private static CancellationToken Cancel => CancellationToken.None;
+
+    /// <param name="row">The version.</param>
+    /// <param name="merge">True to keep its id and time, false to make it the newest write.</param>
+    public async Task<CommandResult> WriteAsync(VersionRow row, bool merge)
+    {
+        bool hasParts = !row.UploadId.IsEmpty;
+        row.ClearData();
+        if (hasParts)
+            return await WritePartsAsync(row, merge).ConfigureAwait(false);
+        var put = new PutVersion { Bucket = bucket.Name, BucketId = bucket.Id, Version = row, Merge = merge };
+        if (row.DeleteMarker)
+            return await store.ExecuteAsync(new Command { PutVersion = put }, Cancel).ConfigureAwait(false);
+        RestoreBody body = await feed.ReadAsync(RestoreBody.Parser, Cancel).ConfigureAwait(false);
+        IStagedObject staged = await StageAsync(body.Data, head.Version.Inline).ConfigureAwait(false);
+        await using (staged.ConfigureAwait(false))
+            return await store.PutAsync(staged, put, Cancel).ConfigureAwait(false);
+    }
+
+    /// <summary>Makes a new version that refers to the bytes of one that the bucket has.</summary>
+    public Task<CommandResult> CopyAsync(VersionRow row, Position of)
+    {
+        row.ClearData();
+        var source = new CopySource { BucketId = bucket.Id, Key = row.Key, Position = of };
+        var put = new PutVersion { Bucket = bucket.Name, BucketId = bucket.Id, Version = row, Source = source };
+        return store.ExecuteAsync(new Command { PutVersion = put }, Cancel);
+    }
+
+    private async Task<CommandResult> WritePartsAsync(VersionRow row, bool merge)
+    {
+        var upload = new UploadRow
+        {
+            Key = row.Key, Owner = row.Owner, Attributes = row.Attributes, Tags = { row.Tags }, InnerSeal = row.InnerSeal,
+            ChecksumAlgorithm = head.ChecksumAlgorithm, ChecksumType = head.ChecksumType,
+        };
+        var create = new CreateUpload { Bucket = bucket.Name, BucketId = bucket.Id, Upload = upload };
+        CommandResult result = await store.ExecuteAsync(new Command { CreateUpload = create }, Cancel).ConfigureAwait(false);
+        if (result.Code != ResultCode.ResultOk)
+            return result;
+        (ByteString id, bool isDone) = (result.UploadId, false);
+        try
+        {
+            result = await CompleteAsync(id, row, merge).ConfigureAwait(false);
+            isDone = result.Code == ResultCode.ResultOk;
+            return result;
+        }
+        finally
+        {
+            var abort = new AbortUpload { Bucket = bucket.Name, BucketId = bucket.Id, Key = row.Key, UploadId = id };
+            if (!isDone)
+                await store.ExecuteAsync(new Command { AbortUpload = abort }, Cancel).ConfigureAwait(false);
+        }
+    }
+
+    private async Task<CommandResult> CompleteAsync(ByteString id, VersionRow row, bool merge)
+    {
+        List<CompletePart> parts = [];
+        for (ulong size = 0; parts.Count < row.Parts || size < row.Size;)
+        {
+            RestoreBody body = await feed.ReadAsync(RestoreBody.Parser, Cancel).ConfigureAwait(false);
+            PartRow part = body.Part is { } given && given.Number > (parts.Count == 0 ? 0 : parts[^1].Number)
+                ? given : throw new InvalidDataException("its parts are not in order");
+            IStagedObject staged = await StageAsync(body.Data, part.Inline).ConfigureAwait(false);
+            size += part.Size;
+            part.ClearData();
+            var put = new PutPart { Bucket = bucket.Name, BucketId = bucket.Id, Key = row.Key, UploadId = id, Part = part };
+            await using (staged.ConfigureAwait(false))
+            {
+                if (await store.PutPartAsync(staged, put, Cancel).ConfigureAwait(false) is { Code: not ResultCode.ResultOk } refused)
+                    return refused;
+            }
+
+            parts.Add(new CompletePart { Number = part.Number, Etag = part.Etag });
+        }
+
+        var complete = new CompleteUpload
+        {
+            Bucket = bucket.Name, BucketId = bucket.Id, Key = row.Key, UploadId = id, ExpectedSize = row.Size, CustomerKey = true,
+            Merge = merge ? row : null, PackedParts = PackedParts.TryPack(parts) ?? ByteString.Empty,
+        };
+        complete.Parts.AddRange(complete.PackedParts.IsEmpty ? parts : []);
+        return await store.ExecuteAsync(new Command { CompleteUpload = complete }, Cancel).ConfigureAwait(false);
+    }
+
+    private async Task<IStagedObject> StageAsync(DataRow? data, InlineData? inline)
+    {
+        if (data is null)
+        {
+            using var small = new MemoryStream(inline is null ? [] : Open(inline));
+            return await store.StageAsync(bucket, small, small.Length, Cancel).ConfigureAwait(false);
+        }
+
+        using DataKey key = keys.Unwrap(head.Bucket, data.Keys);
+        using var bytes = new RestoredBytes(new BackupItem(data, head.Bucket), key, feed);
+        return await store.StageAsync(bucket, bytes, (long)data.Size, Cancel).ConfigureAwait(false);
+    }
+
+    private byte[] Open(InlineData inline)
+    {
+        using DataKey key = keys.Unwrap(head.Bucket, inline.Key ?? new WrappedKey());
+        ObjectHash hash = ObjectHash.Compute(new Guid(Convert.FromHexString(head.ClusterId), bigEndian: true), inline.WriteId);
+        return InlineSealer.TryOpen(key, hash, inline.WriteId, inline.Sealed.Span, out byte[] body) == FragmentFault.None
+            ? body : throw new InvalidDataException("its bytes are damaged in the backup");
+    }
+}

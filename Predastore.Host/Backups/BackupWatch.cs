@@ -1,0 +1,56 @@
+using System.Diagnostics.Metrics;
+using Microsoft.Extensions.Logging;
+using Predastore.Actors.Hosting;
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Nodes;
+using Predastore.Host.Config;
+using Predastore.Http.Admin.Backups;
+
+namespace Predastore.Host.Backups;
+
+/// <summary>
+/// The schedule of backups on one node: its jobs, its metrics and its warning. Every node with <c>[backup]</c> shows the metrics, so
+/// the alert also fires if the leader's cluster file lacks the table.
+/// </summary>
+internal sealed class BackupWatch : IDisposable
+{
+    private readonly Meter _meter;
+    private readonly DateTimeOffset _started;
+    private volatile BackupSchedule? _seen;
+
+    public BackupWatch(ClusterFile file, BackupTable table, ClusterNode node, NodeMeters meters, ILogger log, TimeProvider time)
+    {
+        (_meter, _started) = (meters.Create("Backups"), time.GetUtcNow());
+        _meter.CreateObservableGauge(
+            "predastore.backup.age", () => Age(time.GetUtcNow()), "s", "Age of the last scheduled backup that lacks no object.");
+        _meter.CreateObservableGauge(
+            "predastore.backup.interval", () => table.Every.TotalSeconds, "s", "Time between two scheduled backups.");
+        node.Reports.AddWarnings(() => node.Replica?.Role == Actors.Raft.Core.RaftRole.Leader && WarningOf(_seen) is { } text ? [text] : []);
+        var watch = new Job("watch of backups", TimeSpan.FromSeconds(10), async round
+            => _seen = await ScheduleState.StatusAsync(node.Store, table, time.GetUtcNow(), round.Cancel))
+        {
+            FirstPause = TimeSpan.FromSeconds(1), Tolerates = error => error is StoreException,
+        };
+        Jobs = node.LeaderRows is null ? [watch] : [watch, new ScheduledBackup(file, table, node, log, time).Job];
+    }
+
+    public IReadOnlyList<Job> Jobs { get; }
+
+    /// <summary>What an operator should know of a schedule; null if all is well.</summary>
+    public static string? WarningOf(BackupSchedule? schedule) => schedule switch
+    {
+        { State: BackupSchedule.Upgrading } => "Scheduled backups wait for the end of the upgrade: run 's3d admin upgrade finish'.",
+        { State: BackupSchedule.Paused } => "Scheduled backups are paused since the restore: run 's3d admin backup resume' "
+            + "if no other cluster uses the repository.",
+        { State: BackupSchedule.Overdue, LastGood: var good } =>
+            (good is null ? "No scheduled backup has succeeded yet" : $"The last good backup is of {good:yyyy-MM-dd HH:mm} UTC")
+            + (schedule.LastFault is { } fault ? $": {fault}." : ", which is too long: 's3d status' shows how far the job is."),
+        { LastFault: { } fault } => $"The last scheduled backup had trouble: {fault}.",
+        _ => null,
+    };
+
+    public void Dispose() => _meter.Dispose();
+
+    private IEnumerable<Measurement<double>> Age(DateTimeOffset now)
+        => _seen is { } seen ? [new(Math.Max(0, (now - (seen.LastGood ?? seen.Since ?? _started)).TotalSeconds))] : [];
+}

@@ -1,0 +1,61 @@
+using Predastore.Actors.Backups;
+using Predastore.Actors.Backups.Repositories;
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Metadata.Recovery;
+using Predastore.Actors.Nodes;
+using Predastore.Host.Config;
+using Predastore.Host.Files;
+
+namespace Predastore.Host.Backups;
+
+/// <summary>The cluster as one of its own nodes backs it up.</summary>
+internal sealed class OwnCluster(ClusterFile file, ClusterNode node, Action<string> warn, TimeProvider time) : IBackupSource
+{
+    private readonly LostPieces _lost = new(warn);
+
+    /// <summary>Runs a backup while this node keeps deleted data.</summary>
+    public Task<T> HoldingAsync<T>(Func<CancellationToken, Task<T>> backup, CancellationToken cancel)
+        => BackupLease.RunAsync((id, release, _) => Task.FromResult(Hold(id, release)), backup, warn, time, cancel);
+
+    public async Task<BackupMoment> TakeAsync(CancellationToken cancel)
+    {
+        byte[] text = file.IsAlone ? [] : await File.ReadAllBytesAsync(file.Source, cancel);
+        DateTimeOffset began = time.GetUtcNow();
+        FileStream copy = PrivateFile.CreateTemporary();
+        try
+        {
+            await node.Backups.WriteRowsAsync(copy, cancel);
+            var snapshot = new SnapshotFile(copy);
+            snapshot.Check();
+            return new BackupMoment(snapshot, began, file.Cluster.Name, ThisProgram.Version, text);
+        }
+        catch
+        {
+            await copy.DisposeAsync();
+            throw;
+        }
+    }
+
+    public Task<RowsKey> KeyAsync(ReadOnlyMemory<byte> salt, CancellationToken cancel)
+        => Task.FromResult(RowsKey.Derive(node.Masters.Keys, null, salt.Span)!);
+
+    public Task<byte[]?> FetchAsync(BackupItem item, int piece, CancellationToken cancel) => _lost.FetchAsync(item, piece, async () =>
+    {
+        using var bytes = new MemoryStream(item.BytesOf(piece));
+        await node.Backups.WritePieceAsync(item, piece, bytes, cancel);
+        return bytes.Length == bytes.Capacity ? bytes.GetBuffer() : bytes.ToArray();
+    }, time, cancel);
+
+    private string? Hold(Guid id, bool release)
+    {
+        try
+        {
+            node.Backups.Hold(id, release);
+            return null;
+        }
+        catch (StoreException error)
+        {
+            return error.Message;
+        }
+    }
+}

@@ -1,0 +1,147 @@
+using Predastore.Actors.Backups;
+using Predastore.Actors.Backups.Repositories;
+using Predastore.Actors.Metadata;
+using Predastore.Host.Backups;
+using Predastore.Host.Client;
+using Predastore.Host.Config;
+using Predastore.Host.Terminal;
+using Predastore.Http.Admin.Backups;
+using Predastore.Http.Protocol;
+
+namespace Predastore.Host.Restores;
+
+/// <summary><c>s3d restore object</c>: reads versions from a snapshot, and sends them to a node, still sealed. For one use.</summary>
+internal sealed class ObjectRestorer(StatusTarget cluster, WantedObjects wanted, CommandContext context) : IDisposable
+{
+    // A request has 256 KiB at most, and JSON adds a third.
+    private const int ChunkBytes = 180 << 10;
+    private const int VersionsAtOnce = 8, AttemptsMax = 3, NamedMax = 20;
+    private static readonly TimeSpan TellAfter = TimeSpan.FromSeconds(30);
+
+    private readonly AdminSession _session = new(cluster, context.Time, AdminClient.ActionTimeout);
+    private readonly Dictionary<RestoreOutcome, long> _counts = [];
+    private long _onTop, _hidden, _unlocked, _toldAt = context.Time.GetTimestamp();
+
+    public async Task<ExitCode> RunAsync(Repository repository, SnapshotNote note, CancellationToken cancel)
+    {
+        RowsKey key = await RemoteCluster.KeyAsync(_session, new BackupKeyRequest(note.Tables.Salt.Memory, note.Tables.MasterKey), cancel);
+        using var objects = new SnapshotObjects(new OpenSnapshot(repository, note, key));
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        var sending = new Queue<(VersionRow Version, Task<RestoreAnswer> Answer)>();
+        try
+        {
+            (string? Key, Task Sent) before = (null, Task.CompletedTask);
+            await foreach (RestoreHead head in objects.FindAsync(wanted, cancel))
+            {
+                // The versions of a key go newest first, so that no older one is current for a moment.
+                Task<RestoreAnswer> answer = SendAsync(objects, head, before.Key == head.Version.Key ? before.Sent : null, ending.Token);
+                sending.Enqueue((head.Version, answer));
+                before = (head.Version.Key, answer);
+                if (sending.Count == VersionsAtOnce)
+                    await CountAsync(sending.Dequeue());
+            }
+
+            while (sending.Count > 0)
+                await CountAsync(sending.Dequeue());
+        }
+        finally
+        {
+            await ending.CancelAsync();
+            await Task.WhenAll(sending.Select(one => (Task)one.Answer)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        return Report(note);
+    }
+
+    public void Dispose() => _session.Dispose();
+
+    private async Task<RestoreAnswer> SendAsync(SnapshotObjects objects, RestoreHead head, Task? after, CancellationToken cancel)
+    {
+        await (after ?? Task.CompletedTask);
+        for (int attempt = 1; ; attempt++)
+        {
+            try
+            {
+                return await TryAsync(objects, head, cancel);
+            }
+            catch (StartupException error) when (error.ExitCode == ExitCode.Unreachable)
+            {
+                if (attempt == AttemptsMax)
+                    throw new StartupException($"{error.Message}; run the command again, and it skips what is there", error.ExitCode);
+                await Task.Delay(TimeSpan.FromSeconds(2), context.Time, cancel);
+            }
+        }
+    }
+
+    private async Task<RestoreAnswer> TryAsync(SnapshotObjects objects, RestoreHead head, CancellationToken cancel)
+    {
+        (Guid id, long offset) = (Guid.NewGuid(), 0);
+        try
+        {
+            await foreach (ReadOnlyMemory<byte> bytes in objects.StreamAsync(head, cancel))
+            {
+                for (int at = 0; at < bytes.Length; at += ChunkBytes)
+                {
+                    var chunk = new RestoreChunk(id, offset, bytes[at..Math.Min(bytes.Length, at + ChunkBytes)]);
+                    RestoreAnswer answer = RestoreAnswer.Parser.ParseFrom(
+                        await _session.AskAsync(offset == 0 ? BackupActions.Restore : BackupActions.RestoreData, chunk, cancel));
+                    if (answer.Outcome != RestoreOutcome.WantsMore)
+                        return answer;
+                    offset += chunk.Bytes.Length;
+                }
+            }
+
+            throw new InvalidDataException("its rows name more bytes than it has");
+        }
+        catch (InvalidDataException error)
+        {
+            if (offset > 0)
+                await _session.AskAsync(BackupActions.RestoreData, new RestoreChunk(id, offset, default), cancel);
+            return new RestoreAnswer { Outcome = RestoreOutcome.Failed, Message = error.Message };
+        }
+    }
+
+    private async Task CountAsync((VersionRow Version, Task<RestoreAnswer> Answer) sent)
+    {
+        RestoreAnswer answer = await sent.Answer;
+        long count = _counts[answer.Outcome] = _counts.GetValueOrDefault(answer.Outcome) + 1;
+        (_onTop, _hidden, _unlocked) = (_onTop + (answer.OnTop ? 1 : 0), _hidden + (answer.Hidden ? 1 : 0), _unlocked + (answer.Unlocked ? 1 : 0));
+        if (answer.Outcome == RestoreOutcome.Failed && count <= NamedMax)
+        {
+            context.Error.WriteLine(SafeText.Line(
+                $"s3d: warning: version {VersionId.Format(sent.Version)} of {sent.Version.Key} is not restored: {answer.Message}"));
+        }
+
+        if (context.Time.GetElapsedTime(_toldAt) < TellAfter)
+            return;
+        _toldAt = context.Time.GetTimestamp();
+        context.Out.WriteLine($"{_counts.Values.Sum()} versions are done.");
+    }
+
+    private ExitCode Report(SnapshotNote note)
+    {
+        if (_counts.Count == 0)
+        {
+            string what = wanted.Key is { } key ? $"the key '{key}'" : $"a key that begins with '{wanted.Prefix}'";
+            throw new StartupException(
+                $"the bucket {wanted.Bucket} did not have {what} in snapshot {note.Number}; try an older one with --at", ExitCode.Refused);
+        }
+
+        context.Out.WriteLine($"From snapshot {note.Number} of {note.Began:yyyy-MM-dd HH:mm:ss} UTC into the bucket {wanted.Target}:");
+        (long Count, string Text)[] lines =
+        [
+            (_counts.GetValueOrDefault(RestoreOutcome.Merged), "Versions that are back with their ids and times"),
+            (_counts.GetValueOrDefault(RestoreOutcome.WasThere), "Versions that the bucket had already"),
+            (_counts.GetValueOrDefault(RestoreOutcome.NoPlace), "Versions whose ids have no place in a bucket without versioning"),
+            (_counts.GetValueOrDefault(RestoreOutcome.WouldHide), "Delete markers that are left out, because they would hide an object"),
+            (_unlocked, "Versions that are no longer locked, because the bucket has no Object Lock"),
+            (_onTop, "Objects that are current again, as a copy"),
+            (_hidden, "Objects that are not current (--make-current changes that)"),
+        ];
+        foreach ((long count, string text) in lines.Where(line => line.Count > 0))
+            context.Out.WriteLine($"{text}: {count}.");
+        return _counts.TryGetValue(RestoreOutcome.Failed, out long failed)
+            ? throw new StartupException($"{failed} versions are not restored; the warnings say why", ExitCode.Failed)
+            : _counts.ContainsKey(RestoreOutcome.NoPlace) && _hidden > 0 ? ExitCode.Failed : ExitCode.Ok;
+    }
+}
