@@ -1,3 +1,4 @@
+using Predastore.Actors.Client;
 using Predastore.Actors.Metadata;
 
 namespace Predastore.Actors.Events;

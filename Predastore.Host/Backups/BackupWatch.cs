@@ -5,6 +5,7 @@ using Predastore.Actors.Metadata;
 using Predastore.Actors.Nodes;
 using Predastore.Host.Config;
 using Predastore.Http.Admin.Backups;
+using Predastore.Shards.Metrics;
 
 namespace Predastore.Host.Backups;
 

@@ -27,7 +27,7 @@ internal sealed class OwnCluster(ClusterFile file, ClusterNode node, Action<stri
             await node.Backups.WriteRowsAsync(copy, cancel);
             var snapshot = new SnapshotFile(copy);
             snapshot.Check();
-            return new BackupMoment(snapshot, began, file.Cluster.Name, ThisProgram.Version, text);
+            return new BackupMoment(snapshot, began, file.Cluster.Name, node.Reports.Own().Version, text);
         }
         catch
         {

@@ -22,6 +22,9 @@ public sealed class AuditSpecs(ITestOutputHelper output)
         // It sends an event, and changes nothing.
         "events/test",
 
+        // They need a backup or a restore. RepositorySpecs looks for these rows.
+        "backup/restore", "backup/resume", "events/resume",
+
         // A new cluster has nothing to finish. GoldenClusterSpecs looks for this row.
         "upgrade/finish",
 

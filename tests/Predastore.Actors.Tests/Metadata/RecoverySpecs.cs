@@ -32,16 +32,7 @@ public sealed class RecoverySpecs : IDisposable
         using ReplicaRemains replica = ReplicaRemains.Open(_disk, _databases, path);
         Assert.Equal((made.Id, made.ClusterId), (replica.Id, replica.ClusterId));
         Assert.True(replica.Last.Index > position.Index + uint.MaxValue);
-        using var machine = new MetadataMachine(Path.Combine(_root, "after"), _disk, _databases);
-        machine.Open("");
-        using (ISnapshotSource source = replica.TakeState())
-        using (ISnapshotSink sink = machine.ReceiveSnapshot(source.Position))
-        {
-            byte[] buffer = new byte[100_000];
-            for (int count; (count = source.Read(buffer)) > 0;) sink.Write(buffer.AsSpan(0, count));
-            machine.Install(sink.Complete());
-        }
-
+        using MetadataMachine machine = MachineOf(replica);
         QueryResult cluster = machine.Answer(new Query { GetCluster = new GetCluster() });
         Assert.Equal(ResultCode.ResultOk, machine.Answer(new Query { GetBucket = new GetBucket { Name = "b" } }).Code);
         Assert.All(cluster.Sessions, row => Assert.True(row.Closed));
@@ -58,6 +49,34 @@ public sealed class RecoverySpecs : IDisposable
         Assert.Equal(level == 1 ? ResultCode.ResultRefused : ResultCode.ResultOk, Apply(machine, replaced).Code);
         replaced.RegisterStorage.DiskUuid = Bench.Bytes("another disk");
         Assert.Equal(ResultCode.ResultRefused, Apply(machine, replaced).Code);
+    }
+
+    [Fact]
+    public void Two_restores_of_one_backup_should_share_no_new_version_id()
+    {
+        byte[] rows = Rows(3, out _, out _);
+        Assert.NotEqual(NewId("first"), NewId("second"));
+
+        string NewId(string name)
+        {
+            using MetadataMachine machine = Restored(rows, name);
+            var put = new PutVersion { Bucket = "b", Version = new VersionRow { Key = "k" } };
+            return VersionId.Format(Apply(machine, new Command { TimeMs = 5, PutVersion = put }).Version.Position);
+        }
+    }
+
+    [Theory]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void Restored_target_should_be_paused_until_it_is_stored_again(uint level)
+    {
+        using MetadataMachine machine = Restored(Rows(level, out _, out _), "replica");
+        Apply(machine, new Command { MoveOutbox = new MoveOutbox { Target = "hook" } });
+        Assert.True(State().Outbox.IsPaused);
+        Apply(machine, new Command { PutTarget = State().Target });
+        Assert.False(State().Outbox.IsPaused);
+
+        OutboxState State() => machine.Answer(new Query { ListOutboxes = new ListOutboxes() }).Outboxes.Single();
     }
 
     [Fact]
@@ -95,15 +114,36 @@ public sealed class RecoverySpecs : IDisposable
         Assert.Equal(after.Last, rows.Position);
     }
 
+    private MetadataMachine Restored(byte[] rows, string name)
+    {
+        string path = Path.Combine(_root, name);
+        ReplicaSeed.Make(_disk, _databases, path, 1, new SnapshotFile(new MemoryStream(rows)), 1234);
+        using ReplicaRemains replica = ReplicaRemains.Open(_disk, _databases, path);
+        return MachineOf(replica);
+    }
+
+    private MetadataMachine MachineOf(ReplicaRemains replica)
+    {
+        var machine = new MetadataMachine(Path.Combine(_root, Guid.NewGuid().ToString("n")), _disk, _databases);
+        machine.Open("");
+        using ISnapshotSource source = replica.TakeState();
+        using ISnapshotSink sink = machine.ReceiveSnapshot(source.Position);
+        byte[] buffer = new byte[100_000];
+        for (int count; (count = source.Read(buffer)) > 0;) sink.Write(buffer.AsSpan(0, count));
+        machine.Install(sink.Complete());
+        return machine;
+    }
+
     private byte[] Rows(uint level, out ulong session, out LogPosition position)
     {
         using var machine = new MetadataMachine(Path.Combine(_root, Guid.NewGuid().ToString("n")), _disk, _databases);
         machine.Open("");
         Apply(machine, Bench.Init());
-        for (uint next = 2; next <= level; next++) Apply(machine, new Command { RaiseLevel = new RaiseLevel { Level = next } });
+        for (uint next = 2; next <= level; next++) Apply(machine, new Command { RaiseLevel = new RaiseLevel { Level = next, Origin = next == 3 ? 7u : 0 } });
+        if (level > 1) Apply(machine, new Command { PutTarget = new TargetRow { Name = "hook" } });
         Apply(machine, new Command { RegisterReplica = new RegisterReplica { Node = 1, Incarnation = 7, Boots = 3 } });
         Command disk = Bench.Register(1, "disk 1", empty: true);
-        (disk.RegisterStorage.LevelMin, disk.RegisterStorage.LevelMax) = (1, 2);
+        (disk.RegisterStorage.LevelMin, disk.RegisterStorage.LevelMax) = (1, 3);
         Apply(machine, disk);
         session = Apply(machine, new Command { OpenSession = new OpenSession { Node = 1, Nonce = Bench.Bytes("nonce"), LevelMin = 1, LevelMax = 2 } }).Session;
         Apply(machine, new Command { CreateBucket = new CreateBucket { Name = "b" } });
@@ -113,7 +153,7 @@ public sealed class RecoverySpecs : IDisposable
 
     private static CommandResult Apply(MetadataMachine machine, Command command)
     {
-        if (command.OpenSession is { } open) (open.LevelMin, open.LevelMax) = (1, 2);
+        if (command.OpenSession is { } open) (open.LevelMin, open.LevelMax) = (1, 3);
         command.FeatureLevel = CommandLevel.Of(command);
         var at = new LogPosition(machine.Applied.Index + 1, Math.Max(1, machine.Applied.Term));
         return CommandResult.Parser.ParseFrom(machine.Apply([new CommittedEntry(at, true, Google.Protobuf.MessageExtensions.ToByteArray(command))])[0].Span);

@@ -30,6 +30,8 @@ internal sealed class SyntheticMetadata : IDisposable
 
     public MetadataStore Store { get; }
 
+    public ulong ObjectBytes { get; init; } = 2_400_000;
+
     /// <summary>The first command of a cluster at the highest feature level.</summary>
     public static Command Init() => new()
     {
@@ -94,7 +96,7 @@ internal sealed class SyntheticMetadata : IDisposable
             VersionRow row = Version(Key(number));
             (row.BucketId, row.Position, row.IsNull, row.ModifiedMs) = (bucket.Id, position, true, 1_800_000_000_000 + number);
             if (withData)
-                (row.Size, row.DataId) = (2_400_000, DataId(Scatter(number, count), count));
+                (row.Size, row.DataId) = (ObjectBytes, DataId(Scatter(number, count), count));
             batch.Put(KeySchema.VersionAt(bucket.Id, row.Key, position), row.ToByteArray());
         });
         Write(count, (batch, number) => batch.Put(KeySchema.NullVersion(bucket.Id, Key(number)), pointer));
@@ -149,7 +151,7 @@ internal sealed class SyntheticMetadata : IDisposable
         {
             ObjectHash = hash,
             WriteId = writeId,
-            Size = 2_400_000,
+            Size = ObjectBytes,
             DataShards = DataShards,
             ParityShards = Shards - DataShards,
             Epoch = 1,

@@ -129,6 +129,31 @@ public sealed class BackupBucketSpecs : IAsyncLifetime, IDisposable
         Assert.Contains(name, Assert.Throws<StartupException>(Open).Message);
     }
 
+    [Fact]
+    public async Task Listing_should_take_every_page_or_fail()
+    {
+        string? token = "next";
+        _answer = http => http.Response.WriteAsync(http.Request.Query["continuation-token"] == "next"
+            ? Page("b", "<IsTruncated>false</IsTruncated>")
+            : Page("a", $"<IsTruncated>true</IsTruncated><NextContinuationToken>{token}</NextContinuationToken>"));
+        using var place = (BackupBucket)Open();
+        Assert.Equal(["packs/a", "packs/b"], await place.ListAsync("packs/", default).Select(file => file.Name).ToListAsync());
+        token = null;
+        await Assert.ThrowsAsync<StartupException>(async () => await place.ListAsync("packs/", default).ToListAsync());
+
+        static string Page(string name, string more)
+            => $"<ListBucketResult>{more}<Contents><Key>mö nday/packs/{name}</Key><Size>3</Size></Contents></ListBucketResult>";
+    }
+
+    [Fact]
+    public async Task Store_that_ignores_a_range_should_be_refused()
+    {
+        _answer = http => http.Response.Body.WriteAsync(Content).AsTask();
+        using var place = (BackupBucket)Open();
+        Assert.Contains("range", (await Assert.ThrowsAsync<StartupException>(() => place.ReadAsync("file", 1, 2, default))).Message);
+        Assert.Equal("bytes=1-2", Assert.Single(_requests).Headers["range"]);
+    }
+
     private static Task FailAsync(HttpContext http, int status, string? code)
     {
         http.Response.StatusCode = status;
