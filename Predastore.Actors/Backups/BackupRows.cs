@@ -1,6 +1,7 @@
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Metadata.Recovery;
 using Predastore.Actors.Metadata.Storage;
+using Predastore.Shards.Crypto;
 
 namespace Predastore.Actors.Backups;
 
@@ -11,6 +12,12 @@ public sealed class BackupRows(SnapshotFile snapshot)
         ?? throw new InvalidDataException("the snapshot has no cluster: it was taken before there was one");
 
     internal long StoredBytes() => (long)(snapshot.Values(KeySchema.Counters, Counters.Parser).FirstOrDefault()?.Bytes ?? 0);
+
+    // Until its first change of the key, a cluster names its master key only in what that has wrapped.
+    internal IEnumerable<string> MasterKeys() => snapshot.Values([KeySchema.BucketTable], BucketRow.Parser)
+        .SelectMany(bucket => bucket.Keys).Select(key => KeyWrap.TryKeyIdOf(key.Blob.Span, out ulong id) ? id : 0).Where(id => id != 0)
+        .Concat(Cluster().MasterKeys.Where(key => key.State != MasterKeyState.MasterKeyRetired).Select(key => key.Id))
+        .Select(MasterKey.NameOf);
 
     /// <summary>The region of the cluster.</summary>
     public string Region() => Cluster().Region;

@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Nodes;
+using Predastore.Actors.Raft.Core;
 using Predastore.Host.Config;
 using Predastore.Http.Admin.Backups;
 using Predastore.Shards.Metrics;
@@ -10,8 +11,8 @@ using Predastore.Shards.Metrics;
 namespace Predastore.Host.Backups;
 
 /// <summary>
-/// The schedule of backups on one node: its jobs, its metrics and its warning. Every node with <c>[backup]</c> shows the metrics, so
-/// the alert also fires if the leader's cluster file lacks the table.
+/// The schedule of backups on one node: its jobs, its metrics and its warning. Every node shows the metrics, so
+/// the alert also fires if the leader's cluster file lacks <c>[backup]</c>.
 /// </summary>
 internal sealed class BackupWatch : IDisposable
 {
@@ -19,23 +20,31 @@ internal sealed class BackupWatch : IDisposable
     private readonly DateTimeOffset _started;
     private volatile BackupSchedule? _seen;
 
-    public BackupWatch(ClusterFile file, BackupTable table, ClusterNode node, NodeMeters meters, ILogger log, TimeProvider time)
+    public BackupWatch(ClusterFile file, ClusterNode node, NodeMeters meters, ILogger log, TimeProvider time)
     {
+        BackupTable? table = file.Backup;
         (_meter, _started) = (meters.Create("Backups"), time.GetUtcNow());
         _meter.CreateObservableGauge(
-            "predastore.backup.age", () => Age(time.GetUtcNow()), "s", "Age of the last scheduled backup that lacks no object.");
+            "predastore.backup.age", () => table is null ? [new(0)] : Age(time.GetUtcNow()), "s",
+            "Age of the last scheduled backup that lacks no object.");
         _meter.CreateObservableGauge(
-            "predastore.backup.interval", () => table.Every.TotalSeconds, "s", "Time between two scheduled backups.");
-        node.Reports.AddWarnings(() => node.Replica?.Role == Actors.Raft.Core.RaftRole.Leader && WarningOf(_seen) is { } text ? [text] : []);
+            "predastore.backup.interval", () => table?.Every.TotalSeconds ?? 0, "s", "Time between two scheduled backups; 0 for none.");
+        if (table is null)
+            return;
+
+        // The status has a line for a job that fails, so say more only when that has gone on for too long.
+        var backup = new ScheduledBackup(file, table, node, log, time);
+        node.Reports.AddWarnings(() => node.Replica?.Role == RaftRole.Leader && (!backup.HasFailed || _seen?.State != BackupSchedule.On)
+            && WarningOf(_seen) is { } text ? [text] : []);
         var watch = new Job("watch of backups", TimeSpan.FromSeconds(10), async round
             => _seen = await ScheduleState.StatusAsync(node.Store, table, time.GetUtcNow(), round.Cancel))
         {
             FirstPause = TimeSpan.FromSeconds(1), Tolerates = error => error is StoreException,
         };
-        Jobs = node.LeaderRows is null ? [watch] : [watch, new ScheduledBackup(file, table, node, log, time).Job];
+        Jobs = node.LeaderRows is null ? [watch] : [watch, backup.Job];
     }
 
-    public IReadOnlyList<Job> Jobs { get; }
+    public IReadOnlyList<Job> Jobs { get; } = [];
 
     /// <summary>What an operator should know of a schedule; null if all is well.</summary>
     public static string? WarningOf(BackupSchedule? schedule) => schedule switch

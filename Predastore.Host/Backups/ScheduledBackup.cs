@@ -19,6 +19,9 @@ internal sealed partial class ScheduledBackup(ClusterFile file, BackupTable tabl
         Place = JobPlace.Leader, FirstPause = TimeSpan.FromSeconds(1), Tolerates = error => error is StoreException,
     };
 
+    /// <summary>True if the last attempt of this node has failed.</summary>
+    public bool HasFailed { get; private set; }
+
     private static bool IsExpected(Exception error) => error is RepositoryException or StartupException or StoreException
         or IOException or UnauthorizedAccessException or InvalidDataException or TextFileException;
 
@@ -39,11 +42,12 @@ internal sealed partial class ScheduledBackup(ClusterFile file, BackupTable tabl
         try
         {
             await RunAsync(state, round);
+            HasFailed = false;
         }
         catch (Exception error) when (!round.Cancel.IsCancellationRequested)
         {
             string why = RepositoryPlace.ForTable(error.Message);
-            (round.Pause, round.Progress) = (table.Every < RetryAfter ? table.Every : RetryAfter, null);
+            (round.Pause, round.Progress, HasFailed) = (table.Every < RetryAfter ? table.Every : RetryAfter, null, true);
             await (state with { Fault = why }).WriteAsync(node.Store, round.Cancel);
             if (IsExpected(error))
                 throw new ExpectedFault(why);

@@ -125,3 +125,14 @@ groups:
         annotations:
           summary: "Events for the target {{ $labels.target }} were dropped within the last hour"
           description: "The target has not heard of some changes."
+
+      - alert: PredastoreBackupOld
+        expr: >-
+          min by (job) (predastore_backup_age_seconds and predastore_backup_interval_seconds > 0)
+          > 2 * max by (job) (predastore_backup_interval_seconds)
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The last good backup is {{ $value | humanizeDuration }} old"
+          description: "If the cluster is lost now, so is everything that was written since."

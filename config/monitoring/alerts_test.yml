@@ -134,3 +134,29 @@ tests:
         exp_samples:
           - labels: '{alertname="PredastoreJobFails", job_name="lasting"}'
             value: 1
+
+  - name: backups stop in a cluster whose second node has no schedule, and go on in one whose second node has an old view
+    interval: 1m
+    input_series:
+      - series: predastore_backup_age_seconds{job="stopped", instance="a"}
+        values: "0+60x60"
+      - series: predastore_backup_interval_seconds{job="stopped", instance="a"}
+        values: "600x60"
+      - series: predastore_backup_age_seconds{job="stopped", instance="b"}
+        values: "0x60"
+      - series: predastore_backup_interval_seconds{job="stopped", instance="b"}
+        values: "0x60"
+      - series: predastore_backup_interval_seconds{job="well", instance="b"}
+        values: "600x60"
+      - series: predastore_backup_age_seconds{job="well", instance="a"}
+        values: "900x60"
+      - series: predastore_backup_age_seconds{job="well", instance="b"}
+        values: "0+60x60"
+      - series: predastore_backup_interval_seconds{job="well", instance="a"}
+        values: "600x60"
+    promql_expr_test:
+      - expr: count by (job) (ALERTS{alertstate="firing", alertname="PredastoreBackupOld"})
+        eval_time: 40m
+        exp_samples:
+          - labels: '{job="stopped"}'
+            value: 1

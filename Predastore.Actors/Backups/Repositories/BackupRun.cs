@@ -2,7 +2,6 @@ using System.Security.Cryptography;
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Metadata.Recovery;
-using Predastore.Shards.Crypto;
 
 namespace Predastore.Actors.Backups.Repositories;
 
@@ -39,7 +38,7 @@ internal sealed class BackupRun(RepositoryBackup backup, long number)
             Name = _name, Cluster = moment.Cluster, ClusterId = id, BeganMs = moment.Began.ToUnixTimeMilliseconds(),
             FeatureLevel = cluster.FeatureLevel, Version = moment.Version, Rows = snapshot.Rows, Tables = _tables,
             Remote = rows.CountRemote(),
-            MasterKeys = { NeededKeys(cluster).Prepend(key.MasterKey).Distinct() },
+            MasterKeys = { rows.MasterKeys().Prepend(key.MasterKey).Distinct() },
         };
         await CopyDataAsync(parent, rows, note, cancel).ConfigureAwait(false);
         IEnumerable<TableRow> all = snapshot.Pairs([]).Select(pair => new TableRow(pair.Key, pair.Value));
@@ -57,9 +56,6 @@ internal sealed class BackupRun(RepositoryBackup backup, long number)
 
     public async Task<bool> IsOvertakenAsync(CancellationToken cancel)
         => Repository.NewestOf(await _repository.NamesAsync(cancel).ConfigureAwait(false)) >= number;
-
-    private static IEnumerable<string> NeededKeys(ClusterRow cluster)
-        => cluster.MasterKeys.Where(key => key.State != MasterKeyState.MasterKeyRetired).Select(key => MasterKey.NameOf(key.Id));
 
     // A difference is right on top of any layers, also on the half of one that a broken run has left.
     private async Task<RowsKey> ChooseBaseAsync(SnapshotNote? parent, CancellationToken cancel)
