@@ -9,11 +9,14 @@ internal sealed class PieceOpener : IDisposable
 {
     private byte[] _plain = [];
 
-    /// <summary>The plain bytes of the K data shards, and room for those of the parity shards. Valid until the next call.</summary>
+    /// <summary>
+    /// The plain bytes of the K data shards, and room for those of the parity shards. Valid until the next call.
+    /// </summary>
     /// <exception cref="InvalidDataException">These are not the bytes that were sealed.</exception>
     public Memory<byte>[] Open(BackupItem item, int piece, DataKey key, ReadOnlySpan<byte> bytes)
     {
-        (Geometry geometry, IndexRange fragments, long shardBytes) = (item.Layout.Geometry, item.FragmentsOf(piece), item.Layout.ShardBytes);
+        (Geometry geometry, IndexRange fragments, long shardBytes) = (
+            item.Layout.Geometry, item.FragmentsOf(piece), item.Layout.ShardBytes);
         (int sealedBytes, int plainBytes) = (item.ShardBytesOf(piece), ShardRun.BodyBytes(fragments, shardBytes));
         if (_plain.Length < geometry.Total * plainBytes)
         {
@@ -21,7 +24,8 @@ internal sealed class PieceOpener : IDisposable
             _plain = new byte[geometry.Total * plainBytes];
         }
 
-        Memory<byte>[] cells = [.. Enumerable.Range(0, geometry.Total).Select(shard => _plain.AsMemory(shard * plainBytes, plainBytes))];
+        Memory<byte>[] cells =
+            [.. Enumerable.Range(0, geometry.Total).Select(shard => _plain.AsMemory(shard * plainBytes, plainBytes))];
         using var opener = new FragmentOpener(key, item.Hash, item.Row.WriteId);
         for (int shard = 0; shard < geometry.K; shard++)
         {

@@ -5,7 +5,9 @@ using Predastore.Shards;
 
 namespace Predastore.Actors.Backups;
 
-/// <summary>The stream of one version (see restore.proto), which comes in a request for each chunk. One reader, one feeder.</summary>
+/// <summary>
+/// The stream of one version (see restore.proto), which comes in a request for each chunk. One reader, one feeder.
+/// </summary>
 internal sealed class RestoreFeed(ReadOnlyMemory<byte> first, TimeProvider time) : ForwardStream
 {
     private const int MessageBytesMax = 1 << 20;
@@ -35,7 +37,8 @@ internal sealed class RestoreFeed(ReadOnlyMemory<byte> first, TimeProvider time)
         if (_left.IsEmpty)
         {
             _hunger.Writer.TryWrite(true);
-            _left = await _chunks.Reader.ReadAsync(cancellationToken).AsTask().WaitAsync(SilenceMax, time, cancellationToken).ConfigureAwait(false);
+            _left = await _chunks.Reader.ReadAsync(cancellationToken).AsTask().WaitAsync(SilenceMax, time, cancellationToken)
+                .ConfigureAwait(false);
             if (_left.IsEmpty)
                 throw new InvalidDataException("its bytes end too early");
         }

@@ -42,7 +42,8 @@ internal sealed class RestoredBytes(BackupItem item, DataKey key, Stream pieces)
         Memory<byte>[] shards = _opener.Open(item, piece, key, _sealed);
         StripeLayout layout = item.Layout;
         long inShard = (long)piece * PieceShardBytes, offset = inShard * layout.Geometry.K;
-        foreach (CellSlice slice in layout.Cut(offset, Math.Min(layout.ObjectBytes - offset, PieceShardBytes * layout.Geometry.K)))
+        foreach (
+            CellSlice slice in layout.Cut(offset, Math.Min(layout.ObjectBytes - offset, PieceShardBytes * layout.Geometry.K)))
             _runs.Enqueue(shards[slice.Cell].Slice((int)(slice.ShardOffset - inShard), slice.Length));
     }
 }

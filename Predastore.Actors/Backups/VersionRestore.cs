@@ -5,8 +5,8 @@ using Predastore.Actors.Objects;
 namespace Predastore.Actors.Backups;
 
 /// <summary>
-/// Decides how one version of a backup comes back. It replaces and hides nothing that the bucket has, unless it is told to make the
-/// version current. A repeat changes nothing. For one use.
+/// Decides how one version of a backup comes back. It replaces and hides nothing that the bucket has, unless it is told to make
+/// the version current. A repeat changes nothing. For one use.
 /// </summary>
 internal sealed class VersionRestore(IObjectStore store, KeyCache keys, RestoreHead head, RestoreFeed feed)
 {
@@ -24,7 +24,8 @@ internal sealed class VersionRestore(IObjectStore store, KeyCache keys, RestoreH
         {
             VersionRow row = _version.Clone();
             answer.Unlocked = !bucket.ObjectLock && (row.LegalHold || row.Retention is not null);
-            CommandResult merged = await writer.WriteAsync(bucket.ObjectLock ? row : Unlocked(row), merge: true).ConfigureAwait(false);
+            CommandResult merged = await writer.WriteAsync(bucket.ObjectLock ? row : Unlocked(row), merge: true)
+                .ConfigureAwait(false);
             if (merged.Code == ResultCode.ResultTaken)
                 (answer.Outcome, answer.Unlocked) = (RestoreOutcome.WasThere, false);
             else if (merged.Code != ResultCode.ResultOk)
@@ -41,7 +42,8 @@ internal sealed class VersionRestore(IObjectStore store, KeyCache keys, RestoreH
         // The copy is a new write. It gets the default retention of the bucket, and no lock of the old version.
         VersionRow copy = Unlocked(_version.Clone());
         CommandResult put = await (answer.Outcome == RestoreOutcome.NoPlace
-            ? writer.WriteAsync(copy, merge: false) : writer.CopyAsync(copy, holder?.Position ?? _version.Position)).ConfigureAwait(false);
+            ? writer.WriteAsync(copy, merge: false) : writer.CopyAsync(copy, holder?.Position ?? _version.Position))
+                .ConfigureAwait(false);
         return put.Code == ResultCode.ResultOk ? answer : Failed(put);
     }
 
@@ -53,7 +55,9 @@ internal sealed class VersionRestore(IObjectStore store, KeyCache keys, RestoreH
 
     private static RestoreAnswer Failed(CommandResult result) => new()
     {
-        Outcome = RestoreOutcome.Failed, Message = result.Message.Length > 0 ? result.Message : $"the cluster answered {result.Code}",
+        Outcome = RestoreOutcome.Failed, Message = result.Message.Length > 0
+            ? result.Message
+            : $"the cluster answered {result.Code}",
     };
 
     private RestoreOutcome Plan(BucketRow bucket, VersionRow? holder, VersionRow? current) => holder switch
@@ -71,18 +75,23 @@ internal sealed class VersionRestore(IObjectStore store, KeyCache keys, RestoreH
         || (current.Etag == _version.Etag && current.Size == _version.Size && Equals(current.Attributes, _version.Attributes)));
 
     private Task<QueryResult> FindAsync(string id) => store.QueryAsync(
-        new Query { GetVersion = new GetVersion { Bucket = head.Target, Key = _version.Key, VersionId = id } }, CancellationToken.None);
+        new Query { GetVersion = new GetVersion { Bucket = head.Target, Key = _version.Key, VersionId = id } },
+            CancellationToken.None);
 
     private async Task<BucketRow> CheckAsync(QueryResult found)
     {
         if (store.FeatureLevel < Feature.Stamps)
-            throw new RestoreRefusedException("The cluster takes no single versions before 's3d admin upgrade finish'. Run that first.");
-        ClusterRow cluster = (await store.QueryAsync(new Query { GetCluster = new GetCluster() }, CancellationToken.None).ConfigureAwait(false)).Cluster;
+            throw new RestoreRefusedException(
+                "The cluster takes no single versions before 's3d admin upgrade finish'. Run that first.");
+        ClusterRow cluster = (await store.QueryAsync(new Query { GetCluster = new GetCluster() }, CancellationToken.None)
+            .ConfigureAwait(false)).Cluster;
         return Convert.ToHexStringLower(cluster.ClusterId.Span) != head.ClusterId
-            ? throw new RestoreRefusedException("The snapshot is of another cluster, whose version ids mean nothing here. Restore it whole.")
+            ? throw new RestoreRefusedException(
+                "The snapshot is of another cluster, whose version ids mean nothing here. Restore it whole.")
             : found.Bucket switch
             {
-                null => throw new RestoreRefusedException($"There is no bucket {head.Target}. Make it first, or name another with --to."),
+                null => throw new RestoreRefusedException(
+                    $"There is no bucket {head.Target}. Make it first, or name another with --to."),
                 { Move: not null } => throw new RestoreRefusedException(
                     $"The bucket {head.Target} is being moved in. Finish the move first, or name another bucket with --to."),
                 var bucket => bucket,

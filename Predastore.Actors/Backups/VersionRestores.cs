@@ -6,7 +6,9 @@ using Predastore.Shards.Crypto;
 
 namespace Predastore.Actors.Backups;
 
-/// <summary>The versions that this node takes from a backup now. One whose sender falls silent ends by itself. Thread-safe.</summary>
+/// <summary>
+/// The versions that this node takes from a backup now. One whose sender falls silent ends by itself. Thread-safe.
+/// </summary>
 public sealed class VersionRestores(IObjectStore store, MasterKeys masters, TimeProvider time)
 {
     private const int RestoresMax = 64;

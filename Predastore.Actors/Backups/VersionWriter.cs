@@ -7,8 +7,8 @@ using Predastore.Shards.Crypto;
 namespace Predastore.Actors.Backups;
 
 /// <summary>
-/// Writes one version of a backup as an upload does: with new keys, and in today's code and ring. Parts stay parts, and bytes under
-/// a key of the client or of the keyring stay under it.
+/// Writes one version of a backup as an upload does: with new keys, and in today's code and ring. Parts stay parts, and bytes
+/// under a key of the client or of the keyring stay under it.
 /// </summary>
 internal sealed class VersionWriter(IObjectStore store, KeyCache keys, RestoreHead head, RestoreFeed feed, BucketRow bucket)
 {
@@ -81,7 +81,8 @@ internal sealed class VersionWriter(IObjectStore store, KeyCache keys, RestoreHe
             var put = new PutPart { Bucket = bucket.Name, BucketId = bucket.Id, Key = row.Key, UploadId = id, Part = part };
             await using (staged.ConfigureAwait(false))
             {
-                if (await store.PutPartAsync(staged, put, Cancel).ConfigureAwait(false) is { Code: not ResultCode.ResultOk } refused)
+                if (await store.PutPartAsync(staged, put, Cancel)
+                    .ConfigureAwait(false) is { Code: not ResultCode.ResultOk } refused)
                     return refused;
             }
 

@@ -28,13 +28,15 @@ internal sealed class BackupWatch : IDisposable
             "predastore.backup.age", () => table is null ? [new(0)] : Age(time.GetUtcNow()), "s",
             "Age of the last scheduled backup that lacks no object.");
         _meter.CreateObservableGauge(
-            "predastore.backup.interval", () => table?.Every.TotalSeconds ?? 0, "s", "Time between two scheduled backups; 0 for none.");
+            "predastore.backup.interval", ()
+                => table?.Every.TotalSeconds ?? 0, "s", "Time between two scheduled backups; 0 for none.");
         if (table is null)
             return;
 
         // The status has a line for a job that fails, so say more only when that has gone on for too long.
         var backup = new ScheduledBackup(file, table, node, log, time);
-        node.Reports.AddWarnings(() => node.Replica?.Role == RaftRole.Leader && (!backup.HasFailed || _seen?.State != BackupSchedule.On)
+        node.Reports.AddWarnings(
+            () => node.Replica?.Role == RaftRole.Leader && (!backup.HasFailed || _seen?.State != BackupSchedule.On)
             && WarningOf(_seen) is { } text ? [text] : []);
         var watch = new Job("watch of backups", TimeSpan.FromSeconds(10), async round
             => _seen = await ScheduleState.StatusAsync(node.Store, table, time.GetUtcNow(), round.Cancel))
@@ -49,7 +51,8 @@ internal sealed class BackupWatch : IDisposable
     /// <summary>What an operator should know of a schedule; null if all is well.</summary>
     public static string? WarningOf(BackupSchedule? schedule) => schedule switch
     {
-        { State: BackupSchedule.Upgrading } => "Scheduled backups wait for the end of the upgrade: run 's3d admin upgrade finish'.",
+        { State: BackupSchedule.Upgrading }
+            => "Scheduled backups wait for the end of the upgrade: run 's3d admin upgrade finish'.",
         { State: BackupSchedule.Paused } => "Scheduled backups are paused since the restore: run 's3d admin backup resume' "
             + "if no other cluster uses the repository.",
         { State: BackupSchedule.Overdue, LastGood: var good } =>

@@ -5,7 +5,9 @@ using Predastore.Http.Protocol;
 
 namespace Predastore.Host.Backups;
 
-/// <summary>Tells a piece that is lost from a cluster that cannot answer now, and names the first lost objects. Thread-safe.</summary>
+/// <summary>
+/// Tells a piece that is lost from a cluster that cannot answer now, and names the first lost objects. Thread-safe.
+/// </summary>
 internal sealed class LostPieces(Action<string> warn)
 {
     private const int NamedMax = 20;
@@ -14,7 +16,8 @@ internal sealed class LostPieces(Action<string> warn)
     private readonly HashSet<string> _named = [];
 
     /// <summary>Null if the piece is lost.</summary>
-    public async Task<byte[]?> FetchAsync(BackupItem item, int piece, Func<Task<byte[]>> ask, TimeProvider time, CancellationToken cancel)
+    public async Task<byte[]?> FetchAsync(
+        BackupItem item, int piece, Func<Task<byte[]>> ask, TimeProvider time, CancellationToken cancel)
     {
         long started = time.GetTimestamp();
         while (true)

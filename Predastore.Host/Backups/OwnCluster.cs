@@ -39,7 +39,8 @@ internal sealed class OwnCluster(ClusterFile file, ClusterNode node, Action<stri
     public Task<RowsKey> KeyAsync(ReadOnlyMemory<byte> salt, CancellationToken cancel)
         => Task.FromResult(RowsKey.Derive(node.Masters.Keys, null, salt.Span)!);
 
-    public Task<byte[]?> FetchAsync(BackupItem item, int piece, CancellationToken cancel) => _lost.FetchAsync(item, piece, async () =>
+    public Task<byte[]?> FetchAsync(BackupItem item, int piece, CancellationToken cancel)
+        => _lost.FetchAsync(item, piece, async () =>
     {
         using var bytes = new MemoryStream(item.BytesOf(piece));
         await node.Backups.WritePieceAsync(item, piece, bytes, cancel);

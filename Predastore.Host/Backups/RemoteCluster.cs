@@ -13,7 +13,8 @@ using Predastore.Http.Admin.Backups;
 namespace Predastore.Host.Backups;
 
 /// <summary>The cluster that a command backs up, through its admin actions.</summary>
-internal sealed class RemoteCluster(StatusTarget cluster, string? clusterFile, CommandContext context) : IBackupSource, IDisposable
+internal sealed class RemoteCluster(StatusTarget cluster, string? clusterFile, CommandContext context)
+    : IBackupSource, IDisposable
 {
     private readonly AdminSession _session = new(cluster, context.Time, TimeSpan.FromSeconds(30));
     private readonly LostPieces _lost = new(text => context.Error.WriteLine($"s3d: warning: {text}"));

@@ -11,7 +11,8 @@ internal static class RepositoryPlace
     public static IRepositoryFiles Open(string name, Func<string, string?> environment, TimeProvider time, TextWriter warnings)
         => BackupBucket.Is(name) ? new BackupBucket(name, environment, time, warnings)
             : name.Length == 0 || name.Contains("://", StringComparison.Ordinal) || File.Exists(name)
-                ? throw new StartupException($"'{name}' is neither a folder nor like s3://BUCKET/PREFIX; name one of these", ExitCode.Usage)
+                ? throw new StartupException(
+                    $"'{name}' is neither a folder nor like s3://BUCKET/PREFIX; name one of these", ExitCode.Usage)
                 : new RepositoryFolder(name);
 
     /// <summary>The place of the schedule. It reads the secret anew, and no variable of the node counts.</summary>

@@ -33,17 +33,19 @@ internal sealed record ScheduleState(string Repository, DateTimeOffset Since)
             && state.Repository == table.Repository ? state : null;
 
     /// <summary>
-    /// True from a restore until an operator resumes. A second cluster that was restored for a test would add its snapshots to the
-    /// repository of the first, and prune theirs.
+    /// True from a restore until an operator resumes. A second cluster that was restored for a test would add its snapshots to
+    /// the repository of the first, and prune theirs.
     /// </summary>
     public static async Task<bool> IsPausedAsync(IObjectStore store, CancellationToken cancel)
-        => await RestoredAsync(store, cancel) is not "0" and var restored && restored != await ReadAsync(store, ResumedCursor, cancel);
+        => await RestoredAsync(store, cancel) is not "0" and var restored
+            && restored != await ReadAsync(store, ResumedCursor, cancel);
 
     public static async Task ResumeAsync(IObjectStore store, CancellationToken cancel)
         => await WriteAsync(store, ResumedCursor, await RestoredAsync(store, cancel), cancel);
 
     /// <summary>How the schedule stands.</summary>
-    public static async Task<BackupSchedule> StatusAsync(IObjectStore store, BackupTable? table, DateTimeOffset now, CancellationToken cancel)
+    public static async Task<BackupSchedule> StatusAsync(
+        IObjectStore store, BackupTable? table, DateTimeOffset now, CancellationToken cancel)
     {
         if (table is null)
             return new BackupSchedule(null, BackupSchedule.Off);

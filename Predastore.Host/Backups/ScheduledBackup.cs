@@ -9,8 +9,11 @@ using Predastore.Shards;
 
 namespace Predastore.Host.Backups;
 
-/// <summary>The job that backs the cluster up when that is due, and then prunes. A new leader goes on with a broken run.</summary>
-internal sealed partial class ScheduledBackup(ClusterFile file, BackupTable table, ClusterNode node, ILogger log, TimeProvider time)
+/// <summary>
+/// The job that backs the cluster up when that is due, and then prunes. A new leader goes on with a broken run.
+/// </summary>
+internal sealed partial class ScheduledBackup(
+    ClusterFile file, BackupTable table, ClusterNode node, ILogger log, TimeProvider time)
 {
     private static readonly TimeSpan LookAfter = TimeSpan.FromSeconds(10), RetryAfter = TimeSpan.FromMinutes(5);
 
@@ -29,7 +32,8 @@ internal sealed partial class ScheduledBackup(ClusterFile file, BackupTable tabl
     {
         if (!node.IsReady)
             round.Pause = TimeSpan.FromSeconds(1);
-        if (!node.IsReady || node.Store.FeatureLevel < Feature.JobCursors || await ScheduleState.IsPausedAsync(node.Store, round.Cancel))
+        if (!node.IsReady || node.Store.FeatureLevel < Feature.JobCursors
+            || await ScheduleState.IsPausedAsync(node.Store, round.Cancel))
             return;
         ScheduleState? state = await ScheduleState.ReadAsync(node.Store, table, round.Cancel);
         if (state is null)
@@ -69,10 +73,12 @@ internal sealed partial class ScheduledBackup(ClusterFile file, BackupTable tabl
         LogDone(log, note.Number, table.Repository, written);
         round.Progress = new($"snapshot {note.Number} is finished");
         round.Fault = note.Unreadable == 0 ? null
-            : $"snapshot {note.Number} lacks {note.Unreadable} objects or parts that the cluster could not read; see 's3d admin census'";
+            : $"snapshot {note.Number} lacks {note.Unreadable} objects or parts that could not be read; see 's3d admin census'";
         state = state with
         {
-            Last = note.Began, LastGood = note.Unreadable == 0 ? note.Began : state.LastGood, Snapshot = note.Number, Fault = round.Fault,
+            Last = note.Began, LastGood = note.Unreadable == 0
+                ? note.Began
+                : state.LastGood, Snapshot = note.Number, Fault = round.Fault,
         };
         await state.WriteAsync(node.Store, round.Cancel);
         if (await PruneAsync(repository, round.Cancel) is not { } fault)
@@ -87,7 +93,8 @@ internal sealed partial class ScheduledBackup(ClusterFile file, BackupTable tabl
         var rule = new KeepRule(table.Keep.Last, table.Keep.Daily, table.Keep.Weekly, table.Keep.Monthly);
         try
         {
-            return !rule.IsEmpty && await new RepositoryPrune(repository, time).RunAsync(rule, cancel) is { Damaged: [var pack, ..] }
+            return !rule.IsEmpty
+                && await new RepositoryPrune(repository, time).RunAsync(rule, cancel) is { Damaged: [var pack, ..] }
                 ? $"{pack} is damaged; run 's3d admin backup verify'" : null;
         }
         catch (Exception error) when (IsExpected(error))
@@ -96,7 +103,8 @@ internal sealed partial class ScheduledBackup(ClusterFile file, BackupTable tabl
         }
     }
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "The backup has added snapshot {Number} to {Repository}, and wrote {Written}")]
+    [LoggerMessage(
+        Level = LogLevel.Information, Message = "The backup has added snapshot {Number} to {Repository}, and wrote {Written}")]
     private static partial void LogDone(ILogger log, long number, string repository, string written);
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "The scheduled backup has trouble: {Reason}")]

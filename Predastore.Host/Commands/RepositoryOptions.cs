@@ -12,7 +12,8 @@ internal static class RepositoryOptions
 {
     public static Option<string> Place(string name, bool isRequired = true) => new(name)
     {
-        Description = "The repository: a folder, or s3://BUCKET/PREFIX in the store that $AWS_ENDPOINT_URL and the other variables "
+        Description =
+            "The repository: a folder, or s3://BUCKET/PREFIX in the store that $AWS_ENDPOINT_URL and the other variables "
             + "of the AWS tools name.",
         HelpName = "PLACE", Required = isRequired,
     };
@@ -25,7 +26,8 @@ internal static class RepositoryOptions
     };
 
     /// <summary>Runs a command's work on a repository that exists.</summary>
-    public static Task<int> UseAsync(CommandContext context, string place, Func<Repository, Task<ExitCode>> work, CancellationToken cancel)
+    public static Task<int> UseAsync(
+        CommandContext context, string place, Func<Repository, Task<ExitCode>> work, CancellationToken cancel)
         => GuardAsync(context, async () =>
         {
             using IRepositoryFiles files = RepositoryPlace.Open(place, context.Environment, context.Time, context.Error);
@@ -33,7 +35,8 @@ internal static class RepositoryOptions
         });
 
     /// <inheritdoc cref="CommandLine.GuardAsync"/>
-    public static Task<int> GuardAsync(CommandContext context, Func<Task<ExitCode>> work) => CommandLine.GuardAsync(context, async () =>
+    public static Task<int> GuardAsync(CommandContext context, Func<Task<ExitCode>> work)
+        => CommandLine.GuardAsync(context, async () =>
     {
         try
         {

@@ -16,13 +16,16 @@ internal static class RestoreVerbs
     private static Command Objects(CommandContext context)
     {
         (Option<string> from, Option<string?> at) = (RepositoryOptions.Place("--from"), RepositoryOptions.At());
-        Option<string> bucket = new("--bucket") { Description = "The bucket in the snapshot.", HelpName = "NAME", Required = true };
+        Option<string> bucket = new(
+            "--bucket") { Description = "The bucket in the snapshot.", HelpName = "NAME", Required = true };
         Option<string?> key = new("--key") { Description = "Restore the versions of this key.", HelpName = "KEY" };
-        Option<string?> prefix = new("--prefix") { Description = "Restore all keys that begin so. '' is the whole bucket.", HelpName = "TEXT" };
+        Option<string?> prefix = new(
+            "--prefix") { Description = "Restore all keys that begin so. '' is the whole bucket.", HelpName = "TEXT" };
         Option<string?> to = new("--to") { Description = "Restore into this bucket, which must exist.", HelpName = "NAME" };
         Option<bool> current = new("--make-current")
         {
-            Description = "Put a copy on top of what was written or deleted since. Without versioning, this overwrites the object.",
+            Description =
+                "Put a copy on top of what was written or deleted since. Without versioning, this overwrites the object.",
         };
         var command = new Command("object", "Bring objects back into the running cluster, with their version ids and times.")
         {
@@ -52,10 +55,13 @@ internal static class RestoreVerbs
         command.SetAction((flags, cancel) => RepositoryOptions.UseAsync(context, flags.GetRequiredValue(from), async repository =>
         {
             using MasterKeys masters = MasterKeys.Load(
-                NodeOptionsResolver.MasterKeyFiles(new NodeFlags { EncryptionKeyFiles = flags.GetValue(keys) ?? [] }, context.Environment));
-            OpenSnapshot snapshot = RestoreSource.Open(repository, await repository.FindAsync(flags.GetValue(at), cancel), masters);
+                NodeOptionsResolver.MasterKeyFiles(
+                    new NodeFlags { EncryptionKeyFiles = flags.GetValue(keys) ?? [] }, context.Environment));
+            OpenSnapshot snapshot = RestoreSource.Open(
+                repository, await repository.FindAsync(flags.GetValue(at), cancel), masters);
             if (snapshot.ClusterFile.IsEmpty)
-                throw new StartupException("this snapshot has no cluster file, because it was made without --config", ExitCode.Refused);
+                throw new StartupException(
+                    "this snapshot has no cluster file, because it was made without --config", ExitCode.Refused);
             PrivateFile.WriteNew(flags.GetRequiredValue(output), snapshot.ClusterFile.Span);
             context.Out.WriteLine($"{flags.GetValue(output)} is the cluster file of snapshot {snapshot.Note.Number}.");
             return ExitCode.Ok;

@@ -56,13 +56,15 @@ public sealed record BackupTable(string Repository, TimeSpan Every, TimeSpan At)
             throw backup.Error(key, $"{key} has no effect on a folder; remove it, or begin repository with s3://");
         return table;
 
-        string? Beside(string? path) => path is null ? null : Path.GetFullPath(path, Path.GetDirectoryName(Path.GetFullPath(source))!);
+        string? Beside(string? path)
+            => path is null ? null : Path.GetFullPath(path, Path.GetDirectoryName(Path.GetFullPath(source))!);
 
         int Keep(string key) => backup.OptionalInt(key, 1, KeepMax) ?? 0;
     }
 
     /// <summary>True for <c>s3://BUCKET/PREFIX</c>.</summary>
-    internal static bool IsBucketAndPrefix(string place) => place["s3://".Length..].TrimEnd('/').Split('/') is [var bucket, _, ..] path
+    internal static bool IsBucketAndPrefix(string place)
+        => place["s3://".Length..].TrimEnd('/').Split('/') is [var bucket, _, ..] path
         && !path.Any(part => part is "" or "." or "..") && !bucket.Contains(':', StringComparison.Ordinal);
 
     private static void CheckStore(TomlSection backup, BackupTable table)
@@ -86,6 +88,7 @@ public sealed record BackupTable(string Repository, TimeSpan Every, TimeSpan At)
             ? every : throw backup.Error("every", "every must be a time from 1m to 31d; write it like \"30m\", \"6h\" or \"1d\"");
 
     private static TimeSpan AtOf(TomlSection backup)
-        => TimeSpan.TryParseExact(backup.OptionalString("at") ?? "00:00", @"hh\:mm", CultureInfo.InvariantCulture, out TimeSpan at)
+        => TimeSpan.TryParseExact(
+            backup.OptionalString("at") ?? "00:00", @"hh\:mm", CultureInfo.InvariantCulture, out TimeSpan at)
             ? at : throw backup.Error("at", "at must be a time of day in UTC; write it like \"02:30\"");
 }

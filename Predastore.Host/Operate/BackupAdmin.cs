@@ -11,7 +11,9 @@ using Predastore.Http.Admin.Backups;
 
 namespace Predastore.Host.Operate;
 
-/// <summary>Hands the metadata and the sealed data to a backup, takes single versions back, and answers for the schedule.</summary>
+/// <summary>
+/// Hands the metadata and the sealed data to a backup, takes single versions back, and answers for the schedule.
+/// </summary>
 internal sealed class BackupAdmin(BackupTable? schedule, ClusterNode node)
 {
     private readonly VersionRestores _restores = new(node.Store, node.Masters.Keys, TimeProvider.System);
@@ -28,7 +30,8 @@ internal sealed class BackupAdmin(BackupTable? schedule, ClusterNode node)
         }),
         BackupActions.Key.By((asked, output, cancel)
             => JsonSerializer.SerializeAsync(output, KeyOf(asked), BackupActionJson.Default.BackupKey, cancel)),
-        BackupActions.Restore.By((chunk, output, cancel) => AnswerAsync(_restores.BeginAsync(chunk.Id, chunk.Bytes, cancel), output, cancel)),
+        BackupActions.Restore.By(
+            (chunk, output, cancel) => AnswerAsync(_restores.BeginAsync(chunk.Id, chunk.Bytes, cancel), output, cancel)),
         BackupActions.RestoreData.By((chunk, output, cancel)
             => AnswerAsync(_restores.FeedAsync(chunk.Id, chunk.Offset, chunk.Bytes, cancel), output, cancel)),
         BackupActions.Status.By(StatusAsync),
@@ -51,9 +54,10 @@ internal sealed class BackupAdmin(BackupTable? schedule, ClusterNode node)
     {
         if (asked.Salt.Length != RowsKey.SaltBytes)
             throw new AdminException(AdminFault.Invalid, $"The salt must have {RowsKey.SaltBytes} bytes.");
-        return RowsKey.Derive(node.Masters.Keys, asked.MasterKey, asked.Salt.Span) is { } key ? new BackupKey(key.MasterKey, key.Bytes)
-            : throw new AdminException(AdminFault.Refused, $"The snapshot needs the master key {asked.MasterKey}, which node {node.Node} "
-                + "does not have. Start that node with its file as a further --encryption-key-file.");
+        return RowsKey.Derive(node.Masters.Keys, asked.MasterKey, asked.Salt.Span) is { } key
+            ? new BackupKey(key.MasterKey, key.Bytes)
+            : throw new AdminException(AdminFault.Refused, $"The snapshot needs the master key {asked.MasterKey}, "
+                + $"which node {node.Node} does not have. Start that node with its file as a further --encryption-key-file.");
     }
 
     private Task<BackupSchedule> StatusAsync(CancellationToken cancel)
@@ -62,7 +66,8 @@ internal sealed class BackupAdmin(BackupTable? schedule, ClusterNode node)
     private async Task<BackupSchedule> ResumeAsync(CancellationToken cancel)
     {
         if (node.Store.FeatureLevel < Feature.JobCursors)
-            throw new AdminException(AdminFault.Refused, "Scheduled backups need the end of the upgrade. Run 's3d admin upgrade finish' first.");
+            throw new AdminException(
+                AdminFault.Refused, "Scheduled backups need the end of the upgrade. Run 's3d admin upgrade finish' first.");
         await ScheduleState.ResumeAsync(node.Store, cancel);
         return await StatusAsync(cancel);
     }

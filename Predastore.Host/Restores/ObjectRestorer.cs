@@ -10,7 +10,9 @@ using Predastore.Http.Protocol;
 
 namespace Predastore.Host.Restores;
 
-/// <summary><c>s3d restore object</c>: reads versions from a snapshot, and sends them to a node, still sealed. For one use.</summary>
+/// <summary>
+/// <c>s3d restore object</c>: reads versions from a snapshot, and sends them to a node, still sealed. For one use.
+/// </summary>
 internal sealed class ObjectRestorer(StatusTarget cluster, WantedObjects wanted, CommandContext context) : IDisposable
 {
     // A request has 256 KiB at most, and JSON adds a third.
@@ -24,7 +26,8 @@ internal sealed class ObjectRestorer(StatusTarget cluster, WantedObjects wanted,
 
     public async Task<ExitCode> RunAsync(Repository repository, SnapshotNote note, CancellationToken cancel)
     {
-        RowsKey key = await RemoteCluster.KeyAsync(_session, new BackupKeyRequest(note.Tables.Salt.Memory, note.Tables.MasterKey), cancel);
+        RowsKey key = await RemoteCluster.KeyAsync(
+            _session, new BackupKeyRequest(note.Tables.Salt.Memory, note.Tables.MasterKey), cancel);
         using var objects = new SnapshotObjects(new OpenSnapshot(repository, note, key));
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         var sending = new Queue<(VersionRow Version, Task<RestoreAnswer> Answer)>();
@@ -34,7 +37,8 @@ internal sealed class ObjectRestorer(StatusTarget cluster, WantedObjects wanted,
             await foreach (RestoreHead head in objects.FindAsync(wanted, cancel))
             {
                 // The versions of a key go newest first, so that no older one is current for a moment.
-                Task<RestoreAnswer> answer = SendAsync(objects, head, before.Key == head.Version.Key ? before.Sent : null, ending.Token);
+                Task<RestoreAnswer> answer = SendAsync(
+                    objects, head, before.Key == head.Version.Key ? before.Sent : null, ending.Token);
                 sending.Enqueue((head.Version, answer));
                 before = (head.Version.Key, answer);
                 if (sending.Count == VersionsAtOnce)
@@ -67,7 +71,8 @@ internal sealed class ObjectRestorer(StatusTarget cluster, WantedObjects wanted,
             catch (StartupException error) when (error.ExitCode == ExitCode.Unreachable)
             {
                 if (attempt == AttemptsMax)
-                    throw new StartupException($"{error.Message}; run the command again, and it skips what is there", error.ExitCode);
+                    throw new StartupException(
+                        $"{error.Message}; run the command again, and it skips what is there", error.ExitCode);
                 await Task.Delay(TimeSpan.FromSeconds(2), context.Time, cancel);
             }
         }
@@ -105,11 +110,12 @@ internal sealed class ObjectRestorer(StatusTarget cluster, WantedObjects wanted,
     {
         RestoreAnswer answer = await sent.Answer;
         long count = _counts[answer.Outcome] = _counts.GetValueOrDefault(answer.Outcome) + 1;
-        (_onTop, _hidden, _unlocked) = (_onTop + (answer.OnTop ? 1 : 0), _hidden + (answer.Hidden ? 1 : 0), _unlocked + (answer.Unlocked ? 1 : 0));
+        (_onTop, _hidden, _unlocked) = (
+            _onTop + (answer.OnTop ? 1 : 0), _hidden + (answer.Hidden ? 1 : 0), _unlocked + (answer.Unlocked ? 1 : 0));
         if (answer.Outcome == RestoreOutcome.Failed && count <= NamedMax)
         {
             context.Error.WriteLine(SafeText.Line(
-                $"s3d: warning: version {VersionId.Format(sent.Version)} of {sent.Version.Key} is not restored: {answer.Message}"));
+                $"s3d: warning: version {VersionId.Format(sent.Version)} of {sent.Version.Key} is not back: {answer.Message}"));
         }
 
         if (context.Time.GetElapsedTime(_toldAt) < TellAfter)
@@ -124,16 +130,20 @@ internal sealed class ObjectRestorer(StatusTarget cluster, WantedObjects wanted,
         {
             string what = wanted.Key is { } key ? $"the key '{key}'" : $"a key that begins with '{wanted.Prefix}'";
             throw new StartupException(
-                $"the bucket {wanted.Bucket} did not have {what} in snapshot {note.Number}; try an older one with --at", ExitCode.Refused);
+                $"the bucket {wanted.Bucket} did not have {what} in snapshot {note.Number}; try an older one with --at",
+                    ExitCode.Refused);
         }
 
-        context.Out.WriteLine($"From snapshot {note.Number} of {note.Began:yyyy-MM-dd HH:mm:ss} UTC into the bucket {wanted.Target}:");
+        context.Out.WriteLine(
+            $"From snapshot {note.Number} of {note.Began:yyyy-MM-dd HH:mm:ss} UTC into the bucket {wanted.Target}:");
         (long Count, string Text)[] lines =
         [
             (_counts.GetValueOrDefault(RestoreOutcome.Merged), "Versions that are back with their ids and times"),
             (_counts.GetValueOrDefault(RestoreOutcome.WasThere), "Versions that the bucket had already"),
-            (_counts.GetValueOrDefault(RestoreOutcome.NoPlace), "Versions whose ids have no place in a bucket without versioning"),
-            (_counts.GetValueOrDefault(RestoreOutcome.WouldHide), "Delete markers that are left out, because they would hide an object"),
+            (_counts.GetValueOrDefault(RestoreOutcome.NoPlace),
+                "Versions whose ids have no place in a bucket without versioning"),
+            (_counts.GetValueOrDefault(RestoreOutcome.WouldHide),
+                "Delete markers that are left out, because they would hide an object"),
             (_unlocked, "Versions that are no longer locked, because the bucket has no Object Lock"),
             (_onTop, "Objects that are current again, as a copy"),
             (_hidden, "Objects that are not current (--make-current changes that)"),

@@ -56,7 +56,8 @@ internal abstract class RestoreSource(BackupNote note, IDisposable place) : IDis
     /// <exception cref="StartupException">The master key of the snapshot is not among these.</exception>
     public static OpenSnapshot Open(Repository repository, SnapshotNote note, MasterKeys masters) => new(
         repository, note, RowsKey.Derive(masters, note.Tables.MasterKey, note.Tables.Salt.Span) ?? throw new StartupException(
-            $"this backup needs the master key {note.Tables.MasterKey}; name its file with --encryption-key-file", ExitCode.Usage));
+            $"this backup needs the master key {note.Tables.MasterKey}; name its file with --encryption-key-file",
+                ExitCode.Usage));
 
     /// <summary>Writes the metadata to an empty file, and checks it.</summary>
     public abstract Task<SnapshotFile> FetchAsync(FileStream file, CancellationToken cancel);
@@ -79,7 +80,8 @@ internal abstract class RestoreSource(BackupNote note, IDisposable place) : IDis
         }
 
         public override IBackupData Data(CancellationToken cancel)
-            => new StreamedData(new VolumeReader(_place, BackupNote.DataName, Note.Data!, new Progress(context.Out, context.Time)));
+            => new StreamedData(
+                new VolumeReader(_place, BackupNote.DataName, Note.Data!, new Progress(context.Out, context.Time)));
     }
 
     private sealed class OfRepository(OpenSnapshot snapshot, IDisposable place, CommandContext context)
@@ -91,7 +93,8 @@ internal abstract class RestoreSource(BackupNote note, IDisposable place) : IDis
 
         public override long? Snapshot => snapshot.Note.Number;
 
-        public override Task<SnapshotFile> FetchAsync(FileStream file, CancellationToken cancel) => snapshot.FetchAsync(file, cancel);
+        public override Task<SnapshotFile> FetchAsync(FileStream file, CancellationToken cancel)
+            => snapshot.FetchAsync(file, cancel);
 
         public override IBackupData Data(CancellationToken cancel)
         {

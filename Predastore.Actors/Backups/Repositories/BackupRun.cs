@@ -30,7 +30,8 @@ internal sealed class BackupRun(RepositoryBackup backup, long number)
         ClusterRow cluster = rows.Cluster();
         string id = Convert.ToHexStringLower(cluster.ClusterId.Span);
         if (parent is not null && parent.ClusterId != id)
-            throw new RepositoryException($"{_files.Name} has the backups of another cluster ({parent.ClusterId}); name another place");
+            throw new RepositoryException(
+                $"{_files.Name} has the backups of another cluster ({parent.ClusterId}); name another place");
         parent = backup.CopiesAll ? null : parent;
         RowsKey key = await ChooseBaseAsync(parent, cancel).ConfigureAwait(false);
         var note = new SnapshotNote
@@ -66,7 +67,8 @@ internal sealed class BackupRun(RepositoryBackup backup, long number)
         {
             // After a change of the master key all rows are stored anew, so that new snapshots do not need the old key.
             if (one is not null && one.Rows.Count + one.Places.Count < LayersMax
-                && await backup.Source.KeyAsync(one.Salt.Memory, cancel).ConfigureAwait(false) is var known && known.MasterKey == one.MasterKey)
+                && await backup.Source.KeyAsync(one.Salt.Memory, cancel).ConfigureAwait(false) is var known
+                    && known.MasterKey == one.MasterKey)
             {
                 _tables = one;
                 return known;
@@ -83,7 +85,8 @@ internal sealed class BackupRun(RepositoryBackup backup, long number)
     private async Task<TableSet?> BrokenAsync(CancellationToken cancel)
     {
         List<TableSet> found = [];
-        List<StoredFile> all = await _repository.ListAsync($"{RepositoryNames.Progress}{number:d6}-", cancel).ConfigureAwait(false);
+        List<StoredFile> all = await _repository.ListAsync($"{RepositoryNames.Progress}{number:d6}-", cancel)
+            .ConfigureAwait(false);
         foreach (var run in all.Select(file => file.Name).Where(name => !name.Contains('~')).GroupBy(RepositoryNames.RunOf))
         {
             if (await _files.ReadAsync(run.Max(StringComparer.Ordinal)!, cancel).ConfigureAwait(false) is { } bytes
@@ -91,18 +94,21 @@ internal sealed class BackupRun(RepositoryBackup backup, long number)
                 found.Add(tables);
         }
 
-        return found.MaxBy(tables => RepositoryNames.FilesOf(tables).Count(file => RepositoryNames.NumberOf(file.Name) == number));
+        return found.MaxBy(
+            tables => RepositoryNames.FilesOf(tables).Count(file => RepositoryNames.NumberOf(file.Name) == number));
     }
 
     private async Task CopyDataAsync(SnapshotNote? parent, BackupRows rows, SnapshotNote note, CancellationToken cancel)
     {
         long total = rows.StoredBytes();
         var packs = new PackWriter(_files, _name, backup.Sizes.PackBytes);
-        var known = new KnownPieces(_files, parent, number, await _repository.ListAsync(RepositoryNames.Packs, cancel).ConfigureAwait(false), cancel);
+        var known = new KnownPieces(
+            _files, parent, number, await _repository.ListAsync(RepositoryNames.Packs, cancel).ConfigureAwait(false), cancel);
         await using (known.ConfigureAwait(false))
         {
             var copy = new DataCopy(backup.Source, known, packs, done => backup.Reached(done, total));
-            await AddLayerAsync(_tables.Places, "places", RowsKey.Public, copy.PlacesAsync(rows.Items(), cancel), cancel).ConfigureAwait(false);
+            await AddLayerAsync(_tables.Places, "places", RowsKey.Public, copy.PlacesAsync(rows.Items(), cancel), cancel)
+                .ConfigureAwait(false);
             (note.DataBytes, note.Unreadable, note.WrittenBytes) = (copy.DataBytes, copy.Unreadable, packs.WrittenBytes);
         }
     }
@@ -113,12 +119,14 @@ internal sealed class BackupRun(RepositoryBackup backup, long number)
         var below = new Table(_files, layers, key);
         var layer = new Layer { Name = $"{_name}-{kind}" };
         layers.Add(layer);
-        await new LayerWriter(_files, layer, key, backup.Sizes, NoteProgress).WriteAsync(below.ScanAsync(default, cancel), rows, cancel).ConfigureAwait(false);
+        await new LayerWriter(_files, layer, key, backup.Sizes, NoteProgress)
+            .WriteAsync(below.ScanAsync(default, cancel), rows, cancel).ConfigureAwait(false);
         _tableBytes += layer.Files.Sum(file => (long)file.Bytes);
         if (layer.Files.Count == 0)
             layers.Remove(layer);
 
-        Task NoteProgress() => _files.WriteAsync($"{RepositoryNames.Progress}{_name}-{++_progress:d8}", NoteFormat.Write(_tables), cancel);
+        Task NoteProgress()
+            => _files.WriteAsync($"{RepositoryNames.Progress}{_name}-{++_progress:d8}", NoteFormat.Write(_tables), cancel);
     }
 
     // The first look spares a prune the wait for a claim that leads to nothing. The second one decides.
@@ -133,12 +141,14 @@ internal sealed class BackupRun(RepositoryBackup backup, long number)
             await _files.WriteAsync(RepositoryNames.Claims + _name, "\n"u8.ToArray(), ending.Token).ConfigureAwait(false);
             if (await IsOvertakenAsync(ending.Token).ConfigureAwait(false))
                 return false;
-            await _files.WriteAsync(RepositoryNames.Snapshots + _name, NoteFormat.Write(note), ending.Token).ConfigureAwait(false);
+            await _files.WriteAsync(RepositoryNames.Snapshots + _name, NoteFormat.Write(note), ending.Token)
+                .ConfigureAwait(false);
             return true;
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
-            throw new RepositoryException($"{_files.Name} did not take the last file in time; run the backup again, and it goes on");
+            throw new RepositoryException(
+                $"{_files.Name} did not take the last file in time; run the backup again, and it goes on");
         }
     }
 }

@@ -27,7 +27,8 @@ internal sealed class BlockSeal(RowsKey key, string layer)
     {
         byte[] packed = new byte[LengthBytes + BrotliEncoder.GetMaxCompressedLength(plain.Length)];
         BinaryPrimitives.WriteInt32BigEndian(packed, plain.Length);
-        if (plain.Length > PlainBytesMax || !BrotliEncoder.TryCompress(plain, packed.AsSpan(LengthBytes), out int length, Quality, WindowBits))
+        if (plain.Length > PlainBytesMax
+            || !BrotliEncoder.TryCompress(plain, packed.AsSpan(LengthBytes), out int length, Quality, WindowBits))
             throw new InvalidOperationException($"A block of {plain.Length} bytes cannot be stored.");
         length += LengthBytes;
         byte[] block = new byte[length + TagBytes];
@@ -56,7 +57,9 @@ internal sealed class BlockSeal(RowsKey key, string layer)
         if (length is < 0 or > PlainBytesMax)
             return null;
         byte[] plain = new byte[length];
-        return BrotliDecoder.TryDecompress(packed.AsSpan(LengthBytes), plain, out int written) && written == length ? plain : null;
+        return BrotliDecoder.TryDecompress(packed.AsSpan(LengthBytes), plain, out int written) && written == length
+            ? plain
+            : null;
     }
 
     private static byte[] Nonce(int file, int offset)

@@ -17,7 +17,8 @@ internal sealed class DataCopy(IBackupSource source, KnownPieces known, PackWrit
     public long Unreadable { get; private set; }
 
     /// <summary>A row for each item, in their order. The packs that the rows name are written when the sequence ends.</summary>
-    public async IAsyncEnumerable<TableRow> PlacesAsync(IEnumerable<BackupItem> items, [EnumeratorCancellation] CancellationToken cancel)
+    public async IAsyncEnumerable<TableRow> PlacesAsync(
+        IEnumerable<BackupItem> items, [EnumeratorCancellation] CancellationToken cancel)
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         try
@@ -27,7 +28,8 @@ internal sealed class DataCopy(IBackupSource source, KnownPieces known, PackWrit
                 for (int piece = 0; piece < item.Pieces; piece++)
                 {
                     PackSlot? slot = await known.FindAsync(item, piece).ConfigureAwait(false);
-                    _steps.Enqueue(new Step(item, piece, slot, slot is null ? source.FetchAsync(item, piece, ending.Token) : null));
+                    _steps.Enqueue(
+                        new Step(item, piece, slot, slot is null ? source.FetchAsync(item, piece, ending.Token) : null));
                     _fetches += slot is null ? 1 : 0;
                     while (_fetches == FetchesMax || _steps.Count == StepsMax)
                     {

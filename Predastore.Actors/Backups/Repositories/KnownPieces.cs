@@ -14,15 +14,18 @@ internal sealed class KnownPieces : IAsyncDisposable
     private readonly RowCursor[] _broken;
     private (BackupItem? Item, DataPlace? Place) _last;
 
-    public KnownPieces(IRepositoryFiles files, SnapshotNote? parent, long number, List<StoredFile> packs, CancellationToken cancel)
+    public KnownPieces(
+        IRepositoryFiles files, SnapshotNote? parent, long number, List<StoredFile> packs, CancellationToken cancel)
     {
         StoredFile[] whole = [.. packs.Where(file => RepositoryNames.PackOf(file.Name) is not null)];
         _packs = [.. whole.Select(file => RepositoryNames.PackOf(file.Name)!)];
         _places = new RowCursor(Table.PlacesOf(files, parent?.Tables).ScanAsync(default, cancel), cancel);
         _broken =
         [
-            .. whole.Where(file => RepositoryNames.NumberOf(file.Name) == number).OrderBy(file => file.Name, StringComparer.Ordinal)
-                .GroupBy(file => RepositoryNames.RunOf(file.Name)).Select(run => new RowCursor(PiecesAsync(files, run, cancel), cancel)),
+            .. whole.Where(file => RepositoryNames.NumberOf(file.Name) == number)
+                .OrderBy(file => file.Name, StringComparer.Ordinal)
+                .GroupBy(file => RepositoryNames.RunOf(file.Name))
+                    .Select(run => new RowCursor(PiecesAsync(files, run, cancel), cancel)),
         ];
     }
 

@@ -13,7 +13,8 @@ internal sealed class LayerReader(IRepositoryFiles files, Layer layer, RowsKey k
 
     /// <summary>The rows from a key on.</summary>
     /// <exception cref="InvalidDataException">A file is missing or damaged.</exception>
-    public async IAsyncEnumerable<TableRow> ScanAsync(ReadOnlyMemory<byte> from, [EnumeratorCancellation] CancellationToken cancel)
+    public async IAsyncEnumerable<TableRow> ScanAsync(
+        ReadOnlyMemory<byte> from, [EnumeratorCancellation] CancellationToken cancel)
     {
         // A lookup reads one block. The reads of a longer walk grow.
         int aheadBytes = 0;
@@ -59,9 +60,11 @@ internal sealed class LayerReader(IRepositoryFiles files, Layer layer, RowsKey k
         if (_indexes.TryGetValue(file, out Block[]? known))
             return known;
         TableFile stored = layer.Files[file];
-        List<TableRow> rows = Open(file, stored.IndexAt, await ReadAsync(file, stored.IndexAt, stored.Bytes, cancel).ConfigureAwait(false));
+        List<TableRow> rows = Open(
+            file, stored.IndexAt, await ReadAsync(file, stored.IndexAt, stored.Bytes, cancel).ConfigureAwait(false));
         int[] starts =
-            [.. rows.Select(row => row.Value.Length == 4 ? BinaryPrimitives.ReadInt32BigEndian(row.Value.Span) : -1), stored.IndexAt];
+            [.. rows.Select(row => row.Value.Length == 4 ? BinaryPrimitives.ReadInt32BigEndian(row.Value.Span) : -1),
+                stored.IndexAt];
         Block[] blocks = [.. rows.Select((row, at) => new Block(row.Key, starts[at], starts[at + 1]))];
         if (blocks.Any(block => block.Start < 0 || block.End <= block.Start))
             throw Damaged(file);
@@ -73,7 +76,8 @@ internal sealed class LayerReader(IRepositoryFiles files, Layer layer, RowsKey k
     private async Task<byte[]> ReadAsync(int file, int start, int end, CancellationToken cancel)
     {
         string name = RepositoryNames.TableFile(layer, file);
-        byte[] bytes = await files.ReadAsync(name, start, end - start, cancel).ConfigureAwait(false) ?? throw Repository.Missing(files, name);
+        byte[] bytes = await files.ReadAsync(name, start, end - start, cancel).ConfigureAwait(false)
+            ?? throw Repository.Missing(files, name);
         return bytes.Length == end - start ? bytes : throw Damaged(file);
     }
 

@@ -59,7 +59,8 @@ internal sealed class LayerWriter(IRepositoryFiles files, Layer layer, RowsKey k
             Append(_block);
         int indexAt = _file.WrittenCount;
         Append(_index);
-        await files.WriteAsync(RepositoryNames.TableFile(layer, layer.Files.Count), _file.WrittenMemory, cancel).ConfigureAwait(false);
+        await files.WriteAsync(RepositoryNames.TableFile(layer, layer.Files.Count), _file.WrittenMemory, cancel)
+            .ConfigureAwait(false);
         ByteString hash = ByteString.CopyFrom(SHA256.HashData(_file.WrittenSpan));
         layer.Files.Add(new TableFile { Bytes = _file.WrittenCount, IndexAt = indexAt, Sha256 = hash });
         _file.ResetWrittenCount();

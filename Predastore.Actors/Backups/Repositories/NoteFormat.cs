@@ -17,7 +17,8 @@ internal static class NoteFormat
         && IsSound(tables) && IsTime(note.BeganMs) && IsTime(note.EndedMs) ? note : null;
 
     /// <summary>Null if it is damaged.</summary>
-    public static TableSet? ReadTables(byte[] file) => Read(file, TableSet.Parser) is { } tables && IsSound(tables) ? tables : null;
+    public static TableSet? ReadTables(byte[] file)
+        => Read(file, TableSet.Parser) is { } tables && IsSound(tables) ? tables : null;
 
     /// <exception cref="InvalidDataException">It is damaged.</exception>
     public static DataPlace ReadPlace(ReadOnlySpan<byte> value) => Parse(value, DataPlace.Parser) is { } place

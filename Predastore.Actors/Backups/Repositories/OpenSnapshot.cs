@@ -4,7 +4,9 @@ using Predastore.Actors.Metadata.Replica;
 
 namespace Predastore.Actors.Backups.Repositories;
 
-/// <summary>A snapshot of a repository with its key. One thread. Reads throw <see cref="InvalidDataException"/> at damage.</summary>
+/// <summary>
+/// A snapshot of a repository with its key. One thread. Reads throw <see cref="InvalidDataException"/> at damage.
+/// </summary>
 public sealed class OpenSnapshot
 {
     private readonly SnapshotFrame _frame;
@@ -73,7 +75,9 @@ public sealed class OpenSnapshot
             if (!isWanted)
                 return null;
             if (piece == 0)
-                _place = await _places.SeekAsync(item.Row.DataId.Memory).ConfigureAwait(false) is { } row ? NoteFormat.ReadPlace(row.Value.Span) : null;
+                _place = await _places.SeekAsync(item.Row.DataId.Memory).ConfigureAwait(false) is { } row
+                    ? NoteFormat.ReadPlace(row.Value.Span)
+                    : null;
             if (KnownPieces.SlotOf(_place, item, piece) is not { } slot)
                 return null;
             try

@@ -49,14 +49,16 @@ internal sealed class PackIndex(StoredFile file, PackEntry[] entries)
         if (file.Bytes is < TrailerBytes or > int.MaxValue)
             return null;
         int end = (int)file.Bytes - TrailerBytes;
-        if (await files.ReadAsync(file.Name, end, TrailerBytes, cancel).ConfigureAwait(false) is not { Length: TrailerBytes } trailer)
+        if (await files.ReadAsync(file.Name, end, TrailerBytes, cancel)
+            .ConfigureAwait(false) is not { Length: TrailerBytes } trailer)
             return null;
         int count = BinaryPrimitives.ReadInt32BigEndian(trailer.AsSpan(SHA256.HashSizeInBytes));
         if (!trailer.AsSpan().EndsWith(Magic) || count is < 1 or > SlotsMax || count * EntryBytes > end)
             return null;
         int start = end - (count * EntryBytes);
         byte[]? index = await files.ReadAsync(file.Name, start, end - start, cancel).ConfigureAwait(false);
-        return index?.Length == end - start && trailer.AsSpan().StartsWith(SHA256.HashData(index)) && Parse(index, start) is { } all
+        return index?.Length == end - start && trailer.AsSpan().StartsWith(SHA256.HashData(index))
+            && Parse(index, start) is { } all
             ? new PackIndex(file, all) : null;
     }
 
@@ -69,7 +71,8 @@ internal sealed class PackIndex(StoredFile file, PackEntry[] entries)
         for (int at = 0; at < all.Length; offset += all[at++].Bytes)
         {
             ReadOnlySpan<byte> numbers = index.AsSpan((at * EntryBytes) + KeyBytes);
-            (int slot, int bytes) = (BinaryPrimitives.ReadInt32BigEndian(numbers), BinaryPrimitives.ReadInt32BigEndian(numbers[4..]));
+            (int slot, int bytes) = (
+                BinaryPrimitives.ReadInt32BigEndian(numbers), BinaryPrimitives.ReadInt32BigEndian(numbers[4..]));
             if (slot <= (at == 0 ? -1 : all[at - 1].Slot) || slot >= SlotsMax || bytes <= 0 || bytes > dataBytes - offset)
                 return null;
             uint crc = BinaryPrimitives.ReadUInt32BigEndian(numbers[8..]);

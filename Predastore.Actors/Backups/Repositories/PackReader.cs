@@ -15,7 +15,8 @@ internal sealed class PackReader(Repository repository)
         {
             if (isFresh || !_open.TryGetValue(slot.Pack, out OpenPack? pack))
                 pack = await OpenAsync(slot, cancel).ConfigureAwait(false);
-            if (pack?.Index.Find(slot.Slot) is { } entry && await BytesAsync(pack, entry, cancel).ConfigureAwait(false) is { } bytes)
+            if (pack?.Index.Find(slot.Slot) is { } entry
+                && await BytesAsync(pack, entry, cancel).ConfigureAwait(false) is { } bytes)
             {
                 return entry.Key.Span.SequenceEqual(key) && entry.Fits(bytes.Span)
                     ? bytes : throw Repository.Damaged(repository.Files, pack.Index.File.Name);
@@ -32,7 +33,8 @@ internal sealed class PackReader(Repository repository)
         foreach (StoredFile file in await repository.ListAsync(RepositoryNames.Packs + slot.Pack, cancel).ConfigureAwait(false))
         {
             if (RepositoryNames.PackOf(file.Name) == slot.Pack
-                && await PackIndex.ReadAsync(repository.Files, file, cancel).ConfigureAwait(false) is { } index && index.Find(slot.Slot) is not null)
+                && await PackIndex.ReadAsync(repository.Files, file, cancel).ConfigureAwait(false) is { } index
+                    && index.Find(slot.Slot) is not null)
                 return _open[slot.Pack] = new OpenPack(index);
         }
 
@@ -47,7 +49,8 @@ internal sealed class PackReader(Repository repository)
             return pack.Window.AsMemory(skip, entry.Bytes);
         bool isInOrder = skip >= 0 && skip <= 2L * pack.Window.Length;
         int length = Math.Max(entry.Bytes, isInOrder ? (int)Math.Min(AheadBytesMax, 2L * pack.Window.Length) : 0);
-        byte[]? window = await repository.Files.ReadAsync(pack.Index.File.Name, entry.Offset, length, cancel).ConfigureAwait(false);
+        byte[]? window = await repository.Files.ReadAsync(pack.Index.File.Name, entry.Offset, length, cancel)
+            .ConfigureAwait(false);
         if (window is null || window.Length < entry.Bytes)
             return null;
         (pack.Start, pack.Window) = (entry.Offset, window);

@@ -42,7 +42,8 @@ public sealed class Repository
     {
         // Another run may begin the repository at this moment, so look for the marker after the listing.
         StoredFile? other = await files.ListAsync("", cancel).FirstOrDefaultAsync(
-            file => file.Name != ReplicaSeed.MountPointEntry && !file.Name.StartsWith(RepositoryNames.Marker + '~', StringComparison.Ordinal),
+            file => file.Name != ReplicaSeed.MountPointEntry
+                && !file.Name.StartsWith(RepositoryNames.Marker + '~', StringComparison.Ordinal),
             cancel).ConfigureAwait(false);
         if (other is null)
             await files.WriteAsync(RepositoryNames.Marker, Marker.ToArray(), cancel).ConfigureAwait(false);
@@ -54,7 +55,8 @@ public sealed class Repository
     /// <summary>The names of the snapshots, the oldest first.</summary>
     public async Task<List<string>> NamesAsync(CancellationToken cancel) =>
     [
-        .. (await ListAsync(RepositoryNames.Snapshots, cancel).ConfigureAwait(false)).Select(file => RepositoryNames.Last(file.Name))
+        .. (await ListAsync(RepositoryNames.Snapshots, cancel).ConfigureAwait(false))
+            .Select(file => RepositoryNames.Last(file.Name))
             .Where(RepositoryNames.IsRun).OrderBy(RepositoryNames.NumberOf).ThenBy(name => name, StringComparer.Ordinal),
     ];
 

@@ -20,7 +20,9 @@ public sealed class RepositoryBackup(Repository repository, IBackupSource source
     internal TimeProvider Time => time;
 
     /// <summary>Copies what the repository lacks. After a failure, the next run goes on with what this one has written.</summary>
-    /// <exception cref="RepositoryException">The repository is of another cluster, is damaged, or other runs keep ending first.</exception>
+    /// <exception cref="RepositoryException">
+    /// The repository is of another cluster, is damaged, or other runs keep ending first.
+    /// </exception>
     public async Task<SnapshotNote> RunAsync(CancellationToken cancel)
     {
         for (int attempt = 0; attempt < AttemptsMax; attempt++)
@@ -29,7 +31,8 @@ public sealed class RepositoryBackup(Repository repository, IBackupSource source
             var run = new BackupRun(this, Repository.NewestOf(names) + 1);
             try
             {
-                if (await run.RunAsync(await ParentAsync(names, cancel).ConfigureAwait(false), cancel).ConfigureAwait(false) is { } note)
+                if (await run.RunAsync(await ParentAsync(names, cancel).ConfigureAwait(false), cancel)
+                    .ConfigureAwait(false) is { } note)
                     return note;
             }
             catch (Exception error) when (error is InvalidDataException or FileNotFoundException)

@@ -2,7 +2,9 @@ using System.Security.Cryptography;
 
 namespace Predastore.Actors.Backups.Repositories;
 
-/// <summary>Reads all files of snapshots and compares them with their checksums. It needs no key, and reads a file once.</summary>
+/// <summary>
+/// Reads all files of snapshots and compares them with their checksums. It needs no key, and reads a file once.
+/// </summary>
 public sealed class RepositoryCheck(Repository repository)
 {
     private readonly Dictionary<string, string?> _tableFaults = [];
@@ -26,7 +28,8 @@ public sealed class RepositoryCheck(Repository repository)
                     faults.Add(fault);
             }
 
-            await foreach (TableRow row in Table.PlacesOf(repository.Files, note.Tables).ScanAsync(default, cancel).ConfigureAwait(false))
+            await foreach (
+                TableRow row in Table.PlacesOf(repository.Files, note.Tables).ScanAsync(default, cancel).ConfigureAwait(false))
             {
                 foreach (PackExtent extent in NoteFormat.ReadPlace(row.Value.Span).Extents)
                 {
@@ -42,7 +45,8 @@ public sealed class RepositoryCheck(Repository repository)
         }
 
         return [.. faults.Distinct(), .. lacking.Select(pack =>
-            $"{repository.Name}/{RepositoryNames.Packs}{pack.Key} is missing or damaged, which costs {pack.Value} objects or parts")];
+            $"{repository.Name}/{RepositoryNames.Packs}{pack.Key} is missing or damaged, "
+            + $"which costs {pack.Value} objects or parts")];
     }
 
     private async Task<string?> FaultOfAsync(string name, TableFile file, CancellationToken cancel)
@@ -59,13 +63,15 @@ public sealed class RepositoryCheck(Repository repository)
     {
         if (_soundSlots.TryGetValue(pack, out PackUse? known))
             return known;
-        _packs ??= (await repository.ListAsync(RepositoryNames.Packs, cancel).ConfigureAwait(false)).ToLookup(file => RepositoryNames.PackOf(file.Name));
+        _packs ??= (await repository.ListAsync(RepositoryNames.Packs, cancel).ConfigureAwait(false))
+            .ToLookup(file => RepositoryNames.PackOf(file.Name));
         var sound = new PackUse();
         await AddSoundAsync(_packs[pack], sound, cancel).ConfigureAwait(false);
 
         // A prune may have replaced the file since the listing.
         if (!sound.Slots.Any())
-            await AddSoundAsync(await repository.ListAsync(RepositoryNames.Packs + pack, cancel).ConfigureAwait(false), sound, cancel).ConfigureAwait(false);
+            await AddSoundAsync(await repository.ListAsync(RepositoryNames.Packs + pack, cancel).ConfigureAwait(false), sound,
+                cancel).ConfigureAwait(false);
         return _soundSlots[pack] = sound;
     }
 
@@ -74,7 +80,8 @@ public sealed class RepositoryCheck(Repository repository)
         foreach (StoredFile file in files.Where(file => RepositoryNames.PackOf(file.Name) is not null))
         {
             if (await PackIndex.ReadAsync(repository.Files, file, cancel).ConfigureAwait(false) is not { } index
-                || await repository.Files.ReadAsync(file.Name, cancel).ConfigureAwait(false) is not { } bytes || bytes.Length != file.Bytes)
+                || await repository.Files.ReadAsync(file.Name, cancel).ConfigureAwait(false) is not { } bytes
+                    || bytes.Length != file.Bytes)
                 continue;
             ReadBytes += bytes.Length;
             foreach (PackEntry entry in index.Entries.Where(entry => entry.Fits(bytes.AsSpan(entry.Offset, entry.Bytes))))

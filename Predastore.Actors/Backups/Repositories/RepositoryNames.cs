@@ -31,7 +31,9 @@ internal static partial class RepositoryNames
 
     /// <summary>The number of the run that a file or name belongs to; null if no run made it.</summary>
     public static long? NumberOf(string file)
-        => Run().Match(Last(file)) is { Success: true } run ? long.Parse(run.Groups[1].Value, CultureInfo.InvariantCulture) : null;
+        => Run().Match(Last(file)) is { Success: true } run
+            ? long.Parse(run.Groups[1].Value, CultureInfo.InvariantCulture)
+            : null;
 
     public static string RunOf(string file) => Run().Match(Last(file)).Value;
 
@@ -46,7 +48,8 @@ internal static partial class RepositoryNames
         .SelectMany(layer => layer.Files.Select((file, at) => (TableFile(layer, at), file)));
 
     /// <summary>Names come from files that somebody may have changed, and must not lead out of the repository.</summary>
-    public static bool IsPlain(string name) => name.Length is > 0 and < 100 && name.All(one => char.IsAsciiLetterOrDigit(one) || one == '-');
+    public static bool IsPlain(string name)
+        => name.Length is > 0 and < 100 && name.All(one => char.IsAsciiLetterOrDigit(one) || one == '-');
 
     [GeneratedRegex("^([0-9]{6,12})-[0-9a-f]{16}")]
     private static partial Regex Run();

@@ -8,7 +8,9 @@ namespace Predastore.Actors.Backups.Repositories;
 public sealed record PruneResult(
     IReadOnlyList<SnapshotNote> Kept, IReadOnlyList<SnapshotNote> Removed, long FreedBytes, IReadOnlyList<string> Damaged);
 
-/// <summary>Removes snapshots, and then what no other one names. It needs no key, and may be killed at any step. For one use.</summary>
+/// <summary>
+/// Removes snapshots, and then what no other one names. It needs no key, and may be killed at any step. For one use.
+/// </summary>
 /// <param name="repository">See its rules.</param>
 /// <param name="time">Tells the age of claims.</param>
 /// <param name="isDry">True to change nothing.</param>
@@ -32,30 +34,36 @@ public sealed class RepositoryPrune(Repository repository, TimeProvider time, bo
         StoredFile[] claims = await SettledAsync(RepositoryNames.Claims, newest, cancel).ConfigureAwait(false);
         if (claims.Where(claim => !names.Contains(RepositoryNames.Last(claim.Name))).Max(claim => (DateTimeOffset?)claim.Written)
             + ClaimAgeMax is { } end && end > time.GetUtcNow())
-            throw new RepositoryException($"a backup may be writing its last file; prune when it has ended, or after {end:HH:mm} UTC");
+            throw new RepositoryException(
+                $"a backup may be writing its last file; prune when it has ended, or after {end:HH:mm} UTC");
 
         StoredFile[] tables = await SettledAsync(RepositoryNames.Tables, newest, cancel).ConfigureAwait(false);
         (SnapshotNote[] kept, SnapshotNote[] removed) = await PlanAsync(names, rule, tables, cancel).ConfigureAwait(false);
 
         // Notes go before what they name, so that every snapshot that is listed can be restored.
         await DeleteAsync(claims, cancel).ConfigureAwait(false);
-        await DeleteAsync(removed.Select(note => new StoredFile(RepositoryNames.Snapshots + note.Name, 0, default)), cancel).ConfigureAwait(false);
-        await DeleteAsync(await SettledAsync(RepositoryNames.Progress, newest, cancel).ConfigureAwait(false), cancel).ConfigureAwait(false);
+        await DeleteAsync(removed.Select(note => new StoredFile(RepositoryNames.Snapshots + note.Name, 0, default)), cancel)
+            .ConfigureAwait(false);
+        await DeleteAsync(await SettledAsync(RepositoryNames.Progress, newest, cancel).ConfigureAwait(false), cancel)
+            .ConfigureAwait(false);
         await DeleteAsync(tables.ExceptBy(kept.SelectMany(TablesOf), file => file.Name), cancel).ConfigureAwait(false);
         foreach (var pack in (await SettledAsync(RepositoryNames.Packs, newest, cancel).ConfigureAwait(false))
             .GroupBy(file => RepositoryNames.PackOf(file.Name) ?? ""))
         {
-            await (_uses.TryGetValue(pack.Key, out PackUse? use) ? ThinAsync(pack, use, cancel) : DeleteAsync(pack, cancel)).ConfigureAwait(false);
+            await (_uses.TryGetValue(pack.Key, out PackUse? use) ? ThinAsync(pack, use, cancel) : DeleteAsync(pack, cancel))
+                .ConfigureAwait(false);
         }
 
         return new PruneResult(kept, removed, _freedBytes, _damaged);
     }
 
-    private static IEnumerable<string> TablesOf(SnapshotNote note) => RepositoryNames.FilesOf(note.Tables).Select(file => file.Name);
+    private static IEnumerable<string> TablesOf(SnapshotNote note)
+        => RepositoryNames.FilesOf(note.Tables).Select(file => file.Name);
 
     // Files with a higher number belong to a run that works, or to one that the next run takes up.
     private async Task<StoredFile[]> SettledAsync(string folder, long newest, CancellationToken cancel)
-        => [.. (await repository.ListAsync(folder, cancel).ConfigureAwait(false)).Where(file => RepositoryNames.NumberOf(file.Name) <= newest)];
+        => [.. (await repository.ListAsync(folder, cancel).ConfigureAwait(false))
+            .Where(file => RepositoryNames.NumberOf(file.Name) <= newest)];
 
     private async Task<(SnapshotNote[] Kept, SnapshotNote[] Removed)> PlanAsync(
         List<string> names, KeepRule rule, StoredFile[] tables, CancellationToken cancel)
@@ -84,7 +92,8 @@ public sealed class RepositoryPrune(Repository repository, TimeProvider time, bo
 
     private async Task MarkAsync(SnapshotNote note, CancellationToken cancel)
     {
-        await foreach (TableRow row in Table.PlacesOf(repository.Files, note.Tables).ScanAsync(default, cancel).ConfigureAwait(false))
+        await foreach (
+            TableRow row in Table.PlacesOf(repository.Files, note.Tables).ScanAsync(default, cancel).ConfigureAwait(false))
         {
             foreach (PackExtent extent in NoteFormat.ReadPlace(row.Value.Span).Extents)
             {
@@ -123,7 +132,8 @@ public sealed class RepositoryPrune(Repository repository, TimeProvider time, bo
     private async Task<ReadOnlyMemory<byte>?> CopyUsedAsync(StoredFile file, PackUse use, CancellationToken cancel)
     {
         if (await PackIndex.ReadAsync(repository.Files, file, cancel).ConfigureAwait(false) is not { } index
-            || await repository.Files.ReadAsync(file.Name, cancel).ConfigureAwait(false) is not { } bytes || bytes.Length != file.Bytes)
+            || await repository.Files.ReadAsync(file.Name, cancel).ConfigureAwait(false) is not { } bytes
+                || bytes.Length != file.Bytes)
             return null;
         var thin = new PackBuilder();
         foreach (int slot in use.Slots)

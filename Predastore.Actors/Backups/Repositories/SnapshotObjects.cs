@@ -25,7 +25,8 @@ public sealed class SnapshotObjects(OpenSnapshot snapshot) : IDisposable
     /// <exception cref="RepositoryException">The snapshot lacks the bucket.</exception>
     public async IAsyncEnumerable<RestoreHead> FindAsync(WantedObjects wanted, [EnumeratorCancellation] CancellationToken cancel)
     {
-        BucketRow found = await RowAsync(KeySchema.Bucket(wanted.Bucket), BucketRow.Parser, cancel).ConfigureAwait(false) ?? throw new RepositoryException(
+        BucketRow found = await RowAsync(KeySchema.Bucket(wanted.Bucket), BucketRow.Parser, cancel).ConfigureAwait(false)
+            ?? throw new RepositoryException(
             $"snapshot {snapshot.Note.Number} has no bucket {wanted.Bucket}; check the name, or try an older snapshot with --at");
         var bucket = new BucketRow { Id = found.Id, Name = found.Name, Keys = { found.Keys } };
         byte[] prefix = wanted.Key is null
@@ -47,7 +48,8 @@ public sealed class SnapshotObjects(OpenSnapshot snapshot) : IDisposable
 
     /// <summary>The stream of a version, as restore.proto draws it. Each stretch is read when the one before was taken.</summary>
     /// <exception cref="InvalidDataException">The snapshot lacks something of it.</exception>
-    public async IAsyncEnumerable<ReadOnlyMemory<byte>> StreamAsync(RestoreHead head, [EnumeratorCancellation] CancellationToken cancel)
+    public async IAsyncEnumerable<ReadOnlyMemory<byte>> StreamAsync(
+        RestoreHead head, [EnumeratorCancellation] CancellationToken cancel)
     {
         byte[] waiting = RestoreFeed.Frame(head);
         if (head.Version is { Size: > SmallBytesMax } or { DeleteMarker: true } or { Remote: not null })
@@ -68,7 +70,8 @@ public sealed class SnapshotObjects(OpenSnapshot snapshot) : IDisposable
                 PackSlot slot = KnownPieces.SlotOf(place, item, piece)
                     ?? throw new InvalidDataException("the cluster could not read it when the snapshot was made");
                 byte[] key = PackIndex.KeyOf(item, piece);
-                ReadOnlyMemory<byte> bytes = await InTurnAsync(() => snapshot.Packs.ReadAsync(slot, key, cancel), cancel).ConfigureAwait(false);
+                ReadOnlyMemory<byte> bytes = await InTurnAsync(() => snapshot.Packs.ReadAsync(slot, key, cancel), cancel)
+                    .ConfigureAwait(false);
                 yield return waiting.Length == 0 ? bytes : (byte[])[.. waiting, .. bytes.Span];
                 waiting = [];
             }
@@ -89,22 +92,28 @@ public sealed class SnapshotObjects(OpenSnapshot snapshot) : IDisposable
             yield break;
         }
 
-        await foreach (PartRow part in RowsAsync(KeySchema.Parts(version.UploadId.Span), PartRow.Parser, cancel).ConfigureAwait(false))
+        await foreach (
+            PartRow part in RowsAsync(KeySchema.Parts(version.UploadId.Span), PartRow.Parser, cancel).ConfigureAwait(false))
             yield return new RestoreBody { Part = part, Data = await DataAsync(part.DataId, cancel).ConfigureAwait(false) };
     }
 
     private async Task<DataRow?> DataAsync(ByteString id, CancellationToken cancel) => id.IsEmpty ? null
-        : await RowAsync(KeySchema.Data(id.Span), DataRow.Parser, cancel).ConfigureAwait(false) ?? throw new InvalidDataException("its data row is missing");
+        : await RowAsync(KeySchema.Data(id.Span), DataRow.Parser, cancel).ConfigureAwait(false)
+            ?? throw new InvalidDataException("its data row is missing");
 
     private async Task<DataPlace?> PlaceAsync(BackupItem item, CancellationToken cancel)
-        => await InTurnAsync(() => snapshot.Places.FindAsync(item.Row.DataId.Memory, cancel), cancel).ConfigureAwait(false) is { } row
+        => await InTurnAsync(() => snapshot.Places.FindAsync(item.Row.DataId.Memory, cancel), cancel)
+            .ConfigureAwait(false) is { } row
             ? NoteFormat.ReadPlace(row.Value.Span) : null;
 
     private async Task<T?> RowAsync<T>(byte[] key, MessageParser<T> parser, CancellationToken cancel)
         where T : class, IMessage<T>
-        => await InTurnAsync(() => snapshot.Rows.FindAsync(key, cancel), cancel).ConfigureAwait(false) is { } row ? parser.ParseFrom(row.Value.Span) : null;
+        => await InTurnAsync(() => snapshot.Rows.FindAsync(key, cancel), cancel).ConfigureAwait(false) is { } row
+            ? parser.ParseFrom(row.Value.Span)
+            : null;
 
-    private async IAsyncEnumerable<T> RowsAsync<T>(byte[] prefix, MessageParser<T> parser, [EnumeratorCancellation] CancellationToken cancel)
+    private async IAsyncEnumerable<T> RowsAsync<T>(
+        byte[] prefix, MessageParser<T> parser, [EnumeratorCancellation] CancellationToken cancel)
         where T : IMessage<T>
     {
         IAsyncEnumerator<TableRow> rows = snapshot.Rows.ScanAsync(prefix, cancel).GetAsyncEnumerator(cancel);

@@ -10,7 +10,8 @@ internal sealed class Table(IRepositoryFiles files, IEnumerable<Layer> layers, R
     public static Table PlacesOf(IRepositoryFiles files, TableSet? tables) => new(files, tables?.Places ?? [], RowsKey.Public);
 
     /// <summary>The rows whose keys begin with a prefix, in order.</summary>
-    public async IAsyncEnumerable<TableRow> ScanAsync(ReadOnlyMemory<byte> prefix, [EnumeratorCancellation] CancellationToken cancel)
+    public async IAsyncEnumerable<TableRow> ScanAsync(
+        ReadOnlyMemory<byte> prefix, [EnumeratorCancellation] CancellationToken cancel)
     {
         RowCursor[] cursors = [.. _newestFirst.Select(layer => new RowCursor(layer.ScanAsync(prefix, cancel), cancel))];
         try

@@ -14,7 +14,8 @@ internal readonly record struct TableRow(ReadOnlyMemory<byte> Key, ReadOnlyMemor
         List<TableRow> rows = [];
         while (block.Length >= HeadBytes)
         {
-            int key = BinaryPrimitives.ReadInt32BigEndian(block.Span), value = BinaryPrimitives.ReadInt32BigEndian(block.Span[4..]);
+            int key = BinaryPrimitives.ReadInt32BigEndian(block.Span),
+                value = BinaryPrimitives.ReadInt32BigEndian(block.Span[4..]);
             int stored = Math.Max(0, value);
             if (key < 0 || value < -1 || (long)HeadBytes + key + stored > block.Length)
                 return null;

@@ -14,7 +14,9 @@ using Spectre.Console;
 
 namespace Predastore.Host.Commands.Admin;
 
-/// <summary><c>s3d admin backup list</c>, <c>prune</c> and <c>verify</c>. They need only the repository, and ask no cluster.</summary>
+/// <summary>
+/// <c>s3d admin backup list</c>, <c>prune</c> and <c>verify</c>. They need only the repository, and ask no cluster.
+/// </summary>
 internal static class RepositoryCommands
 {
     private const int FaultsShownMax = 10;
@@ -34,7 +36,8 @@ internal static class RepositoryCommands
     private static Command List(CommandContext context)
     {
         Option<bool> json = new("--json") { Description = "Print the answer as JSON." };
-        return Verb(context, new Command("list", "Show the snapshots of a repository.") { json }, async (repository, flags, cancel) =>
+        return Verb(
+            context, new Command("list", "Show the snapshots of a repository.") { json }, async (repository, flags, cancel) =>
         {
             List<string> names = await repository.NamesAsync(cancel);
             List<SnapshotLine> lines = [];
@@ -63,7 +66,8 @@ internal static class RepositoryCommands
         Table table = Tables.New("Snapshot", "As of (UTC)", "Rows", "Data", "Written", "Lacks", "Master key");
         foreach (SnapshotLine one in lines)
         {
-            string[] lacks = [.. ((string[])[$"{one.Unreadable} lost", $"{one.Remote} not moved in"]).Where(text => text[0] != '0')];
+            string[] lacks =
+                [.. ((string[])[$"{one.Unreadable} lost", $"{one.Remote} not moved in"]).Where(text => text[0] != '0')];
             Tables.Row(
                 table, $"{one.Number}", $"{one.Began:yyyy-MM-dd HH:mm:ss}", $"{one.Rows:N0}", StatusTable.Bytes(one.DataBytes),
                 StatusTable.Bytes(one.WrittenBytes), string.Join(", ", lacks), string.Join(' ', one.MasterKeys));
@@ -88,20 +92,24 @@ internal static class RepositoryCommands
         {
             int[] counts = [.. keep.Select(flags.GetValue)];
             if (counts.Min() < 0 || counts.Max() == 0)
-                throw new StartupException("say what to keep with numbers above 0, like --keep-daily 7 --keep-monthly 12", ExitCode.Usage);
+                throw new StartupException(
+                    "say what to keep with numbers above 0, like --keep-daily 7 --keep-monthly 12", ExitCode.Usage);
             bool isDry = flags.GetValue(dry);
             PruneResult done = await new RepositoryPrune(repository, context.Time, isDry)
                 .RunAsync(new KeepRule(counts[0], counts[1], counts[2], counts[3]), cancel);
             string verb = isDry ? "would be" : "is";
             foreach (SnapshotNote note in done.Removed)
                 context.Out.WriteLine($"Snapshot {note.Number} of {note.Began:yyyy-MM-dd HH:mm:ss} UTC {verb} removed.");
-            context.Out.WriteLine($"Snapshots that stay: {done.Kept.Count}. The repository {verb} {StatusTable.Bytes(done.FreedBytes)} smaller.");
+            context.Out.WriteLine(
+                $"Snapshots that stay: {done.Kept.Count}. The repository {verb} {StatusTable.Bytes(done.FreedBytes)} smaller.");
             return done.Damaged is [var pack, ..]
-                ? throw new StartupException($"{pack} is damaged, and stays as it is; run 's3d admin backup verify'", ExitCode.Failed)
+                ? throw new StartupException(
+                    $"{pack} is damaged, and stays as it is; run 's3d admin backup verify'", ExitCode.Failed)
                 : ExitCode.Ok;
         });
 
-        static Option<int> Keep(string name, string what) => new($"--keep-{name}") { Description = $"Keep the last N {what}.", HelpName = "N" };
+        static Option<int> Keep(string name, string what)
+            => new($"--keep-{name}") { Description = $"Keep the last N {what}.", HelpName = "N" };
     }
 
     private static Command Verify(CommandContext context)
@@ -109,13 +117,17 @@ internal static class RepositoryCommands
         Option<string?> at = RepositoryOptions.At("all of them");
         Option<string[]> keys = new("--encryption-key-file")
         {
-            Description = "Also decrypt all rows and data of the newest snapshot, or of the one that --at names, with this master key.",
+            Description =
+                "Also decrypt all rows and data of the newest snapshot, or of the one that --at names, with this master key.",
             HelpName = "FILE",
         };
-        var command = new Command("verify", "Read all files of the snapshots, and compare them with their checksums.") { at, keys };
+        var command = new Command(
+            "verify", "Read all files of the snapshots, and compare them with their checksums.") { at, keys };
         return Verb(context, command, async (repository, flags, cancel) =>
         {
-            List<string> names = flags.GetValue(at) is { } one ? [(await repository.FindAsync(one, cancel)).Name] : await repository.NamesAsync(cancel);
+            List<string> names = flags.GetValue(at) is { } one
+                ? [(await repository.FindAsync(one, cancel)).Name]
+                : await repository.NamesAsync(cancel);
             if (names.Count == 0)
                 throw new StartupException($"{repository.Name} has no finished snapshot; run a backup", ExitCode.Failed);
             using MasterKeys? masters = flags.GetValue(keys) is [_, ..] files ? MasterKeys.Load(files) : null;
@@ -125,20 +137,24 @@ internal static class RepositoryCommands
             {
                 IReadOnlyList<string> faults = await check.FaultsAsync(name, cancel);
                 damaged += faults.Count > 0 ? 1 : 0;
-                context.Out.WriteLine($"Snapshot {name} {(faults.Count == 0 ? "is whole." : $"has {faults.Count} damaged files:")}");
+                context.Out.WriteLine(
+                    $"Snapshot {name} {(faults.Count == 0 ? "is whole." : $"has {faults.Count} damaged files:")}");
                 foreach (string fault in faults.Take(FaultsShownMax))
                     context.Out.WriteLine($"  {fault}");
             }
 
             context.Out.WriteLine($"{StatusTable.Bytes(check.ReadBytes)} were read.");
             if (damaged > 0)
-                throw new StartupException($"{damaged} snapshots are damaged; run 's3d admin backup' once with --copy-all", ExitCode.Failed);
+                throw new StartupException(
+                    $"{damaged} snapshots are damaged; run 's3d admin backup' once with --copy-all", ExitCode.Failed);
             return masters is null ? ExitCode.Ok
-                : await TryAsync(context, RestoreSource.Open(repository, await repository.NoteAsync(names[^1], cancel), masters), masters, cancel);
+                : await TryAsync(context, RestoreSource.Open(repository, await repository.NoteAsync(names[^1], cancel), masters),
+                    masters, cancel);
         });
     }
 
-    private static async Task<ExitCode> TryAsync(CommandContext context, OpenSnapshot snapshot, MasterKeys masters, CancellationToken cancel)
+    private static async Task<ExitCode> TryAsync(
+        CommandContext context, OpenSnapshot snapshot, MasterKeys masters, CancellationToken cancel)
     {
         await using FileStream file = PrivateFile.CreateTemporary();
         using SnapshotFile rows = await snapshot.FetchAsync(file, cancel);
@@ -146,13 +162,15 @@ internal static class RepositoryCommands
         long lacking = await TrialRestore.RunAsync(new BackupRows(rows), data, masters, cancel);
         context.Out.WriteLine($"The master key opens the rows and the data of snapshot {snapshot.Note.Number}.");
         return lacking == 0 ? ExitCode.Ok
-            : throw new StartupException($"snapshot {snapshot.Note.Number} lacks the data of {lacking} objects or parts", ExitCode.Failed);
+            : throw new StartupException(
+                $"snapshot {snapshot.Note.Number} lacks the data of {lacking} objects or parts", ExitCode.Failed);
     }
 }
 
 /// <summary>A snapshot as <c>list --json</c> prints it. It only ever grows.</summary>
 internal sealed record SnapshotLine(
-    long Number, string Name, string Cluster, DateTimeOffset Began, DateTimeOffset Ended, ulong Rows, long DataBytes, long WrittenBytes,
+    long Number, string Name, string Cluster, DateTimeOffset Began, DateTimeOffset Ended, ulong Rows, long DataBytes,
+        long WrittenBytes,
     long Unreadable, long Remote, IReadOnlyList<string> MasterKeys)
 {
     public static SnapshotLine Of(SnapshotNote note) => new(

@@ -18,7 +18,8 @@ internal static class ScheduleCommands
             Read = _ => new NoArguments(), Show = Show,
             Exit = schedule => BackupWatch.WarningOf(schedule) is null ? ExitCode.Ok : ExitCode.Failed,
         }.Create(context),
-        new AdminVerb<NoArguments, BackupSchedule>(BackupActions.Resume) { Read = _ => new NoArguments(), Show = Show }.Create(context),
+        new AdminVerb<NoArguments,
+            BackupSchedule>(BackupActions.Resume) { Read = _ => new NoArguments(), Show = Show }.Create(context),
     ];
 
     private static void Show(IAnsiConsole console, BackupSchedule schedule)
@@ -31,7 +32,9 @@ internal static class ScheduleCommands
 
         console.WriteLine($"The cluster backs itself up to {schedule.Repository}.");
         console.WriteLine(
-            schedule.LastGood is { } good ? $"The last good backup is of {good:yyyy-MM-dd HH:mm:ss} UTC." : "It has no good backup yet.");
+            schedule.LastGood is { } good
+                ? $"The last good backup is of {good:yyyy-MM-dd HH:mm:ss} UTC."
+                : "It has no good backup yet.");
         if (schedule.State is BackupSchedule.On or BackupSchedule.Overdue)
             console.WriteLine($"The next one is due at {schedule.Due:yyyy-MM-dd HH:mm} UTC.");
         if (BackupWatch.WarningOf(schedule) is { } warning)

@@ -10,8 +10,8 @@ using Xunit;
 namespace Predastore.Actors.Tests.Backups;
 
 /// <summary>
-/// A repository that a real <c>s3d server</c> filled. Its first snapshot was pruned, so the two that are left are differences, and
-/// one pack is thinned.
+/// A repository that a real <c>s3d server</c> filled. Its first snapshot was pruned, so the two that are left are differences,
+/// and one pack is thinned.
 /// </summary>
 public sealed class GoldenRepositorySpecs : IDisposable
 {
@@ -25,7 +25,8 @@ public sealed class GoldenRepositorySpecs : IDisposable
     public async Task Repository_of_level_three_should_restore(string at, string versions)
     {
         await using (var packed = new GZipStream(
-            File.OpenRead(Path.Combine(AppContext.BaseDirectory, "golden", "level-3", "repository.tar.gz")), CompressionMode.Decompress))
+            File.OpenRead(Path.Combine(AppContext.BaseDirectory, "golden", "level-3", "repository.tar.gz")),
+                CompressionMode.Decompress))
         {
             await TarFile.ExtractToDirectoryAsync(packed, _root, overwriteFiles: false);
         }

@@ -13,13 +13,16 @@ using Xunit;
 
 namespace Predastore.Actors.Tests.Backups;
 
-/// <summary>A cluster that is only rows. The bytes of a piece follow from its row, and it remembers each moment that was taken.</summary>
+/// <summary>
+/// A cluster that is only rows. The bytes of a piece follow from its row, and it remembers each moment that was taken.
+/// </summary>
 internal sealed class ModelCluster(int seed = 1) : IBackupSource
 {
     private static readonly BucketRow Bucket = new() { Id = 1, Name = "b" };
 
     private readonly Random _random = new(seed);
-    private readonly SortedDictionary<byte[], byte[]> _rows = new(Comparer<byte[]>.Create((a, b) => a.AsSpan().SequenceCompareTo(b)))
+    private readonly SortedDictionary<byte[],
+        byte[]> _rows = new(Comparer<byte[]>.Create((a, b) => a.AsSpan().SequenceCompareTo(b)))
     {
         [KeySchema.Cluster] = new ClusterRow { ClusterId = ByteString.CopyFrom([(byte)seed, .. new byte[15]]) }.ToByteArray(),
         [KeySchema.Bucket("b")] = Bucket.ToByteArray(),
@@ -34,7 +37,8 @@ internal sealed class ModelCluster(int seed = 1) : IBackupSource
 
     public long FetchedBytes => _fetchedBytes;
 
-    public static RowsKey KeyOf(string master, ReadOnlySpan<byte> salt) => new(master, SHA256.HashData([(byte)master[^1], .. salt]));
+    public static RowsKey KeyOf(string master, ReadOnlySpan<byte> salt)
+        => new(master, SHA256.HashData([(byte)master[^1], .. salt]));
 
     public ModelCluster Put(int count, int bytes = 5_000, int first = 0)
     {
@@ -64,7 +68,8 @@ internal sealed class ModelCluster(int seed = 1) : IBackupSource
         _rows.Remove(VersionKey(number));
     }
 
-    public void Move(int number) => Change(number, row => (row.Placement[0], row.Generation) = (row.Placement[0] + 1, row.Generation + 1));
+    public void Move(int number)
+        => Change(number, row => (row.Placement[0], row.Generation) = (row.Placement[0] + 1, row.Generation + 1));
 
     public void Recode(int number) => Change(number, row =>
     {
@@ -90,10 +95,12 @@ internal sealed class ModelCluster(int seed = 1) : IBackupSource
         file.Write(end);
         _moments.Add(end);
         return Task.FromResult(
-            new BackupMoment(new SnapshotFile(file), DateTimeOffset.FromUnixTimeSeconds(_moments.Count), "model", "0", "toml"u8.ToArray()));
+            new BackupMoment(
+                new SnapshotFile(file), DateTimeOffset.FromUnixTimeSeconds(_moments.Count), "model", "0", "toml"u8.ToArray()));
     }
 
-    public Task<RowsKey> KeyAsync(ReadOnlyMemory<byte> salt, CancellationToken cancel) => Task.FromResult(KeyOf($"{MasterKey}", salt.Span));
+    public Task<RowsKey> KeyAsync(ReadOnlyMemory<byte> salt, CancellationToken cancel)
+        => Task.FromResult(KeyOf($"{MasterKey}", salt.Span));
 
     public Task<byte[]?> FetchAsync(BackupItem item, int piece, CancellationToken cancel)
     {
@@ -143,7 +150,8 @@ internal sealed class ModelCluster(int seed = 1) : IBackupSource
         Store(number, row);
     }
 
-    private void Store(int number, DataRow row) => _rows[KeySchema.Data(row.DataId.Span)] = (_objects[number] = row).ToByteArray();
+    private void Store(int number, DataRow row)
+        => _rows[KeySchema.Data(row.DataId.Span)] = (_objects[number] = row).ToByteArray();
 
     private ByteString Noise(int length)
     {

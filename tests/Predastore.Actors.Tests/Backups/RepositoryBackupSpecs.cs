@@ -40,7 +40,8 @@ public sealed class RepositoryBackupSpecs
     {
         Cluster.Put(3, bytes: 600_000);
         await _bench.BackUpAsync();
-        foreach ((Action<int> change, int copies) in ((Action<int>, int)[])[(Cluster.Move, 0), (Cluster.Fork, 1), (Cluster.Recode, 1)])
+        foreach (
+            (Action<int> change, int copies) in ((Action<int>, int)[])[(Cluster.Move, 0), (Cluster.Fork, 1), (Cluster.Recode, 1)])
         {
             long before = Cluster.FetchedBytes;
             change(1);
@@ -61,7 +62,8 @@ public sealed class RepositoryBackupSpecs
         Assert.Equal(("2", before), (Assert.Single(note.MasterKeys), Cluster.FetchedBytes));
         await _bench.AllRestoreAsync();
         Repository repository = await _bench.OpenAsync();
-        Assert.Throws<InvalidDataException>(() => new OpenSnapshot(repository, note, ModelCluster.KeyOf("1", note.Tables.Salt.Span)));
+        Assert.Throws<InvalidDataException>(
+            () => new OpenSnapshot(repository, note, ModelCluster.KeyOf("1", note.Tables.Salt.Span)));
     }
 
     [Theory]
@@ -160,10 +162,12 @@ public sealed class RepositoryBackupSpecs
         using MemoryFiles files = _bench.Files.With(_ => Task.CompletedTask);
         using var objects = new SnapshotObjects(
             new OpenSnapshot(await Repository.OpenAsync(files, default), note, ModelCluster.KeyOf("1", note.Tables.Salt.Span)));
-        RestoreHead head = await objects.FindAsync(new WantedObjects("b", ModelCluster.KeyOf(1234), "", "b", false), default).SingleAsync();
+        RestoreHead head = await objects.FindAsync(new WantedObjects("b", ModelCluster.KeyOf(1234), "", "b", false), default)
+            .SingleAsync();
         Assert.InRange((await objects.StreamAsync(head, default).ToListAsync()).Sum(bytes => bytes.Length), 5_000, 6_000);
         Assert.InRange(files.ReadBytes, 5_000, 25_000);
-        Assert.Equal(100, await objects.FindAsync(new WantedObjects("b", null, "secret-name-0007", "b", false), default).CountAsync());
+        Assert.Equal(
+            100, await objects.FindAsync(new WantedObjects("b", null, "secret-name-0007", "b", false), default).CountAsync());
         Assert.DoesNotContain(files.All.Values, file => Encoding.Latin1.GetString(file.Bytes).Contains("secret-name"));
     }
 }

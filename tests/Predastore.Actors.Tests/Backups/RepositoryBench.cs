@@ -14,21 +14,25 @@ internal sealed class RepositoryBench(int seed = 1)
 
     /// <summary>Kills a process at a call, so that it and all later calls fail.</summary>
     public static Func<string, Task> KillAt(string call, int number = 1)
-        => words => Volatile.Read(ref number) <= 0 || (words.StartsWith(call, StringComparison.Ordinal) && Interlocked.Decrement(ref number) <= 0)
+        => words => Volatile.Read(ref number) <= 0
+            || (words.StartsWith(call, StringComparison.Ordinal) && Interlocked.Decrement(ref number) <= 0)
             ? throw new KilledException() : Task.CompletedTask;
 
     /// <summary>Stops a process at a call while others work. Its other calls wait too.</summary>
     public static Func<string, Task> PauseAt(string call, Func<Task> meanwhile, int number = 1)
     {
         var others = new Lazy<Task>(meanwhile);
-        return words => others.IsValueCreated || (words.StartsWith(call, StringComparison.Ordinal) && Interlocked.Decrement(ref number) <= 0)
+        return words => others.IsValueCreated
+            || (words.StartsWith(call, StringComparison.Ordinal) && Interlocked.Decrement(ref number) <= 0)
             ? others.Value : Task.CompletedTask;
     }
 
-    public Task<Repository> OpenAsync(Func<string, Task>? before = null) => Repository.CreateAsync(before is null ? Files : Files.With(before), default);
+    public Task<Repository> OpenAsync(Func<string, Task>? before = null)
+        => Repository.CreateAsync(before is null ? Files : Files.With(before), default);
 
     public async Task<SnapshotNote> BackUpAsync(Func<string, Task>? before = null, bool copiesAll = false)
-        => await new RepositoryBackup(await OpenAsync(before), Cluster, Files.Time) { Sizes = Sizes, CopiesAll = copiesAll }.RunAsync(default);
+        => await new RepositoryBackup(
+            await OpenAsync(before), Cluster, Files.Time) { Sizes = Sizes, CopiesAll = copiesAll }.RunAsync(default);
 
     public async Task<PruneResult> PruneAsync(int last, Func<string, Task>? before = null, bool isDry = false)
         => await new RepositoryPrune(await OpenAsync(before), Files.Time, isDry).RunAsync(new KeepRule(last), default);

@@ -15,7 +15,8 @@ public sealed class RepositoryPruneSpecs
     [Fact]
     public void Rule_should_keep_the_last_snapshot_of_each_period_that_has_one()
     {
-        string[] times = ["2026-11-30 09:00", "2026-12-27 09:00", "2026-12-28 09:00", "2027-01-01 09:00", "2027-01-01 23:59", "2027-03-01 00:00"];
+        string[] times = ["2026-11-30 09:00", "2026-12-27 09:00", "2026-12-28 09:00", "2027-01-01 09:00", "2027-01-01 23:59",
+            "2027-03-01 00:00"];
         SnapshotNote[] notes = [.. times.Select((time, at) => new SnapshotNote
         {
             Name = RepositoryNames.NewRun(at + 1), BeganMs = DateTimeOffset.Parse(time + "Z", null).ToUnixTimeMilliseconds(),
@@ -45,7 +46,8 @@ public sealed class RepositoryPruneSpecs
     public async Task Reader_should_follow_a_prune()
     {
         SnapshotNote note = await OverwriteHalfAsync();
-        Assert.Equal(0, await _bench.Cluster.LackingAsync(await _bench.OpenAsync(PauseAt("read packs/", () => _bench.PruneAsync(1), 20)), note));
+        Assert.Equal(0, await _bench.Cluster.LackingAsync(
+            await _bench.OpenAsync(PauseAt("read packs/", () => _bench.PruneAsync(1), 20)), note));
     }
 
     [Fact]
@@ -53,7 +55,8 @@ public sealed class RepositoryPruneSpecs
     {
         await OverwriteHalfAsync();
         _bench.Files.All.TryRemove(_bench.Files.In("tables/")[^1], out _);
-        Assert.Contains("is missing", (await Assert.ThrowsAsync<RepositoryException>(() => _bench.PruneAsync(1, KillAt("delete")))).Message);
+        Assert.Contains(
+            "is missing", (await Assert.ThrowsAsync<RepositoryException>(() => _bench.PruneAsync(1, KillAt("delete")))).Message);
     }
 
     [Theory]
@@ -78,7 +81,8 @@ public sealed class RepositoryPruneSpecs
 
     // Each step changes the cluster and starts a run or a prune. At one of its calls that is killed, or waits for the next steps.
     [Fact]
-    public Task Every_listed_snapshot_should_restore_whatever_runs_beside_it_or_is_killed() => Gen.Int.Seeded().SampleAsync(async seed =>
+    public Task Every_listed_snapshot_should_restore_whatever_runs_beside_it_or_is_killed()
+        => Gen.Int.Seeded().SampleAsync(async seed =>
     {
         var random = new Random(seed);
         var bench = new RepositoryBench { Sizes = new(PackBytes: 22_000, TableFileBytes: 600, BlockBytes: 300) };
@@ -98,7 +102,8 @@ public sealed class RepositoryPruneSpecs
 
         async Task StepAsync(int depth)
         {
-            Action<int>[] changes = [number => bench.Cluster.Put(3, first: number), bench.Cluster.Delete, bench.Cluster.Move, bench.Cluster.Recode];
+            Action<int>[] changes =
+                [number => bench.Cluster.Put(3, first: number), bench.Cluster.Delete, bench.Cluster.Move, bench.Cluster.Recode];
             for (int change = 0; change < 4; change++)
                 changes[random.Next(changes.Length)](random.Next(12));
             bench.Cluster.MasterKey += (byte)(random.Next(10) == 0 ? 1 : 0);

@@ -11,20 +11,25 @@ using Xunit;
 namespace Predastore.Actors.Tests.Fuzz;
 
 /// <summary>
-/// The parsers of a repository, fed by somebody who can write to it and so can make every checksum fit. Each gives a value that is
-/// safe to use, or says that the file is damaged. <c>scripts/fuzz.sh</c> makes up new inputs.
+/// The parsers of a repository, fed by somebody who can write to it and so can make every checksum fit. Each gives a value that
+/// is safe to use, or says that the file is damaged. <c>scripts/fuzz.sh</c> makes up new inputs.
 /// </summary>
 public sealed class FuzzSpecs
 {
-    private static readonly int Seconds = int.TryParse(Environment.GetEnvironmentVariable("PREDASTORE_FUZZ_SECONDS"), out int time) ? time : 0;
-    private static readonly int Inputs = int.TryParse(Environment.GetEnvironmentVariable("PREDASTORE_FUZZ_INPUTS"), out int count) ? count : 1_000;
-    private static readonly byte[][] Numbers = [[0, 0, 0, 0], [255, 255, 255, 255], [127, 255, 255, 255], [128, 0, 0, 0], [0, 1, 0, 0], "../"u8.ToArray()];
+    private static readonly int Seconds = int.TryParse(
+        Environment.GetEnvironmentVariable("PREDASTORE_FUZZ_SECONDS"), out int time) ? time : 0;
+    private static readonly int Inputs = int.TryParse(Environment.GetEnvironmentVariable("PREDASTORE_FUZZ_INPUTS"), out int count)
+        ? count
+        : 1_000;
+    private static readonly byte[][] Numbers =
+        [[0, 0, 0, 0], [255, 255, 255, 255], [127, 255, 255, 255], [128, 0, 0, 0], [0, 1, 0, 0], "../"u8.ToArray()];
 
     [Fact]
     public Task Repository_note_should_name_only_its_own_files_or_be_refused()
     {
         var layer = new Layer { Name = "000001-0123456789abcdef-rows", Files = { new TableFile { Bytes = 900, IndexAt = 800 } } };
-        return FuzzAsync(new SnapshotNote { BeganMs = 1L << 47, Tables = new TableSet { Rows = { layer } } }.ToByteArray(), bytes =>
+        return FuzzAsync(
+            new SnapshotNote { BeganMs = 1L << 47, Tables = new TableSet { Rows = { layer } } }.ToByteArray(), bytes =>
         {
             SnapshotNote? note = NoteFormat.ReadNote([.. bytes, .. SHA256.HashData(bytes)]);
             Assert.True(note is null || (note.Began.Year >= 1970 && note.Number >= 0));
@@ -35,7 +40,8 @@ public sealed class FuzzSpecs
 
     [Fact]
     public Task Repository_place_should_name_possible_slots_or_be_refused()
-        => FuzzAsync(new DataPlace { Extents = { new PackExtent { Pack = "000001-a", Slot = 60_000, Count = 300 } } }.ToByteArray(), bytes =>
+        => FuzzAsync(new DataPlace { Extents = { new PackExtent { Pack = "000001-a", Slot = 60_000,
+            Count = 300 } } }.ToByteArray(), bytes =>
         {
             var use = new PackUse();
             foreach (PackExtent extent in NoteFormat.ReadPlace(bytes).Extents)
@@ -58,7 +64,8 @@ public sealed class FuzzSpecs
         {
             const int EntriesBytes = 2 * PackIndex.EntryBytes;
             if (bytes.Length >= EntriesBytes + PackIndex.TrailerBytes)
-                SHA256.HashData(bytes[^(EntriesBytes + PackIndex.TrailerBytes)..^PackIndex.TrailerBytes], bytes.AsSpan(^PackIndex.TrailerBytes));
+                SHA256.HashData(bytes.AsSpan(..^PackIndex.TrailerBytes)[^EntriesBytes..],
+                    bytes.AsSpan(^PackIndex.TrailerBytes));
             using var files = new MemoryFiles { All = { ["pack"] = (bytes, default) } };
             PackIndex? index = await PackIndex.ReadAsync(files, new StoredFile("pack", bytes.Length, default), default);
             foreach (PackEntry entry in index?.Entries ?? [])
@@ -77,11 +84,13 @@ public sealed class FuzzSpecs
     public Task Repository_layer_should_give_ascending_rows_or_be_refused(bool changesIndex)
     {
         var seal = new BlockSeal(RowsKey.Public, "layer");
-        byte[] block = Block(new("a"u8.ToArray(), "one"u8.ToArray()), new("b"u8.ToArray(), default, true), new("c"u8.ToArray(), new byte[9]));
+        byte[] block = Block(
+            new("a"u8.ToArray(), "one"u8.ToArray()), new("b"u8.ToArray(), default, true), new("c"u8.ToArray(), new byte[9]));
         byte[] index = Block(new TableRow("a"u8.ToArray(), new byte[4]));
         return FuzzAsync(changesIndex ? index : block, async bytes =>
         {
-            byte[] first = seal.Seal(0, 0, changesIndex ? block : bytes), file = [.. first, .. seal.Seal(0, first.Length, changesIndex ? bytes : index)];
+            byte[] first = seal.Seal(0, 0, changesIndex ? block : bytes),
+                file = [.. first, .. seal.Seal(0, first.Length, changesIndex ? bytes : index)];
             var layer = new Layer { Name = "layer", Files = { new TableFile { Bytes = file.Length, IndexAt = first.Length } } };
             using var files = new MemoryFiles { All = { [RepositoryNames.TableFile(layer, 0)] = (file, default) } };
             var table = new Table(files, [layer], RowsKey.Public);
@@ -104,10 +113,12 @@ public sealed class FuzzSpecs
     private static async Task FuzzAsync(byte[] valid, Func<byte[], Task<bool>> accepts)
     {
         Gen<byte[]> pieces = Gen.OneOf(Gen.Int[0, Numbers.Length - 1].Select(at => Numbers[at]), Gen.Byte.Array[1, 4]);
-        Gen<byte[]> inputs = Gen.Select(Gen.Int[0, 4], Gen.Int[0, 100_000], pieces).Array[1, 3].Select(edits => edits.Aggregate(valid, (bytes, one) =>
+        Gen<byte[]> inputs = Gen.Select(Gen.Int[0, 4], Gen.Int[0, 100_000], pieces)
+            .Array[1, 3].Select(edits => edits.Aggregate(valid, (bytes, one) =>
         {
             int at = one.Item2 % (bytes.Length + 1), end = Math.Min(bytes.Length, at + one.Item3.Length);
-            return [.. bytes[..at], .. one.Item1 switch { 0 => [], 1 => [.. bytes[at..end], .. bytes[at..end]], _ => one.Item3 }, .. bytes[end..]];
+            return [.. bytes[..at], .. one.Item1 switch { 0 => [], 1 => [.. bytes[at..end], .. bytes[at..end]], _ => one.Item3 },
+                .. bytes[end..]];
         }));
         HashSet<bool> outcomes = [];
         await inputs.Seeded().SampleAsync(async bytes =>

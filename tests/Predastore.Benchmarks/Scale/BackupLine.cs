@@ -50,7 +50,8 @@ internal sealed class BackupLine : IScaleLine
         using var objects = new SnapshotObjects(new OpenSnapshot(repository, second, await source.KeyAsync(default, default)));
         var wanted = new WantedObjects(bucket.Name, SyntheticMetadata.Key((count / 3) | 1), "", bucket.Name, false);
         RestoreHead head = await objects.FindAsync(wanted, default).SingleAsync();
-        run.AtLeast("bytes of one object", (await objects.StreamAsync(head, default).ToListAsync()).Sum(bytes => bytes.Length), 5_000);
+        run.AtLeast(
+            "bytes of one object", (await objects.StreamAsync(head, default).ToListAsync()).Sum(bytes => bytes.Length), 5_000);
         run.AtMost("read for it", (files.ReadBytes - read) / MiB, 100, "MiB");
         run.AtMost("time to read it", Stopwatch.GetElapsedTime(started).TotalSeconds, 10, "s");
     }
@@ -71,7 +72,8 @@ internal sealed class BackupLine : IScaleLine
             return Task.FromResult(new BackupMoment(new SnapshotFile(file), DateTimeOffset.UnixEpoch, "synthetic", "0", default));
         }
 
-        public Task<RowsKey> KeyAsync(ReadOnlyMemory<byte> salt, CancellationToken cancel) => Task.FromResult(new RowsKey("1", new byte[32]));
+        public Task<RowsKey> KeyAsync(ReadOnlyMemory<byte> salt, CancellationToken cancel)
+            => Task.FromResult(new RowsKey("1", new byte[32]));
 
         public Task<byte[]?> FetchAsync(BackupItem item, int piece, CancellationToken cancel)
         {

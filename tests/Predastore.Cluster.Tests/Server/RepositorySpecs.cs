@@ -23,14 +23,16 @@ public sealed class RepositorySpecs : IDisposable
     public async Task Repository_should_bring_back_objects_and_then_the_store_with_its_events_paused()
     {
         await using Receiver hook = await Receiver.StartAsync("webhook");
-        await File.WriteAllTextAsync(_server["more.toml"], "[s3]\ncustomer_keys_over_http = true\n[backup]\nrepository = 'repository'\nevery = '31d'\nkeep_last = 9\n");
+        await File.WriteAllTextAsync(_server["more.toml"],
+            "[s3]\ncustomer_keys_over_http = true\n[backup]\nrepository = 'repository'\nevery = '31d'\nkeep_last = 9\n");
         _server.Variables["S3D_BUCKETS"] = "kept,plain,other";
         await _server.StartAsync(_server["d{1...3}"], "--config", _server["more.toml"]);
         using AmazonS3Client s3 = _server.Client();
         await FillAsync(s3, hook);
         string[] before = await PictureAsync(s3, "kept");
         await S3Cluster.WaitUntilAsync(
-            async () => (await AskAsync("admin backup status")).Contains("The last good backup is of"), OneServer.Limit, "a scheduled backup");
+            async () => (await AskAsync("admin backup status")).Contains("The last good backup is of"), OneServer.Limit,
+                "a scheduled backup");
         await AskAsync($"admin backup --repository {_server["repository"]}");
 
         string restore = $"restore object --from {_server["repository"]} --bucket";
@@ -71,7 +73,8 @@ public sealed class RepositorySpecs : IDisposable
         Assert.DoesNotContain(await hook.ReadAsync(), arrival => arrival.Key == "later");
 
         await AskAsync("admin events resume");
-        await S3Cluster.WaitUntilAsync(async () => (await hook.ReadAsync()).Any(one => one.Key == "later"), OneServer.Limit, "the event");
+        await S3Cluster.WaitUntilAsync(
+            async () => (await hook.ReadAsync()).Any(one => one.Key == "later"), OneServer.Limit, "the event");
         Assert.DoesNotContain("paused", await AskAsync("admin backup resume"));
         Assert.Matches("(?s)admin backup/resume.*ResumeEvents|ResumeEvents.*admin backup/resume", await AskAsync("admin audit"));
     }
@@ -80,9 +83,11 @@ public sealed class RepositorySpecs : IDisposable
     {
         var request = new GetObjectRequest { BucketName = bucket, Key = key, VersionId = version };
         if (key == "a/sealed")
-            (request.ServerSideEncryptionCustomerMethod, request.ServerSideEncryptionCustomerProvidedKey) = ("AES256", CustomerKey);
+            (request.ServerSideEncryptionCustomerMethod, request.ServerSideEncryptionCustomerProvidedKey) = (
+                "AES256", CustomerKey);
         using GetObjectResponse got = await s3.GetObjectAsync(request);
-        return $"{got.ETag} {got.Headers.ContentType} {got.TagCount} {Convert.ToHexString(await SHA256.HashDataAsync(got.ResponseStream))}";
+        byte[] hash = await SHA256.HashDataAsync(got.ResponseStream);
+        return $"{got.ETag} {got.Headers.ContentType} {got.TagCount} {Convert.ToHexString(hash)}";
     }
 
     private static async Task<string[]> PictureAsync(AmazonS3Client s3, string bucket)
@@ -101,12 +106,14 @@ public sealed class RepositorySpecs : IDisposable
 
     private async Task FillAsync(AmazonS3Client s3, Receiver hook)
     {
-        await s3.PutBucketVersioningAsync(new() { BucketName = "kept", VersioningConfig = new() { Status = VersionStatus.Enabled } });
+        await s3.PutBucketVersioningAsync(
+            new() { BucketName = "kept", VersioningConfig = new() { Status = VersionStatus.Enabled } });
         foreach ((string key, int bytes) in ((string, int)[])[("a/twice", 0), ("a/twice", 1_300_000), ("a/marked", 10)])
         {
             await s3.PutObjectAsync(new()
             {
-                BucketName = "kept", Key = key, InputStream = Noise(bytes), ContentType = "text/x", TagSet = [new() { Key = "k", Value = "v" }],
+                BucketName = "kept", Key = key, InputStream = Noise(bytes), ContentType = "text/x",
+                    TagSet = [new() { Key = "k", Value = "v" }],
             });
         }
 
@@ -133,7 +140,8 @@ public sealed class RepositorySpecs : IDisposable
             + $"--secret-file {_server["token"]} --signing-key-file {_server["signing"]}");
         await s3.PutBucketNotificationAsync(new()
         {
-            BucketName = "other", QueueConfigurations = [new() { Queue = "arn:aws:sqs:::hook", Events = [EventType.ObjectCreatedAll] }],
+            BucketName = "other",
+                QueueConfigurations = [new() { Queue = "arn:aws:sqs:::hook", Events = [EventType.ObjectCreatedAll] }],
         });
     }
 
@@ -144,8 +152,10 @@ public sealed class RepositorySpecs : IDisposable
     {
         using var launcher = new NodeLauncher();
         using var said = new StringWriter();
-        var context = new CommandContext { Out = said, Error = said, Environment = _server.Variables.GetValueOrDefault, Launcher = launcher };
-        Assert.True(await CommandLine.RunAsync(words, context).WaitAsync(OneServer.Limit) == exit, $"{string.Join(' ', words)}: {said}");
+        var context = new CommandContext { Out = said, Error = said, Environment = _server.Variables.GetValueOrDefault,
+            Launcher = launcher };
+        Assert.True(
+            await CommandLine.RunAsync(words, context).WaitAsync(OneServer.Limit) == exit, $"{string.Join(' ', words)}: {said}");
         return said.ToString();
     }
 }

@@ -43,6 +43,7 @@ public sealed class BackupTableSpecs
     private static BackupTable Read(string lines)
     {
         const string Source = "/etc/predastore/cluster.toml";
-        return BackupTable.Read(new TomlSection(TomlTree.Parse($"[backup]\n{lines}", Source), "", Source).OptionalTable("backup"), Source)!;
+        return BackupTable.Read(
+            new TomlSection(TomlTree.Parse($"[backup]\n{lines}", Source), "", Source).OptionalTable("backup"), Source)!;
     }
 }
