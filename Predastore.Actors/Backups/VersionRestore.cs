@@ -55,7 +55,8 @@ internal sealed class VersionRestore(IObjectStore store, KeyCache keys, RestoreH
 
     private static RestoreAnswer Failed(CommandResult result) => new()
     {
-        Outcome = RestoreOutcome.Failed, Message = result.Message.Length > 0
+        Outcome = RestoreOutcome.Failed,
+        Message = result.Message.Length > 0
             ? result.Message
             : $"the cluster answered {result.Code}",
     };

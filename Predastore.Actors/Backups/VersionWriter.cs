@@ -45,8 +45,13 @@ internal sealed class VersionWriter(IObjectStore store, KeyCache keys, RestoreHe
     {
         var upload = new UploadRow
         {
-            Key = row.Key, Owner = row.Owner, Attributes = row.Attributes, Tags = { row.Tags }, InnerSeal = row.InnerSeal,
-            ChecksumAlgorithm = head.ChecksumAlgorithm, ChecksumType = head.ChecksumType,
+            Key = row.Key,
+            Owner = row.Owner,
+            Attributes = row.Attributes,
+            Tags = { row.Tags },
+            InnerSeal = row.InnerSeal,
+            ChecksumAlgorithm = head.ChecksumAlgorithm,
+            ChecksumType = head.ChecksumType,
         };
         var create = new CreateUpload { Bucket = bucket.Name, BucketId = bucket.Id, Upload = upload };
         CommandResult result = await store.ExecuteAsync(new Command { CreateUpload = create }, Cancel).ConfigureAwait(false);
@@ -91,8 +96,14 @@ internal sealed class VersionWriter(IObjectStore store, KeyCache keys, RestoreHe
 
         var complete = new CompleteUpload
         {
-            Bucket = bucket.Name, BucketId = bucket.Id, Key = row.Key, UploadId = id, ExpectedSize = row.Size, CustomerKey = true,
-            Merge = merge ? row : null, PackedParts = PackedParts.TryPack(parts) ?? ByteString.Empty,
+            Bucket = bucket.Name,
+            BucketId = bucket.Id,
+            Key = row.Key,
+            UploadId = id,
+            ExpectedSize = row.Size,
+            CustomerKey = true,
+            Merge = merge ? row : null,
+            PackedParts = PackedParts.TryPack(parts) ?? ByteString.Empty,
         };
         complete.Parts.AddRange(complete.PackedParts.IsEmpty ? parts : []);
         return await store.ExecuteAsync(new Command { CompleteUpload = complete }, Cancel).ConfigureAwait(false);

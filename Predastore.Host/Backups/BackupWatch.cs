@@ -41,7 +41,8 @@ internal sealed class BackupWatch : IDisposable
         var watch = new Job("watch of backups", TimeSpan.FromSeconds(10), async round
             => _seen = await ScheduleState.StatusAsync(node.Store, table, time.GetUtcNow(), round.Cancel))
         {
-            FirstPause = TimeSpan.FromSeconds(1), Tolerates = error => error is StoreException,
+            FirstPause = TimeSpan.FromSeconds(1),
+            Tolerates = error => error is StoreException,
         };
         Jobs = node.LeaderRows is null ? [watch] : [watch, backup.Job];
     }

@@ -56,8 +56,12 @@ internal sealed record ScheduleState(string Repository, DateTimeOffset Since)
             : BackupSchedule.On;
         return new BackupSchedule(table.Repository, word)
         {
-            EverySeconds = (long)table.Every.TotalSeconds, Since = state?.Since, LastGood = state?.LastGood,
-            LastSnapshot = state?.Snapshot, Due = state?.Last is { } last ? table.DueAfter(last) : now, LastFault = state?.Fault,
+            EverySeconds = (long)table.Every.TotalSeconds,
+            Since = state?.Since,
+            LastGood = state?.LastGood,
+            LastSnapshot = state?.Snapshot,
+            Due = state?.Last is { } last ? table.DueAfter(last) : now,
+            LastFault = state?.Fault,
         };
     }
 

@@ -19,7 +19,9 @@ internal sealed partial class ScheduledBackup(
 
     public Job Job => new("scheduled backup", LookAfter, RoundAsync)
     {
-        Place = JobPlace.Leader, FirstPause = TimeSpan.FromSeconds(1), Tolerates = error => error is StoreException,
+        Place = JobPlace.Leader,
+        FirstPause = TimeSpan.FromSeconds(1),
+        Tolerates = error => error is StoreException,
     };
 
     /// <summary>True if the last attempt of this node has failed.</summary>
@@ -76,9 +78,12 @@ internal sealed partial class ScheduledBackup(
             : $"snapshot {note.Number} lacks {note.Unreadable} objects or parts that could not be read; see 's3d admin census'";
         state = state with
         {
-            Last = note.Began, LastGood = note.Unreadable == 0
+            Last = note.Began,
+            LastGood = note.Unreadable == 0
                 ? note.Began
-                : state.LastGood, Snapshot = note.Number, Fault = round.Fault,
+                : state.LastGood,
+            Snapshot = note.Number,
+            Fault = round.Fault,
         };
         await state.WriteAsync(node.Store, round.Cancel);
         if (await PruneAsync(repository, round.Cancel) is not { } fault)

@@ -15,7 +15,8 @@ internal static class RepositoryOptions
         Description =
             "The repository: a folder, or s3://BUCKET/PREFIX in the store that $AWS_ENDPOINT_URL and the other variables "
             + "of the AWS tools name.",
-        HelpName = "PLACE", Required = isRequired,
+        HelpName = "PLACE",
+        Required = isRequired,
     };
 
     public static Option<string?> At(string otherwise = "the newest") => new("--at")

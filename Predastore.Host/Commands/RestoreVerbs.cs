@@ -17,10 +17,12 @@ internal static class RestoreVerbs
     {
         (Option<string> from, Option<string?> at) = (RepositoryOptions.Place("--from"), RepositoryOptions.At());
         Option<string> bucket = new(
-            "--bucket") { Description = "The bucket in the snapshot.", HelpName = "NAME", Required = true };
+            "--bucket")
+        { Description = "The bucket in the snapshot.", HelpName = "NAME", Required = true };
         Option<string?> key = new("--key") { Description = "Restore the versions of this key.", HelpName = "KEY" };
         Option<string?> prefix = new(
-            "--prefix") { Description = "Restore all keys that begin so. '' is the whole bucket.", HelpName = "TEXT" };
+            "--prefix")
+        { Description = "Restore all keys that begin so. '' is the whole bucket.", HelpName = "TEXT" };
         Option<string?> to = new("--to") { Description = "Restore into this bucket, which must exist.", HelpName = "NAME" };
         Option<bool> current = new("--make-current")
         {

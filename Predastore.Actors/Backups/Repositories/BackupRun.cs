@@ -36,8 +36,14 @@ internal sealed class BackupRun(RepositoryBackup backup, long number)
         RowsKey key = await ChooseBaseAsync(parent, cancel).ConfigureAwait(false);
         var note = new SnapshotNote
         {
-            Name = _name, Cluster = moment.Cluster, ClusterId = id, BeganMs = moment.Began.ToUnixTimeMilliseconds(),
-            FeatureLevel = cluster.FeatureLevel, Version = moment.Version, Rows = snapshot.Rows, Tables = _tables,
+            Name = _name,
+            Cluster = moment.Cluster,
+            ClusterId = id,
+            BeganMs = moment.Began.ToUnixTimeMilliseconds(),
+            FeatureLevel = cluster.FeatureLevel,
+            Version = moment.Version,
+            Rows = snapshot.Rows,
+            Tables = _tables,
             Remote = rows.CountRemote(),
             MasterKeys = { rows.MasterKeys().Prepend(key.MasterKey).Distinct() },
         };
@@ -47,7 +53,8 @@ internal sealed class BackupRun(RepositoryBackup backup, long number)
 
         var frame = new SnapshotFrame
         {
-            Header = ByteString.CopyFrom(snapshot.Header()), Trailer = ByteString.CopyFrom(snapshot.Trailer()),
+            Header = ByteString.CopyFrom(snapshot.Header()),
+            Trailer = ByteString.CopyFrom(snapshot.Trailer()),
             ClusterFile = ByteString.CopyFrom(moment.ClusterFile.Span),
         };
         note.Frame = ByteString.CopyFrom(new BlockSeal(key, _name).Seal(0, 0, frame.ToByteArray()));

@@ -38,9 +38,14 @@ public sealed class SnapshotObjects(OpenSnapshot snapshot) : IDisposable
                 ? null : await RowAsync(KeySchema.Upload(version.UploadId.Span), UploadRow.Parser, cancel).ConfigureAwait(false);
             yield return new RestoreHead
             {
-                ClusterId = snapshot.Note.ClusterId, Bucket = bucket, Version = version, Target = wanted.Target,
-                WasCurrent = version.Key != before && !version.DeleteMarker, MakeCurrent = wanted.MakesCurrent,
-                ChecksumAlgorithm = upload?.ChecksumAlgorithm ?? default, ChecksumType = upload?.ChecksumType ?? default,
+                ClusterId = snapshot.Note.ClusterId,
+                Bucket = bucket,
+                Version = version,
+                Target = wanted.Target,
+                WasCurrent = version.Key != before && !version.DeleteMarker,
+                MakeCurrent = wanted.MakesCurrent,
+                ChecksumAlgorithm = upload?.ChecksumAlgorithm ?? default,
+                ChecksumType = upload?.ChecksumType ?? default,
             };
             before = version.Key;
         }

@@ -23,10 +23,10 @@ internal sealed class ModelCluster(int seed = 1) : IBackupSource
     private readonly Random _random = new(seed);
     private readonly SortedDictionary<byte[],
         byte[]> _rows = new(Comparer<byte[]>.Create((a, b) => a.AsSpan().SequenceCompareTo(b)))
-    {
-        [KeySchema.Cluster] = new ClusterRow { ClusterId = ByteString.CopyFrom([(byte)seed, .. new byte[15]]) }.ToByteArray(),
-        [KeySchema.Bucket("b")] = Bucket.ToByteArray(),
-    };
+        {
+            [KeySchema.Cluster] = new ClusterRow { ClusterId = ByteString.CopyFrom([(byte)seed, .. new byte[15]]) }.ToByteArray(),
+            [KeySchema.Bucket("b")] = Bucket.ToByteArray(),
+        };
     private readonly Dictionary<int, DataRow> _objects = [];
     private readonly List<byte[]> _moments = [];
     private long _fetchedBytes;
@@ -48,7 +48,12 @@ internal sealed class ModelCluster(int seed = 1) : IBackupSource
             ByteString id = Noise(32);
             Store(number, new DataRow
             {
-                DataId = id, ObjectHash = id, Size = (ulong)bytes, DataShards = 1, Placement = { 1 }, Digests = { Noise(16) },
+                DataId = id,
+                ObjectHash = id,
+                Size = (ulong)bytes,
+                DataShards = 1,
+                Placement = { 1 },
+                Digests = { Noise(16) },
                 Keys = { new WrappedKey { BucketId = 1, Blob = Noise(49) } },
             });
             _rows[VersionKey(number)] = new VersionRow { Key = KeyOf(number), Position = new(), DataId = id }.ToByteArray();

@@ -32,7 +32,8 @@ internal sealed class RepositoryBench(int seed = 1)
 
     public async Task<SnapshotNote> BackUpAsync(Func<string, Task>? before = null, bool copiesAll = false)
         => await new RepositoryBackup(
-            await OpenAsync(before), Cluster, Files.Time) { Sizes = Sizes, CopiesAll = copiesAll }.RunAsync(default);
+            await OpenAsync(before), Cluster, Files.Time)
+        { Sizes = Sizes, CopiesAll = copiesAll }.RunAsync(default);
 
     public async Task<PruneResult> PruneAsync(int last, Func<string, Task>? before = null, bool isDry = false)
         => await new RepositoryPrune(await OpenAsync(before), Files.Time, isDry).RunAsync(new KeepRule(last), default);

@@ -40,8 +40,11 @@ public sealed class FuzzSpecs
 
     [Fact]
     public Task Repository_place_should_name_possible_slots_or_be_refused()
-        => FuzzAsync(new DataPlace { Extents = { new PackExtent { Pack = "000001-a", Slot = 60_000,
-            Count = 300 } } }.ToByteArray(), bytes =>
+        => FuzzAsync(new DataPlace
+        {
+            Extents = { new PackExtent { Pack = "000001-a", Slot = 60_000,
+            Count = 300 } }
+        }.ToByteArray(), bytes =>
         {
             var use = new PackUse();
             foreach (PackExtent extent in NoteFormat.ReadPlace(bytes).Extents)

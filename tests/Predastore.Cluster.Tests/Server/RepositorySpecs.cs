@@ -112,8 +112,11 @@ public sealed class RepositorySpecs : IDisposable
         {
             await s3.PutObjectAsync(new()
             {
-                BucketName = "kept", Key = key, InputStream = Noise(bytes), ContentType = "text/x",
-                    TagSet = [new() { Key = "k", Value = "v" }],
+                BucketName = "kept",
+                Key = key,
+                InputStream = Noise(bytes),
+                ContentType = "text/x",
+                TagSet = [new() { Key = "k", Value = "v" }],
             });
         }
 
@@ -122,8 +125,11 @@ public sealed class RepositorySpecs : IDisposable
         await s3.PutObjectAsync(new() { BucketName = "plain", Key = "one", InputStream = Noise(20_000) });
         await s3.PutObjectAsync(new()
         {
-            BucketName = "kept", Key = "a/sealed", InputStream = Noise(70_000),
-            ServerSideEncryptionCustomerMethod = "AES256", ServerSideEncryptionCustomerProvidedKey = CustomerKey,
+            BucketName = "kept",
+            Key = "a/sealed",
+            InputStream = Noise(70_000),
+            ServerSideEncryptionCustomerMethod = "AES256",
+            ServerSideEncryptionCustomerProvidedKey = CustomerKey,
         });
         string id = (await s3.InitiateMultipartUploadAsync("kept", "a/parts")).UploadId;
         var complete = new CompleteMultipartUploadRequest { BucketName = "kept", Key = "a/parts", UploadId = id };
@@ -141,7 +147,7 @@ public sealed class RepositorySpecs : IDisposable
         await s3.PutBucketNotificationAsync(new()
         {
             BucketName = "other",
-                QueueConfigurations = [new() { Queue = "arn:aws:sqs:::hook", Events = [EventType.ObjectCreatedAll] }],
+            QueueConfigurations = [new() { Queue = "arn:aws:sqs:::hook", Events = [EventType.ObjectCreatedAll] }],
         });
     }
 
@@ -152,8 +158,13 @@ public sealed class RepositorySpecs : IDisposable
     {
         using var launcher = new NodeLauncher();
         using var said = new StringWriter();
-        var context = new CommandContext { Out = said, Error = said, Environment = _server.Variables.GetValueOrDefault,
-            Launcher = launcher };
+        var context = new CommandContext
+        {
+            Out = said,
+            Error = said,
+            Environment = _server.Variables.GetValueOrDefault,
+            Launcher = launcher
+        };
         Assert.True(
             await CommandLine.RunAsync(words, context).WaitAsync(OneServer.Limit) == exit, $"{string.Join(' ', words)}: {said}");
         return said.ToString();
