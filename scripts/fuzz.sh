@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Feeds every request parser with made-up input. The test suite runs the same code for a moment, always with the same inputs.
+# Feeds the parsers of requests and of backups with made-up input. The test suite runs the same code for a moment, always with the same inputs.
 #   scripts/fuzz.sh [SECONDS-EACH] [TARGET]     e.g. scripts/fuzz.sh 600 Chunked_body
 # PREDASTORE_FUZZ_INPUTS=1000000 gives each target that many inputs, however long they take.
 # A failure prints its seed. CsCheck_Seed=SEED scripts/fuzz.sh runs that seed again.
@@ -11,5 +11,7 @@ each=${1:-60}
 [[ $each =~ ^[0-9]+$ && $each -gt 0 ]] || die "usage: scripts/fuzz.sh [SECONDS-EACH] [TARGET]"
 [[ -z ${PREDASTORE_FUZZ_INPUTS:-} ]] || each=0
 require_dotnet
-PREDASTORE_EXPLORE=1 PREDASTORE_FUZZ_SECONDS=$each dotnet test "$ROOT/tests/Predastore.Http.Tests" -c Release \
-  --filter "FullyQualifiedName~Fuzz.FuzzSpecs.${2:-}" --logger "console;verbosity=detailed"
+for project in Http Actors; do
+  PREDASTORE_EXPLORE=1 PREDASTORE_FUZZ_SECONDS=$each dotnet test "$ROOT/tests/Predastore.$project.Tests" -c Release \
+    --filter "FullyQualifiedName~Fuzz.FuzzSpecs.${2:-}" --logger "console;verbosity=detailed"
+done

@@ -20,7 +20,7 @@ internal static class ServerCommand
         Option<string?> certs = Text("--certs-dir", "DIR", "A folder with public.crt and private.key, or tls.crt and tls.key.");
         certs.Aliases.Add("-S");
         Option<string?> settings = Text(
-            "--config", "FILE", "More settings: [s3], [metrics], [nats] and [vault] of a cluster file.");
+            "--config", "FILE", "More settings: [s3], [metrics], [backup], [nats] and [vault] of a cluster file.");
         Option<string[]> masters = new("--encryption-key-file")
         {
             Description = "Keeps the master key in this file, and not beside the data. A new store makes it if it is missing.",

@@ -1,8 +1,10 @@
 using System.Net;
 using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
+using Predastore.Actors.Events;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Nodes;
+using Predastore.Host.Backups;
 using Predastore.Host.Config;
 using Predastore.Host.Files;
 using Predastore.Host.Monitoring;
@@ -51,6 +53,7 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
     private SlowRequests? _slow;
     private NodeTelemetry? _telemetry;
     private LeaderMetrics? _leaderMetrics;
+    private BackupWatch? _backups;
     private Task _jobs = Task.CompletedTask;
 
     private RunningNode(NodeOptions options, ClusterNode node, ClusterTrust? trust, ILoggerFactory loggers)
@@ -145,6 +148,8 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
             running._telemetry = await OpenMetricsAsync(options, meters, loggers, running._door, cancel);
             if (node.LeaderRows is { } rows)
                 running._leaderMetrics = new LeaderMetrics(meters, rows, options.Cluster.Metrics?.Buckets ?? 0, TimeProvider.System);
+            node.Reports.AddWarnings(() => node.LeaderRows is { } leader ? EventPause.Warnings(leader) : []);
+            running._backups = new BackupWatch(options.Cluster, node, meters, loggers.CreateLogger<ScheduledBackup>(), TimeProvider.System);
             if (running._certificate is { } certificate)
                 node.Reports.AddWarnings(() => certificate.Warnings(TimeProvider.System.GetUtcNow()));
             running._jobs = node.Jobs.RunAsync([.. running.Jobs(running._door)], running._stopping.Token);
@@ -158,7 +163,7 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
 
     private IEnumerable<Job> Jobs(S3Endpoint door)
     {
-        foreach (Job job in NodeJobs.Of(Options, _node, _file, _trust, _loggers))
+        foreach (Job job in NodeJobs.Of(Options, _node, _file, _trust, _loggers).Concat(_backups?.Jobs ?? []))
             yield return job;
         yield return _buckets.Job;
         if (_certificate is not null)
@@ -240,6 +245,7 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
         await _stopping.CancelAsync();
         await _jobs;
         _leaderMetrics?.Dispose();
+        _backups?.Dispose();
         _stopping.Dispose();
         if (_door is not null)
         {

@@ -24,7 +24,7 @@ internal static class NodeAdmin
         .. new RedundancyAdmin(node).Actions(),
         .. new UpgradeAdmin(node).Actions(),
         .. new MasterKeyAdmin(node).Actions(),
-        .. new BackupAdmin(node).Actions(),
+        .. new BackupAdmin(current.Now.Backup, node).Actions(),
         .. new ReportAdmin(current, node, traffic).Actions(),
     ]);
 }
