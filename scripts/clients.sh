@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # Downloads the programs that the tests use, if this machine does not have them: S3 clients, nats-server, promtool, helm and
-# Playwright. mc and helm need micromamba. They go into a folder outside the repository, and nothing is installed into the system. If a download fails, the
-# script says so, and the tests that need the program are skipped.
-#   scripts/clients.sh [NAME...]     default: all that the tests need; lint.sh asks for shellcheck
+# Playwright. MinIO, mc, Garage and helm need micromamba. They go into a folder outside the repository, and nothing is
+# installed into the system. If a download fails, the script says so, and the tests that need the program are skipped.
+#   scripts/clients.sh [NAME...]     default: all that the tests need, except garage; lint.sh asks for shellcheck
 # PREDASTORE_CLIENTS is the folder (default ~/.cache/predastore/clients). CLIENT_SECONDS limits each download (default 180).
 # A download that failed is tried again after a day, or at once with CLIENT_RETRY=1.
 set -uo pipefail
@@ -73,12 +73,14 @@ download() {
     sdk-js) from_npm js @aws-sdk/client-s3 @aws-sdk/lib-storage ;;
     playwright) from_npm console playwright-core@1.64.1 axe-core@4 oidc-provider@8.8.1 ;;
     minio-mc) from_conda minio-client mc minio-mc ;;
+    minio) from_conda minio-server minio minio ;;
+    garage) from_conda garage garage garage ;;
     helm) from_conda kubernetes-helm helm helm ;;
     *) die "there is no way to download '$1'" ;;
   esac
 }
 
-(($# > 0)) || set -- aws boto3 rclone restic s3cmd sdk-js nats-server promtool playwright minio-mc helm
+(($# > 0)) || set -- aws boto3 rclone restic s3cmd sdk-js nats-server promtool playwright minio minio-mc helm
 for name in "$@"; do
   have "$name" && continue
   if ! tried_today "$name"; then

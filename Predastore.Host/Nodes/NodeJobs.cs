@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using Predastore.Actors.Events;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Maintenance;
+using Predastore.Actors.Moving;
 using Predastore.Actors.Nodes;
 using Predastore.Host.Config;
 using Predastore.Host.Events;
@@ -14,7 +15,7 @@ namespace Predastore.Host.Nodes;
 internal static class NodeJobs
 {
     public static IEnumerable<Job> Of(
-        NodeOptions options, ClusterNode node, CurrentFile file, ClusterTrust? trust, ILoggerFactory loggers)
+        NodeOptions options, ClusterNode node, CurrentFile file, ClusterTrust? trust, Mover mover, ILoggerFactory loggers)
     {
         ILogger log = loggers.CreateLogger<RunningNode>();
         if (options.Tls is { } tls && trust is not null)
@@ -32,5 +33,7 @@ internal static class NodeJobs
         yield return RowCounts.OfShapes(rows);
         yield return new EventDispatcher(
             rows, TargetAccess.Opener(node.Masters.Keys), TimeProvider.System, loggers.CreateLogger<EventDispatcher>()).Job;
+        foreach (Job job in mover.Jobs)
+            yield return job;
     }
 }

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
 using Predastore.Actors.Events;
 using Predastore.Actors.Hosting;
+using Predastore.Actors.Moving;
 using Predastore.Actors.Nodes;
 using Predastore.Host.Backups;
 using Predastore.Host.Config;
@@ -17,6 +18,7 @@ using Predastore.Http.Console;
 using Predastore.Http.Identity;
 using Predastore.Http.Identity.Vault;
 using Predastore.Http.Logs;
+using Predastore.Http.Moving;
 using Predastore.Http.Server;
 using Predastore.Shards.Metrics;
 using Predastore.Shards.Transport;
@@ -41,6 +43,7 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
     private readonly ClusterTrust? _trust;
     private readonly PublicCertificate? _certificate;
     private readonly FileBuckets _buckets;
+    private readonly Mover _mover;
     private readonly ILoggerFactory _loggers;
     private readonly ILogger _log;
     private readonly CancellationTokenSource _stopping = new();
@@ -65,6 +68,7 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
         _status = new NodeStatusSource(_file, node);
         _certificate = options.Certificate is { } files ? new PublicCertificate(files) : null;
         _buckets = new FileBuckets(options, node.Store, () => node.IsReady, _log);
+        _mover = new Mover(node.Store, row => RemoteStore.Open(row, node.Masters.Keys, TimeProvider.System), TimeProvider.System);
     }
 
     public NodeOptions Options { get; }
@@ -128,7 +132,7 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
                     Identities = new Identities(AccountsOf(options.Cluster), node.Store, node.Masters.Keys, TimeProvider.System),
                     Masters = node.Masters.Keys,
                     Hindrance = async cancel => (await new UpgradeAdmin(node).StatusAsync(cancel)).Message,
-                    Store = node.Store,
+                    Store = running._mover.Store,
                     Health = running,
                     Admin = gate => NodeAdmin.Of(running._file, node, gate, traffic),
                     Traffic = traffic,
@@ -163,7 +167,7 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
 
     private IEnumerable<Job> Jobs(S3Endpoint door)
     {
-        foreach (Job job in NodeJobs.Of(Options, _node, _file, _trust, _loggers).Concat(_backups?.Jobs ?? []))
+        foreach (Job job in NodeJobs.Of(Options, _node, _file, _trust, _mover, _loggers).Concat(_backups?.Jobs ?? []))
             yield return job;
         yield return _buckets.Job;
         if (_certificate is not null)

@@ -6,6 +6,7 @@ using Predastore.Http.Admin.Events;
 using Predastore.Http.Admin.Quotas;
 using Predastore.Http.Admin.Users;
 using Predastore.Http.Console;
+using Predastore.Http.Moving;
 using Predastore.Http.Requests;
 
 namespace Predastore.Host.Operate;
@@ -18,6 +19,8 @@ internal static class NodeAdmin
         .. new IdentityAdmin(gate, current.Now.Auths[0].AccountId).Actions(),
         .. new QuotaAdmin(gate).Actions(),
         .. new EventAdmin(gate, TargetAccess.Opener(node.Masters.Keys)).Actions(),
+        .. new RemoteAdmin(gate).Actions(),
+        .. new MoveAdmin(gate, current.Now.Auths[0].AccountId).Actions(),
         .. new MemberAdmin(current, node).Actions(),
         .. new ReplicaAdmin(current, node).Actions(),
         .. new RingAdmin(current, node).Actions(),

@@ -18,9 +18,9 @@ internal static class MinioBuckets
         .Append((File: "bucket-targets.json", ("replication targets", "BucketTargets")))
         .DistinctBy(document => document.File).ToDictionary();
 
-    public static void Read(MinioImport import, string archive)
+    public static void Read(MinioImport import, string archive, IEnumerable<ArchiveFile> files)
     {
-        foreach (IGrouping<string, ArchiveFile> bucket in MinioArchive.Read(archive, ArchiveKind.Buckets).GroupBy(file => file.Folder).OrderBy(group => group.Key, StringComparer.Ordinal))
+        foreach (IGrouping<string, ArchiveFile> bucket in files.GroupBy(file => file.Folder).OrderBy(group => group.Key, StringComparer.Ordinal))
         {
             if (bucket.Key.Length == 0)
                 throw new MinioArchiveException($"{archive}: {bucket.First().Path} lies in no folder, and the folder names the bucket. Pack the folder of the bucket, not its content.");

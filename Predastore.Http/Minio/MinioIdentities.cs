@@ -25,10 +25,10 @@ internal sealed class MinioIdentities
     private readonly ILookup<string, string> _groupsOf;
     private readonly MinioNames _policyNames, _groupNames, _userNames;
 
-    public MinioIdentities(MinioImport import, string archive, string? root, DateTimeOffset now)
+    public MinioIdentities(MinioImport import, string archive, IEnumerable<ArchiveFile> files, string? root, DateTimeOffset now)
     {
         (_import, _archive, _root, _now) = (import, archive, root, now);
-        foreach (ArchiveFile file in MinioArchive.Read(archive, ArchiveKind.Iam))
+        foreach (ArchiveFile file in files)
         {
             if (!_files.TryAdd(file.Name, file))
                 throw new MinioArchiveException($"{archive}: it has two files {file.Name}, {_files[file.Name].Path} and {file.Path}. Pack one export alone.");

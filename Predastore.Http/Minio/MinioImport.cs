@@ -24,9 +24,24 @@ public sealed class MinioImport
     {
         var import = new MinioImport();
         if (iam is not null)
-            new MinioIdentities(import, iam, root, now).Read();
+            new MinioIdentities(import, iam, MinioArchive.Read(iam, ArchiveKind.Iam), root, now).Read();
         if (buckets is not null)
-            MinioBuckets.Read(import, buckets);
+            MinioBuckets.Read(import, buckets, MinioArchive.Read(buckets, ArchiveKind.Buckets));
+        return import;
+    }
+
+    /// <summary>Reads one archive as MinIO's admin API has sent it.</summary>
+    /// <exception cref="MinioArchiveException">It cannot be read.</exception>
+    internal static MinioImport Read(ArchiveKind kind, byte[] archive, string? root, DateTimeOffset now)
+    {
+        const string Name = "the export of MinIO";
+        var import = new MinioImport();
+        using var content = new MemoryStream(archive, writable: false);
+        IReadOnlyList<ArchiveFile> files = MinioArchive.Read(Name, content, kind);
+        if (kind == ArchiveKind.Iam)
+            new MinioIdentities(import, Name, files, root, now).Read();
+        else
+            MinioBuckets.Read(import, Name, files);
         return import;
     }
 

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Predastore.Host.Commands.Admin.Identities;
+using Predastore.Host.Commands.Admin.Moves;
 using Predastore.Host.Terminal;
 
 namespace Predastore.Host.Commands.Admin;
@@ -20,6 +21,8 @@ internal static class AdminCommand
             UpgradeCommand.Create(context),
             MasterKeyCommands.Create(context),
             BackupCommand.Create(context),
+            RemoteCommands.Create(context),
+            MoveCommands.Create(context),
             ImportCommand.Create(context),
             EncryptionKeyCommands.Create(context),
             ProviderCommands.Create(context),

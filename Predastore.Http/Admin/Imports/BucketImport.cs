@@ -11,7 +11,7 @@ using Predastore.Http.Settings;
 
 namespace Predastore.Http.Admin.Imports;
 
-/// <summary>Takes over a bucket with its settings. Its objects are copied by other programs.</summary>
+/// <summary>Takes over a bucket with its settings. Its objects come with a move.</summary>
 internal sealed class BucketImport(Gate gate, string account, bool dryRun, bool replace)
 {
     /// <summary>Takes it over. A setting that cannot be had stays behind alone.</summary>

@@ -5,6 +5,7 @@ import { el } from '../ui/dom.js';
 import { count, number, size, sum, time } from '../ui/format.js';
 import { badge, card, facts, heading, live, named, table, tile } from '../ui/layout.js';
 import { notice } from '../ui/messages.js';
+import { moveCards } from './moves.js';
 
 const REFRESH_MS = 3000;
 const HEALTH = {
@@ -21,7 +22,8 @@ export async function healthView(page) {
   let status;
   const { pause, content } = await live(page, REFRESH_MS, async () => {
     status = (await send('GET', '/_/status', { signal: page.signal })).json();
-    return [verdict(status), tiles(status), nodes(status), disks(status), redundancy(status), healing(status.maintenance)];
+    const moves = status.raft.leader ? await moveCards(page.signal) : [];
+    return [verdict(status), tiles(status), moves, nodes(status), disks(status), redundancy(status), healing(status.maintenance)];
   });
   return [heading('Health', { about: `Cluster ${status.cluster}, as node ${status.answeredBy} sees it.`, actions: pause }), content];
 }

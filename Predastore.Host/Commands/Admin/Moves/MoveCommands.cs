@@ -1,0 +1,130 @@
+using System.CommandLine;
+using System.Text;
+using Predastore.Host.Commands.Admin.Identities;
+using Predastore.Host.Config;
+using Predastore.Host.Terminal;
+using Predastore.Http.Admin;
+using Predastore.Http.Admin.Moves;
+using Predastore.Http.Protocol;
+using static Predastore.Host.Commands.Admin.EventTargetCommand;
+
+namespace Predastore.Host.Commands.Admin.Moves;
+
+/// <summary><c>s3d admin move</c>: moves buckets in from another store.</summary>
+internal static class MoveCommands
+{
+    /// <summary>For a change. A node makes it bucket by bucket, and there may be thousands.</summary>
+    public static readonly TimeSpan ChangeTimeout = TimeSpan.FromMinutes(30);
+
+    // JSON may take six bytes for each of a key, and a request has at most 256 KiB.
+    private const int KeysAtOnce = 40;
+
+    public static Command Create(CommandContext context)
+    {
+        MoveFlags status = new(needsRemote: false), limit = new(), cut = new(), cancel = new(), report = new(needsRemote: false);
+        Option<long?> bytes = MoveFlags.Limit(required: true);
+        Option<bool> forceCut = new("--force") { Description = "Cut without asking the old store for versioning and object lock." };
+        Option<bool> forceCancel = new("--force") { Description = "Cancel after the cut too. Clients lose what has not come yet." };
+        return new Command("move", "Move buckets in from another S3 store, with all versions, while clients work.")
+        {
+            Start(context),
+            Verb(context, MoveActions.Status, [status.Remote, status.Buckets],
+                flags => new(flags.GetValue(status.Remote), flags.GetValue(status.Buckets))),
+            Verb(context, MoveActions.Limit, [limit.Remote, bytes], flags => new(flags.GetValue(limit.Remote), flags.GetValue(bytes))),
+            Keys(context),
+            Verb(context, MoveActions.Cut, [cut.Remote, cut.Buckets, forceCut],
+                flags => new(flags.GetValue(cut.Remote), flags.GetValue(cut.Buckets), flags.GetValue(forceCut))),
+            MoveFinishCommand.Create(context),
+            Verb(context, MoveActions.Cancel, [cancel.Remote, cancel.Buckets, forceCancel],
+                flags => new(flags.GetValue(cancel.Remote), flags.GetValue(cancel.Buckets), flags.GetValue(forceCancel))),
+            new AdminVerb<ReportRequest, MoveReport>(MoveActions.Report)
+            {
+                Options = [report.Remote, report.Buckets],
+                Read = flags => new ReportRequest(flags.GetValue(report.Remote), flags.GetValue(report.Buckets)),
+                InSteps = (ask, first, _) => WholeReportAsync(ask, first),
+                Show = (_, all) => MoveLines.Report(context, all),
+            }.Create(context),
+        };
+    }
+
+    public static async Task<MoveReport> WholeReportAsync(Func<ReportRequest, Task<MoveReport>> ask, ReportRequest first)
+    {
+        MoveReport report = await ask(first);
+        List<ReportLine> lines = [.. report.Lines];
+        for (MoveReport page = report; page.Next is not null; lines.AddRange(page.Lines))
+            page = await ask(first with { After = page.Next });
+        return new MoveReport(report.Buckets, lines, null);
+    }
+
+    private static Command Verb<T>(
+        CommandContext context, AdminContract<T, MoveStatus> action, Option[] options, Func<ParseResult, T> read)
+        => new AdminVerb<T, MoveStatus>(action)
+        {
+            Options = options,
+            Read = read,
+            Timeout = action.Changes ? ChangeTimeout : Client.AdminClient.ActionTimeout,
+            Show = (_, status) => MoveLines.Status(context, status),
+        }.Create(context);
+
+    private static Command Start(CommandContext context)
+    {
+        var which = new MoveFlags();
+        Option<string?> account = IdentityVerb.Account();
+        Option<long?> bytes = MoveFlags.Limit(required: false);
+        Option<bool> noUsers = new("--no-users") { Description = "Leave the users, keys, groups and policies of a MinIO behind." };
+        Option<string> root = Flag(
+            "--root-user", "NAME", "The root user of a MinIO. His service accounts become keys that may do everything in the account.");
+        Option<bool> replace = new("--replace") { Description = "Change the users and settings that are here already and differ." };
+        return new AdminVerb<MoveStart, MoveStarted>(MoveActions.Start)
+        {
+            Description = $"{MoveActions.Start.Description} The exit code is 6 if a bucket cannot move.",
+            Options = [which.Remote, which.Buckets, account, bytes, noUsers, root, replace],
+            Read = flags => new MoveStart(flags.GetValue(which.Remote), flags.GetValue(which.Buckets))
+            {
+                Account = flags.GetValue(account),
+                BytesPerSecond = flags.GetValue(bytes),
+                NoUsers = flags.GetValue(noUsers),
+                RootUser = flags.GetValue(root),
+                Replace = flags.GetValue(replace),
+            },
+            Timeout = ChangeTimeout,
+            Show = (_, started) => MoveLines.Start(context.Out, started),
+            Exit = started => started.Refused.Count > 0 ? ExitCode.Refused : ExitCode.Ok,
+        }.Create(context);
+    }
+
+    private static Command Keys(CommandContext context)
+    {
+        Option<string> bucket = Flag("--bucket", "NAME", "A bucket that is being moved in.", required: true);
+        Option<string> file = Flag("--file", "FILE", "Holds one key in each line.", required: true);
+        return new AdminVerb<MoveKeys, KeysFound>(MoveActions.Keys)
+        {
+            Description = $"{MoveActions.Keys.Description} The exit code is 1 if one is missing.",
+            Options = [bucket, file],
+            Read = flags => new MoveKeys(flags.GetValue(bucket), KeysOf(Content(flags, file)!, flags.GetValue(file)!)),
+            InSteps = async (ask, all, _) =>
+            {
+                List<string> missing = [];
+                foreach (string[] keys in all.Keys!.Chunk(KeysAtOnce))
+                    missing.AddRange((await ask(all with { Keys = keys })).Missing);
+                return new KeysFound(all.Keys!.Count - missing.Count, missing);
+            },
+            Show = (_, keys) =>
+            {
+                context.Out.WriteLine($"Keys that are here: {keys.Found:N0}. Keys that are missing: {keys.Missing.Count:N0}.");
+                foreach (string key in keys.Missing)
+                    context.Out.WriteLine($"  {SafeText.Line(key)}");
+            },
+            Exit = keys => keys.Missing.Count > 0 ? ExitCode.Failed : ExitCode.Ok,
+        }.Create(context);
+    }
+
+    private static string[] KeysOf(string text, string file)
+    {
+        string[] lines = text.Split('\n');
+        int bad = Array.FindIndex(lines, key => key.Contains('\0') || Encoding.UTF8.GetByteCount(key) > ResourceName.KeyBytesMax);
+        return bad < 0
+            ? [.. lines.Where(key => key.Length > 0).Distinct()]
+            : throw new StartupException($"{file}, line {bad + 1}: a key has at most 1,024 bytes, and no NUL", ExitCode.Usage);
+    }
+}

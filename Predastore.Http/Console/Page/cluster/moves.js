@@ -1,0 +1,63 @@
+// The buckets that are being moved in from other stores.
+import { admin } from '../api/client.js';
+import { meter } from '../ui/charts.js';
+import { el, href } from '../ui/dom.js';
+import { count, number, size, sum, time } from '../ui/format.js';
+import { badge, card, facts, named, table } from '../ui/layout.js';
+import { notice } from '../ui/messages.js';
+
+const ENDED_SHOWN_MS = 24 * 3600 * 1000;
+const BUCKETS_SHOWN = 20;
+const TONES = { done: 'good', cancelled: 'plain' };
+const NEXT = [
+  ['copying', ['Clients still write to the old store. Stop that, then run ', 's3d admin move cut']],
+  ['cut', ['Clients can write here. To end the move, run ', 's3d admin move finish']],
+  ['finishing', ['Keep the old store running until the end. To see the report, run ', 's3d admin move report']],
+];
+
+/** One card for each remote. There is none during an upgrade, or if the metadata does not answer: the page says that itself. */
+export async function moveCards(signal) {
+  const status = await admin('move/status', {}, signal).catch(() => null);
+  const shown = (status?.buckets ?? []).filter(bucket => !bucket.ended || Date.now() - new Date(bucket.ended) < ENDED_SHOWN_MS);
+  const remotes = [...new Set(shown.map(bucket => bucket.remote))];
+  return remotes.map(remote => moveCard(remote, shown.filter(bucket => bucket.remote === remote), status.secondsLeft));
+}
+
+const partOf = (here, all, format, isListed) => `${format(here)} of ${isListed ? '' : 'at least '}${format(all)}`;
+
+// Small objects take their time by their number, and large ones by their bytes.
+const percentOf = ({ versions, versionsLeft, bytes, bytesLeft, listed }) => (listed
+  ? Math.floor(100 * (1 - Math.max(versionsLeft / (versions || 1), bytesLeft / (bytes || 1)))) : 0);
+
+function moveCard(remote, buckets, secondsLeft) {
+  const total = name => sum(buckets, bucket => bucket[name]);
+  const open = buckets.filter(bucket => !bucket.ended);
+  const isListed = open.every(bucket => bucket.listed);
+  const errors = [...new Set(open.map(bucket => bucket.error).filter(Boolean))];
+  const [words, command] = NEXT.find(([phase]) => open.some(bucket => bucket.phase === phase))?.[1]
+    ?? ['To see what did not carry over, run ', 's3d admin move report'];
+  const limit = open[0]?.limit > 0 ? `, limited to ${size(open[0].limit)}/s` : '';
+  const urgentFirst = buckets.toSorted((a, b) => b.failing - a.failing || b.versionsLeft - a.versionsLeft);
+  return card(`Move from ${remote}`, null,
+    el('div.padded.stack', {}, errors.slice(0, 3).map(error => notice('bad', 'bad', error)), facts([
+      ['Versions here', partOf(total('versions') - total('versionsLeft'), total('versions'), number, isListed)],
+      ['Bytes here', partOf(total('bytes') - total('bytesLeft'), total('bytes'), size, isListed)],
+      ['Speed', total('versionsLeft') > 0 && `${size(total('bytesPerSecond'))}/s${limit}`],
+      ['All is here about', total('versionsLeft') > 0 && secondsLeft > 0 && time(Math.min(Date.now() + secondsLeft * 1000, 8e15))],
+      ['Lines in the report', total('notes') > 0 && number(total('notes'))],
+      ['Next', [words, el('code', {}, `${command} --remote ${remote}`)]],
+      ['Not shown below', buckets.length > BUCKETS_SHOWN && count(buckets.length - BUCKETS_SHOWN, 'bucket')],
+    ])),
+    table(`Buckets from ${remote}`, [
+      ['Bucket', ({ bucket }) => named('bucket', bucket, href('objects', bucket))],
+      ['Phase', ({ phase, failing }) => [
+        badge(phase, TONES[phase] ?? 'warn'), ' ', failing > 0 && badge(`${number(failing)} failing`, 'bad'),
+      ]],
+      ['Progress', one => !one.ended && [
+        meter(`Move of ${one.bucket}`, percentOf(one), 100, false),
+        el('p.hint', {}, one.listed ? `${percentOf(one)} %` : 'being listed'),
+      ], 'gauge'],
+      ['Versions', one => number(one.versions), 'extra.number'],
+      ['Size', one => size(one.bytes), 'extra.number'],
+    ], urgentFirst.slice(0, BUCKETS_SHOWN)));
+}

@@ -1,0 +1,199 @@
+using System.Text;
+using Google.Protobuf;
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Moving;
+using Predastore.Http.Admin;
+using Predastore.Http.Admin.Moves;
+using Predastore.Http.Protocol;
+using Predastore.Http.Requests;
+
+namespace Predastore.Http.Moving;
+
+/// <summary>The actions of the area <c>move</c>. The leader's jobs do the work that they ask for.</summary>
+/// <param name="gate">Its store asks the old store where a read needs that.</param>
+/// <param name="firstAccount">It gets the buckets if no other account is named.</param>
+public sealed class MoveAdmin(Gate gate, string firstAccount)
+{
+    private const int LinesMax = 1000, KeysMax = 1000, RequestsAtOnce = 8, NamesShownMax = 20;
+
+    private readonly StoredMoves _moves = new(gate);
+
+    private long NowMs => gate.Time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    /// <summary>Its actions.</summary>
+    public IEnumerable<AdminAction> Actions() =>
+    [
+        MoveActions.Start.By(StartAsync),
+        MoveActions.Status.By((asked, cancel) => StatusAsync(asked.Remote, asked.Buckets, [], cancel)),
+        MoveActions.Limit.By(LimitAsync),
+        MoveActions.Keys.By(KeysAsync),
+        MoveActions.Cut.By(CutAsync),
+        MoveActions.Finish.By(FinishAsync),
+        MoveActions.Cancel.By(CancelAsync),
+        MoveActions.Report.By(ReportAsync),
+    ];
+
+    private static string Names(IReadOnlyCollection<string> names)
+        => string.Join(", ", names.Take(NamesShownMax).Select(RemoteAnswer.Quote))
+            + (names.Count > NamesShownMax ? $" and {names.Count - NamesShownMax} more" : "");
+
+    private static async Task<List<TAnswer>> AskAllAsync<T, TAnswer>(IEnumerable<T> all, Func<T, Task<TAnswer>> ask)
+    {
+        List<TAnswer> answers = [];
+        foreach (T[] some in all.Chunk(RequestsAtOnce))
+            answers.AddRange(await Task.WhenAll(some.Select(ask)));
+        return answers;
+    }
+
+    private async Task<MoveStatus> StatusAsync(
+        string? remote, IReadOnlyList<string>? buckets, IReadOnlyList<string> warnings, CancellationToken cancel)
+        => MoveViews.StatusOf(await _moves.ChosenAsync(remote, buckets, cancel), NowMs, warnings);
+
+    // A change names its remote, so that nobody cuts or cancels all moves by a slip.
+    private async Task<MoveRow[]> ChangedAsync(string? remote, IReadOnlyList<string>? buckets, CancellationToken cancel)
+    {
+        if (remote is null)
+            throw new AdminException(AdminFault.Invalid, "The name of the remote is missing.");
+        return await _moves.ChosenAsync(remote, buckets, cancel) is { Length: > 0 } moves
+            ? moves
+            : throw new AdminException(AdminFault.NotFound, $"There is no move from {remote}. Begin one with 's3d admin move start'.");
+    }
+
+    private async Task<MoveStarted> StartAsync(MoveStart asked, AdminCaller caller, CancellationToken cancel)
+    {
+        if (asked.BytesPerSecond < 0 || asked.Buckets?.Any(string.IsNullOrEmpty) == true)
+            throw new AdminException(AdminFault.Invalid, "The limit must not be negative, and each bucket needs a name.");
+        if (asked is { NoUsers: true, RootUser: not null })
+            throw new AdminException(AdminFault.Invalid, "--root-user is about users, and --no-users leaves them behind.");
+        using RemoteStore store = await _moves.OpenAsync(asked.Remote, cancel);
+        string account = asked.Account ?? firstAccount;
+        await _moves.Rows.RequireAccountAsync(account, cancel);
+        return await StoredMoves.AskAsync(
+            () => new MoveBeginning(gate, asked, account, store).RunAsync(caller, cancel), "No move has begun.");
+    }
+
+    private async Task<MoveStatus> LimitAsync(MoveLimit asked, CancellationToken cancel)
+    {
+        if (asked.BytesPerSecond is not (>= 0 and long limit))
+            throw new AdminException(AdminFault.Invalid, "Give the bytes a second, or 0 for no limit.");
+        MoveRow[] running = [.. (await ChangedAsync(asked.Remote, null, cancel)).Where(StoredMoves.IsRunning)];
+        if (running.Length == 0)
+            throw new AdminException(AdminFault.Refused, $"All moves from {asked.Remote} have ended.");
+        foreach (MoveRow move in running.Where(move => move.BytesPerSecond != (ulong)limit))
+            await _moves.ChangeAsync(new ChangeMove { Bucket = move.Bucket, BytesPerSecond = (ulong)limit }, "LimitMove", cancel);
+        return await StatusAsync(asked.Remote, null, [], cancel);
+    }
+
+    private async Task<KeysFound> KeysAsync(MoveKeys asked, CancellationToken cancel)
+    {
+        if (asked is not { Bucket: { } bucket, Keys: { Count: > 0 and <= KeysMax } keys })
+            throw new AdminException(AdminFault.Invalid, $"Give a bucket, and 1 to {KeysMax} keys.");
+        if (keys.Any(key => string.IsNullOrEmpty(key) || key.Contains('\0') || Encoding.UTF8.GetByteCount(key) > ResourceName.KeyBytesMax))
+            throw new AdminException(AdminFault.Invalid, $"A key has 1 to {ResourceName.KeyBytesMax} bytes, and no NUL.");
+        if (await _moves.BucketAsync(bucket, cancel) is not { Move.Phase: <= MovePhase.MoveCut })
+            throw new AdminException(AdminFault.Refused, $"The bucket {bucket} is in no running move, so no key can come any more.");
+        List<QueryResult> results = await AskAllAsync(
+            keys, key => gate.Store.QueryAsync(new Query { GetVersion = new GetVersion { Bucket = bucket, Key = key } }, cancel));
+        string[] missing = [.. keys.Where((_, at) => results[at].Code != ResultCode.ResultOk)];
+        return new KeysFound(keys.Count - missing.Length, missing);
+    }
+
+    private async Task<MoveStatus> CutAsync(MoveCut asked, CancellationToken cancel)
+    {
+        MoveRow[] moves = await ChangedAsync(asked.Remote, asked.Buckets, cancel);
+        string[] buckets = [.. moves.Where(move => move.Move.Phase == MovePhase.MoveCopying).Select(move => move.Bucket)];
+        List<string> warnings = [];
+        if (buckets.Length > 0 && !asked.Force)
+        {
+            using RemoteStore store = await _moves.OpenAsync(asked.Remote, cancel);
+            var old = new RemoteBuckets(store.Line);
+            List<Dictionary<string, string>> states = await StoredMoves.AskAsync(
+                () => AskAllAsync(buckets, bucket => old.StateAsync(bucket, cancel)),
+                "Nothing was cut. --force cuts without the old store, but reads fail until it is back.");
+            if (await LeftBehindAsync(old, asked.Remote!, cancel) is { } warning)
+                warnings.Add(warning);
+            foreach ((string name, Dictionary<string, string> state) in buckets.Zip(states))
+            {
+                if (await _moves.BucketAsync(name, cancel) is { } bucket)
+                    await _moves.NoteAsync(name, await MoveBeginning.AlignAsync(gate, bucket, state, cancel), cancel);
+            }
+        }
+
+        foreach (string bucket in buckets)
+            await _moves.ChangeAsync(new ChangeMove { Bucket = bucket, Cut = true }, "CutMove", cancel);
+        return await StatusAsync(asked.Remote, asked.Buckets, warnings, cancel);
+    }
+
+    private async Task<string?> LeftBehindAsync(RemoteBuckets old, string remote, CancellationToken cancel)
+    {
+        try
+        {
+            IEnumerable<string> moved =
+                (await _moves.ChosenAsync(remote, null, cancel)).Where(move => !move.Cancelled).Select(move => move.Bucket);
+            string[] others = [.. (await old.ListAsync(cancel)).Keys.Except(moved)];
+            return others.Length == 0 ? null
+                : $"The old store has buckets that are not in the move: {Names(others)}. 's3d admin move start' adds them.";
+        }
+        catch (OldStoreException error)
+        {
+            return $"The old store may have buckets that are not in the move. {error.Message}";
+        }
+    }
+
+    private async Task<MoveStatus> FinishAsync(MoveFinish asked, CancellationToken cancel)
+    {
+        MoveRow[] running = [.. (await ChangedAsync(asked.Remote, asked.Buckets, cancel)).Where(StoredMoves.IsRunning)];
+        string[] uncut = [.. running.Where(move => move.Move.Phase == MovePhase.MoveCopying).Select(move => move.Bucket)];
+        if (uncut.Length > 0)
+        {
+            throw new AdminException(AdminFault.Refused,
+                $"These buckets are not cut: {Names(uncut)}. Stop the writes to the old store, and run 's3d admin move cut'.");
+        }
+
+        foreach (MoveRow move in running)
+        {
+            var finish = new ChangeMove { Bucket = move.Bucket, Finish = true, Drop = asked.DropUnreadable };
+            await _moves.ChangeAsync(finish, asked.DropUnreadable ? "FinishMoveAndDrop" : "FinishMove", cancel);
+        }
+
+        return await StatusAsync(asked.Remote, asked.Buckets, [], cancel);
+    }
+
+    private async Task<MoveStatus> CancelAsync(MoveCancel asked, CancellationToken cancel)
+    {
+        MoveRow[] running = [.. (await ChangedAsync(asked.Remote, asked.Buckets, cancel)).Where(StoredMoves.IsRunning)];
+        string[] cut = [.. running.Where(move => move.Move.Phase == MovePhase.MoveCut).Select(move => move.Bucket)];
+        if (cut.Length > 0 && !asked.Force)
+        {
+            throw new AdminException(AdminFault.Refused,
+                $"Clients already use these buckets here: {Names(cut)}. They would lose every version that has not come yet. "
+                + "Use 's3d admin move finish', or add --force.");
+        }
+
+        foreach (MoveRow move in running)
+            await _moves.ChangeAsync(new ChangeMove { Bucket = move.Bucket, Cancel = true }, "CancelMove", cancel);
+        return await StatusAsync(asked.Remote, asked.Buckets, [], cancel);
+    }
+
+    // The cursor is a bucket, and the cursor of its notes in hex.
+    private async Task<MoveReport> ReportAsync(ReportRequest asked, CancellationToken cancel)
+    {
+        if ((asked.After ?? ":").Split(':') is not [var first, var hex] || hex.Length % 2 != 0 || !hex.All(char.IsAsciiHexDigit))
+            throw new AdminException(AdminFault.Invalid, "'after' must be 'next' of the page before.");
+        MoveRow[] moves = await _moves.ChosenAsync(asked.Remote, asked.Buckets, cancel);
+        MovedBucket[] buckets = asked.After is null ? [.. moves.Select(move => MoveViews.BucketOf(move, NowMs))] : [];
+        List<ReportLine> lines = [];
+        foreach (MoveRow move in moves.Where(move => move.Notes + move.Failing > 0 && string.CompareOrdinal(move.Bucket, first) >= 0))
+        {
+            if (lines.Count == LinesMax)
+                return new MoveReport(buckets, lines, $"{move.Bucket}:");
+            ByteString after = ByteString.CopyFrom(move.Bucket == first ? Convert.FromHexString(hex) : []);
+            QueryResult page = await _moves.NotesAsync(move.Bucket, after, LinesMax - lines.Count, cancel);
+            lines.AddRange(page.Moves?.Notes.Select(note => MoveViews.LineOf(move.Bucket, note)) ?? []);
+            if (page.Truncated)
+                return new MoveReport(buckets, lines, $"{move.Bucket}:{Convert.ToHexStringLower(page.NextCursor.Span)}");
+        }
+
+        return new MoveReport(buckets, lines, null);
+    }
+}

@@ -1,0 +1,183 @@
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Moving;
+using Predastore.Http.Admin;
+using Predastore.Http.Admin.Imports;
+using Predastore.Http.Admin.Moves;
+using Predastore.Http.Admin.Users;
+using Predastore.Http.Minio;
+using Predastore.Http.Protocol;
+using Predastore.Http.Requests;
+
+namespace Predastore.Http.Moving;
+
+/// <summary>One run of <c>move/start</c>. Each step can be repeated, so a run that broke off is simply run again.</summary>
+internal sealed class MoveBeginning(Gate gate, MoveStart asked, string account, RemoteStore store)
+{
+    private const int ItemsAtOnce = 100;
+
+    private readonly StoredMoves _moves = new(gate);
+    private readonly RemoteBuckets _old = new(store.Line);
+    private readonly List<string> _started = [], _known = [];
+    private readonly List<RefusedBucket> _refused = [];
+    private readonly List<ImportResult> _imported = [];
+    private bool _isMinio;
+
+    /// <summary>Gives a bucket the versioning and object lock that the old store has.</summary>
+    /// <returns>What does not carry over.</returns>
+    public static async Task<List<ImportResult>> AlignAsync(
+        Gate gate, BucketRow bucket, Dictionary<string, string> state, CancellationToken cancel)
+    {
+        var item = new ImportedBucket { Name = bucket.Name, Settings = state };
+        IReadOnlyList<ImportResult> results =
+            await new BucketImport(gate, bucket.Owner, dryRun: false, replace: true).RunAsync(item, cancel);
+        List<ImportResult> losses = [.. results.Where(result => result.Outcome == ImportOutcome.Lost)];
+        if (state.Count == 0 && bucket.Versioning != Versioning.Off)
+            losses.Add(ImportResult.Of(item, ImportOutcome.Lost, "It has versioning here, and had none in the old store."));
+        if (!state.ContainsKey("object-lock") && bucket.ObjectLock)
+            losses.Add(ImportResult.Of(item, ImportOutcome.Lost, "It has object lock here, and had none in the old store."));
+        return losses;
+    }
+
+    /// <exception cref="OldStoreException">The old store cannot be used, and no bucket was made.</exception>
+    public async Task<MoveStarted> RunAsync(AdminCaller caller, CancellationToken cancel)
+    {
+        SortedDictionary<string, long> buckets = asked.Buckets is { Count: > 0 } named
+            ? new(named.Distinct().ToDictionary(name => name, _ => 0L), StringComparer.Ordinal)
+            : await _old.ListAsync(cancel);
+        _isMinio = await _old.IsMinioAsync(buckets.Keys.FirstOrDefault(ResourceName.IsValidBucket), cancel);
+        if (!_isMinio && asked.RootUser is not null)
+            throw new AdminException(AdminFault.Invalid, $"--root-user is for a MinIO, and the remote {asked.Remote} is none.");
+        List<ImportResult> users = asked.NoUsers ? [] : await UsersAsync(caller, cancel);
+        _imported.AddRange(users);
+
+        MoveRow[] before = await _moves.ChosenAsync(asked.Remote, null, cancel);
+        ulong limit = (ulong?)asked.BytesPerSecond ?? before.FirstOrDefault(StoredMoves.IsRunning)?.BytesPerSecond ?? 0;
+        Dictionary<string, MoveRow> known = before.Where(move => !move.Cancelled).ToDictionary(move => move.Bucket);
+        foreach ((string name, long madeMs) in buckets)
+        {
+            try
+            {
+                await BeginAsync(name, madeMs, known.GetValueOrDefault(name), limit, cancel);
+            }
+            catch (Exception error) when (error is OldStoreException or AdminException { Fault: AdminFault.Refused })
+            {
+                _refused.Add(new RefusedBucket(name, error.Message));
+
+                // Otherwise each further bucket would wait for its own timeout.
+                await StoredMoves.AskAsync(() => _old.IsMinioAsync(null, cancel), "Run the command again: it goes on with the rest.");
+            }
+        }
+
+        MoveRow[] running = [.. (await _moves.ChosenAsync(asked.Remote, null, cancel)).Where(StoredMoves.IsRunning)];
+        foreach (MoveRow move in running.Where(move => move.BytesPerSecond != limit))
+            await _moves.ChangeAsync(new ChangeMove { Bucket = move.Bucket, BytesPerSecond = limit }, "LimitMove", cancel);
+
+        // Only buckets have reports, so the oldest move keeps the notes about users.
+        if (running.MinBy(move => move.Move.Id) is { } oldest)
+            await _moves.NoteAsync(oldest.Bucket, users, cancel);
+        return new MoveStarted(_started, _known, _refused, _imported);
+    }
+
+    private static AdminException Refusal(string why) => new(AdminFault.Refused, why);
+
+    private async Task<List<ImportResult>> UsersAsync(AdminCaller caller, CancellationToken cancel)
+    {
+        try
+        {
+            if (!_isMinio)
+                return [Lost("Only those of a MinIO can be read. Make them with 's3d admin user add'.")];
+            MinioImport import = await _old.UsersOfMinioAsync(asked.RootUser, cancel);
+            var identities = new IdentityAdmin(gate, account);
+            List<ImportResult> results = [];
+            foreach (ImportedItem[] items in import.Items.Chunk(ItemsAtOnce))
+            {
+                var request = new ImportRequest { Replace = asked.Replace, Items = items };
+                results.AddRange((await identities.ImportAsync(request, caller, cancel)).Results);
+            }
+
+            return [.. results, .. import.Losses];
+        }
+        catch (MinioArchiveException error)
+        {
+            return [Lost(error.Message)];
+        }
+
+        ImportResult Lost(string why) => new("users", $"of {asked.Remote}", ImportOutcome.Lost, why);
+    }
+
+    private async Task BeginAsync(string name, long madeMs, MoveRow? move, ulong limit, CancellationToken cancel)
+    {
+        // After the cut, the settings here are the ones that count.
+        if (move is { Move.Phase: not MovePhase.MoveCopying })
+        {
+            _known.Add(name);
+            return;
+        }
+
+        if (!ResourceName.IsValidBucket(name) || ReservedBuckets.Has(name))
+            throw Refusal("No bucket here can have this name. Copy its objects to another bucket with a program such as rclone.");
+        BucketRow? here = await _moves.BucketAsync(name, cancel);
+        if (here is not null && move is null)
+            await RequireFreeAsync(here, madeMs, cancel);
+        await store.ListAsync(name, "", "", null, 1, cancel);
+        Dictionary<string, string> state = await _old.StateAsync(name, cancel);
+        List<ImportResult> results = [];
+        ImportedBucket item = await SettingsAsync(name, results, cancel);
+
+        // A bucket without any setting may be that of a run which broke off.
+        bool replace = asked.Replace || (move is null && here is { Documents: { Count: 0 }, Tags: [], Quota: null });
+        var import = new BucketImport(gate, move is null ? account : here!.Owner, dryRun: false, replace);
+        results.InsertRange(0, await import.RunAsync(item, cancel));
+        here = await _moves.BucketAsync(name, cancel) ?? throw Refusal(results[0].Reason ?? "Somebody has deleted the bucket.");
+        if (move is null && here.Owner != account)
+            throw Refusal(results[0].Reason!);
+        results.AddRange(await AlignAsync(gate, here, state, cancel));
+        if (state.ContainsKey("object-lock") && await _moves.BucketAsync(name, cancel) is not { ObjectLock: true })
+            throw Refusal($"The bucket here does not take object lock, so its locks would be lost. {results[^1].Reason}");
+
+        if (move is null)
+        {
+            var start = new ChangeMove { Bucket = name, Start = asked.Remote, BytesPerSecond = limit };
+            await _moves.ChangeAsync(start, "StartMove", cancel);
+        }
+
+        (move is null ? _started : _known).Add(name);
+        _imported.AddRange(results);
+        await _moves.NoteAsync(name, results, cancel);
+    }
+
+    // Before any setting is changed.
+    private async Task RequireFreeAsync(BucketRow here, long madeMs, CancellationToken cancel)
+    {
+        if (here.Move is not null)
+            throw Refusal($"The bucket is being moved in from {here.Move.Remote}.");
+        if (here.Owner != account)
+            throw Refusal($"Account {here.Owner} has a bucket of this name. Name that account with --account, or delete the bucket.");
+        if (!_isMinio && madeMs == here.CreatedMs / 1000 * 1000)
+            throw Refusal("The remote seems to be this cluster: the bucket was made at the same time in both. Check its address.");
+        var query = new Query { ListVersions = new ListVersions { Bucket = here.Name, AllVersions = true, Limit = 1 } };
+        if ((await _moves.Rows.QueryAsync(query, cancel)).Entries.Count > 0)
+            throw Refusal("The bucket has objects here already. A move needs an empty bucket, so empty or delete it.");
+    }
+
+    // Without versioning and object lock.
+    private async Task<ImportedBucket> SettingsAsync(string name, List<ImportResult> losses, CancellationToken cancel)
+    {
+        try
+        {
+            if (_isMinio && await _old.SettingsOfMinioAsync(name, cancel) is { Items: [ImportedBucket item] } import && item.Name == name)
+            {
+                losses.AddRange(import.Losses);
+                return item with { Settings = item.Settings.Where(one => one.Key is not ("versioning" or "object-lock")).ToDictionary() };
+            }
+        }
+        catch (MinioArchiveException error)
+        {
+            Lose($"Its quota, if it has one, stays behind. {error.Message}");
+        }
+
+        return await _old.SettingsAsync(name, Lose, cancel);
+
+        void Lose(string why) => losses.Add(new ImportResult("bucket", name, ImportOutcome.Lost, why));
+    }
+}

@@ -1,0 +1,80 @@
+using Predastore.Actors.Metadata;
+using Predastore.Http.Admin.Moves;
+
+namespace Predastore.Http.Moving;
+
+/// <summary>The rows of moves, as administrators see them.</summary>
+internal static class MoveViews
+{
+    // A shorter time says too little of the speed.
+    private const double RateSecondsMin = 1;
+
+    public static MoveStatus StatusOf(IReadOnlyList<MoveRow> moves, long nowMs, IReadOnlyList<string> warnings)
+        => new([.. moves.Select(move => BucketOf(move, nowMs))], SecondsLeft([.. moves.Where(StoredMoves.IsRunning)], nowMs), warnings);
+
+    public static MovedBucket BucketOf(MoveRow move, long nowMs) => new(move.Bucket, move.Move.Remote, PhaseOf(move))
+    {
+        Started = DateTimeOffset.FromUnixTimeMilliseconds(move.StartedMs),
+        Cut = TimeOf(move.CutMs),
+        Ended = TimeOf(move.EndedMs),
+        Listed = move.Walks > 0,
+        Versions = move.Versions,
+        DeleteMarkers = move.Markers,
+        Bytes = move.Bytes,
+        VersionsLeft = move.RemoteVersions,
+        BytesLeft = move.RemoteBytes,
+        Unchecked = move.Unchecked,
+        Failing = move.Failing,
+        SizeOnly = move.SizeOnly,
+        Notes = move.Notes,
+        Stuck = move is { Move.Phase: MovePhase.MoveCut, Finish: true, Drop: false, CleanChecks: > 0, Failing: > 0 }
+            && move.Failing == move.RemoteVersions + move.Unchecked,
+        BytesPerSecond = (long)PerSecond(move, move.Rate?.Bytes ?? 0, nowMs),
+        Limit = (long)move.BytesPerSecond,
+        Error = move.Error.Length > 0 ? move.Error : null,
+    };
+
+    public static ReportLine LineOf(string bucket, MoveNote note) => note.Kind switch
+    {
+        NoteKind.NoteSetting when note.Key == StoredMoves.OfBucket => new("setting", bucket, null, null, note.Text),
+        NoteKind.NoteSetting => new("setting", null, note.Key, null, note.Text),
+        _ => new(KindOf(note.Kind), bucket, note.Key, note.VersionId, note.Text),
+    };
+
+    private static string KindOf(NoteKind kind) => kind switch
+    {
+        NoteKind.NoteUnreadable => "unreadable",
+        NoteKind.NoteDropped => "dropped",
+        NoteKind.NoteLateWrite => "late write",
+        NoteKind.NoteLateWriteLost => "late write lost",
+        _ => "changed",
+    };
+
+    private static string PhaseOf(MoveRow move) => move.Move.Phase switch
+    {
+        MovePhase.MoveCopying => "copying",
+        MovePhase.MoveCut => move.Finish ? "finishing" : "cut",
+        MovePhase.MoveDone => move.Cancelled ? "cancelled" : "done",
+        _ => "ending",
+    };
+
+    private static DateTimeOffset? TimeOf(long ms) => ms == 0 ? null : DateTimeOffset.FromUnixTimeMilliseconds(ms);
+
+    private static double PerSecond(MoveRow move, long amount, long nowMs)
+        => move.RemoteVersions + move.Unchecked > 0 && (nowMs - move.Rate?.SinceMs) / 1000.0 is >= RateSecondsMin and var seconds
+            ? amount / seconds
+            : 0;
+
+    // Small versions take their time by their number, and large ones by their bytes.
+    private static long? SecondsLeft(MoveRow[] running, long nowMs)
+    {
+        if (running.Any(move => move.Walks == 0 || move.Error.Length > 0))
+            return null;
+        double versions = running.Sum(move => move.RemoteVersions + (move.CutMs > 0 ? move.Unchecked : 0));
+        double bytes = running.Sum(move => (double)move.RemoteBytes);
+        double byVersions = versions / running.Sum(move => PerSecond(move, move.Rate?.Versions ?? 0, nowMs));
+        double byBytes = bytes / running.Sum(move => PerSecond(move, move.Rate?.Bytes ?? 0, nowMs));
+        double[] known = [.. new[] { byVersions, byBytes }.Where(double.IsFinite)];
+        return versions == 0 ? 0 : known.Length == 0 ? null : (long)Math.Ceiling(known.Max());
+    }
+}

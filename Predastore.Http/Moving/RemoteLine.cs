@@ -1,0 +1,141 @@
+using System.Globalization;
+using System.Net;
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Moving;
+using Predastore.Http.Auth;
+
+namespace Predastore.Http.Moving;
+
+/// <summary>Signs requests to another store, sends them, and repeats those that meet a passing fault. Thread-safe.</summary>
+internal sealed class RemoteLine(RemoteRow row, string secret, TimeProvider time, Func<IPAddress, bool> isRefused) : IDisposable
+{
+    /// <summary>Of one request, and of one piece of a body.</summary>
+    public const int TriesMax = 3;
+
+    private const int ErrorBytesMax = 64 << 10;
+    private static readonly UriCreationOptions Unchanged = new() { DangerousDisablePathAndQueryCanonicalization = true };
+
+    private readonly HttpMessageInvoker _http = new(RemoteSockets.HandlerOf(row, isRefused));
+    private readonly string _host = HostOf(new Uri(row.Address));
+    private volatile Tuple<string, byte[]> _keyOfDay = new("", []);
+
+    /// <summary>For an answer, and for each read of a body that is left to the caller.</summary>
+    public TimeSpan Patience { get; init; } = TimeSpan.FromSeconds(30);
+
+    /// <summary>Before the second try. The third waits four times as long.</summary>
+    public TimeSpan Pause { get; init; } = TimeSpan.FromMilliseconds(100);
+
+    public TimeProvider Time => time;
+
+    /// <returns>The answer, whatever its status.</returns>
+    /// <exception cref="OldStoreException">There is none.</exception>
+    public async Task<RemoteAnswer> SendAsync(RemoteCall call, CancellationToken cancel)
+    {
+        for (int tries = 1; ; tries++)
+        {
+            using var limit = new CancellationTokenSource(Patience, time);
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(cancel, limit.Token);
+            try
+            {
+                RemoteAnswer answer = await TryAsync(call, either.Token);
+                if (tries == TriesMax || answer.Status is not (408 or 429 or 500 or 502 or 503 or 504))
+                    return answer;
+            }
+            catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
+            {
+                throw limit.IsCancellationRequested ? TooSlow() : Unusable("takes no connection. Check the store and the network");
+            }
+            catch (Exception error) when (error is HttpRequestException or IOException)
+            {
+                if (tries == TriesMax)
+                    throw Unusable($"cannot be reached: {RemoteSockets.Explain(error)}", error);
+            }
+
+            await Task.Delay(Pause * tries * tries, time, cancel);
+        }
+    }
+
+    /// <summary>A fault of the whole store. The words follow its name.</summary>
+    public OldStoreException Unusable(string words, Exception? inner = null)
+        => new(OldStoreFault.Unusable, $"The remote {row.Name} at {row.Address} {words}.", inner);
+
+    public OldStoreException TooSlow()
+        => Unusable($"is too slow: it has not answered within {Patience.TotalSeconds:0.#} s. Check its load and the network");
+
+    /// <summary>The fault for an answer that refuses something.</summary>
+    /// <param name="answer">With an error.</param>
+    /// <param name="what">Such as "list the bucket photos".</param>
+    public OldStoreException Refusal(RemoteAnswer answer, string what) => Unusable(answer switch
+    {
+        { Code: "InvalidAccessKeyId" or "SignatureDoesNotMatch" or "InvalidToken" or "ExpiredToken" } or { Status: 401 }
+            => $"refuses the key {row.KeyId}: {answer.Words}. Give a valid key and secret with 's3d admin remote set'",
+        { Code: "RequestTimeTooSkewed" } => $"has another time than this node: {answer.Words}. Set both clocks",
+        { Code: "AuthorizationHeaderMalformed" or "InvalidRegion" or "PermanentRedirect" }
+            => $"does not take the region {row.Region}: {answer.Words}. Correct --region and --address of 's3d admin remote set'",
+        { Status: >= 300 and < 400 }
+            => $"answers {answer.Words}, and nodes follow no redirect. Give the final address with 's3d admin remote set'",
+        { Status: 403 } => $"refuses the key {row.KeyId} the right to {what}: {answer.Words}. Check the key and its rights",
+        { Status: >= 500 and not 501 } => $"fails to {what}: {answer.Words}. Look at its log",
+        { Code: "" } => $"answers {answer.Words}, which is no answer of S3. Check that this is the port of its S3 API",
+        _ => $"does not {what}: {answer.Words}",
+    });
+
+    public void Dispose() => _http.Dispose();
+
+    private static string HostOf(Uri url)
+        => (url.HostNameType == UriHostNameType.IPv6 ? url.Host : url.IdnHost) + (url.IsDefaultPort ? "" : $":{url.Port}");
+
+    private static async Task<byte[]?> ReadAsync(HttpContent content, int bytesMax, CancellationToken cancel)
+    {
+        try
+        {
+            await content.LoadIntoBufferAsync(bytesMax, cancel);
+            return await content.ReadAsByteArrayAsync(cancel);
+        }
+        catch (HttpRequestException error) when (error.HttpRequestError == HttpRequestError.ConfigurationLimitExceeded)
+        {
+            return null;
+        }
+    }
+
+    private async Task<RemoteAnswer> TryAsync(RemoteCall call, CancellationToken cancel)
+    {
+        using HttpRequestMessage request = Sign(call);
+        HttpResponseMessage response = await _http.SendAsync(request, cancel);
+        if (response.IsSuccessStatusCode && call is { BytesMax: 0, IsHead: false })
+            return new RemoteAnswer(response, null);
+        using (response)
+        {
+            int bytesMax = response.IsSuccessStatusCode ? call.BytesMax : ErrorBytesMax;
+            return new RemoteAnswer(response, call.IsHead ? [] : await ReadAsync(response.Content, bytesMax, cancel));
+        }
+    }
+
+    private HttpRequestMessage Sign(RemoteCall call)
+    {
+        string now = time.GetUtcNow().UtcDateTime.ToString(SigV4.TimeFormat, CultureInfo.InvariantCulture), day = now[..8];
+        string query = call.QueryText, scope = $"{day}/{row.Region}/{SigV4.Service}/{SigV4.Terminator}";
+        (string Name, string Value)[] headers =
+        [
+            .. call.Headers.Concat([("host", _host), ("x-amz-content-sha256", SigV4.EmptySha256), ("x-amz-date", now)])
+                .OrderBy(header => header.Item1, StringComparer.Ordinal),
+        ];
+        HttpMethod method = call.IsHead ? HttpMethod.Head : HttpMethod.Get;
+        string names = string.Join(';', headers.Select(header => header.Name));
+        string lines = string.Concat(headers.Select(header => $"{header.Name}:{header.Value}\n"));
+        string hash = SigV4.Sha256Hex($"{method.Method}\n{call.Path}\n{query}\n{lines}\n{names}\n{SigV4.EmptySha256}");
+        Tuple<string, byte[]> key = _keyOfDay;
+        if (key.Item1 != day)
+            _keyOfDay = key = new(day, SigV4.SigningKey(secret, day, row.Region, SigV4.Service));
+        string signature = SigV4.Sign(key.Item2, SigV4.StringToSign(now, scope, hash));
+
+        var url = new Uri($"{row.Address}{call.Path}{(query.Length > 0 ? "?" : "")}{query}", Unchanged);
+        var request = new HttpRequestMessage(method, url);
+        foreach ((string name, string value) in headers)
+            request.Headers.TryAddWithoutValidation(name, value);
+        request.Headers.TryAddWithoutValidation("User-Agent", "predastore");
+        request.Headers.TryAddWithoutValidation(
+            "Authorization", $"{SigV4.Algorithm} Credential={row.KeyId}/{scope}, SignedHeaders={names}, Signature={signature}");
+        return request;
+    }
+}

@@ -1,0 +1,203 @@
+using System.Collections.Concurrent;
+using System.Globalization;
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Moving;
+using Predastore.Http.Protocol;
+
+namespace Predastore.Http.Moving;
+
+// Reads a version. That takes one request, one more if it has tags, and in a locked bucket one for each lock that it lacks.
+public sealed partial class RemoteStore
+{
+    // When the key was last seen to read tags in a bucket; null if the store has no tags.
+    private readonly ConcurrentDictionary<string, long?> _tagsSeen = new(StringComparer.Ordinal);
+    private static readonly TimeSpan TagRightLasts = TimeSpan.FromSeconds(10);
+
+    /// <inheritdoc/>
+    public async Task<OldObject> OpenAsync(OldVersion version, bool withBytes, CancellationToken cancel)
+    {
+        RemoteCall call = (await CallOfAsync(version, cancel)).WithHeader("x-amz-checksum-mode", "ENABLED");
+        RemoteAnswer answer = await (withBytes ? Line.SendAsync(call with { BytesMax = 0 }, cancel) : HeadAsync(call, cancel));
+        try
+        {
+            await RequireAsync(answer, version, cancel);
+            RequireSize(version, SizeOf(answer));
+            OldObject found = RemoteHeaders.Read(answer, version.Listed.Size);
+            call = call with { Headers = [] };
+            await Task.WhenAll(
+                TagsAsync(call, answer, version.Bucket, withBytes, found.Headers, cancel),
+                RetentionAsync(call, answer, version, found.Headers, cancel),
+                HoldAsync(call, answer, version, found.Headers, cancel));
+            return withBytes ? found with { Body = BodyOf(answer, version, 0, (long)version.Listed.Size) } : found;
+        }
+        catch
+        {
+            answer.Dispose();
+            throw;
+        }
+    }
+
+    /// <inheritdoc/>
+    public async Task<Stream> ReadAsync(OldVersion version, long offset, long length, CancellationToken cancel)
+        => BodyOf(await RangeAsync(version, offset, length, cancel), version, offset, length);
+
+    private static OldStoreException Unreadable(string message) => new(OldStoreFault.Unreadable, message);
+
+    private static ulong? NumberOf(string? text)
+        => long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long number) ? (ulong)number : null;
+
+    // Of the whole object.
+    private static ulong? SizeOf(RemoteAnswer answer)
+        => NumberOf(answer.Status == 206 ? answer["Content-Range"]?.Split('/')[^1] : answer["Content-Length"]);
+
+    private static void RequireSize(OldVersion version, ulong? size)
+    {
+        if (size is not null && size != version.Listed.Size)
+        {
+            throw Unreadable($"The old store lists this version with {version.Listed.Size:N0} bytes, and answers with {size:N0}. "
+                + "Check it there, and write it again.");
+        }
+    }
+
+    // A store without versions may refuse the id "null". After a restart a version may be asked for before a listing.
+    private async Task<RemoteCall> CallOfAsync(OldVersion version, CancellationToken cancel)
+    {
+        RemoteCall call = RemoteCall.Of(version.Bucket, version.Listed.Key);
+        if (version.Listed.Id == RemoteListing.NullId && !_hasVersions.ContainsKey(version.Bucket))
+            await ListAsync(version.Bucket, "", "", null, 1, cancel);
+        return _hasVersions.GetValueOrDefault(version.Bucket, true) ? call.With("versionId", version.Listed.Id) : call;
+    }
+
+    // A HEAD that fails has no error code, so a missing key would look like a missing bucket, or like the 404 of a proxy.
+    private async Task<RemoteAnswer> HeadAsync(RemoteCall call, CancellationToken cancel)
+    {
+        RemoteAnswer answer = await Line.SendAsync(call with { IsHead = true }, cancel);
+        if (answer.IsOk || answer.Code is "NoSuchKey" or "NoSuchVersion")
+            return answer;
+        using RemoteAnswer told = await Line.SendAsync(call with { BytesMax = 0 }, cancel);
+        return told;
+    }
+
+    private async Task<RemoteAnswer> RangeAsync(OldVersion version, long offset, long length, CancellationToken cancel)
+    {
+        string range = string.Create(CultureInfo.InvariantCulture, $"{offset}-{offset + length - 1}");
+        RemoteCall call = (await CallOfAsync(version, cancel)).WithHeader("range", $"bytes={range}") with { BytesMax = 0 };
+        RemoteAnswer answer = await Line.SendAsync(call, cancel);
+        try
+        {
+            await RequireAsync(answer, version, cancel);
+            RequireSize(version, SizeOf(answer));
+            bool fits = answer.Status == 206
+                ? answer["Content-Range"]?.StartsWith($"bytes {range}/", StringComparison.Ordinal) == true
+                : offset == 0;
+            return fits ? answer : throw Unreadable($"The old store answers with other bytes than the range {range}.");
+        }
+        catch
+        {
+            answer.Dispose();
+            throw;
+        }
+    }
+
+    private RemoteBody BodyOf(RemoteAnswer answer, OldVersion version, long offset, long length)
+        => new(Line, answer, length, (done, cancel) => RangeAsync(version, offset + done, length - done, cancel));
+
+    private async Task RequireAsync(RemoteAnswer answer, OldVersion version, CancellationToken cancel)
+    {
+        if (!answer.IsOk)
+            throw await FaultAsync(answer, version.Bucket, "read", cancel);
+        string etag = ETags.Bare(answer["ETag"] ?? "");
+        if (etag != version.Listed.Etag || (answer["x-amz-version-id"] is { Length: > 0 } id && id != version.Listed.Id))
+        {
+            throw new OldStoreException(OldStoreFault.Gone,
+                $"The old store lists this version with the ETag {version.Listed.Etag}, and now sends another version, "
+                + $"with the ETag {RemoteAnswer.Quote(etag)}.");
+        }
+    }
+
+    // A fault is one of this version only if the store still lists the bucket.
+    private async Task<OldStoreException> FaultAsync(RemoteAnswer answer, string bucket, string what, CancellationToken cancel)
+    {
+        if (answer.Code is "NoSuchKey" or "NoSuchVersion" || answer["x-amz-delete-marker"] == "true")
+            return new OldStoreException(OldStoreFault.Gone, "The old store no longer has this version.");
+        bool isBusy = answer.Status is 408 or 429 or > 501 && answer.Code != "SlowDownRead";
+        if (isBusy || answer.Code.Length == 0)
+            return Line.Refusal(answer, $"{what} an object of the bucket {bucket}");
+        await ListAsync(bucket, "", "", null, 1, cancel);
+        return Unreadable(answer switch
+        {
+            { Code: "InvalidObjectState" } => "The old store has archived this version. Restore it there.",
+            { Status: 400 } when answer.Words.Contains("encrypt", StringComparison.OrdinalIgnoreCase)
+                => "A client has encrypted this version with its own key (SSE-C). Copy it with a program that has the key.",
+            { Status: 403 } => $"The key may not {what} this version in the old store: {answer.Words}. Give it that right.",
+            _ => $"The old store fails to {what} this version: {answer.Words}. Look at its log.",
+        });
+    }
+
+    // AWS leaves the count of tags out if the key may not read them, and some stores leave it out of every HEAD.
+    private async Task TagsAsync(
+        RemoteCall call, RemoteAnswer answer, string bucket, bool isGet, VersionRow row, CancellationToken cancel)
+    {
+        bool hasTags = answer["x-amz-tagging-count"] is not (null or "0");
+        if (!hasTags && _tagsSeen.TryGetValue(bucket, out long? seen)
+            && (seen is null || ((isGet || answer.IsOfMinio) && Line.Time.GetElapsedTime(seen.Value) < TagRightLasts)))
+            return;
+        RemoteAnswer tags = await Line.SendAsync(call.With("tagging"), cancel);
+        if (tags is { IsOk: true, Document.Name: "Tagging" })
+        {
+            row.Tags.AddRange((tags.Document["TagSet"]?.All("Tag") ?? [])
+                .Select(tag => new Pair { Name = tag.TextOf("Key") ?? "", Value = tag.TextOf("Value") ?? "" }));
+            _tagsSeen[bucket] = Line.Time.GetTimestamp();
+        }
+        else if (!hasTags && tags.IsUnsupported && tags["x-amz-delete-marker"] is null)
+        {
+            _tagsSeen[bucket] = null;
+        }
+        else if (hasTags || tags.Code != "NoSuchTagSet")
+        {
+            throw await FaultAsync(tags, bucket, "read the tags of", cancel);
+        }
+    }
+
+    private async Task RetentionAsync(
+        RemoteCall call, RemoteAnswer answer, OldVersion version, VersionRow row, CancellationToken cancel)
+    {
+        (string? mode, string? until) = (answer["x-amz-object-lock-mode"], answer["x-amz-object-lock-retain-until-date"]);
+        if (mode is null && await LockAsync(call, version, "retention", "Retention", cancel) is { } document)
+            (mode, until) = (document.TextOf("Mode"), document.TextOf("RetainUntilDate"));
+        if (string.IsNullOrEmpty(mode))
+            return;
+        row.Retention = LockModes.Parse(mode.ToUpperInvariant()) is { } known && HttpDate.TryParse(until, out long untilMs)
+            ? new Retention { Mode = known, UntilMs = untilMs }
+            : throw Unreadable($"The retention of this version cannot be read: {RemoteAnswer.Quote($"{mode} {until}")}.");
+    }
+
+    private async Task HoldAsync(RemoteCall call, RemoteAnswer answer, OldVersion version, VersionRow row, CancellationToken cancel)
+    {
+        string? status = answer["x-amz-object-lock-legal-hold"];
+
+        // Some stores say OFF here for every version that has no header, so only ON counts.
+        if (status is null && (await LockAsync(call, version, "legal-hold", "LegalHold", cancel))?.TextOf("Status") == "ON")
+            status = "ON";
+        (row.LegalHold, row.LegalHoldKnown) = status?.ToUpperInvariant() switch
+        {
+            null or "" => (false, false),
+            "ON" => (true, true),
+            "OFF" => (false, true),
+            _ => throw Unreadable($"The legal hold of this version cannot be read: {RemoteAnswer.Quote(status)}."),
+        };
+    }
+
+    // Stores leave the header of a lock out if the key may not read it, and a policy can grant that for some keys only.
+    private async Task<XmlNode?> LockAsync(RemoteCall call, OldVersion version, string name, string root, CancellationToken cancel)
+    {
+        if (!version.HasLocks)
+            return null;
+        RemoteAnswer answer = await Line.SendAsync(call.With(name), cancel);
+        if (answer.IsOk && answer.Document?.Name == root)
+            return answer.Document;
+        bool hasNone = answer.Code is "NoSuchObjectLockConfiguration" or "ObjectLockConfigurationNotFoundError"
+            || (answer.Code == "InvalidRequest" && answer.Words.Contains("missing Object", StringComparison.OrdinalIgnoreCase));
+        return hasNone ? null : throw await FaultAsync(answer, version.Bucket, $"read the {name.Replace('-', ' ')} of", cancel);
+    }
+}
