@@ -1,0 +1,22 @@
+using Predastore.Actors.Metadata;
+using Predastore.Http.Moving;
+
+namespace Predastore.Http.Tests.Moving;
+
+public sealed class MoveViewsSpecs
+{
+    [Theory]
+    [InlineData(1, 10, 1000, 100L)]
+    [InlineData(1, 500, 10, 50L)]
+    [InlineData(1, 0, 0, 0L)]
+    [InlineData(0, 10, 1000, null)]
+    public void Time_left_should_follow_the_slower_of_versions_and_bytes(uint walks, long versions, long bytes, long? seconds)
+    {
+        var move = new MoveRow
+        {
+            Move = new BucketMove(), Walks = walks, RemoteVersions = versions, RemoteBytes = bytes,
+            Rate = new FillRate { SinceMs = 0, Versions = 100, Bytes = 100 },
+        };
+        Assert.Equal(seconds, MoveViews.StatusOf([move], 10_000, []).SecondsLeft);
+    }
+}
