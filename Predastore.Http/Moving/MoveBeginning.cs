@@ -47,10 +47,12 @@ internal sealed class MoveBeginning(Gate gate, MoveStart asked, string account, 
         _isMinio = await _old.IsMinioAsync(buckets.Keys.FirstOrDefault(ResourceName.IsValidBucket), cancel);
         if (!_isMinio && asked.RootUser is not null)
             throw new AdminException(AdminFault.Invalid, $"--root-user is for a MinIO, and the remote {asked.Remote} is none.");
-        List<ImportResult> users = asked.NoUsers ? [] : await UsersAsync(caller, cancel);
-        _imported.AddRange(users);
-
         MoveRow[] before = await _moves.ChosenAsync(asked.Remote, null, cancel);
+
+        // A key that was revoked here after a cut must not come back with the next bucket.
+        bool keepsUsers = !asked.NoUsers && !asked.Replace && before.Any(move => move is { CutMs: > 0, Cancelled: false });
+        List<ImportResult> users = asked.NoUsers || keepsUsers ? [] : await UsersAsync(caller, cancel);
+        _imported.AddRange(users);
         ulong limit = (ulong?)asked.BytesPerSecond ?? before.FirstOrDefault(StoredMoves.IsRunning)?.BytesPerSecond ?? 0;
         Dictionary<string, MoveRow> known = before.Where(move => !move.Cancelled).ToDictionary(move => move.Bucket);
         foreach ((string name, long madeMs) in buckets)
@@ -75,7 +77,10 @@ internal sealed class MoveBeginning(Gate gate, MoveStart asked, string account, 
         // Only buckets have reports, so the oldest move keeps the notes about users.
         if (running.MinBy(move => move.Move.Id) is { } oldest)
             await _moves.NoteAsync(oldest.Bucket, users, cancel);
-        return new MoveStarted(_started, _known, _refused, _imported);
+        string[] warnings = keepsUsers && _isMinio
+            ? ["Clients already work here, so no user was taken. --replace makes the users as the old store has them."]
+            : [];
+        return new MoveStarted(_started, _known, _refused, _imported, warnings);
     }
 
     private static AdminException Refusal(string why) => new(AdminFault.Refused, why);

@@ -7,7 +7,7 @@ namespace Predastore.Http.Moving;
 internal static class MoveViews
 {
     // A shorter time says too little of the speed.
-    private const double RateSecondsMin = 1;
+    private const double RateSecondsMin = 10;
 
     public static MoveStatus StatusOf(IReadOnlyList<MoveRow> moves, long nowMs, IReadOnlyList<string> warnings)
         => new([.. moves.Select(move => BucketOf(move, nowMs))], SecondsLeft([.. moves.Where(StoredMoves.IsRunning)], nowMs), warnings);

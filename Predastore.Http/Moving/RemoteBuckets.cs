@@ -11,6 +11,9 @@ internal sealed class RemoteBuckets(RemoteLine line)
 {
     private const int ListBytesMax = 32 << 20, PagesMax = 100, ExportBytesMax = 64 << 20;
 
+    private static readonly (string Name, string Root, string Element)[] States =
+        [("versioning", "VersioningConfiguration", "Status"), ("object-lock", "ObjectLockConfiguration", "ObjectLockEnabled")];
+
     // They mean the same in every store.
     private static readonly string[] Taken = ["tagging", "lifecycle", "cors", "encryption"];
 
@@ -42,8 +45,7 @@ internal sealed class RemoteBuckets(RemoteLine line)
     public async Task<Dictionary<string, string>> StateAsync(string bucket, CancellationToken cancel)
     {
         Dictionary<string, string> settings = [];
-        foreach ((string name, string root, string element) in new[]
-            { ("versioning", "VersioningConfiguration", "Status"), ("object-lock", "ObjectLockConfiguration", "ObjectLockEnabled") })
+        foreach ((string name, string root, string element) in States)
         {
             RemoteAnswer answer = await line.SendAsync(RemoteCall.Of(bucket).With(name), cancel);
             if (IsAbsent(answer))

@@ -91,7 +91,8 @@ internal sealed class StoredMoves(Gate gate)
         IEnumerable<MoveNote> notes =
             from result in results
             where result.Outcome is ImportOutcome.Lost or ImportOutcome.Differs
-            let text = Cut(result.Outcome == ImportOutcome.Lost ? result.Reason! : $"It stays as it was here. {result.Reason}", NoteCharsMax)
+            let outcome = result.Outcome == ImportOutcome.Differs ? "It stays as it was here. " : ""
+            let text = Cut(outcome + result.Reason, NoteCharsMax)
             select new MoveNote
             {
                 Kind = NoteKind.NoteSetting,

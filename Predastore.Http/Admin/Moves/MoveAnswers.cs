@@ -11,7 +11,8 @@ public sealed record MoveStarted(
     IReadOnlyList<string> Started,
     IReadOnlyList<string> Known,
     IReadOnlyList<RefusedBucket> Refused,
-    IReadOnlyList<ImportResult> Imported);
+    IReadOnlyList<ImportResult> Imported,
+    IReadOnlyList<string> Warnings);
 
 /// <summary>A bucket that cannot move, and why.</summary>
 public sealed record RefusedBucket(string Bucket, string Reason);

@@ -98,6 +98,7 @@ public sealed class MoveSpecs(ITestOutputHelper output)
             IReadOnlyList<MovedBucket> held = await move.WaitAsync("a status", _ => true);
             Assert.All(held, bucket => Assert.True(bucket.VersionsLeft > bucket.Versions * 0.9, $"{bucket}"));
 
+            Assert.Contains("no user was taken", await move.RunAsync("start"), StringComparison.Ordinal);
             await move.RunAsync("limit --bytes-per-second none");
             Task<MoveReport> finish = move.FinishAsync();
             await Task.WhenAll(clients.Select((client, at) => client.WorkAsync(Node(at + 1), _ => !finish.IsCompleted)));

@@ -98,7 +98,8 @@ public sealed class MoveTroubleSpecs(ITestOutputHelper output)
             if (System.Xml.Linq.XElement.Parse(page).Elements().LastOrDefault(one => one.Name.LocalName == "Version") is { } last
                 && page.Length > 100_000 && Interlocked.Increment(ref pages) is <= 6 and var number)
             {
-                await old.DeleteObjectAsync(Bucket, last.Element(last.Name.Namespace + "Key")!.Value, last.Element(last.Name.Namespace + "VersionId")!.Value);
+                string Text(string name) => last.Element(last.Name.Namespace + name)!.Value;
+                await old.DeleteObjectAsync(Bucket, Text("Key"), Text("VersionId"));
                 await Task.WhenAll(old.WriteAsync(Bucket, $"!{number}", "before"), old.WriteAsync(Bucket, $"z{number}", "behind"));
             }
 

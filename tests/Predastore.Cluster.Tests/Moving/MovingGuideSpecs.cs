@@ -66,7 +66,8 @@ public sealed partial class MovingGuideSpecs(ITestOutputHelper output)
             await StoreComparison.RequireSameAsync(old, root, bucket);
         Assert.Equal(System.Net.HttpStatusCode.OK, await server.StatusOfAsync("/photos/a0"));
         var part = new GetObjectMetadataRequest { BucketName = "videos", Key = "gaps", PartNumber = 1 };
-        Assert.Equal((3, OldObjects.PartBytes + 1), await ann.GetObjectMetadataAsync(part) is var head ? (head.PartsCount, head.ContentLength) : default);
+        GetObjectMetadataResponse head = await ann.GetObjectMetadataAsync(part);
+        Assert.Equal((3, OldObjects.PartBytes + 1), (head.PartsCount, head.ContentLength));
         Assert.DoesNotContain("videos/", Said("move report"), StringComparison.Ordinal);
 
         string audit = await TypeAsync("s3d admin audit --limit 1000 --json");

@@ -127,8 +127,8 @@ internal static class OldObjects
                 return;
             put.ObjectLockMode = number % 3 == 1 ? ObjectLockMode.Compliance : ObjectLockMode.Governance;
 
-            // Most runs see the retention of the second version end.
-            put.ObjectLockRetainUntilDate = DateTime.UtcNow.AddSeconds(number == 1 ? 15 : 100_000 + number);
+            // In a long test, one retention ends before it moves.
+            put.ObjectLockRetainUntilDate = DateTime.UtcNow.AddSeconds(number == 20 ? 10 : 100_000 + number);
         }));
         await s3.DeleteObjectAsync(bucket, "k0");
         await s3.PutObjectLockConfigurationAsync(new PutObjectLockConfigurationRequest

@@ -45,8 +45,10 @@ public sealed class RemoteStoreSpecs
     [InlineData("tagging")]
     public async Task Key_that_may_not_read_a_lock_or_tags_should_not_see_a_version_without(string denied)
     {
-        using var store = new ScriptedStore(head => Asks(head, denied) ? Error(403, "AccessDenied") : Usual(rest
-            => Asks(rest, "retention") || Asks(rest, "legal-hold") ? Error(404, "NoSuchObjectLockConfiguration") : Answer(200, "hello", Tag))(head));
+        Func<string, string?> allowed = Usual(head => Asks(head, "retention") || Asks(head, "legal-hold")
+            ? Error(404, "NoSuchObjectLockConfiguration")
+            : Answer(200, "hello", Tag));
+        using var store = new ScriptedStore(head => Asks(head, denied) ? Error(403, "AccessDenied") : allowed(head));
         OldStoreException fault = await FaultAsync(store.Client.OpenAsync(Version with { HasLocks = true }, true, default));
         Assert.Equal(OldStoreFault.Unreadable, fault.Fault);
         Assert.Contains("may not read the", fault.Message, StringComparison.Ordinal);
@@ -168,8 +170,8 @@ public sealed class RemoteStoreSpecs
     public async Task Parts_that_the_attributes_do_not_name_should_be_asked_for_one_by_one(int first, string wanted)
     {
         using var store = new ScriptedStore(head => Asks(head, "attributes")
-            ? Answer(200, "<GetObjectAttributesResponse><ObjectParts><PartsCount>2</PartsCount></ObjectParts></GetObjectAttributesResponse>")
-            : Answer(206, "", "ETag: e-2", $"Content-Length: {(head.Contains("partNumber=1", StringComparison.Ordinal) ? first : 2)}"));
+            ? Answer(200, "<GetObjectAttributesResponse><ObjectParts/></GetObjectAttributesResponse>")
+            : Answer(206, "", "ETag: e-2", $"Content-Length: {(head.Contains("partNumber=1") ? first : 2)}"));
         OldVersion version = Version with { Listed = new ListedVersion(Version.Listed) { Etag = "e-2" } };
         Assert.Equal(wanted, string.Join(' ', (await store.Client.PartsAsync(version, default)).Select(part => part.Size)));
     }

@@ -32,7 +32,9 @@ internal static class MoveLines
         foreach (RefusedBucket refused in start.Refused)
             to.WriteLine(SafeText.Line($"The bucket {refused.Bucket} cannot move. {refused.Reason}"));
         if (start.Started.Count > 0)
-            to.WriteLine("These buckets take no writes here until 's3d admin move cut'. 's3d admin move status' shows the progress.");
+            to.WriteLine("These buckets take no writes here until the cut. 's3d admin move status' shows the progress.");
+        foreach (string warning in start.Warnings)
+            to.WriteLine($"! {warning}");
         if (start is { Started: [], Known: [], Refused: [] })
             to.WriteLine("The remote has no bucket that its key can see.");
     }
@@ -69,19 +71,20 @@ internal static class MoveLines
         MovedBucket[] open = [.. status.Buckets.Where(one => one.Ended is null)];
         if (open.Length == 0)
             return "The move has ended. 's3d admin move report' shows what did not carry over.";
-        long versions = open.Sum(one => one.VersionsLeft), again = open.Where(one => one.Cut is not null).Sum(one => one.Unchecked);
-        long limit = open.Max(one => one.Limit);
+        long versions = open.Sum(one => one.VersionsLeft), limit = open.Max(one => one.Limit);
+        long again = open.Where(one => one.Cut is not null).Sum(one => one.Unchecked);
         string?[] sentences =
         [
             open.Any(one => !one.Listed) ? "The old store is still being listed." : null,
             versions == 0 ? null
-                : $"Still to come: {Count(versions, "version")} with {StatusTable.Bytes(open.Sum(one => one.BytesLeft))}, "
-                    + $"at {StatusTable.Bytes(open.Sum(one => one.BytesPerSecond))}/s.",
+                : $"Still to come: {Count(versions, "version")} with {StatusTable.Bytes(open.Sum(one => one.BytesLeft))}.",
+            open.Sum(one => one.BytesPerSecond) is > 0 and long speed ? $"The speed is {StatusTable.Bytes(speed)}/s." : null,
             again == 0 ? null : $"Tags and locks are read again for {Count(again, "version")}.",
             status.SecondsLeft is > 0 and long seconds ? $"About {TimeOf(seconds)} left." : null,
             limit == 0 ? null : $"The limit is {StatusTable.Bytes(limit)}/s.",
             open.Any(one => one.Phase == "copying") ? "Next: stop the writes to the old store, and run 's3d admin move cut'."
                 : open.Any(one => one.Phase == "cut") ? "Clients can write here. Next: 's3d admin move finish --wait'."
+                : open.All(one => one.Phase == "ending") ? "The move is about to end."
                 : "Keep the old store running until the move has ended.",
         ];
         return string.Join(' ', sentences.OfType<string>());
@@ -92,7 +95,8 @@ internal static class MoveLines
         TextWriter to = context.Out;
         foreach (MovedBucket one in report.Buckets)
         {
-            to.WriteLine($"{one.Bucket} from {one.Remote}: {one.Phase}. Here: {Count(one.Versions - one.VersionsLeft, "version")} "
+            to.WriteLine($"{one.Bucket} from {one.Remote}: {one.Phase}. "
+                + $"Here: {Count(one.Versions - one.VersionsLeft, "version")} "
                 + $"with {StatusTable.Bytes(one.Bytes - one.BytesLeft)}, and {Count(one.DeleteMarkers, "delete marker")}."
                 + (one.VersionsLeft > 0 ? $" Still to come: {Count(one.VersionsLeft, "version")}." : "")
                 + (one.SizeOnly > 0 ? $" Compared by size only: {Count(one.SizeOnly, "version")}." : ""));

@@ -7,6 +7,7 @@ import { badge, card, facts, named, table } from '../ui/layout.js';
 import { notice } from '../ui/messages.js';
 
 const ENDED_SHOWN_MS = 24 * 3600 * 1000;
+const YEAR_SECONDS = 365 * 24 * 3600;
 const BUCKETS_SHOWN = 20;
 const TONES = { done: 'good', cancelled: 'plain' };
 const NEXT = [
@@ -23,6 +24,8 @@ export async function moveCards(signal) {
   return remotes.map(remote => moveCard(remote, shown.filter(bucket => bucket.remote === remote), status.secondsLeft));
 }
 
+// A tiny limit gives times that no date can hold.
+const timeIn = seconds => (seconds < YEAR_SECONDS ? time(Date.now() + seconds * 1000) : 'in more than a year');
 const partOf = (here, all, format, isListed) => `${format(here)} of ${isListed ? '' : 'at least '}${format(all)}`;
 
 // Small objects take their time by their number, and large ones by their bytes.
@@ -36,14 +39,14 @@ function moveCard(remote, buckets, secondsLeft) {
   const errors = [...new Set(open.map(bucket => bucket.error).filter(Boolean))];
   const [words, command] = NEXT.find(([phase]) => open.some(bucket => bucket.phase === phase))?.[1]
     ?? ['To see what did not carry over, run ', 's3d admin move report'];
-  const limit = open[0]?.limit > 0 ? `, limited to ${size(open[0].limit)}/s` : '';
   const urgentFirst = buckets.toSorted((a, b) => b.failing - a.failing || b.versionsLeft - a.versionsLeft);
   return card(`Move from ${remote}`, null,
     el('div.padded.stack', {}, errors.slice(0, 3).map(error => notice('bad', 'bad', error)), facts([
       ['Versions here', partOf(total('versions') - total('versionsLeft'), total('versions'), number, isListed)],
       ['Bytes here', partOf(total('bytes') - total('bytesLeft'), total('bytes'), size, isListed)],
-      ['Speed', total('versionsLeft') > 0 && `${size(total('bytesPerSecond'))}/s${limit}`],
-      ['All is here about', total('versionsLeft') > 0 && secondsLeft > 0 && time(Math.min(Date.now() + secondsLeft * 1000, 8e15))],
+      ['Speed', total('bytesPerSecond') > 0 && `${size(total('bytesPerSecond'))}/s`],
+      ['Limit', open[0]?.limit > 0 && `${size(open[0].limit)}/s`],
+      ['Expected end', total('versionsLeft') > 0 && secondsLeft > 0 && timeIn(secondsLeft)],
       ['Lines in the report', total('notes') > 0 && number(total('notes'))],
       ['Next', [words, el('code', {}, `${command} --remote ${remote}`)]],
       ['Not shown below', buckets.length > BUCKETS_SHOWN && count(buckets.length - BUCKETS_SHOWN, 'bucket')],
