@@ -56,7 +56,8 @@ public sealed class MoveAdmin(Gate gate, string firstAccount)
             throw new AdminException(AdminFault.Invalid, "The name of the remote is missing.");
         return await _moves.ChosenAsync(remote, buckets, cancel) is { Length: > 0 } moves
             ? moves
-            : throw new AdminException(AdminFault.NotFound, $"There is no move from {remote}. Begin one with 's3d admin move start'.");
+            : throw new AdminException(
+                AdminFault.NotFound, $"There is no move from {remote}. Begin one with 's3d admin move start'.");
     }
 
     private async Task<MoveStarted> StartAsync(MoveStart asked, AdminCaller caller, CancellationToken cancel)
@@ -88,10 +89,12 @@ public sealed class MoveAdmin(Gate gate, string firstAccount)
     {
         if (asked is not { Bucket: { } bucket, Keys: { Count: > 0 and <= KeysMax } keys })
             throw new AdminException(AdminFault.Invalid, $"Give a bucket, and 1 to {KeysMax} keys.");
-        if (keys.Any(key => string.IsNullOrEmpty(key) || key.Contains('\0') || Encoding.UTF8.GetByteCount(key) > ResourceName.KeyBytesMax))
+        if (keys.Any(key => string.IsNullOrEmpty(key) || key.Contains('\0')
+            || Encoding.UTF8.GetByteCount(key) > ResourceName.KeyBytesMax))
             throw new AdminException(AdminFault.Invalid, $"A key has 1 to {ResourceName.KeyBytesMax} bytes, and no NUL.");
         if (await _moves.BucketAsync(bucket, cancel) is not { Move.Phase: <= MovePhase.MoveCut })
-            throw new AdminException(AdminFault.Refused, $"The bucket {bucket} is in no running move, so no key can come any more.");
+            throw new AdminException(
+                AdminFault.Refused, $"The bucket {bucket} is in no running move, so no key can come any more.");
         List<QueryResult> results = await AskAllAsync(
             keys, key => gate.Store.QueryAsync(new Query { GetVersion = new GetVersion { Bucket = bucket, Key = key } }, cancel));
         string[] missing = [.. keys.Where((_, at) => results[at].Code != ResultCode.ResultOk)];
@@ -183,7 +186,7 @@ public sealed class MoveAdmin(Gate gate, string firstAccount)
         MoveRow[] moves = await _moves.ChosenAsync(asked.Remote, asked.Buckets, cancel);
         MovedBucket[] buckets = asked.After is null ? [.. moves.Select(move => MoveViews.BucketOf(move, NowMs))] : [];
         List<ReportLine> lines = [];
-        foreach (MoveRow move in moves.Where(move => move.Notes + move.Failing > 0 && string.CompareOrdinal(move.Bucket, first) >= 0))
+        foreach (MoveRow move in moves.Where(move => move.Notes > 0 && string.CompareOrdinal(move.Bucket, first) >= 0))
         {
             if (lines.Count == LinesMax)
                 return new MoveReport(buckets, lines, $"{move.Bucket}:");

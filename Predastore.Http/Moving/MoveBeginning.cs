@@ -66,7 +66,8 @@ internal sealed class MoveBeginning(Gate gate, MoveStart asked, string account, 
                 _refused.Add(new RefusedBucket(name, error.Message));
 
                 // Otherwise each further bucket would wait for its own timeout.
-                await StoredMoves.AskAsync(() => _old.IsMinioAsync(null, cancel), "Run the command again: it goes on with the rest.");
+                await StoredMoves.AskAsync(
+                    () => _old.IsMinioAsync(null, cancel), "Run the command again: it goes on with the rest.");
             }
         }
 
@@ -157,9 +158,11 @@ internal sealed class MoveBeginning(Gate gate, MoveStart asked, string account, 
         if (here.Move is not null)
             throw Refusal($"The bucket is being moved in from {here.Move.Remote}.");
         if (here.Owner != account)
-            throw Refusal($"Account {here.Owner} has a bucket of this name. Name that account with --account, or delete the bucket.");
+            throw Refusal(
+                $"Account {here.Owner} has a bucket of this name. Name that account with --account, or delete the bucket.");
         if (!_isMinio && madeMs == here.CreatedMs / 1000 * 1000)
-            throw Refusal("The remote seems to be this cluster: the bucket was made at the same time in both. Check its address.");
+            throw Refusal(
+                "The remote seems to be this cluster: the bucket was made at the same time in both. Check its address.");
         var query = new Query { ListVersions = new ListVersions { Bucket = here.Name, AllVersions = true, Limit = 1 } };
         if ((await _moves.Rows.QueryAsync(query, cancel)).Entries.Count > 0)
             throw Refusal("The bucket has objects here already. A move needs an empty bucket, so empty or delete it.");
@@ -170,10 +173,12 @@ internal sealed class MoveBeginning(Gate gate, MoveStart asked, string account, 
     {
         try
         {
-            if (_isMinio && await _old.SettingsOfMinioAsync(name, cancel) is { Items: [ImportedBucket item] } import && item.Name == name)
+            if (_isMinio && await _old.SettingsOfMinioAsync(name, cancel) is { Items: [ImportedBucket item] } import
+                && item.Name == name)
             {
                 losses.AddRange(import.Losses);
-                return item with { Settings = item.Settings.Where(one => one.Key is not ("versioning" or "object-lock")).ToDictionary() };
+                var others = item.Settings.Where(one => one.Key is not ("versioning" or "object-lock")).ToDictionary();
+                return item with { Settings = others };
             }
         }
         catch (MinioArchiveException error)

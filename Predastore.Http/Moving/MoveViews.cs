@@ -9,8 +9,8 @@ internal static class MoveViews
     // A shorter time says too little of the speed.
     private const double RateSecondsMin = 10;
 
-    public static MoveStatus StatusOf(IReadOnlyList<MoveRow> moves, long nowMs, IReadOnlyList<string> warnings)
-        => new([.. moves.Select(move => BucketOf(move, nowMs))], SecondsLeft([.. moves.Where(StoredMoves.IsRunning)], nowMs), warnings);
+    public static MoveStatus StatusOf(IReadOnlyList<MoveRow> moves, long nowMs, IReadOnlyList<string> warnings) => new(
+        [.. moves.Select(move => BucketOf(move, nowMs))], SecondsLeft([.. moves.Where(StoredMoves.IsRunning)], nowMs), warnings);
 
     public static MovedBucket BucketOf(MoveRow move, long nowMs) => new(move.Bucket, move.Move.Remote, PhaseOf(move))
     {

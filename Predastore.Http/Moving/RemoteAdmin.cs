@@ -5,7 +5,9 @@ using Predastore.Http.Requests;
 
 namespace Predastore.Http.Moving;
 
-/// <summary>The actions of the area <c>remote</c>. Only administrators of the cluster say which addresses the nodes connect to.</summary>
+/// <summary>
+/// The actions of the area <c>remote</c>. Only administrators of the cluster say which addresses the nodes connect to.
+/// </summary>
 public sealed class RemoteAdmin(Gate gate)
 {
     private readonly StoredMoves _moves = new(gate);
@@ -24,7 +26,8 @@ public sealed class RemoteAdmin(Gate gate)
     {
         RemoteRow row = RemoteRows.Read(asked, gate.Masters);
         if (asked is { SkipTest: true, Bucket: not null } or { Bucket: "" })
-            throw new AdminException(AdminFault.Invalid, "--bucket needs a name, and is for the test that --skip-test leaves out.");
+            throw new AdminException(
+                AdminFault.Invalid, "--bucket needs a name, and is for the test that --skip-test leaves out.");
         MovePage all = await _moves.AllAsync(cancel);
         if (!asked.SkipTest)
         {

@@ -31,7 +31,8 @@ internal sealed class RemoteAnswer(HttpResponseMessage message, byte[]? body) : 
 
     /// <summary>A proxy may put its own name into <c>Server</c>. The other header is in the errors of HEAD.</summary>
     public bool IsOfMinio
-        => this["Server"]?.StartsWith("MinIO", StringComparison.OrdinalIgnoreCase) == true || this["x-minio-error-code"] is not null;
+        => this["Server"]?.StartsWith("MinIO", StringComparison.OrdinalIgnoreCase) == true
+            || this["x-minio-error-code"] is not null;
 
     /// <summary>Status, code and message, for a line to an administrator.</summary>
     public string Words => $"{Status} {Quote(Code.Length > 0 ? Code : message.ReasonPhrase ?? "")}".TrimEnd()
@@ -57,7 +58,8 @@ internal sealed class RemoteAnswer(HttpResponseMessage message, byte[]? body) : 
         try
         {
             var settings = new XmlReaderSettings { DtdProcessing = DtdProcessing.Prohibit, CheckCharacters = false };
-            using var reader = XmlReader.Create(new MemoryStream(bytes, 0, Math.Min(bytes.Length, XmlNode.TagBytesMax)), settings);
+            using var reader = XmlReader.Create(
+                new MemoryStream(bytes, 0, Math.Min(bytes.Length, XmlNode.TagBytesMax)), settings);
             reader.MoveToContent();
             return XmlNode.ParseLoose(bytes, RootNames.Proper(reader.LocalName));
         }

@@ -6,7 +6,9 @@ using Predastore.Http.Protocol;
 
 namespace Predastore.Http.Moving;
 
-/// <summary>The buckets of another store with their settings, and the users of a MinIO. Throws <see cref="OldStoreException"/>.</summary>
+/// <summary>
+/// The buckets of another store with their settings, and the users of a MinIO. Throws <see cref="OldStoreException"/>.
+/// </summary>
 internal sealed class RemoteBuckets(RemoteLine line)
 {
     private const int ListBytesMax = 32 << 20, PagesMax = 100, ExportBytesMax = 64 << 20;
@@ -66,13 +68,15 @@ internal sealed class RemoteBuckets(RemoteLine line)
     public async Task<ImportedBucket> SettingsAsync(string bucket, Action<string> lose, CancellationToken cancel)
     {
         string[] names = [.. Taken, .. Named];
-        RemoteAnswer[] answers = await Task.WhenAll(names.Select(name => line.SendAsync(RemoteCall.Of(bucket).With(name), cancel)));
+        RemoteAnswer[] answers = await Task.WhenAll(
+            names.Select(name => line.SendAsync(RemoteCall.Of(bucket).With(name), cancel)));
         Dictionary<string, string> settings = [];
         foreach ((string name, RemoteAnswer answer) in names.Zip(answers).Where(pair => !IsAbsent(pair.Second)))
         {
             if (answer.Status is 408 or 429 or >= 500)
                 throw line.Refusal(answer, $"read the setting {name} of the bucket {bucket}");
-            if (!answer.IsOk || answer.Body is null || (answer.Document is null && Taken.Contains(name) && answer.Body.Length > 0))
+            if (!answer.IsOk || answer.Body is null
+                || (answer.Document is null && Taken.Contains(name) && answer.Body.Length > 0))
                 lose($"Its setting {name} cannot be read: {answer.Words}. If it has one, set it again here.");
             else if (IsEmpty(name, answer))
                 continue;
@@ -86,7 +90,7 @@ internal sealed class RemoteBuckets(RemoteLine line)
     }
 
     /// <summary>
-    /// In another store the paths of MinIO's admin API are objects of a bucket "minio", whose owner could send users of his choice.
+    /// In another store the paths of MinIO's admin API are objects of a bucket "minio". Its owner could send any users.
     /// </summary>
     public async Task<bool> IsMinioAsync(string? bucket, CancellationToken cancel)
     {
@@ -128,7 +132,8 @@ internal sealed class RemoteBuckets(RemoteLine line)
         }
     }
 
-    private async Task<MinioImport> ExportAsync(ArchiveKind kind, RemoteCall call, string right, string? root, CancellationToken cancel)
+    private async Task<MinioImport> ExportAsync(
+        ArchiveKind kind, RemoteCall call, string right, string? root, CancellationToken cancel)
     {
         RemoteAnswer answer = await line.SendAsync(call with { BytesMax = ExportBytesMax }, cancel);
         if (answer is { IsOk: true, Body: { } archive })

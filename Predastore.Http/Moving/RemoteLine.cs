@@ -43,7 +43,9 @@ internal sealed class RemoteLine(RemoteRow row, string secret, TimeProvider time
             }
             catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
             {
-                throw limit.IsCancellationRequested ? TooSlow() : Unusable("takes no connection. Check the store and the network");
+                throw limit.IsCancellationRequested
+                    ? TooSlow()
+                    : Unusable("takes no connection. Check the store and the network");
             }
             catch (Exception error) when (error is HttpRequestException or IOException)
             {

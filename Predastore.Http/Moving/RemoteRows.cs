@@ -17,7 +17,9 @@ internal static class RemoteRows
 {
     private const int WordCharsMax = 256, CaCharsMax = 16 << 10;
 
-    /// <exception cref="AdminException">It is not valid. The message does not repeat the address, which may hold a password.</exception>
+    /// <exception cref="AdminException">
+    /// It is not valid. The message does not repeat the address, which may hold a password.
+    /// </exception>
     public static RemoteRow Read(RemoteChange asked, MasterKeys masters)
     {
         Require(

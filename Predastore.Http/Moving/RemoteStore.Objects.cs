@@ -172,7 +172,8 @@ public sealed partial class RemoteStore
             : throw Unreadable($"The retention of this version cannot be read: {RemoteAnswer.Quote($"{mode} {until}")}.");
     }
 
-    private async Task HoldAsync(RemoteCall call, RemoteAnswer answer, OldVersion version, VersionRow row, CancellationToken cancel)
+    private async Task HoldAsync(
+        RemoteCall call, RemoteAnswer answer, OldVersion version, VersionRow row, CancellationToken cancel)
     {
         string? status = answer["x-amz-object-lock-legal-hold"];
 
@@ -189,7 +190,8 @@ public sealed partial class RemoteStore
     }
 
     // Stores leave the header of a lock out if the key may not read it, and a policy can grant that for some keys only.
-    private async Task<XmlNode?> LockAsync(RemoteCall call, OldVersion version, string name, string root, CancellationToken cancel)
+    private async Task<XmlNode?> LockAsync(
+        RemoteCall call, OldVersion version, string name, string root, CancellationToken cancel)
     {
         if (!version.HasLocks)
             return null;

@@ -50,7 +50,8 @@ public sealed partial class RemoteStore
     private async Task<List<PartRow>> NamedPartsAsync(RemoteCall call, OldVersion version, int count, CancellationToken cancel)
     {
         List<PartRow> parts = [];
-        call = call.With("attributes").WithHeader("x-amz-object-attributes", "ETag,ObjectParts").WithHeader("x-amz-max-parts", "1000");
+        call = call.With("attributes").WithHeader("x-amz-object-attributes", "ETag,ObjectParts")
+            .WithHeader("x-amz-max-parts", "1000");
         for (int before = -1; !_lacksAttributes && parts.Count > before && parts.Count < count;)
         {
             before = parts.Count;

@@ -73,7 +73,9 @@ public sealed partial class RemoteStore : IOldStore, IDisposable
         RemoteAnswer answer = await HeadAsync(RemoteCall.Of(bucket, key), cancel);
         bool isMarker = answer.Status == 404 && answer["x-amz-delete-marker"] == "true";
         if (!answer.IsOk && !isMarker)
-            return answer.Code == "NoSuchKey" || IsBadName(answer) ? null : throw await FaultAsync(answer, bucket, "read", cancel);
+            return answer.Code == "NoSuchKey" || IsBadName(answer)
+                ? null
+                : throw await FaultAsync(answer, bucket, "read", cancel);
         var found = new ListedVersion
         {
             Key = key,
@@ -143,7 +145,8 @@ public sealed partial class RemoteStore : IOldStore, IDisposable
 
             // A list of the current objects would silently lose the history.
             RemoteAnswer versioning = await Line.SendAsync(RemoteCall.Of(bucket).With("versioning"), cancel);
-            bool isOff = versioning.IsUnsupported || (versioning is { IsOk: true, Document: { } state } && state["Status"] is null);
+            bool isOff = versioning.IsUnsupported
+                || (versioning is { IsOk: true, Document: { } state } && state["Status"] is null);
             if (!isOff || _hasVersions.GetValueOrDefault(bucket))
                 throw Line.Unusable($"does not list the versions of the bucket {bucket}: {answer.Words}");
             _hasVersions[bucket] = false;

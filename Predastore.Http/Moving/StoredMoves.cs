@@ -58,12 +58,14 @@ internal sealed class StoredMoves(Gate gate)
             throw NoRemote(remote);
         if (buckets?.Except(moves.Select(move => move.Bucket)).ToArray() is [var other, ..])
         {
-            throw new AdminException(AdminFault.NotFound,
-                $"The bucket {other} is in no move{(remote is null ? "" : $" from {remote}")}. 's3d admin move status' shows them.");
+            string from = remote is null ? "" : $" from {remote}";
+            throw new AdminException(
+                AdminFault.NotFound, $"The bucket {other} is in no move{from}. 's3d admin move status' shows them.");
         }
 
         HashSet<string>? wanted = buckets is { Count: > 0 } ? [.. buckets] : null;
-        return [.. moves.Where(move => wanted?.Contains(move.Bucket) != false).OrderBy(move => move.Bucket, StringComparer.Ordinal)];
+        return [.. moves.Where(move => wanted?.Contains(move.Bucket) != false)
+            .OrderBy(move => move.Bucket, StringComparer.Ordinal)];
     }
 
     /// <summary>The caller disposes it.</summary>
@@ -110,7 +112,8 @@ internal sealed class StoredMoves(Gate gate)
     public async Task<BucketRow?> BucketAsync(string name, CancellationToken cancel)
         => (await Rows.QueryAsync(new Query { GetBucket = new GetBucket { Name = name } }, cancel)).Bucket;
 
-    private static string Cut(string text, int charsMax) => string.Concat(text.Replace('\0', ' ').EnumerateRunes().Take(charsMax));
+    private static string Cut(string text, int charsMax)
+        => string.Concat(text.Replace('\0', ' ').EnumerateRunes().Take(charsMax));
 
     private static AdminException NoRemote(string? name) => name is null
         ? new(AdminFault.Invalid, "The name of the remote is missing.")

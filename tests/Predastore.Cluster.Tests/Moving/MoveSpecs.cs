@@ -16,7 +16,11 @@ namespace Predastore.Cluster.Tests.Moving;
 /// </summary>
 public sealed class MoveSpecs(ITestOutputHelper output)
 {
-    private static readonly int Versions = TestVariables.Number("MOVE_VERSIONS", 2000), Kills = TestVariables.Number("MOVE_KILLS", 4);
+    private static readonly int Versions = TestVariables.Number("MOVE_VERSIONS", 2000);
+    private static readonly int Kills = TestVariables.Number("MOVE_KILLS", 4);
+
+    // The size of the tests that fill their store anew in each run.
+    private static readonly int Few = Math.Min(Versions, 10_000);
 
     [SkippableFact]
     public async Task History_should_move_whole_through_kills()
@@ -34,7 +38,8 @@ public sealed class MoveSpecs(ITestOutputHelper output)
         {
             await OldObjects.HistoryAsync(old, "history", Versions);
             await Task.WhenAll(
-                OldObjects.LockedAsync(old, "vault", Versions / 20), OldObjects.PartsAsync(old, "videos"), OldObjects.PlainAsync(old, "plain"));
+                OldObjects.LockedAsync(old, "vault", Versions / 20), OldObjects.PartsAsync(old, "videos"),
+                OldObjects.PlainAsync(old, "plain"));
             if (kept is not null)
                 await File.WriteAllTextAsync($"{kept}.filled", "");
             output.WriteLine($"MinIO was filled in {watch.Elapsed.TotalSeconds:0} s");
@@ -44,10 +49,9 @@ public sealed class MoveSpecs(ITestOutputHelper output)
         {
             await move.EnterAsync(minio);
             await move.RunAsync("start --bucket history --no-users");
-            await move.WaitAsync("the first rows", all => all[0].Versions > 0);
             MovedBucket listed = (await move.WaitAsync("the rows", all => all[0].Listed))[0];
             double seconds = (DateTimeOffset.UtcNow - listed.Started).TotalSeconds;
-            output.WriteLine($"{listed.Versions + listed.DeleteMarkers} rows in {seconds:0.0} s after the start: {Versions / seconds:0} a second");
+            output.WriteLine($"{Versions} rows in {seconds:0.0} s after the start: {Versions / seconds:0} a second");
             watch.Restart();
             await move.RunAsync("start --no-users");
             for (int kill = 0; kill < Kills; kill++)
@@ -55,7 +59,8 @@ public sealed class MoveSpecs(ITestOutputHelper output)
                 if (kill == Kills / 2)
                     await move.RunAsync("cut");
                 double share = (double)kill / Kills;
-                await move.WaitAsync($"kill {kill}", all => all.Sum(one => one.Versions - one.VersionsLeft) >= share * listed.Versions);
+                await move.WaitAsync(
+                    $"kill {kill}", all => all.Sum(one => one.Versions - one.VersionsLeft) >= share * listed.Versions);
                 int victim = kill % 4 == 3 ? 1 + (kill % 3) : await LeaderAsync(cluster);
                 await cluster.RestartAsync(victim);
                 await cluster.WaitReadyAsync();
@@ -63,11 +68,13 @@ public sealed class MoveSpecs(ITestOutputHelper output)
 
             await move.RunAsync("cut");
             MoveReport report = await move.FinishAsync();
-            output.WriteLine($"the move ended {watch.Elapsed.TotalSeconds:0} s later, through {Kills} kills\n{await move.RunAsync("report")}");
+            output.WriteLine(
+                $"the move ended {watch.Elapsed.TotalSeconds:0} s later, through {Kills} kills\n{await move.RunAsync("report")}");
             Assert.Empty(report.Lines);
             Assert.All(report.Buckets, bucket => Assert.Equal(0, bucket.SizeOnly));
             foreach (MovedBucket bucket in report.Buckets)
-                Assert.Equal(bucket.Versions + bucket.DeleteMarkers, await StoreComparison.RequireSameAsync(old, cluster.Client(2), bucket.Bucket));
+                Assert.Equal(bucket.Versions + bucket.DeleteMarkers,
+                    await StoreComparison.RequireSameAsync(old, cluster.Client(2), bucket.Bucket));
             GetObjectAttributesResponse summed = await cluster.Client().GetObjectAttributesAsync(
                 new() { BucketName = "videos", Key = "summed", ObjectAttributes = [ObjectAttributes.ObjectParts] });
             Assert.Equal([OldObjects.PartBytes + 1, 70_002], summed.ObjectParts.Parts.Select(part => part.Size));
@@ -85,8 +92,9 @@ public sealed class MoveSpecs(ITestOutputHelper output)
         await old.PutBucketAsync("versioned");
         await old.VersioningAsync("versioned", VersionStatus.Enabled);
         RememberingClient[] clients =
-            [.. Enumerable.Range(0, 6).Select(one => new RememberingClient(one % 2 == 0 ? "plain" : "versioned", one, Versions / 24))];
-        await Task.WhenAll(clients.Select(client => client.FillAsync(old, Versions / 6)));
+            [.. Enumerable.Range(0, 6)
+                .Select(one => new RememberingClient(one % 2 == 0 ? "plain" : "versioned", one, Few / 24))];
+        await Task.WhenAll(clients.Select(client => client.FillAsync(old, Few / 6)));
         await InClusterAsync(async (cluster, move) =>
         {
             // Behind a proxy too, MinIO is known as such.
@@ -94,7 +102,7 @@ public sealed class MoveSpecs(ITestOutputHelper output)
             Assert.Contains("readwrite", await move.RunAsync("start --bytes-per-second 1"), StringComparison.Ordinal);
             await Task.WhenAll(clients.Select(client => client.FillAsync(old, 20)));
             await move.RunAsync("cut");
-            await Task.WhenAll(clients.Select((client, at) => client.WorkAsync(Node(at), steps => steps < Versions / 10)));
+            await Task.WhenAll(clients.Select((client, at) => client.WorkAsync(Node(at), steps => steps < Few / 10)));
             IReadOnlyList<MovedBucket> held = await move.WaitAsync("a status", _ => true);
             Assert.All(held, bucket => Assert.True(bucket.VersionsLeft > bucket.Versions * 0.9, $"{bucket}"));
 
@@ -104,8 +112,11 @@ public sealed class MoveSpecs(ITestOutputHelper output)
             await Task.WhenAll(clients.Select((client, at) => client.WorkAsync(Node(at + 1), _ => !finish.IsCompleted)));
             Assert.All((await finish).Lines, line => Assert.Equal(("setting", null), (line.Kind, line.Bucket)));
             minio.Stop();
-            await Task.WhenAll(clients.Select((client, at) => client.CheckAllAsync(Node(at))));
-            output.WriteLine($"{clients.Sum(client => client.Steps)} steps of clients; the old store got {string.Join(", ", proxy.Requests)}");
+            AmazonS3Client reader = Node(0);
+            foreach (RememberingClient client in clients)
+                await client.CheckAllAsync(reader);
+            output.WriteLine(
+                $"{clients.Sum(client => client.Steps)} steps of clients; the old store got {string.Join(", ", proxy.Requests)}");
             Assert.Equal(["GET", "HEAD"], proxy.Requests.Keys.Order());
 
             AmazonS3Client Node(int at) => cluster.Client(1 + (at % 3), config => config.MaxErrorRetry = 0);
@@ -123,12 +134,14 @@ public sealed class MoveSpecs(ITestOutputHelper output)
             const string Backup = "head -c 9000000 /dev/urandom > tree/$RANDOM; r backup tree";
             await ResticAsync(here: false, $"mkdir tree; r init; {Backup}");
             await move.EnterAsync(minio);
-            Task backups = ResticAsync(here: false, $"for _ in 1 2 3; do {Backup}; done; r forget --keep-last 2 --prune; {Backup}");
+            Task backups = ResticAsync(
+                here: false, $"for _ in 1 2 3; do {Backup}; done; r forget --keep-last 2 --prune; {Backup}");
             await move.RunAsync("start --no-users --bytes-per-second 1MB");
             await backups;
             await move.RunAsync("cut");
             await ResticAsync(here: true, $"{Backup}; r check --read-data");
-            Assert.True((await move.WaitAsync("a status", _ => true))[0].VersionsLeft > 0, "all bytes had come before restic turned");
+            Assert.True(
+                (await move.WaitAsync("a status", _ => true))[0].VersionsLeft > 0, "all bytes had come before restic turned");
             await move.RunAsync("limit --bytes-per-second none");
             Task more = ResticAsync(here: true, $"{Backup}; r forget --keep-last 3 --prune");
             Assert.Empty((await move.FinishAsync()).Lines);
@@ -141,7 +154,8 @@ public sealed class MoveSpecs(ITestOutputHelper output)
                 string function = $"r() {{ '{restic}' --no-cache --quiet --cacert '{cluster.Files.CaFile}' \"$@\"; }}";
                 (int code, string said) = await ClientSpecs.RunAsync("bash", ["-ec", $"{function}; {script}"], minio[""], new()
                 {
-                    ["RESTIC_REPOSITORY"] = $"s3:{(here ? cluster.Endpoint(2).GetLeftPart(UriPartial.Authority) : minio.Url)}/restic",
+                    ["RESTIC_REPOSITORY"] =
+                        $"s3:{(here ? cluster.Endpoint(2).GetLeftPart(UriPartial.Authority) : minio.Url)}/restic",
                     ["RESTIC_PASSWORD"] = "password",
                     ["AWS_ACCESS_KEY_ID"] = here ? ClusterFolder.AccessKeyId : minio.KeyId,
                     ["AWS_SECRET_ACCESS_KEY"] = here ? ClusterFolder.SecretAccessKey : minio.Secret,
@@ -159,7 +173,7 @@ public sealed class MoveSpecs(ITestOutputHelper output)
         using OtherStore garage = await OtherStore.GarageAsync();
         using AmazonS3Client old = garage.Client();
         await OldObjects.PlainAsync(old, "plain");
-        await OldObjects.EachAsync(Enumerable.Range(0, Versions), key => old.WriteAsync("plain", $"many/{key}", $"{key}"));
+        await OldObjects.EachAsync(Enumerable.Range(0, Few), key => old.WriteAsync("plain", $"many/{key}", $"{key}"));
         await old.WriteAsync("plain", "two//slashes", "x");
         await InClusterAsync(async (cluster, move) =>
         {
@@ -184,7 +198,7 @@ public sealed class MoveSpecs(ITestOutputHelper output)
         await server.StartAsync(server["data"]);
         using AmazonS3Client old = server.Client();
         await Task.WhenAll(
-            OldObjects.HistoryAsync(old, "history", Versions / 10), OldObjects.LockedAsync(old, "vault", 12),
+            OldObjects.HistoryAsync(old, "history", Few / 10), OldObjects.LockedAsync(old, "vault", 12),
             OldObjects.PartsAsync(old, "videos"), OldObjects.PlainAsync(old, "plain"));
         await old.WriteAsync("plain", "two//slashes", "x");
         await old.PutBucketTaggingAsync("plain", [new Tag { Key = "team", Value = "red" }]);
@@ -195,17 +209,20 @@ public sealed class MoveSpecs(ITestOutputHelper output)
             await move.RunAsync("start --no-users");
             await move.RunAsync("cut");
             MoveReport report = await move.FinishAsync();
-            Assert.StartsWith("Its setting website", Assert.Single(report.Lines.Select(line => line.Text)), StringComparison.Ordinal);
+            Assert.StartsWith(
+                "Its setting website", Assert.Single(report.Lines.Select(line => line.Text)), StringComparison.Ordinal);
             foreach (MovedBucket bucket in report.Buckets)
                 await StoreComparison.RequireSameAsync(old, cluster.Client(), bucket.Bucket);
-            Assert.Equal("red", (await cluster.Client().GetBucketTaggingAsync(new() { BucketName = "plain" })).TagSet.Single().Value);
+            Assert.Equal(
+                "red", (await cluster.Client().GetBucketTaggingAsync(new() { BucketName = "plain" })).TagSet.Single().Value);
         });
     }
 
     private static async Task<int> LeaderAsync(S3Cluster cluster)
     {
         uint? leader = null;
-        await S3Cluster.WaitUntilAsync(async () => (leader = (await cluster.TryStatusAsync())?.Raft.Leader) > 0, OneServer.Limit, "a leader");
+        await S3Cluster.WaitUntilAsync(
+            async () => (leader = (await cluster.TryStatusAsync())?.Raft.Leader) > 0, OneServer.Limit, "a leader");
         return (int)leader!;
     }
 

@@ -8,13 +8,15 @@ using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Moving;
 
-/// <summary>A real MinIO behind a proxy that makes trouble. The administrator is told why, no client gets a 404, and nothing is lost.</summary>
+/// <summary>
+/// A real MinIO behind a proxy that makes trouble. The administrator is told why, no client gets a 404, and nothing is lost.
+/// </summary>
 public sealed class MoveTroubleSpecs(ITestOutputHelper output)
 {
     private const string Bucket = "history";
 
     [SkippableFact]
-    public Task Store_that_cannot_be_used_should_be_named_and_cause_no_404() => RunAsync(200, async (cluster, move, proxy, minio) =>
+    public Task Unusable_store_should_be_named_and_cause_no_404() => RunAsync(200, async (cluster, move, proxy, minio) =>
     {
         using AmazonS3Client old = minio.Client();
         AmazonS3Client here = cluster.Client(2, config => config.MaxErrorRetry = 0);
@@ -56,10 +58,12 @@ public sealed class MoveTroubleSpecs(ITestOutputHelper output)
 
         async Task RequireRefusalAsync(string words, params string[] keys)
         {
-            Task[] requests = [.. keys.Select(key => here.TextAsync(Bucket, key)), here.ListObjectsV2Async(new() { BucketName = Bucket })];
+            Task[] requests =
+                [.. keys.Select(key => here.TextAsync(Bucket, key)), here.ListObjectsV2Async(new() { BucketName = Bucket })];
             foreach (Task request in requests)
                 Assert.Equal(503, (int)(await Assert.ThrowsAnyAsync<AmazonS3Exception>(() => request)).StatusCode);
-            output.WriteLine((await move.WaitAsync(words, all => all[0].Error?.Contains(words, StringComparison.Ordinal) == true))[0].Error);
+            output.WriteLine(
+                (await move.WaitAsync(words, all => all[0].Error?.Contains(words, StringComparison.Ordinal) == true))[0].Error);
         }
     });
 
@@ -100,7 +104,8 @@ public sealed class MoveTroubleSpecs(ITestOutputHelper output)
             {
                 string Text(string name) => last.Element(last.Name.Namespace + name)!.Value;
                 await old.DeleteObjectAsync(Bucket, Text("Key"), Text("VersionId"));
-                await Task.WhenAll(old.WriteAsync(Bucket, $"!{number}", "before"), old.WriteAsync(Bucket, $"z{number}", "behind"));
+                await Task.WhenAll(
+                    old.WriteAsync(Bucket, $"!{number}", "before"), old.WriteAsync(Bucket, $"z{number}", "behind"));
             }
 
             return page;
@@ -114,6 +119,32 @@ public sealed class MoveTroubleSpecs(ITestOutputHelper output)
         ReportLine line = Assert.Single((await move.FinishAsync()).Lines);
         Assert.Equal(("late write", "late"), (line.Kind, line.Name));
         await StoreComparison.RequireSameAsync(old, cluster.Client(), Bucket);
+    });
+
+    [SkippableFact]
+    public Task Start_should_harm_no_bucket_and_the_report_should_be_whole() => RunAsync(10, async (cluster, move, _, minio) =>
+    {
+        using AmazonS3Client old = minio.Client();
+        AmazonS3Client here = cluster.Client();
+        await Task.WhenAll(old.PutBucketAsync("sealed"), old.PutBucketAsync("taken"), here.PutBucketAsync("taken"));
+        await old.VersioningAsync("taken", VersionStatus.Enabled);
+        await here.WriteAsync("taken", "mine", "mine");
+        await OldObjects.EachAsync(Enumerable.Range(0, 1100), key => old.WriteAsync(
+            "sealed", $"{key}", "x", put => put.ServerSideEncryptionMethod = ServerSideEncryptionMethod.AWSKMS));
+        CommandResult start = await move.TryAsync("start --no-users --bucket history sealed taken absent");
+        Assert.Equal(6, start.ExitCode);
+        Assert.Matches("(?s)begun \\(2\\).*absent cannot move.*NoSuchBucket.*taken cannot move.*has objects here", start.Output);
+        Assert.Equal(VersionStatus.Off, (await here.GetBucketVersioningAsync("taken")).VersioningConfig.Status);
+        Assert.Contains("are not cut", (await move.TryAsync("finish")).Error, StringComparison.Ordinal);
+
+        // The cut sees what has changed since the start.
+        await old.VersioningAsync("sealed", VersionStatus.Enabled);
+        Assert.Contains("not in the move: taken.", await move.RunAsync("cut"), StringComparison.Ordinal);
+        Assert.Equal(VersionStatus.Enabled, (await here.GetBucketVersioningAsync("sealed")).VersioningConfig.Status);
+        Assert.Contains("add --force", (await move.TryAsync("cancel")).Error, StringComparison.Ordinal);
+        MoveReport report = await move.FinishAsync();
+        Assert.Equal(Enumerable.Range(0, 1100).Select(key => $"{key}").Order(), report.Lines.Select(line => line.Name).Order());
+        Assert.Contains("had begun before (1)", await move.RunAsync("start --no-users --bucket sealed"), StringComparison.Ordinal);
     });
 
     private async Task RunAsync(int versions, Func<S3Cluster, MoveAdministrator, StoreProxy, OtherStore, Task> test)

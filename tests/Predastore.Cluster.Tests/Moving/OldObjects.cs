@@ -12,7 +12,10 @@ internal static class OldObjects
 
     /// <summary>Keys that need care in a URL, in XML, or in the order of a listing.</summary>
     public static readonly string[] OddKeys =
-        ["a b+c", "100%.txt", "q?x=1&y#z", "<tag>&amp;", "grün/日本", "\uFF5E", "\U0001F600", "~*'()!", "dot./..x", "a-b", "a/b", "a0"];
+    [
+        "a b+c", "100%.txt", "q?x=1&y#z", "<tag>&amp;", "grün/日本", "\uFF5E", "\U0001F600", "~*'()!", "dot./..x",
+        "a-b", "a/b", "a0",
+    ];
 
     private static readonly ParallelOptions Many = new() { MaxDegreeOfParallelism = 16 };
 
@@ -20,14 +23,16 @@ internal static class OldObjects
         => Parallel.ForEachAsync(all, Many, async (one, _) => await work(one));
 
     public static Task VersioningAsync(this AmazonS3Client s3, string bucket, VersionStatus status)
-        => s3.PutBucketVersioningAsync(new PutBucketVersioningRequest { BucketName = bucket, VersioningConfig = new() { Status = status } });
+        => s3.PutBucketVersioningAsync(
+            new PutBucketVersioningRequest { BucketName = bucket, VersioningConfig = new() { Status = status } });
 
     public static Task<PutObjectResponse> WriteAsync(
         this AmazonS3Client s3, string bucket, string key, string text, Action<PutObjectRequest>? more = null)
     {
         var put = new PutObjectRequest
         {
-            BucketName = bucket, Key = key, InputStream = new MemoryStream(Encoding.UTF8.GetBytes(text)), UseChunkEncoding = false,
+            BucketName = bucket, Key = key, InputStream = new MemoryStream(Encoding.UTF8.GetBytes(text)),
+            UseChunkEncoding = false,
         };
         more?.Invoke(put);
         return s3.PutObjectAsync(put);
@@ -79,7 +84,8 @@ internal static class OldObjects
         await s3.WriteAsync(bucket, "folder/", "");
         await s3.WriteAsync(bucket, "headers", "this is no gzip", put =>
         {
-            (put.ContentType, put.Headers.ContentEncoding, put.Headers.CacheControl) = ("text/x-odd; a=b", "gzip", "max-age=7,public");
+            (put.ContentType, put.Headers.ContentEncoding, put.Headers.CacheControl) = (
+                "text/x-odd; a=b", "gzip", "max-age=7,public");
             (put.Headers.ContentDisposition, put.Headers["Content-Language"]) = ("attachment; filename=\"a b\"", "de");
             (put.Metadata["Colour"], put.Metadata["list"], put.ChecksumAlgorithm) = ("red", "a, b,c", ChecksumAlgorithm.SHA256);
         });
@@ -150,6 +156,7 @@ internal static class OldObjects
         await s3.InPartsAsync(bucket, "one", [1]);
         await s3.InPartsAsync(bucket, "gaps", [1, 3, 7]);
         await s3.InPartsAsync(bucket, "summed", [1, 2], begin => begin.ChecksumAlgorithm = ChecksumAlgorithm.CRC32);
-        await s3.InPartsAsync(bucket, "sealed gaps", [2, 5], begin => begin.ServerSideEncryptionMethod = ServerSideEncryptionMethod.AES256);
+        await s3.InPartsAsync(
+            bucket, "sealed gaps", [2, 5], begin => begin.ServerSideEncryptionMethod = ServerSideEncryptionMethod.AES256);
     }
 }

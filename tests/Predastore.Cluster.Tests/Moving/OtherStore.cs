@@ -41,7 +41,8 @@ internal sealed class OtherStore : IDisposable
     /// <summary>Skips the test if <c>scripts/clients.sh</c> has not fetched the program.</summary>
     public static string Program(string name)
     {
-        string[] folders = [Path.Combine(TestVariables.Clients, "bin"), .. Environment.GetEnvironmentVariable("PATH")!.Split(':')];
+        string[] folders =
+            [Path.Combine(TestVariables.Clients, "bin"), .. Environment.GetEnvironmentVariable("PATH")!.Split(':')];
         string? found = folders.Select(folder => Path.Combine(folder, name)).FirstOrDefault(File.Exists);
         Skip.If(found is null, $"{name} is not here; scripts/clients.sh {name} fetches it");
         return found!;
@@ -147,6 +148,9 @@ internal sealed class OtherStore : IDisposable
         foreach ((string name, string value) in variables)
             start.Environment[name] = value;
         _process = Process.Start(start);
+
+        // An orphan would keep its port and folder.
+        AppDomain.CurrentDomain.ProcessExit += (_, _) => Stop();
     }
 
     private async Task WaitReadyAsync()
@@ -178,7 +182,8 @@ internal sealed class OtherStore : IDisposable
         names.AddIpAddress(IPAddress.Parse(Host));
         request.CertificateExtensions.Add(names.Build());
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, false, 0, true));
-        using X509Certificate2 certificate = request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
+        using X509Certificate2 certificate = request.CreateSelfSigned(
+            DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
         File.WriteAllText(CaFile = this["certs/public.crt"], certificate.ExportCertificatePem());
         File.WriteAllText(this["certs/private.key"], key.ExportPkcs8PrivateKeyPem());
     }

@@ -3,7 +3,9 @@ using Amazon.S3.Model;
 
 namespace Predastore.Cluster.Tests.Moving;
 
-/// <summary>A program with a folder of its own. It keeps version ids and ETags, and knows what each read and listing must give.</summary>
+/// <summary>
+/// A program with a folder of its own. It keeps version ids and ETags, and knows what each read and listing must give.
+/// </summary>
 internal sealed class RememberingClient(string bucket, int number, int keys)
 {
     private readonly Random _random = new(number);
@@ -97,7 +99,8 @@ internal sealed class RememberingClient(string bucket, int number, int keys)
         }
         while (listed.Count < limit && request.ContinuationToken is not null);
         Assert.Equal(
-            _current.Where(one => string.CompareOrdinal(one.Key, after) > 0).Take(limit).Select(one => $"{one.Key} {one.Value.Etag}"),
+            _current.Where(one => string.CompareOrdinal(one.Key, after) > 0).Take(limit)
+                .Select(one => $"{one.Key} {one.Value.Etag}"),
             listed.Take(limit));
     }
 }

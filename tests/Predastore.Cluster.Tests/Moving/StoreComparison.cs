@@ -13,7 +13,8 @@ internal static class StoreComparison
     /// <param name="bucket">Of both.</param>
     /// <param name="hasVersions">False for an old store without versions and tags.</param>
     /// <returns>How many versions and markers each has.</returns>
-    public static async Task<int> RequireSameAsync(AmazonS3Client old, AmazonS3Client here, string bucket, bool hasVersions = true)
+    public static async Task<int> RequireSameAsync(
+        AmazonS3Client old, AmazonS3Client here, string bucket, bool hasVersions = true)
     {
         List<S3ObjectVersion> there = await ListAsync(old, bucket, hasVersions);
         Assert.NotEmpty(there);
@@ -31,11 +32,13 @@ internal static class StoreComparison
         return there.Count;
     }
 
-    public static async Task<List<S3ObjectVersion>> ListAsync(AmazonS3Client s3, string bucket, bool hasVersions = true) => hasVersions
+    public static async Task<List<S3ObjectVersion>> ListAsync(AmazonS3Client s3, string bucket, bool hasVersions = true)
+        => hasVersions
         ? await s3.Paginators.ListVersions(new ListVersionsRequest { BucketName = bucket }).Responses
             .SelectMany(page => page.Versions ?? []).ToListAsync()
         : await s3.Paginators.ListObjectsV2(new ListObjectsV2Request { BucketName = bucket }).S3Objects
-            .Select(one => new S3ObjectVersion { Key = one.Key, ETag = one.ETag, Size = one.Size, LastModified = one.LastModified })
+            .Select(one =>
+                new S3ObjectVersion { Key = one.Key, ETag = one.ETag, Size = one.Size, LastModified = one.LastModified })
             .ToListAsync();
 
     // Predastore lists whole seconds.
@@ -47,8 +50,10 @@ internal static class StoreComparison
         string versioning = (await s3.GetBucketVersioningAsync(bucket)).VersioningConfig.Status;
         try
         {
-            ObjectLockConfiguration? locks = (await s3.GetObjectLockConfigurationAsync(new() { BucketName = bucket })).ObjectLockConfiguration;
-            return $"{versioning} {locks?.ObjectLockEnabled} {locks?.Rule?.DefaultRetention.Mode} {locks?.Rule?.DefaultRetention.Days}".Trim();
+            ObjectLockConfiguration? locks = (await s3.GetObjectLockConfigurationAsync(new() { BucketName = bucket }))
+                .ObjectLockConfiguration;
+            DefaultRetention? rule = locks?.Rule?.DefaultRetention;
+            return $"{versioning} {locks?.ObjectLockEnabled} {rule?.Mode} {rule?.Days}".Trim();
         }
         catch (AmazonS3Exception error) when (error.ErrorCode == "ObjectLockConfigurationNotFoundError")
         {
@@ -64,13 +69,15 @@ internal static class StoreComparison
         });
         string bytes = Convert.ToHexString(await SHA256.HashDataAsync(got.ResponseStream));
         List<Tag> tags = got.TagCount > 0
-            ? (await s3.GetObjectTaggingAsync(new() { BucketName = bucket, Key = version.Key, VersionId = version.VersionId })).Tagging
+            ? (await s3.GetObjectTaggingAsync(new() { BucketName = bucket, Key = version.Key, VersionId = version.VersionId }))
+                .Tagging
             : [];
         object?[] fields =
         [
             bytes, got.ETag, $"{got.LastModified:u}", got.ContentLength, got.Headers.ContentType, got.Headers.ContentEncoding,
             got.Headers.CacheControl, got.Headers.ContentDisposition, got.Headers["Content-Language"], got.ExpiresString,
-            got.ChecksumCRC32, got.ChecksumSHA256, got.ObjectLockMode, $"{got.ObjectLockRetainUntilDate:o}", got.ObjectLockLegalHoldStatus,
+            got.ChecksumCRC32, got.ChecksumSHA256, got.ObjectLockMode, $"{got.ObjectLockRetainUntilDate:o}",
+            got.ObjectLockLegalHoldStatus,
             .. got.Metadata.Keys.Select(name => $"{name.ToLowerInvariant()}={got.Metadata[name]}").Order(),
             .. tags.Select(tag => $"{tag.Key}={tag.Value}").Order(),
         ];

@@ -8,7 +8,9 @@ using Predastore.Cluster.Tests.Server;
 
 namespace Predastore.Cluster.Tests.Moving;
 
-/// <summary>Stands in front of an old store. It counts the requests of the cluster, and makes the trouble that a test wants.</summary>
+/// <summary>
+/// Stands in front of an old store. It counts the requests of the cluster, and makes the trouble that a test wants.
+/// </summary>
 internal sealed class StoreProxy : IAsyncDisposable
 {
     private readonly HttpClient _http = OneServer.Http();

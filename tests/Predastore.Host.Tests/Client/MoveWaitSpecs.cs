@@ -35,7 +35,8 @@ public sealed class MoveWaitSpecs
         {
             Out = TextWriter.Null, Error = TextWriter.Null, Environment = _ => null, Launcher = null!, Time = time,
         };
-        string? said = await MoveFinishCommand.WaitAsync(AskAsync, new MoveStatus([Finishing], null, []), seconds, context, default);
+        string? said = await MoveFinishCommand.WaitAsync(
+            AskAsync, new MoveStatus([Finishing], null, []), seconds, context, default);
         Assert.Empty(left);
         Assert.True(failure is null ? said is null : said?.Contains(failure, StringComparison.Ordinal), said);
 

@@ -11,7 +11,8 @@ public sealed partial class FuzzSpecs
 {
     [Fact]
     public void Listing_should_give_sound_versions_or_be_refused() => Fuzz(
-        Inputs(RemoteListingSpecs.Page, ["<ListBucketResult>", "</ListBucketResult>", "<Contents>", "</Contents>", "<Key>", "&#xD800;"]),
+        Inputs(RemoteListingSpecs.Page,
+            ["<ListBucketResult>", "</ListBucketResult>", "<Contents>", "</Contents>", "<Key>", "&#xD800;"]),
         input => input.Length,
         input =>
         {

@@ -10,7 +10,8 @@ namespace Predastore.Http.Tests.Moving;
 
 public sealed class RemoteListingSpecs
 {
-    internal const string Page = "<ListVersionsResult><NextKeyMarker>b%5B</NextKeyMarker><NextVersionIdMarker>2</NextVersionIdMarker>"
+    internal const string Page =
+        "<ListVersionsResult><NextKeyMarker>b%5B</NextKeyMarker><NextVersionIdMarker>2</NextVersionIdMarker>"
         + "<IsTruncated>true</IsTruncated><DeleteMarker><Key>a+a</Key><VersionId>1</VersionId>"
         + "<LastModified>2026-01-01T00:00:00.001Z</LastModified></DeleteMarker><Version><Key>b</Key><VersionId>2</VersionId>"
         + "<LastModified>2026-01-02T00:00:00Z</LastModified><ETag>&#34;e&#34;</ETag><Size>7</Size></Version>"
@@ -29,14 +30,16 @@ public sealed class RemoteListingSpecs
     public void Page_should_be_read_as_it_was_written_in_the_way_of_any_store()
         => Gen.Select(Versions.Array[0, 12], Gen.Int[0, 2], Keys).Seeded().Sample((drawn, style, marker) =>
         {
-            ListedVersion[] versions = [.. drawn.OrderBy(one => Convert.ToHexString(Encoding.UTF8.GetBytes(one.Key)), StringComparer.Ordinal)];
+            ListedVersion[] versions =
+                [.. drawn.OrderBy(one => Convert.ToHexString(Encoding.UTF8.GetBytes(one.Key)), StringComparer.Ordinal)];
             XNamespace s3 = "http://s3.amazonaws.com/doc/2006-03-01/";
             var root = new XElement(
                 s3 + "ListVersionsResult",
                 Text("IsTruncated", "true"), Text("NextKeyMarker", Encode(marker)), Text("NextVersionIdMarker", marker),
                 versions.Select(one => new XElement(
                     s3 + (one.DeleteMarker ? "DeleteMarker" : "Version"),
-                    Text("Key", Encode(one.Key)), Text("VersionId", one.Id), Text("LastModified", HttpDate.FormatIsoExact(one.ModifiedMs)),
+                    Text("Key", Encode(one.Key)), Text("VersionId", one.Id),
+                    Text("LastModified", HttpDate.FormatIsoExact(one.ModifiedMs)),
                     one.DeleteMarker ? null : new[] { Text("ETag", $"\"{one.Etag}\""), Text("Size", $"{one.Size}") })),
                 style == 0 ? null : Text("EncodingType", "url"));
 
@@ -46,7 +49,8 @@ public sealed class RemoteListingSpecs
 
             XElement Text(string name, string text) => new(s3 + name, text);
 
-            string Encode(string key) => style == 0 ? key : style == 1 ? Uri.EscapeDataString(key) : System.Net.WebUtility.UrlEncode(key);
+            string Encode(string key)
+                => style == 0 ? key : style == 1 ? Uri.EscapeDataString(key) : System.Net.WebUtility.UrlEncode(key);
         });
 
     [Theory]
@@ -67,5 +71,6 @@ public sealed class RemoteListingSpecs
 
     private static Gen<string> OneOf(params string[] texts) => Gen.Int[0, texts.Length - 1].Select(at => texts[at]);
 
-    internal static RemoteListing Read(string text) => RemoteListing.Read(RemoteAnswer.DocumentOf(Encoding.UTF8.GetBytes(text)), "");
+    internal static RemoteListing Read(string text)
+        => RemoteListing.Read(RemoteAnswer.DocumentOf(Encoding.UTF8.GetBytes(text)), "");
 }

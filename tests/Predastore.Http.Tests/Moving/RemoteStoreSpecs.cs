@@ -33,7 +33,8 @@ public sealed class RemoteStoreSpecs
         OldObject found = await store.Client.OpenAsync(Version, withBytes: true, default);
         Assert.Equal("hello", await TextAsync(found.Body!));
         Assert.DoesNotContain(store.Requests, request => !request.EndsWith("versionId=v", StringComparison.Ordinal));
-        Assert.Equal(("gzip", ChecksumType.ChecksumComposite), (found.Headers.Attributes.ContentEncoding, found.Headers.Checksum.Type));
+        Assert.Equal(
+            ("gzip", ChecksumType.ChecksumComposite), (found.Headers.Attributes.ContentEncoding, found.Headers.Checksum.Type));
         Assert.Equal([new Pair { Name = "name", Value = "gr\u00c3\u00bcn" }], found.Headers.Attributes.UserMetadata);
         Assert.True(found.HasOpaqueEtag);
         Assert.Matches("x-amz-meta-bad .* KMS key", found.Loss);
@@ -76,7 +77,8 @@ public sealed class RemoteStoreSpecs
     [Fact]
     public async Task Only_a_missing_key_should_be_no_key()
     {
-        using var store = new ScriptedStore(head => Error(404, head.Contains("/b/", StringComparison.Ordinal) ? "NoSuchKey" : "NoSuchBucket"));
+        using var store = new ScriptedStore(
+            head => Error(404, head.Contains("/b/", StringComparison.Ordinal) ? "NoSuchKey" : "NoSuchBucket"));
         Assert.Null(await store.Client.FindAsync("b", "k", default));
         Assert.Equal(OldStoreFault.Unusable, (await FaultAsync(store.Client.FindAsync("gone", "k", default))).Fault);
     }
@@ -114,16 +116,19 @@ public sealed class RemoteStoreSpecs
         using var flaky = new ScriptedStore(_ => ++tries < 3 ? Error(503, "SlowDown") : Answer(200, Page("a")));
         Assert.Single((await flaky.Client.ListAsync("b", "", "", null, 9, default)).Versions);
         using var silent = new ScriptedStore(_ => null, patience: TimeSpan.FromMilliseconds(50));
-        Assert.Contains("too slow", (await FaultAsync(silent.Client.FindAsync("b", "k", default))).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "too slow", (await FaultAsync(silent.Client.FindAsync("b", "k", default))).Message, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task Refused_address_should_get_no_connection()
     {
         // The rule is asked about addresses without a connection. Loopback stands in for them in the connect.
-        Assert.All(["169.254.0.1", "fe80::1", "::ffff:169.254.0.1"], text => Assert.True(RemoteSockets.IsLinkLocal(IPAddress.Parse(text))));
+        Assert.All(["169.254.0.1", "fe80::1", "::ffff:169.254.0.1"], text =>
+            Assert.True(RemoteSockets.IsLinkLocal(IPAddress.Parse(text))));
         using var store = new ScriptedStore(_ => Answer(200), IPAddress.IsLoopback);
-        Assert.Contains("link-local", (await FaultAsync(store.Client.FindAsync("b", "k", default))).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "link-local", (await FaultAsync(store.Client.FindAsync("b", "k", default))).Message, StringComparison.Ordinal);
         Assert.Empty(store.Requests);
     }
 
@@ -154,7 +159,8 @@ public sealed class RemoteStoreSpecs
         {
             var query = System.Web.HttpUtility.ParseQueryString(head.Split(' ', '?')[2]);
             (string start, string marker) = (query["prefix"] ?? "", query["key-marker"] ?? "");
-            return $"{start} {marker}".Split('/', ' ').Any(name => name is "." or "..") || start.Contains("//", StringComparison.Ordinal)
+            return $"{start} {marker}".Split('/', ' ').Any(name => name is "." or "..")
+                || start.Contains("//", StringComparison.Ordinal)
                 ? Error(400, "XMinioInvalidResourceName")
                 : marker.Length > 0 && !marker.StartsWith(start, StringComparison.Ordinal) ? Error(501, "NotImplemented")
                 : Answer(200, Page([.. ((string[])["a/.b", "a/c", "a/d", "b"])
@@ -185,7 +191,8 @@ public sealed class RemoteStoreSpecs
         Assert.True(await new RemoteBuckets(proxied.Client.Line).IsMinioAsync("b", default));
     }
 
-    private static bool Asks(string head, string name) => head.Split('\n')[0].Split('?', '&').Skip(1).Any(one => one.Split('=')[0] == name);
+    private static bool Asks(string head, string name)
+        => head.Split('\n')[0].Split('?', '&').Skip(1).Any(one => one.Split('=')[0] == name);
 
     private static Func<string, string?> Usual(Func<string, string?> rest)
         => head => Asks(head, "versions") ? Answer(200, Page()) : Asks(head, "tagging") ? Answer(200, NoTags) : rest(head);

@@ -37,7 +37,9 @@ internal sealed class ScriptedStore : IDisposable
 
     public static string Answer(int status, string body = "", params string[] headers)
         => $"HTTP/1.1 {status} X\r\nConnection: close\r\n{string.Concat(headers.Select(header => header + "\r\n"))}"
-            + (headers.Any(one => one.StartsWith("Content-Length", StringComparison.Ordinal)) ? "" : $"Content-Length: {body.Length}\r\n")
+            + (headers.Any(one => one.StartsWith("Content-Length", StringComparison.Ordinal))
+                ? ""
+                : $"Content-Length: {body.Length}\r\n")
             + $"\r\n{body}";
 
     public static string Error(int status, string code) => Answer(status, $"<Error><Code>{code}</Code></Error>");

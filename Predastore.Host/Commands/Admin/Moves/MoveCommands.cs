@@ -23,14 +23,15 @@ internal static class MoveCommands
     {
         MoveFlags status = new(needsRemote: false), limit = new(), cut = new(), cancel = new(), report = new(needsRemote: false);
         Option<long?> bytes = MoveFlags.Limit(required: true);
-        Option<bool> forceCut = new("--force") { Description = "Cut without asking the old store for versioning and object lock." };
-        Option<bool> forceCancel = new("--force") { Description = "Cancel after the cut too. Clients lose what has not come yet." };
+        Option<bool> forceCut = MoveFlags.Switch("--force", "Cut without asking the old store for versioning and object lock.");
+        Option<bool> forceCancel = MoveFlags.Switch("--force", "Cancel after the cut too. Clients lose what has not come yet.");
         return new Command("move", "Move buckets in from another S3 store, with all versions, while clients work.")
         {
             Start(context),
             Verb(context, MoveActions.Status, [status.Remote, status.Buckets],
                 flags => new(flags.GetValue(status.Remote), flags.GetValue(status.Buckets))),
-            Verb(context, MoveActions.Limit, [limit.Remote, bytes], flags => new(flags.GetValue(limit.Remote), flags.GetValue(bytes))),
+            Verb(context, MoveActions.Limit, [limit.Remote, bytes],
+                flags => new(flags.GetValue(limit.Remote), flags.GetValue(bytes))),
             Keys(context),
             Verb(context, MoveActions.Cut, [cut.Remote, cut.Buckets, forceCut],
                 flags => new(flags.GetValue(cut.Remote), flags.GetValue(cut.Buckets), flags.GetValue(forceCut))),
@@ -71,10 +72,11 @@ internal static class MoveCommands
         var which = new MoveFlags();
         Option<string?> account = IdentityVerb.Account();
         Option<long?> bytes = MoveFlags.Limit(required: false);
-        Option<bool> noUsers = new("--no-users") { Description = "Leave the users, keys, groups and policies of a MinIO behind." };
+        Option<bool> noUsers = MoveFlags.Switch("--no-users", "Leave the users, keys, groups and policies of a MinIO behind.");
         Option<string> root = Flag(
-            "--root-user", "NAME", "The root user of a MinIO. His service accounts become keys that may do everything in the account.");
-        Option<bool> replace = new("--replace") { Description = "Change the users and settings that are here already and differ." };
+            "--root-user", "NAME",
+            "The root user of a MinIO. His service accounts become keys that may do everything in the account.");
+        Option<bool> replace = MoveFlags.Switch("--replace", "Change the users and settings that are here already and differ.");
         return new AdminVerb<MoveStart, MoveStarted>(MoveActions.Start)
         {
             Description = $"{MoveActions.Start.Description} The exit code is 6 if a bucket cannot move.",

@@ -17,11 +17,14 @@ internal static class MoveFinishCommand
     public static Command Create(CommandContext context)
     {
         var which = new MoveFlags();
-        Option<bool> wait = new("--wait") { Description = "Wait for the end, and print the report. Fail if the move cannot end." };
+        Option<bool> wait = MoveFlags.Switch("--wait", "Wait for the end, and print the report. Fail if the move cannot end.");
         Option<bool> drop = new("--drop-unreadable") { Description = "Give up the versions that the old store does not send." };
         Option<uint?> timeout = new("--timeout") { Description = "With --wait: fail after this time.", HelpName = "SECONDS" };
         Option<bool> json = new("--json") { Description = "Print the answer as JSON." };
-        var command = new Command("finish", MoveActions.Finish.Description) { which.Remote, which.Buckets, wait, drop, timeout, json };
+        var command = new Command("finish", MoveActions.Finish.Description)
+        {
+            which.Remote, which.Buckets, wait, drop, timeout, json,
+        };
         var target = new TargetOptions();
         target.AddTo(command);
         command.SetAction((flags, cancel) => CommandLine.GuardAsync(context, async () =>
@@ -35,7 +38,8 @@ internal static class MoveFinishCommand
             MoveStatus status = await client.RunAsync(whom, MoveActions.Finish, finish, MoveCommands.ChangeTimeout, cancel);
             if (!flags.GetValue(wait))
                 return Print(MoveActions.Finish, status, MoveLines.Status);
-            string? failure = await WaitAsync(() => AskAsync(MoveActions.Status, choice), status, flags.GetValue(timeout), context, cancel);
+            string? failure = await WaitAsync(
+                () => AskAsync(MoveActions.Status, choice), status, flags.GetValue(timeout), context, cancel);
             MoveReport report = await MoveCommands.WholeReportAsync(
                 page => AskAsync(MoveActions.Report, page), new ReportRequest(choice.Remote, choice.Buckets));
             Print(MoveActions.Report, report, MoveLines.Report);
@@ -78,7 +82,9 @@ internal static class MoveFinishCommand
                     + "versions. The report says why. Mend that, or give them up with --drop-unreadable";
             }
 
-            string? error = open.All(bucket => bucket.Stuck || bucket.Error is not null) ? open.Max(bucket => bucket.Error) : null;
+            string? error = open.All(bucket => bucket.Stuck || bucket.Error is not null)
+                ? open.Max(bucket => bucket.Error)
+                : null;
             usable = error is null ? answered : usable;
             if (time.GetElapsedTime(usable, answered) >= PatienceWithStore)
                 return $"the move cannot end now. {error} The move goes on by itself when the old store is back";

@@ -8,7 +8,9 @@ internal sealed class MoveFlags(bool needsRemote = true)
 {
     public Option<string> Remote { get; } = new("--remote")
     {
-        Description = needsRemote ? "The other store." : "Only the moves from this store.", HelpName = "NAME", Required = needsRemote,
+        Description = needsRemote ? "The other store." : "Only the moves from this store.",
+        HelpName = "NAME",
+        Required = needsRemote,
     };
 
     public Option<string[]> Buckets { get; } = new("--bucket")
@@ -18,6 +20,8 @@ internal sealed class MoveFlags(bool needsRemote = true)
         AllowMultipleArgumentsPerToken = true,
         Arity = ArgumentArity.OneOrMore,
     };
+
+    public static Option<bool> Switch(string name, string description) => new(name) { Description = description };
 
     /// <summary>It is 0 for "none", and null if it is not given.</summary>
     public static Option<long?> Limit(bool required) => new("--bytes-per-second")

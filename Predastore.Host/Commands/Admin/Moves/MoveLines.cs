@@ -47,7 +47,8 @@ internal static class MoveLines
             return;
         }
 
-        Table table = Tables.New("Bucket", "Remote", "Phase", "Versions here", "Bytes here", "Delete markers", "Failing", "Notes");
+        Table table = Tables.New(
+            "Bucket", "Remote", "Phase", "Versions here", "Bytes here", "Delete markers", "Failing", "Notes");
         foreach (MovedBucket one in status.Buckets)
         {
             string more = one is { Listed: false, Ended: null } ? "+" : "";
