@@ -75,6 +75,10 @@ internal static class MoveViews
         double byVersions = versions / running.Sum(move => PerSecond(move, move.Rate?.Versions ?? 0, nowMs));
         double byBytes = bytes / running.Sum(move => PerSecond(move, move.Rate?.Bytes ?? 0, nowMs));
         double[] known = [.. new[] { byVersions, byBytes }.Where(double.IsFinite)];
-        return versions == 0 ? 0 : known.Length == 0 ? null : (long)Math.Ceiling(known.Max());
+
+        // The speed lags behind a limit that was lowered.
+        double byLimit = running.Where(move => move.BytesPerSecond > 0).GroupBy(move => move.Move.Remote)
+            .Select(moves => moves.Sum(move => (double)move.RemoteBytes / move.BytesPerSecond)).DefaultIfEmpty().Max();
+        return versions == 0 ? 0 : known.Length == 0 ? null : (long)Math.Ceiling(Math.Max(known.Max(), byLimit));
     }
 }

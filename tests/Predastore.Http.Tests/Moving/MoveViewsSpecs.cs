@@ -10,11 +10,13 @@ public sealed class MoveViewsSpecs
     [InlineData(1, 500, 10, 50L)]
     [InlineData(1, 0, 0, 0L)]
     [InlineData(0, 10, 1000, null)]
-    public void Time_left_should_follow_the_slower_of_versions_and_bytes(uint walks, long versions, long bytes, long? seconds)
+    [InlineData(1, 10, 1000, 500L, 2)]
+    public void Time_left_should_follow_the_slowest_of_versions_bytes_and_limit(
+        uint walks, long versions, long bytes, long? seconds, ulong limit = 0)
     {
         var move = new MoveRow
         {
-            Move = new BucketMove(), Walks = walks, RemoteVersions = versions, RemoteBytes = bytes,
+            Move = new BucketMove(), Walks = walks, RemoteVersions = versions, RemoteBytes = bytes, BytesPerSecond = limit,
             Rate = new FillRate { SinceMs = 0, Versions = 100, Bytes = 100 },
         };
         Assert.Equal(seconds, MoveViews.StatusOf([move], 10_000, []).SecondsLeft);

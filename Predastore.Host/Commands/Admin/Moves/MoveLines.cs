@@ -74,12 +74,13 @@ internal static class MoveLines
             return "The move has ended. 's3d admin move report' shows what did not carry over.";
         long versions = open.Sum(one => one.VersionsLeft), limit = open.Max(one => one.Limit);
         long again = open.Where(one => one.Cut is not null).Sum(one => one.Unchecked);
+        long speed = open.Sum(one => one.BytesPerSecond);
         string?[] sentences =
         [
             open.Any(one => !one.Listed) ? "The old store is still being listed." : null,
             versions == 0 ? null
                 : $"Still to come: {Count(versions, "version")} with {StatusTable.Bytes(open.Sum(one => one.BytesLeft))}.",
-            open.Sum(one => one.BytesPerSecond) is > 0 and long speed ? $"The speed is {StatusTable.Bytes(speed)}/s." : null,
+            versions == 0 || speed == 0 ? null : $"The speed is {StatusTable.Bytes(speed)}/s.",
             again == 0 ? null : $"Tags and locks are read again for {Count(again, "version")}.",
             status.SecondsLeft is > 0 and long seconds ? $"About {TimeOf(seconds)} left." : null,
             limit == 0 ? null : $"The limit is {StatusTable.Bytes(limit)}/s.",
