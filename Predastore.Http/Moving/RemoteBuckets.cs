@@ -71,8 +71,11 @@ internal sealed class RemoteBuckets(RemoteLine line)
         RemoteAnswer[] answers = await Task.WhenAll(
             names.Select(name => line.SendAsync(RemoteCall.Of(bucket).With(name), cancel)));
         Dictionary<string, string> settings = [];
-        foreach ((string name, RemoteAnswer answer) in names.Zip(answers).Where(pair => !IsAbsent(pair.Second)))
+        foreach ((string name, RemoteAnswer answer) in names.Zip(answers))
         {
+            // Garage sends no error document for a setting that a bucket lacks.
+            if (IsAbsent(answer) || answer is { Status: 404, Code: "" })
+                continue;
             if (answer.Status is 408 or 429 or >= 500)
                 throw line.Refusal(answer, $"read the setting {name} of the bucket {bucket}");
             if (!answer.IsOk || answer.Body is null
@@ -113,11 +116,15 @@ internal sealed class RemoteBuckets(RemoteLine line)
     private static bool IsAbsent(RemoteAnswer answer) => answer.IsUnsupported || answer.Status == 204
         || answer is { Status: 404, Code: not ("" or "NoSuchBucket") } || answer.Document?.Name == RemoteListing.OfObjects;
 
-    // Every bucket has an ACL that names its owner.
-    private static bool IsEmpty(string name, RemoteAnswer answer) => answer.Body is [] || (name == "acl"
-        ? answer.Document?["AccessControlList"]?.All("Grant").All(grant => grant["Grantee"]?["URI"] is null
-            && (grant["Grantee"]?.TextOf("ID") ?? "") == (answer.Document["Owner"]?.TextOf("ID") ?? "")) != false
-        : answer.Document is { Children: [] });
+    private static bool IsEmpty(string name, RemoteAnswer answer)
+    {
+        if (name != "acl")
+            return answer.Body is [] || answer.Document is { Children: [] };
+
+        // Every bucket has an ACL that names its owner.
+        XmlNode?[] grantees = [.. answer.Document?["AccessControlList"]?.All("Grant").Select(grant => grant["Grantee"]) ?? []];
+        return grantees.All(one => one?["URI"] is null) && grantees.DistinctBy(one => one?.TextOf("ID")).Count() <= 1;
+    }
 
     private static string? TextOf(string name, string text, Action<string> lose)
     {

@@ -9,7 +9,7 @@ namespace Predastore.Http.Moving;
 internal static class RemoteHeaders
 {
     private const string MetaPrefix = "x-amz-meta-";
-    private const int DigestBytesMin = 4, DigestBytesMax = 64;
+    private const int DigestBytesMin = 4, DigestBytesMax = 64, KeyNameBytesMax = 2048;
 
     public static OldObject Read(RemoteAnswer answer, ulong size)
     {
@@ -31,13 +31,15 @@ internal static class RemoteHeaders
         bool hasKmsKey = answer["x-amz-server-side-encryption"]?.StartsWith("aws:kms", StringComparison.Ordinal) == true;
         if (hasKmsKey)
         {
-            string key = RemoteAnswer.Quote(answer["x-amz-server-side-encryption-aws-kms-key-id"] ?? "of the store");
-            losses.Add($"It was encrypted with the KMS key {key}. Here the keys of the cluster encrypt it.");
+            string key = answer["x-amz-server-side-encryption-aws-kms-key-id"] ?? "";
+            row.OldKmsKey = key.Length > 0 && RemoteListing.IsPlain(key, KeyNameBytesMax) ? key : "unknown";
+            losses.Add($"It was encrypted with the KMS key {row.OldKmsKey}. Here the keys of the cluster encrypt it.");
         }
 
         if (answer["x-amz-missing-meta"] is { } missing and not "0")
             losses.Add($"The old store cannot send {RemoteAnswer.Quote(missing)} entries of its metadata.");
-        return new OldObject(row) { HasOpaqueEtag = hasKmsKey, Loss = string.Join(' ', losses) };
+        bool hasClientKey = answer["x-amz-server-side-encryption-customer-algorithm"] is not null;
+        return new OldObject(row) { HasOpaqueEtag = hasKmsKey || hasClientKey, Loss = string.Join(' ', losses) };
 
         void TakeChecksum(string name, string value)
         {

@@ -27,6 +27,8 @@ internal sealed class RemoteLine(RemoteRow row, string secret, TimeProvider time
 
     public TimeProvider Time => time;
 
+    public bool IsPlain => row.Address.StartsWith("http:", StringComparison.Ordinal);
+
     /// <returns>The answer, whatever its status.</returns>
     /// <exception cref="OldStoreException">There is none.</exception>
     public async Task<RemoteAnswer> SendAsync(RemoteCall call, CancellationToken cancel)

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Globalization;
+using System.Security.Cryptography;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Moving;
 using Predastore.Http.Protocol;
@@ -9,9 +10,11 @@ namespace Predastore.Http.Moving;
 // Reads a version. That takes one request, one more if it has tags, and in a locked bucket one for each lock that it lacks.
 public sealed partial class RemoteStore
 {
+    private const string ClientKeyHeader = "x-amz-server-side-encryption-customer";
+    private static readonly TimeSpan TagRightLasts = TimeSpan.FromSeconds(10);
+
     // When the key was last seen to read tags in a bucket; null if the store has no tags.
     private readonly ConcurrentDictionary<string, long?> _tagsSeen = new(StringComparer.Ordinal);
-    private static readonly TimeSpan TagRightLasts = TimeSpan.FromSeconds(10);
 
     /// <inheritdoc/>
     public async Task<OldObject> OpenAsync(OldVersion version, bool withBytes, CancellationToken cancel)
@@ -65,8 +68,15 @@ public sealed partial class RemoteStore
         RemoteCall call = RemoteCall.Of(version.Bucket, version.Listed.Key);
         if (version.Listed.Id == RemoteListing.NullId && !_hasVersions.ContainsKey(version.Bucket))
             await ListAsync(version.Bucket, "", "", null, 1, cancel);
-        return _hasVersions.GetValueOrDefault(version.Bucket, true) ? call.With("versionId", version.Listed.Id) : call;
+        call = call.With("versionId", _hasVersions.GetValueOrDefault(version.Bucket, true) ? version.Listed.Id : null);
+        return version.Key is null ? call : WithKey(call, version.Key);
     }
+
+    private RemoteCall WithKey(RemoteCall call, ClientKey key) => Line.IsPlain
+        ? throw Unreadable("Nodes send the key of a client only over HTTPS. Give the remote an address with https.")
+        : call.WithHeader($"{ClientKeyHeader}-algorithm", "AES256")
+            .WithHeader($"{ClientKeyHeader}-key", Convert.ToBase64String(key.Bytes))
+            .WithHeader($"{ClientKeyHeader}-key-md5", Convert.ToBase64String(MD5.HashData(key.Bytes)));
 
     // A HEAD that fails has no error code, so a missing key would look like a missing bucket, or like the 404 of a proxy.
     private async Task<RemoteAnswer> HeadAsync(RemoteCall call, CancellationToken cancel)
@@ -124,11 +134,16 @@ public sealed partial class RemoteStore
         if (isBusy || answer.Code.Length == 0)
             return Line.Refusal(answer, $"{what} an object of the bucket {bucket}");
         await ListAsync(bucket, "", "", null, 1, cancel);
+        if (answer.Status == 400 && answer.Words.Contains("encrypt", StringComparison.OrdinalIgnoreCase))
+        {
+            return new OldStoreException(
+                OldStoreFault.NeedsKey,
+                "A client has encrypted this version with its own key (SSE-C). After the cut, read it here once with that key.");
+        }
+
         return Unreadable(answer switch
         {
             { Code: "InvalidObjectState" } => "The old store has archived this version. Restore it there.",
-            { Status: 400 } when answer.Words.Contains("encrypt", StringComparison.OrdinalIgnoreCase)
-                => "A client has encrypted this version with its own key (SSE-C). Copy it with a program that has the key.",
             { Status: 403 } => $"The key may not {what} this version in the old store: {answer.Words}. Give it that right.",
             _ => $"The old store fails to {what} this version: {answer.Words}. Look at its log.",
         });

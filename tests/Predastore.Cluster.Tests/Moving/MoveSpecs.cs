@@ -167,6 +167,48 @@ public sealed class MoveSpecs(ITestOutputHelper output)
     }
 
     [SkippableFact]
+    public async Task Encrypted_versions_should_keep_their_etags_and_come_with_the_key_of_their_client()
+    {
+        ChaosOptions.RequireLong();
+        using OtherStore minio = await OtherStore.MinioAsync(tls: true);
+        using AmazonS3Client old = minio.Client();
+        string key = Convert.ToBase64String(new byte[32]), wrong = Convert.ToBase64String([1, .. new byte[31]]);
+        await old.PutBucketAsync("sealed");
+        await old.WriteAsync("sealed", "kms", "kms", put => put.ServerSideEncryptionMethod = ServerSideEncryptionMethod.AWSKMS);
+        PutObjectResponse own = await old.WriteAsync("sealed", "own", "secret", put =>
+        {
+            put.ServerSideEncryptionCustomerMethod = ServerSideEncryptionCustomerMethod.AES256;
+            (put.ServerSideEncryptionCustomerProvidedKey, put.TagSet) = (key, [new Tag { Key = "a", Value = "b" }]);
+        });
+        await InClusterAsync(async (cluster, move) =>
+        {
+            AmazonS3Client here = cluster.Client(2, config => config.MaxErrorRetry = 0);
+            await move.EnterAsync(minio.Url, minio.KeyId, minio.Secret, "--ca", minio.CaFile!);
+            await move.RunAsync("start --no-users");
+            await move.RunAsync("cut");
+            await move.WaitAsync("the version that needs a key", all => all[0] is { Failing: 1, VersionsLeft: 1 });
+            await Assert.ThrowsAnyAsync<AmazonS3Exception>(() => ReadAsync(wrong));
+            Assert.Equal(("secret", own.ETag, 1), await ReadAsync(key));
+            Assert.Equal(["kms"], (await move.FinishAsync()).Lines.Select(line => line.Name));
+            minio.Stop();
+            Assert.Equal(("secret", own.ETag, 1), await ReadAsync(key));
+            await Assert.ThrowsAnyAsync<AmazonS3Exception>(() => here.TextAsync("sealed", "own"));
+            Assert.Equal("kms", await here.TextAsync("sealed", "kms"));
+
+            async Task<(string, string, int?)> ReadAsync(string with)
+            {
+                using GetObjectResponse got = await here.GetObjectAsync(new GetObjectRequest
+                {
+                    BucketName = "sealed", Key = "own", ServerSideEncryptionCustomerProvidedKey = with,
+                    ServerSideEncryptionCustomerMethod = ServerSideEncryptionCustomerMethod.AES256,
+                });
+                using var reader = new StreamReader(got.ResponseStream);
+                return (await reader.ReadToEndAsync(), got.ETag, got.TagCount);
+            }
+        });
+    }
+
+    [SkippableFact]
     public async Task Garage_should_give_its_objects_as_null_versions()
     {
         ChaosOptions.RequireLong();

@@ -36,7 +36,7 @@ public sealed class RemoteStoreSpecs
         Assert.Equal(
             ("gzip", ChecksumType.ChecksumComposite), (found.Headers.Attributes.ContentEncoding, found.Headers.Checksum.Type));
         Assert.Equal([new Pair { Name = "name", Value = "gr\u00c3\u00bcn" }], found.Headers.Attributes.UserMetadata);
-        Assert.True(found.HasOpaqueEtag);
+        Assert.Equal((true, "unknown"), (found.HasOpaqueEtag, found.Headers.OldKmsKey));
         Assert.Matches("x-amz-meta-bad .* KMS key", found.Loss);
     }
 
@@ -180,6 +180,15 @@ public sealed class RemoteStoreSpecs
             : Answer(206, "", "ETag: e-2", $"Content-Length: {(head.Contains("partNumber=1") ? first : 2)}"));
         OldVersion version = Version with { Listed = new ListedVersion(Version.Listed) { Etag = "e-2" } };
         Assert.Equal(wanted, string.Join(' ', (await store.Client.PartsAsync(version, default)).Select(part => part.Size)));
+    }
+
+    [Fact]
+    public async Task Key_of_a_client_should_not_travel_over_plain_http()
+    {
+        using var store = new ScriptedStore(Usual(_ => Answer(200, "hello", Tag)));
+        using var key = new ClientKey(new byte[32], new InnerSeal(), Shards.Crypto.InnerKey.Generate());
+        await FaultAsync(store.Client.OpenAsync(Version with { Key = key }, withBytes: true, default));
+        Assert.Empty(store.Requests);
     }
 
     [Fact]
