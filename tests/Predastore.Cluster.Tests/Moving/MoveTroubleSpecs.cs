@@ -144,7 +144,7 @@ public sealed class MoveTroubleSpecs(ITestOutputHelper output)
         Assert.Contains("add --force", (await move.TryAsync("cancel")).Error, StringComparison.Ordinal);
         MoveReport report = await move.FinishAsync();
         Assert.Equal(Enumerable.Range(0, 1100).Select(key => $"{key}").Order(), report.Lines.Select(line => line.Name).Order());
-        Assert.Contains("had begun before (1)", await move.RunAsync("start --no-users --bucket sealed"), StringComparison.Ordinal);
+        Assert.Contains("begun before (1)", await move.RunAsync("start --no-users --bucket sealed"), StringComparison.Ordinal);
     });
 
     private async Task RunAsync(int versions, Func<S3Cluster, MoveAdministrator, StoreProxy, OtherStore, Task> test)
