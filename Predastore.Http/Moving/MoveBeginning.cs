@@ -54,7 +54,9 @@ internal sealed class MoveBeginning(Gate gate, MoveStart asked, string account, 
         List<ImportResult> users = asked.NoUsers || keepsUsers ? [] : await UsersAsync(caller, cancel);
         _imported.AddRange(users);
         ulong limit = (ulong?)asked.BytesPerSecond ?? before.FirstOrDefault(StoredMoves.IsRunning)?.BytesPerSecond ?? 0;
-        Dictionary<string, MoveRow> known = before.Where(move => !move.Cancelled).ToDictionary(move => move.Bucket);
+        Dictionary<string, MoveRow> known = before
+            .Where(move => move is not { Cancelled: true, Move.Phase: MovePhase.MoveDone })
+            .ToDictionary(move => move.Bucket);
         foreach ((string name, long madeMs) in buckets)
         {
             try
@@ -113,6 +115,9 @@ internal sealed class MoveBeginning(Gate gate, MoveStart asked, string account, 
 
     private async Task BeginAsync(string name, long madeMs, MoveRow? move, ulong limit, CancellationToken cancel)
     {
+        if (move is { Cancelled: true })
+            throw Refusal("Its move was cancelled, and has not ended yet. Run the command again in a moment.");
+
         // After the cut, the settings here are the ones that count.
         if (move is { Move.Phase: not MovePhase.MoveCopying })
         {

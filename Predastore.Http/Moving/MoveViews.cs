@@ -52,9 +52,10 @@ internal static class MoveViews
 
     private static string PhaseOf(MoveRow move) => move.Move.Phase switch
     {
+        _ when move.Cancelled => "cancelled",
         MovePhase.MoveCopying => "copying",
         MovePhase.MoveCut => move.Finish ? "finishing" : "cut",
-        MovePhase.MoveDone => move.Cancelled ? "cancelled" : "done",
+        MovePhase.MoveDone => "done",
         _ => "ending",
     };
 

@@ -199,7 +199,9 @@ public sealed class MoveSpecs(ITestOutputHelper output)
             {
                 using GetObjectResponse got = await here.GetObjectAsync(new GetObjectRequest
                 {
-                    BucketName = "sealed", Key = "own", ServerSideEncryptionCustomerProvidedKey = with,
+                    BucketName = "sealed",
+                    Key = "own",
+                    ServerSideEncryptionCustomerProvidedKey = with,
                     ServerSideEncryptionCustomerMethod = ServerSideEncryptionCustomerMethod.AES256,
                 });
                 using var reader = new StreamReader(got.ResponseStream);

@@ -127,7 +127,9 @@ public sealed partial class MovingGuideSpecs(ITestOutputHelper output)
         Assert.Equal(503, (int)refused.StatusCode);
         await old.PutObjectTaggingAsync(new PutObjectTaggingRequest
         {
-            BucketName = "photos", Key = "headers", Tagging = new() { TagSet = [new Tag { Key = "added", Value = "late" }] },
+            BucketName = "photos",
+            Key = "headers",
+            Tagging = new() { TagSet = [new Tag { Key = "added", Value = "late" }] },
         });
     }
 

@@ -31,7 +31,9 @@ internal static class OldObjects
     {
         var put = new PutObjectRequest
         {
-            BucketName = bucket, Key = key, InputStream = new MemoryStream(Encoding.UTF8.GetBytes(text)),
+            BucketName = bucket,
+            Key = key,
+            InputStream = new MemoryStream(Encoding.UTF8.GetBytes(text)),
             UseChunkEncoding = false,
         };
         more?.Invoke(put);
@@ -66,7 +68,11 @@ internal static class OldObjects
             new Random(number).NextBytes(bytes);
             complete.AddPartETagsAndChecksums(await s3.UploadPartAsync(new UploadPartRequest
             {
-                BucketName = bucket, Key = key, UploadId = id, PartNumber = number, UseChunkEncoding = false,
+                BucketName = bucket,
+                Key = key,
+                UploadId = id,
+                PartNumber = number,
+                UseChunkEncoding = false,
                 InputStream = new MemoryStream(bytes),
                 ChecksumCRC32 = begin.ChecksumAlgorithm is null ? null : Convert.ToBase64String([.. Crc32.Hash(bytes).Reverse()]),
             }));

@@ -65,7 +65,10 @@ internal static class StoreComparison
     {
         using GetObjectResponse got = await s3.GetObjectAsync(new GetObjectRequest
         {
-            BucketName = bucket, Key = version.Key, VersionId = version.VersionId, ChecksumMode = ChecksumMode.ENABLED,
+            BucketName = bucket,
+            Key = version.Key,
+            VersionId = version.VersionId,
+            ChecksumMode = ChecksumMode.ENABLED,
         });
         string bytes = Convert.ToHexString(await SHA256.HashDataAsync(got.ResponseStream));
         List<Tag> tags = got.TagCount > 0

@@ -33,7 +33,11 @@ public sealed class MoveWaitSpecs
         var left = new Queue<string>(answers.Split(' '));
         var context = new CommandContext
         {
-            Out = TextWriter.Null, Error = TextWriter.Null, Environment = _ => null, Launcher = null!, Time = time,
+            Out = TextWriter.Null,
+            Error = TextWriter.Null,
+            Environment = _ => null,
+            Launcher = null!,
+            Time = time,
         };
         string? said = await MoveFinishCommand.WaitAsync(
             AskAsync, new MoveStatus([Finishing], null, []), seconds, context, default);

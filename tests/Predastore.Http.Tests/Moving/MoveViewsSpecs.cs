@@ -16,7 +16,11 @@ public sealed class MoveViewsSpecs
     {
         var move = new MoveRow
         {
-            Move = new BucketMove(), Walks = walks, RemoteVersions = versions, RemoteBytes = bytes, BytesPerSecond = limit,
+            Move = new BucketMove(),
+            Walks = walks,
+            RemoteVersions = versions,
+            RemoteBytes = bytes,
+            BytesPerSecond = limit,
             Rate = new FillRate { SinceMs = 0, Versions = 100, Bytes = 100 },
         };
         Assert.Equal(seconds, MoveViews.StatusOf([move], 10_000, []).SecondsLeft);

@@ -86,7 +86,7 @@ internal static class MoveLines
             limit == 0 ? null : $"The limit is {StatusTable.Bytes(limit)}/s.",
             open.Any(one => one.Phase == "copying") ? "Next: stop the writes to the old store, and run 's3d admin move cut'."
                 : open.Any(one => one.Phase == "cut") ? "Clients can write here. Next: 's3d admin move finish --wait'."
-                : open.All(one => one.Phase == "ending") ? "The move is about to end."
+                : open.All(one => one.Phase is "ending" or "cancelled") ? "The move is about to end."
                 : "Keep the old store running until the move has ended.",
         ];
         return string.Join(' ', sentences.OfType<string>());
