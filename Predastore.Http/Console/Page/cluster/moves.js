@@ -77,7 +77,7 @@ function moveCard(remote, buckets, secondsLeft) {
     el('div.padded.stack', {}, errors.slice(0, 3).map(error => notice('bad', 'bad', error)), facts([
       ['Versions here', partOf(total('versions') - total('versionsLeft'), total('versions'), number, isListed)],
       ['Bytes here', partOf(total('bytes') - total('bytesLeft'), total('bytes'), size, isListed)],
-      ['Speed', total('bytesPerSecond') > 0 && `${size(total('bytesPerSecond'))}/s`],
+      ['Speed', total('versionsLeft') > 0 && total('bytesPerSecond') > 0 && `${size(total('bytesPerSecond'))}/s`],
       ['Limit', open[0]?.limit > 0 && `${size(open[0].limit)}/s`],
       ['Expected end', total('versionsLeft') > 0 && secondsLeft > 0 && timeIn(secondsLeft)],
       ['Lines in the report', total('notes') > 0 && number(total('notes'))],
