@@ -19,6 +19,7 @@
 #   scripts/chaos.sh recovery                restore a backup on empty machines, and begin anew from one metadata replica of three
 #   scripts/chaos.sh hosts                   stop and replace hosts that have two disks each, and read everything without another host
 #   scripts/chaos.sh growth                  wipe each pair of four disks of one machine, and grow from one disk to five hosts
+#   scripts/chaos.sh move [VERSIONS KILLS]   move in from MinIO through kills (default 100000 20), under load, with troubles, and from Garage
 # The results go to the terminal and are added to $CHAOS_REPORT (default artifacts/chaos.txt). CHAOS_SEED repeats the random choices of a run.
 # CHAOS_NODES=5 uses five nodes and RS(3,2) for kill, power and restart. CHAOS_WRITERS (4) sets the load. CHAOS_ORPHAN_SECONDS (900) is how long
 # leftovers may stay. CHAOS_PRECOMPILED=1 compiles s3d ahead of time: that takes a minute, and nodes then start in two thirds of the time.
@@ -81,6 +82,11 @@ case $what in
   damage) filter='JournalDamageSpecs|FullyQualifiedName~OldImageSpecs' ;;
   partition) filter=LinkSpecs ;;
   growth) filter=Tests.Growing ;;
+  move)
+    filter=Tests.Moving
+    export MOVE_VERSIONS=${2:-100000} MOVE_KILLS=${3:-20} MOVE_MINUTES=${MOVE_MINUTES:-60}
+    CLIENT_RETRY=1 "$ROOT/scripts/clients.sh" minio minio-mc garage restic
+    ;;
   hosts) filter=SeveralDisksSpecs ;;
   recovery) filter='Lifecycle.RecoverySpecs|FullyQualifiedName~Lifecycle.BackupSpecs' ;;
   years)

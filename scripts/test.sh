@@ -66,6 +66,7 @@ build_all() {
 prepare() {
   if [[ "${alone[*]:-} ${together[*]:-}" =~ (Cluster|Host)\.Tests ]]; then
     with_lock "$CLIENTS/download.lock" "$ROOT/scripts/clients.sh"
+    [[ ${CHAOS_LONG:-} != 1 ]] || with_lock "$CLIENTS/download.lock" "$ROOT/scripts/clients.sh" garage
   fi
   if [[ $MODE == ci ]] && ! "$ROOT/scripts/lint.sh" 2>&1 | tee "$RESULTS/lint.log"; then
     failure_row lint scripts/lint.sh < "$RESULTS/lint.log" > "$RESULTS/lint.rows"

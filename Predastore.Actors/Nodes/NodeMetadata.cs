@@ -70,7 +70,7 @@ internal sealed class NodeMetadata(IMetadata? local, Func<bool> localAnswers, IM
                 is { Cluster.FeatureLevel: >= Feature.Audit })
         {
             command.Audit = change.Describe(command);
-            command.FeatureLevel = CommandLevel.Of(command);
+            command.FeatureLevel = Math.Max(command.FeatureLevel, Feature.Audit);
         }
 
         return await change.WatchAsync(Nearest.ProposeAsync(command, timeout, cancel)).ConfigureAwait(false);

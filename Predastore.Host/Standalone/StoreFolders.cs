@@ -150,7 +150,7 @@ internal sealed partial record StoreFolders(string Home, IReadOnlyList<string> D
         {
             throw new StartupException(
                 $"{folder} has the data of MinIO, which s3d cannot read and has not touched; start s3d on an empty folder, "
-                + "and copy from the running MinIO with 's3d admin import minio' and 'mc mirror' (docs/moving-from-minio.md)");
+                + "and move in from the running MinIO with 's3d admin move' (docs/moving-from-minio.md)");
         }
 
         if (Array.Find(entries, name => name != "lost+found" && name[0] != '.') is { } foreign)

@@ -105,6 +105,10 @@ public sealed partial class MetricsSpecs(ITestOutputHelper output) : ClusterSpec
         var admin = new ClusterAdmin(Cluster);
         await admin.UsageAsync();
         await admin.CommandAsync("events", "set", "--name", "idle", "--kind", "webhook", "--address", $"{Cluster.Endpoint(1)}", "--skip-test");
+        await File.WriteAllTextAsync(Cluster.Files["old.secret"], "secret");
+        await admin.CommandAsync(
+            "remote", "set", "--name", "old", "--address", $"{Cluster.Endpoint(1)}", "--key-id", "key",
+            "--secret-file", Cluster.Files["old.secret"], "--skip-test");
         Assert.Contains("25 % of 4.0 MiB", await admin.CommandAsync("quota", "set", "--bucket", "metrics", "--bytes", "4MiB"), StringComparison.Ordinal);
     }
 

@@ -41,10 +41,10 @@ internal static class EventTargetCommand
         }.Create(context);
     }
 
-    private static Option<string> Flag(string name, string value, string description, bool required = false)
+    public static Option<string> Flag(string name, string value, string description, bool required = false)
         => new(name) { Description = description, HelpName = value, Required = required };
 
-    private static string? Content(ParseResult flags, Option<string> flag)
+    public static string? Content(ParseResult flags, Option<string> flag)
     {
         if (flags.GetValue(flag) is not { } path)
             return null;

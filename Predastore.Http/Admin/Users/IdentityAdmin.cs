@@ -50,7 +50,7 @@ public sealed class IdentityAdmin(Gate gate, string firstAccount)
         return new IdentityAnswer(IamXml.ToJson(new XElement("Result", content)) as JsonObject ?? []);
     }
 
-    private async Task<ImportAnswer> ImportAsync(ImportRequest asked, AdminCaller admin, CancellationToken cancel)
+    internal async Task<ImportAnswer> ImportAsync(ImportRequest asked, AdminCaller admin, CancellationToken cancel)
     {
         string account = asked.Account ?? firstAccount;
         await _rows.RequireAccountAsync(account, cancel);

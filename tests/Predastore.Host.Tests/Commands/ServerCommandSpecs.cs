@@ -15,7 +15,7 @@ public sealed class ServerCommandSpecs : IDisposable
     [Theory]
     [InlineData("", "", "folder")]
     [InlineData("file", "", "is a file")]
-    [InlineData("minio", "", "s3d admin import minio")]
+    [InlineData("minio", "", "s3d admin move")]
     [InlineData("other", "", "has PG_VERSION")]
     [InlineData("new new", "", "twice")]
     [InlineData("http://a/d", "", "s3d setup")]
