@@ -48,7 +48,7 @@ internal sealed class FillWork(MoveRows rows, VersionFiller filler, TimeProvider
                     return;
                 long nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
                 foreach ((ListEntry entry, OwedRow state) in page.Entries.Zip(page.Moves.Owed)
-                    .Where(one => one.Second.NextMs <= nowMs))
+                    .Where(one => one.Second.NextMs <= nowMs || one.Second.Asks != source.Move.Asks))
                 {
                     await LeaveAsync(running, AtOnceMax - 1).ConfigureAwait(false);
                     running.Add(OneAsync(source, entry.Version, state, ending.Token, cancel));

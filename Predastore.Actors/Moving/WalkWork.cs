@@ -46,7 +46,7 @@ internal sealed class WalkWork(MoveRows rows, KeyWalk walk, TimeProvider time)
             return move.Cursor.Length > 0 || hasRested;
         long owed = move.RemoteVersions + move.Unchecked;
         return !move.Settled
-            || (move.Finish && owed == move.Failing
+            || (move.Finish && owed == move.FailedSince
                 && (move.Cursor.Length > 0 || move.CleanChecks == 0 || owed == 0 || hasRested));
     }
 

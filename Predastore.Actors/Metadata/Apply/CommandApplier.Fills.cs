@@ -116,8 +116,10 @@ internal sealed partial class CommandApplier
     {
         byte[] key = OwedKeyOf(row)!;
         OwedRow before = OwedRow.Parser.ParseFrom(_rows.View.Get(key));
-        MoveOf(bucket).Failing += before.Tries == 0 ? 1 : 0;
-        _rows.Put(key, new OwedRow(failure) { Tries = before.Tries + 1 });
+        MoveRow move = MoveOf(bucket);
+        move.Failing += before.Tries == 0 ? 1 : 0;
+        move.FailedSince += before.Tries == 0 || before.Asks != move.Asks ? 1 : 0;
+        _rows.Put(key, new OwedRow(failure) { Tries = before.Tries + 1, Asks = move.Asks });
         Note(bucket, NoteKind.NoteUnreadable, row.Key, VersionId.Format(row), failure.Error);
         return Ok();
     }
@@ -177,8 +179,9 @@ internal sealed partial class CommandApplier
             return;
         }
 
-        if (_rows.View.Get(owed) is { Length: > 0 })
+        if (_rows.View.Get(owed) is { Length: > 0 } failed)
         {
+            move.FailedSince -= OwedRow.Parser.ParseFrom(failed).Asks == move.Asks ? 1 : 0;
             (move.Failing, move.Notes) = (move.Failing - 1, move.Notes - 1);
             _rows.Delete(KeySchema.MoveNote(bucket.Id, NoteKind.NoteUnreadable, row.Key, VersionId.Format(row)));
         }

@@ -41,7 +41,7 @@ internal sealed partial class CommandApplier
         }
 
         if (change.Finish && move.Move.Phase == MovePhase.MoveCut)
-            (move.Finish, move.Drop, move.CleanChecks) = (true, change.Drop, 0);
+            (move.Finish, move.Drop, move.CleanChecks, move.Asks, move.FailedSince) = (true, change.Drop, 0, move.Asks + 1, 0);
         if (change.Cancel && move.Move.Phase <= MovePhase.MoveCut)
         {
             move.Cancelled = true;

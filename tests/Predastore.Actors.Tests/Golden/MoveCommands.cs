@@ -24,6 +24,7 @@ internal sealed class MoveCommands(Bench bench)
         Move("ended");
         Run(new Command { RemoveRemote = new RemoveRemote { Name = "old" } }, ResultCode.ResultInvalidState);
         Change(new ChangeMove { Finish = true, Drop = true });
+        Fill(new Fill { Version = Listed("c", "1", 200, "e-2"), Failure = new OwedRow { Error = "still denied" } });
         Merge(new MergeListing { Mode = MergeMode.MergeCheck, Step = new WalkStep() });
         Merge(new MergeListing { Mode = MergeMode.MergeCheck, Step = new WalkStep() });
         Change(new ChangeMove { Sweep = 99 });

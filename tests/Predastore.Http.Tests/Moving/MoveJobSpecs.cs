@@ -117,6 +117,20 @@ public sealed class MoveJobSpecs
     }
 
     [Fact]
+    public async Task Version_that_was_mended_should_be_tried_again_before_it_is_given_up()
+    {
+        await using MovingDoor door = await MovingDoor.StartAsync();
+        OldEntry entry = door.PutOld("k", isNull: true, "x");
+        entry.Fault = new OldStoreException(OldStoreFault.Unreadable, "denied");
+        for (int i = 0; i < 3; i++)
+            Assert.Equal(1, (await door.FinishAsync()).Failing);
+        entry.Fault = null;
+
+        Assert.Equal(MovePhase.MoveDone, (await door.FinishAsync(drop: true)).Move.Phase);
+        Assert.Equal("x", await door.GetAsync("k"));
+    }
+
+    [Fact]
     public async Task Large_version_should_go_on_at_the_part_where_it_was_cut_short()
     {
         await using MovingDoor door = await MovingDoor.StartAsync();
