@@ -9,8 +9,13 @@ public sealed partial class ListedVersion
     /// <summary>An imported version as the old store has listed it.</summary>
     public static ListedVersion Of(VersionRow row) => new()
     {
-        Key = row.Key, Id = VersionId.Format(row), DeleteMarker = row.DeleteMarker, Size = row.Size, Etag = row.Etag,
-        ModifiedMs = row.ModifiedMs, Stamp = row.Position.Index,
+        Key = row.Key,
+        Id = VersionId.Format(row),
+        DeleteMarker = row.DeleteMarker,
+        Size = row.Size,
+        Etag = row.Etag,
+        ModifiedMs = row.ModifiedMs,
+        Stamp = row.Position.Index,
     };
 
     /// <summary>True if both name the same write. A null version has no id that tells.</summary>

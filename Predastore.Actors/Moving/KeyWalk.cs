@@ -77,7 +77,11 @@ internal sealed class KeyWalk(MoveRows rows)
         List<VersionRow> found = [];
         var query = new ListVersions
         {
-            Bucket = source.Bucket.Name, Prefix = prefix, After = after, AllVersions = true, Limit = (uint)limit,
+            Bucket = source.Bucket.Name,
+            Prefix = prefix,
+            After = after,
+            AllVersions = true,
+            Limit = (uint)limit,
         };
         while (true)
         {

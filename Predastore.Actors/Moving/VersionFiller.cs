@@ -163,8 +163,11 @@ internal sealed class VersionFiller(MoveRows rows, TimeProvider time)
             .ConfigureAwait(false);
         var put = new PutPart
         {
-            Bucket = one.Source.Bucket.Name, BucketId = one.Source.Bucket.Id, Key = one.Listed.Key,
-            Part = new PartRow(body.Finish()) { Number = part.Number }, Fill = new Fill { Version = one.Listed },
+            Bucket = one.Source.Bucket.Name,
+            BucketId = one.Source.Bucket.Id,
+            Key = one.Listed.Key,
+            Part = new PartRow(body.Finish()) { Number = part.Number },
+            Fill = new Fill { Version = one.Listed },
         };
         return MoveRows.Applied(await rows.Store.PutPartAsync(staged, put, one.Cancel).ConfigureAwait(false));
     }
@@ -204,7 +207,11 @@ internal sealed class VersionFiller(MoveRows rows, TimeProvider time)
     {
         var parts = new ListVersionParts
         {
-            Bucket = source.Bucket.Name, Key = listed.Key, VersionId = listed.Id, After = after, Limit = limit,
+            Bucket = source.Bucket.Name,
+            Key = listed.Key,
+            VersionId = listed.Id,
+            After = after,
+            Limit = limit,
         };
         return rows.PeekAsync(new Query { ListVersionParts = parts }, cancel);
     }

@@ -97,9 +97,17 @@ internal sealed partial class CommandApplier
     {
         var row = new VersionRow
         {
-            BucketId = bucket.Id, Key = found.Key, Position = Stamp.At(found.Stamp), IsNull = found.IsNull,
-            ForeignId = found.IsNull ? "" : found.Id, DeleteMarker = found.DeleteMarker, Size = found.Size, Etag = found.Etag,
-            ModifiedMs = found.ModifiedMs, Owner = bucket.Owner, Unlisted = mode == MergeMode.MergeProbe,
+            BucketId = bucket.Id,
+            Key = found.Key,
+            Position = Stamp.At(found.Stamp),
+            IsNull = found.IsNull,
+            ForeignId = found.IsNull ? "" : found.Id,
+            DeleteMarker = found.DeleteMarker,
+            Size = found.Size,
+            Etag = found.Etag,
+            ModifiedMs = found.ModifiedMs,
+            Owner = bucket.Owner,
+            Unlisted = mode == MergeMode.MergeProbe,
         };
         if (found.DeleteMarker)
             return row;

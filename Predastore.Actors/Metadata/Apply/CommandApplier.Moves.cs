@@ -78,8 +78,11 @@ internal sealed partial class CommandApplier
         ForgetMove(bucket);
         _move = new MoveRow
         {
-            Bucket = bucket.Name, BucketId = bucket.Id, StartedMs = TimeMs,
-            Move = new BucketMove { Id = _index, Remote = remote }, Rate = new FillRate { SinceMs = TimeMs },
+            Bucket = bucket.Name,
+            BucketId = bucket.Id,
+            StartedMs = TimeMs,
+            Move = new BucketMove { Id = _index, Remote = remote },
+            Rate = new FillRate { SinceMs = TimeMs },
         };
         bucket.HasAliases = true;
         Enter(bucket, MovePhase.MoveCopying);

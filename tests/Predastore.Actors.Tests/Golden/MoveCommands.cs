@@ -15,10 +15,24 @@ internal sealed class MoveCommands(Bench bench)
     public void Run()
     {
         Run(new Command { RaiseLevel = new RaiseLevel { Level = 3, Origin = 0x01020304 } });
-        Run(new Command { PutRemote = new RemoteRow { Name = "old", Address = "https://old", KeyId = "id",
-            Secret = Bench.Bytes("secret") } });
-        Run(new Command { WrapAnew = new WrapAnew { Items = { new WrappedSecret { Remote = "old", Blob = Bench.Bytes("secret"),
-            Renewed = Bench.Bytes("new") } } } });
+        Run(new Command
+        {
+            PutRemote = new RemoteRow
+            {
+                Name = "old",
+                Address = "https://old",
+                KeyId = "id",
+                Secret = Bench.Bytes("secret")
+            }
+        });
+        Run(new Command
+        {
+            WrapAnew = new WrapAnew
+            {
+                Items = { new WrappedSecret { Remote = "old", Blob = Bench.Bytes("secret"),
+            Renewed = Bench.Bytes("new") } }
+            }
+        });
         Assert.Equal(Bench.Bytes("new"), bench.Ask(new Query { ListMoves = new ListMoves() }).Moves.Remotes[0].Secret);
 
         Move("ended");
@@ -38,14 +52,26 @@ internal sealed class MoveCommands(Bench bench)
     }
 
     private static ListedVersion Listed(string key, string id, ulong size = 100, string etag = "e")
-        => new() { Key = key, Id = id, Size = size, Etag = etag, ModifiedMs = 1000, Stamp = Stamp.Imported(1000)
-            + (ulong)id.Length };
+        => new()
+        {
+            Key = key,
+            Id = id,
+            Size = size,
+            Etag = etag,
+            ModifiedMs = 1000,
+            Stamp = Stamp.Imported(1000)
+            + (ulong)id.Length
+        };
 
     private void Move(string name)
     {
         _bucket = bench.Bucket(name, objectLock: true);
-        Change(new ChangeMove { Start = "old", BytesPerSecond = 1000,
-            Notes = { new MoveNote { Key = "cors", Text = "not taken" } } });
+        Change(new ChangeMove
+        {
+            Start = "old",
+            BytesPerSecond = 1000,
+            Notes = { new MoveNote { Key = "cors", Text = "not taken" } }
+        });
         ListedVersion whole = Listed("a", "1"), gone = Listed("a", "22"), parts = Listed("b", "null", 200, "e-2"),
             bad = Listed("c", "1", 200, "e-2");
         ListedVersion marker = new(Listed("d", "1", 0, "")) { DeleteMarker = true };
@@ -58,10 +84,17 @@ internal sealed class MoveCommands(Bench bench)
 
         Change(new ChangeMove { Cut = true, Error = "away" });
         Merge(new MergeListing { Found = { Listed("stale", "1") } }, ResultCode.ResultConflict);
-        Merge(new MergeListing { Mode = MergeMode.MergeSettle,
-            Settles = KeyRange.Of(KeyRange.Behind("b"), KeyRange.BehindAll("")) });
-        Merge(new MergeListing { Mode = MergeMode.MergeSettle, Gone = { gone },
-            Settles = KeyRange.Of([], KeyRange.Behind("b")) });
+        Merge(new MergeListing
+        {
+            Mode = MergeMode.MergeSettle,
+            Settles = KeyRange.Of(KeyRange.Behind("b"), KeyRange.BehindAll(""))
+        });
+        Merge(new MergeListing
+        {
+            Mode = MergeMode.MergeSettle,
+            Gone = { gone },
+            Settles = KeyRange.Of([], KeyRange.Behind("b"))
+        });
         Merge(new MergeListing { Mode = MergeMode.MergeProbe, Probed = "a/x" });
         Fill(new Fill { Version = whole, AfterCut = true, Headers = true });
         PutPart(parts, 9);
@@ -77,8 +110,17 @@ internal sealed class MoveCommands(Bench bench)
 
     private void Merges()
     {
-        Run(new Command { UpdateVersion = new UpdateVersion { Bucket = _bucket.Name, Key = "a", SetTags = true, Acl = "private",
-            LegalHold = false } });
+        Run(new Command
+        {
+            UpdateVersion = new UpdateVersion
+            {
+                Bucket = _bucket.Name,
+                Key = "a",
+                SetTags = true,
+                Acl = "private",
+                LegalHold = false
+            }
+        });
         Command put = bench.PutCommand(_bucket, "restored");
         (put.PutVersion.Merge, put.PutVersion.Version.Position) = (true, Stamp.Written(Stamp.TicksOf(Bench.Start * 2), 9));
         Run(put);
@@ -86,13 +128,25 @@ internal sealed class MoveCommands(Bench bench)
         var create = new CreateUpload { Bucket = _bucket.Name, Upload = new UploadRow { Key = "parts" } };
         var complete = new CompleteUpload
         {
-            Bucket = _bucket.Name, Key = "parts", UploadId = Run(new Command { CreateUpload = create }).UploadId,
+            Bucket = _bucket.Name,
+            Key = "parts",
+            UploadId = Run(new Command { CreateUpload = create }).UploadId,
             Parts = { new CompletePart { Number = 1, Etag = "e" } },
-            Merge = new VersionRow { Key = "parts", Etag = "kept-1", ForeignId = "foreign",
-                Position = Stamp.At(Stamp.Imported(5)) },
+            Merge = new VersionRow
+            {
+                Key = "parts",
+                Etag = "kept-1",
+                ForeignId = "foreign",
+                Position = Stamp.At(Stamp.Imported(5))
+            },
         };
-        var part = new PutPart { Bucket = _bucket.Name, Key = "parts", UploadId = complete.UploadId,
-            Part = new PartRow { Number = 1, Etag = "e" } };
+        var part = new PutPart
+        {
+            Bucket = _bucket.Name,
+            Key = "parts",
+            UploadId = complete.UploadId,
+            Part = new PartRow { Number = 1, Etag = "e" }
+        };
         Run(new Command { PutPart = part });
         Run(new Command { CompleteUpload = complete });
         Assert.Equal("kept-1", bench.Get(_bucket.Name, "parts", "foreign").Version.Etag);
@@ -109,15 +163,24 @@ internal sealed class MoveCommands(Bench bench)
         ulong writeId = bench.NextWriteId();
         var put = new PutPart
         {
-            Bucket = _bucket.Name, Part = new PartRow { Number = number, Etag = "e" }, Data = Bench.Data(writeId, _bucket.Id),
+            Bucket = _bucket.Name,
+            Part = new PartRow { Number = number, Etag = "e" },
+            Data = Bench.Data(writeId, _bucket.Id),
             Fill = new Fill { Version = version },
         };
         Run(new Command { WriteId = writeId, PutPart = put });
     }
 
     private void Fill(Fill fill)
-        => Run(new Command { PutVersion = new PutVersion { Bucket = _bucket.Name,
-            Version = new VersionRow { Key = fill.Version.Key }, Fill = fill } });
+        => Run(new Command
+        {
+            PutVersion = new PutVersion
+            {
+                Bucket = _bucket.Name,
+                Version = new VersionRow { Key = fill.Version.Key },
+                Fill = fill
+            }
+        });
 
     private void Merge(MergeListing merge, ResultCode expected = ResultCode.ResultOk)
         => Run(new Command { MergeListing = new MergeListing(merge) { Bucket = _bucket.Name, Move = _bucket.Move.Id } },

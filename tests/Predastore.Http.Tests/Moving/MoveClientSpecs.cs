@@ -140,7 +140,9 @@ public sealed class MoveClientSpecs
         await using MovingDoor door = await MovingDoor.StartAsync(objectLock: true);
         var settings = new UpdateBucket
         {
-            Name = door.Bucket, SetDefaultRetention = true, DefaultRetention = new() { Mode = LockMode.LockCompliance, Days = 9 },
+            Name = door.Bucket,
+            SetDefaultRetention = true,
+            DefaultRetention = new() { Mode = LockMode.LockCompliance, Days = 9 },
             Quota = new Quota { Objects = 1 },
         };
         await door.Door.Store.ExecuteAsync(new Command { UpdateBucket = settings }, default);
@@ -181,7 +183,9 @@ public sealed class MoveClientSpecs
         (entry.Key, entry.HasOpaqueEtag) = ([.. Enumerable.Repeat((byte)7, 32)], true);
         Task<GetObjectResponse> GetAsync(byte[] key) => door.S3.GetObjectAsync(new GetObjectRequest
         {
-            BucketName = door.Bucket, Key = "k", ServerSideEncryptionCustomerMethod = ServerSideEncryptionCustomerMethod.AES256,
+            BucketName = door.Bucket,
+            Key = "k",
+            ServerSideEncryptionCustomerMethod = ServerSideEncryptionCustomerMethod.AES256,
             ServerSideEncryptionCustomerProvidedKey = Convert.ToBase64String(key),
         });
         Assert.Equal(1, (await door.FinishAsync()).Failing);

@@ -85,8 +85,14 @@ internal sealed partial class ClusterSimulation
 
     private static Task<CommandResult> DeleteMovedAsync(IObjectStore store, string bucket, string key, string id)
         => store.ExecuteAsync(
-        new Command { DeleteVersions = new DeleteVersions { Bucket = bucket,
-            Items = { new DeleteItem { Key = key, VersionId = id } } } },
+        new Command
+        {
+            DeleteVersions = new DeleteVersions
+            {
+                Bucket = bucket,
+                Items = { new DeleteItem { Key = key, VersionId = id } }
+            }
+        },
         CancellationToken.None);
 
     private async Task DeleteByIdAsync(SimProcess gate, IObjectStore store, OldEntry entry)

@@ -55,8 +55,12 @@ internal sealed class OldBuckets
         };
         var listed = new ListedVersion
         {
-            Key = key, Id = isNull ? VersionId.Null : $"old-{++_ids}", DeleteMarker = parts.Length == 0, Etag = etag,
-            Size = (ulong)parts.Sum(part => part.Length), ModifiedMs = modifiedMs,
+            Key = key,
+            Id = isNull ? VersionId.Null : $"old-{++_ids}",
+            DeleteMarker = parts.Length == 0,
+            Etag = etag,
+            Size = (ulong)parts.Sum(part => part.Length),
+            ModifiedMs = modifiedMs,
         };
         Of(bucket, key).RemoveAll(one => one.Listed.Id == listed.Id);
         Of(bucket, key).Insert(0, new OldEntry(listed, parts));
