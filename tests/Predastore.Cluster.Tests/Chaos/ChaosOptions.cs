@@ -46,4 +46,7 @@ public sealed record ChaosOptions
 
     /// <summary>Skips, visibly, what takes too long for every build.</summary>
     public static void RequireLong() => Skip.IfNot(IsLong, "it takes minutes: scripts/chaos.sh runs it");
+
+    /// <summary>For a test of about a minute that does not fit into the time of continuous integration.</summary>
+    public static void RequireTime() => Skip.IfNot(IsLong, "continuous integration has no time for it");
 }

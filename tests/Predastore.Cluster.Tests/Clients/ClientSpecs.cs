@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
 using Xunit.Abstractions;
 
@@ -23,6 +24,8 @@ public sealed class ClientSpecs(SharedCluster cluster, ITestOutputHelper output)
     [InlineData("sdk-js", "node", "js_round.mjs", "cd \"$JS_PACKAGES/node_modules/@aws-sdk/lib-storage\" && node --version")]
     public async Task Client_should_do_its_ordinary_round(string client, string interpreter, string script, string probe)
     {
+        if (client == "s3cmd")
+            ChaosOptions.RequireTime();
         string folder = Directory.CreateTempSubdirectory("predastore-client-").FullName;
         try
         {

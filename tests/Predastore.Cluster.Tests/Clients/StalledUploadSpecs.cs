@@ -4,6 +4,7 @@ using System.Text;
 using System.Text.RegularExpressions;
 using Amazon.S3;
 using Amazon.S3.Model;
+using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
 
 namespace Predastore.Cluster.Tests.Clients;
@@ -21,8 +22,14 @@ public sealed partial class StalledUploadSpecs(SharedCluster shared)
     private static readonly TimeSpan IdleLimit = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
-    [Fact]
-    public Task F19_stalled_uploads_should_be_abandoned_hold_little_memory_and_leave_the_old_object() => shared.Cluster.RunAsync(async () =>
+    [SkippableFact]
+    public Task F19_stalled_uploads_should_be_abandoned_hold_little_memory_and_leave_the_old_object()
+    {
+        ChaosOptions.RequireTime();
+        return StallAsync();
+    }
+
+    private Task StallAsync() => shared.Cluster.RunAsync(async () =>
     {
         AmazonS3Client s3 = shared.Cluster.Client(1);
         await s3.PutBucketAsync(Bucket);

@@ -1,5 +1,6 @@
 using Amazon.S3;
 using Amazon.S3.Model;
+using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Events;
 using Predastore.Cluster.Tests.Harness;
 using Xunit.Abstractions;
@@ -15,10 +16,14 @@ public sealed class GoldenClusterSpecs(ITestOutputHelper output)
 
     public static TheoryData<string> Releases => [.. Directory.EnumerateFiles(Folder, "*.tar.br").Select(file => Path.GetFileName(file)).Order(StringComparer.Ordinal)];
 
-    [Theory]
+    [SkippableTheory]
     [MemberData(nameof(Releases))]
     public async Task Cluster_of_a_released_program_should_open_and_read_the_same(string release)
     {
+        // Level 3 is not released, and has golden logs and a golden server too.
+        if (release == "626bc06")
+            ChaosOptions.RequireTime();
+
         // The open upload in these folders gets older every day.
         const string Hocon = "predastore.maintenance { abort-uploads-after = 10000d, orphan-interval-moved = 1s }";
         await using S3Cluster cluster = await S3Cluster.CreateAsync(ClusterShape.Three with { Hocon = Hocon }, output);
