@@ -55,6 +55,8 @@ internal sealed class AdminSession(StatusTarget target, TimeProvider time, TimeS
             if (response.IsSuccessStatusCode)
                 return (answer, "");
             string why = AdminClient.MessageOf(answer) ?? $"{(int)response.StatusCode} {response.ReasonPhrase}";
+            if (response.StatusCode == HttpStatusCode.Forbidden)
+                why += ": the key is wrong, or may not manage the cluster";
             return response.StatusCode == HttpStatusCode.Conflict ? throw new StartupException(why, ExitCode.Refused) : (null, why);
         }
         catch (HttpRequestException error)

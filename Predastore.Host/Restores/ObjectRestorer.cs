@@ -118,6 +118,8 @@ internal sealed class ObjectRestorer(StatusTarget cluster, WantedObjects wanted,
                 $"s3d: warning: version {VersionId.Format(sent.Version)} of {sent.Version.Key} is not back: {answer.Message}"));
         }
 
+        if (answer.Hidden && _hidden <= NamedMax)
+            context.Out.WriteLine(SafeText.Line($"{sent.Version.Key} was overwritten or deleted after the snapshot."));
         if (context.Time.GetElapsedTime(_toldAt) < TellAfter)
             return;
         _toldAt = context.Time.GetTimestamp();
@@ -141,7 +143,7 @@ internal sealed class ObjectRestorer(StatusTarget cluster, WantedObjects wanted,
             (_counts.GetValueOrDefault(RestoreOutcome.Merged), "Versions that are back with their ids and times"),
             (_counts.GetValueOrDefault(RestoreOutcome.WasThere), "Versions that the bucket had already"),
             (_counts.GetValueOrDefault(RestoreOutcome.NoPlace),
-                "Versions whose ids have no place in a bucket without versioning"),
+                "Versions that have no place beside the newer one, because the bucket has no versioning"),
             (_counts.GetValueOrDefault(RestoreOutcome.WouldHide),
                 "Delete markers that are left out, because they would hide an object"),
             (_unlocked, "Versions that are no longer locked, because the bucket has no Object Lock"),

@@ -4,6 +4,7 @@ using Predastore.Actors.Metadata;
 using Predastore.Actors.Moving;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Moves;
+using Predastore.Http.Minio;
 using Predastore.Http.Protocol;
 using Predastore.Http.Requests;
 
@@ -33,7 +34,7 @@ public sealed class MoveAdmin(Gate gate, string firstAccount)
         MoveActions.Report.By(ReportAsync),
     ];
 
-    private static string Names(IReadOnlyCollection<string> names)
+    internal static string Names(IReadOnlyCollection<string> names)
         => string.Join(", ", names.Take(NamesShownMax).Select(RemoteAnswer.Quote))
             + (names.Count > NamesShownMax ? $" and {names.Count - NamesShownMax} more" : "");
 
@@ -115,6 +116,7 @@ public sealed class MoveAdmin(Gate gate, string firstAccount)
                 "Nothing was cut. --force cuts without the old store, but reads fail until it is back.");
             if (await LeftBehindAsync(old, asked.Remote!, cancel) is { } warning)
                 warnings.Add(warning);
+            warnings.AddRange(await StaleKeysAsync(old, buckets[0], cancel));
             foreach ((string name, Dictionary<string, string> state) in buckets.Zip(states))
             {
                 if (await _moves.BucketAsync(name, cancel) is { } bucket)
@@ -125,6 +127,20 @@ public sealed class MoveAdmin(Gate gate, string firstAccount)
         foreach (string bucket in buckets)
             await _moves.ChangeAsync(new ChangeMove { Bucket = bucket, Cut = true }, "CutMove", cancel);
         return await StatusAsync(asked.Remote, asked.Buckets, warnings, cancel);
+    }
+
+    private async Task<string[]> StaleKeysAsync(RemoteBuckets old, string bucket, CancellationToken cancel)
+    {
+        try
+        {
+            return await _moves.BucketAsync(bucket, cancel) is { } row && await old.IsMinioAsync(bucket, cancel)
+                ? await StaleKeys.WarningsAsync(gate.Store, row.Owner, await old.UsersOfMinioAsync(null, cancel), cancel)
+                : [];
+        }
+        catch (Exception error) when (error is OldStoreException or MinioArchiveException)
+        {
+            return [$"The keys here were not compared with those of the old store. {error.Message}"];
+        }
     }
 
     private async Task<string?> LeftBehindAsync(RemoteBuckets old, string remote, CancellationToken cancel)

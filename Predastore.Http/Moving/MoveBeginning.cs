@@ -20,6 +20,7 @@ internal sealed class MoveBeginning(Gate gate, MoveStart asked, string account, 
     private readonly List<string> _started = [], _known = [];
     private readonly List<RefusedBucket> _refused = [];
     private readonly List<ImportResult> _imported = [];
+    private string[] _warnings = [];
     private bool _isMinio;
 
     /// <summary>Gives a bucket the versioning and object lock that the old store has.</summary>
@@ -82,7 +83,7 @@ internal sealed class MoveBeginning(Gate gate, MoveStart asked, string account, 
             await _moves.NoteAsync(oldest.Bucket, users, cancel);
         string[] warnings = keepsUsers && _isMinio
             ? ["Clients already work here, so no user was taken. --replace makes the users as the old store has them."]
-            : [];
+            : before.Length > 0 ? _warnings : [];
         return new MoveStarted(_started, _known, _refused, _imported, warnings);
     }
 
@@ -103,6 +104,7 @@ internal sealed class MoveBeginning(Gate gate, MoveStart asked, string account, 
                 results.AddRange((await identities.ImportAsync(request, caller, cancel)).Results);
             }
 
+            _warnings = await StaleKeys.WarningsAsync(gate.Store, account, import, cancel);
             return [.. results, .. import.Losses];
         }
         catch (MinioArchiveException error)

@@ -130,7 +130,7 @@ internal static class ListObjectVersions
         VersionRow version = entry.Version;
         xml.Open(version.DeleteMarker ? "DeleteMarker" : "Version").Element("Key", listing.Text(version.Key))
             .Element("VersionId", VersionId.Format(version)).Element("IsLatest", entry.IsLatest)
-            .Time("LastModified", version.ModifiedMs);
+            .Element("LastModified", Listing.TimeOf(version));
         if (!version.DeleteMarker)
         {
             xml.Element("ETag", ETags.Quote(version.Etag));

@@ -53,12 +53,16 @@ internal sealed class Listing
             xml.Open("CommonPrefixes").Element("Prefix", Text(entry.CommonPrefix)).Close();
     }
 
+    /// <summary>A version that was moved in keeps the milliseconds that its old store has listed.</summary>
+    public static string TimeOf(VersionRow version)
+        => Stamp.IsImported(version.Position) ? HttpDate.FormatIsoExact(version.ModifiedMs) : HttpDate.FormatIso(version.ModifiedMs);
+
     /// <summary>Objects of a page.</summary>
     public void WriteContents(S3XmlWriter xml, S3Request request, IEnumerable<ListEntry> entries, bool withOwner)
     {
         foreach (VersionRow version in entries.Where(entry => entry.CommonPrefix.Length == 0).Select(entry => entry.Version))
         {
-            xml.Open("Contents").Element("Key", Text(version.Key)).Time("LastModified", version.ModifiedMs)
+            xml.Open("Contents").Element("Key", Text(version.Key)).Element("LastModified", TimeOf(version))
                 .Element("ETag", ETags.Quote(version.Etag));
             WriteChecksumKind(xml, version);
             xml.Element("Size", (long)version.Size);

@@ -119,7 +119,9 @@ internal sealed partial class CommandApplier
     private void NoteLate(BucketRow bucket, ListedVersion found, NoteKind kind, string outcome)
     {
         MoveOf(bucket).Differs = true;
-        Note(bucket, kind, found.Key, found.Id, $"A client wrote it to the old store after the cut. {outcome}");
+        string what = found.DeleteMarker ? "deleted the key in the old store after the cut, with this delete marker"
+            : "wrote it to the old store after the cut";
+        Note(bucket, kind, found.Key, found.Id, $"A client {what}. {outcome}");
     }
 
     // Ranges that touch become one.

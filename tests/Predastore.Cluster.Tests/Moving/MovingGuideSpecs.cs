@@ -40,6 +40,7 @@ public sealed partial class MovingGuideSpecs(ITestOutputHelper output)
         variables["AWS_ENDPOINT_URL"] = server.Url;
         await Task.WhenAll(starting, FillAsync(old));
         await TypeAsync($"mc admin user add old ann {AnnSecret} && mc admin policy attach old readwrite --user ann"
+            + $" && mc admin user add old gone {AnnSecret}"
             + " && mc anonymous set download old/photos && mc ilm rule add old/photos --noncurrent-expire-newer 2");
         using AmazonS3Client ann = server.Client("ann", AnnSecret), root = server.Client();
 
@@ -47,13 +48,18 @@ public sealed partial class MovingGuideSpecs(ITestOutputHelper output)
         foreach (string line in Blocks("sh").SelectMany(block => block.Split('\n', StringSplitOptions.RemoveEmptyEntries)))
         {
             if (line.Contains("move cut", StringComparison.Ordinal))
+            {
                 await BeforeCutAsync(old, ann);
+                await TypeAsync("mc admin user remove old gone");
+            }
+
             said[line] = await TypeAsync(line, line.EndsWith("--wait", StringComparison.Ordinal) ? 6 : 0);
             if (line.Contains("move cut", StringComparison.Ordinal))
                 await ann.DeleteObjectAsync(new DeleteObjectRequest { BucketName = "secrets", Key = "kms" });
         }
 
         Assert.Contains("not in the move: scratch.", Said("move cut"), StringComparison.Ordinal);
+        Assert.Contains("These keys work here, and not in the old store: gone.", Said("move cut"), StringComparison.Ordinal);
         Assert.Matches("secrets/of a client, version null: .*SSE-C", Said("--wait"));
         Assert.Matches("given up \\(1\\):\n  secrets/of a client", Said("move report"));
         Assert.Matches("secrets/sealed, version null: .*KMS key arn:aws:kms:old-key", Said("move report"));

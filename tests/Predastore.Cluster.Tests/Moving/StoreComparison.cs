@@ -42,7 +42,7 @@ internal static class StoreComparison
             .ToListAsync();
 
     // Predastore lists whole seconds.
-    private static string LineOf(S3ObjectVersion one) => $"{one.Key} {one.VersionId} {one.IsLatest} {one.LastModified:u} "
+    private static string LineOf(S3ObjectVersion one) => $"{one.Key} {one.VersionId} {one.IsLatest} {one.LastModified:O} "
         + (one.IsDeleteMarker == true ? "marker" : $"{one.Size} {one.ETag}");
 
     private static async Task<string> SettingsAsync(AmazonS3Client s3, string bucket)
