@@ -41,7 +41,6 @@ internal static class StoreComparison
                 new S3ObjectVersion { Key = one.Key, ETag = one.ETag, Size = one.Size, LastModified = one.LastModified })
             .ToListAsync();
 
-    // Predastore lists whole seconds.
     private static string LineOf(S3ObjectVersion one) => $"{one.Key} {one.VersionId} {one.IsLatest} {one.LastModified:O} "
         + (one.IsDeleteMarker == true ? "marker" : $"{one.Size} {one.ETag}");
 
