@@ -21,7 +21,7 @@ public sealed class GoldenClusterSpecs(ITestOutputHelper output)
     public async Task Cluster_of_a_released_program_should_open_and_read_the_same(string release)
     {
         // Level 3 is not released, and has golden logs and a golden server too.
-        if (release == "626bc06")
+        if (release.StartsWith("626bc06", StringComparison.Ordinal))
             ChaosOptions.RequireTime();
 
         // The open upload in these folders gets older every day.
