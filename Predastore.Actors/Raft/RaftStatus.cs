@@ -57,6 +57,9 @@ public sealed record RaftStatus
     /// <summary>Applied index.</summary>
     public ulong Applied { get; init; }
 
+    /// <summary>Last index that compaction has dropped from the log.</summary>
+    public ulong BaseIndex { get; init; }
+
     /// <summary>Last index of the log.</summary>
     public ulong LastIndex { get; init; }
 

@@ -261,6 +261,7 @@ internal sealed partial class ReplicaLoop
             Term = _node.Term,
             Commit = _node.Commit,
             Applied = Applied,
+            BaseIndex = _node.Log.BaseIndex,
             LastIndex = _node.Log.LastIndex,
             Reason = _node.AwaitsState ? "its state was lost and is fetched from the leader; it serves no reads until then" : "",
             Readable = !IsOutside && !IsBehind && !_node.AwaitsState,

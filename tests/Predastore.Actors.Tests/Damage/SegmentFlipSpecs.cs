@@ -88,24 +88,25 @@ public sealed class SegmentFlipSpecs(ITestOutputHelper output) : IDisposable
             string where = "";
             if (fixture.Stores.Reopen(2, () => where = Flips.FlipSome(Path.Combine(fixture.Stores.FolderOf(2), "index"), random)))
                 rebuilt++;
-            ulong faults = await ScrubAsync(fixture, 2);
+            ulong faults = 0;
+            Exception? failure = await Record.ExceptionAsync(async () => faults = await RepairAsync(fixture));
             if (fixture.Stores[2].IndexDamage is not null)
             {
-                // A block that opening does not read was met while running: a node opens the disk anew then.
+                // Any read may meet a block that opening does not read. It fails, and a node opens the disk anew.
                 fixture.Stores.Reopen(2, static () => { }, rebuild: true);
                 rebuilt++;
-                faults = await ScrubAsync(fixture, 2);
+                faults = await RepairAsync(fixture);
+            }
+            else
+            {
+                Assert.True(failure is null, $"{where}: {failure}");
             }
 
             if (faults > 0)
                 healed++;
             else
                 harmless++;
-            await fixture.RoundAsync();
-            for (int i = 0; i < Objects; i += 5)
-                Assert.Equal(Content(i), await fixture.ReadAsync($"k{i}"));
-            await fixture.CollectAsync();
-            fixture.AssertCensus();
+            await AssertWholeAsync(fixture);
         }
 
         output.WriteLine($"{rounds} flips of index files: {rebuilt} rebuilt, {healed} healed after, {harmless} without loss");
@@ -127,6 +128,22 @@ public sealed class SegmentFlipSpecs(ITestOutputHelper output) : IDisposable
             fixture.Stores[row.Placement[(int)shard]].TryOpenRead(MaintenanceFixture.KeyOf(row, shard))!;
         using DataKey key = fixture.Keys.Unwrap(fixture.Bucket, row.Keys);
         return await ShardCheck.RunAsync(reader, row, shard, key, _ => Task.CompletedTask, CancellationToken.None);
+    }
+
+    private static async Task AssertWholeAsync(MaintenanceFixture fixture)
+    {
+        for (int i = 0; i < Objects; i += 5)
+            Assert.Equal(Content(i), await fixture.ReadAsync($"k{i}"));
+    }
+
+    // Returns the faults that the scrub has found. The census at the end reads all rows of the index.
+    private async Task<ulong> RepairAsync(MaintenanceFixture fixture)
+    {
+        ulong faults = await ScrubAsync(fixture, 2);
+        await fixture.RoundAsync();
+        await fixture.CollectAsync();
+        fixture.AssertCensus();
+        return faults;
     }
 
     private async Task<ulong> ScrubAsync(MaintenanceFixture fixture, uint storageId)

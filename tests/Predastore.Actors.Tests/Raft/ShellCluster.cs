@@ -152,6 +152,10 @@ internal sealed class ShellCluster : IAsyncDisposable
         }
     }
 
+    /// <summary>Waits until replicas have cut their journals. The flush before a cut runs on another thread.</summary>
+    public Task CompactedAsync(ulong behind)
+        => UntilAsync("compacted journals", () => Running.All(node => node.Group.Status.BaseIndex > behind));
+
     public async Task UntilAsync(string what, Func<bool> holds)
     {
         long start = Stopwatch.GetTimestamp();

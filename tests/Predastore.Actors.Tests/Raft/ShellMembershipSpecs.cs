@@ -160,6 +160,7 @@ public sealed class ShellMembershipSpecs
         uint lost = cluster.Running.First(node => node != leader).Replica.Self.Node;
         uint third = cluster.Running.First(node => node != leader && node.Replica.Self.Node != lost).Replica.Self.Node;
         await ShellCluster.ReadAsync(cluster[lost]);
+        await cluster.CompactedAsync(behind: 0);
         await cluster.StopAsync(lost);
         Directory.Delete(Path.Combine(cluster.DataPath(lost), "state"), recursive: true);
         await cluster.StopAsync(third);

@@ -58,6 +58,7 @@ public sealed class ShellSpecs
         await cluster.StopAsync(away);
 
         await Task.WhenAll(Enumerable.Range(0, 100).Select(i => ShellCluster.ProposeAsync(leader, $"line {i}")));
+        await cluster.CompactedAsync(behind: 10);
         ShellNode back = cluster.Start(away);
 
         Assert.Equal(101, (await ShellCluster.ReadAsync(back)).Distinct().Count());
@@ -199,6 +200,7 @@ public sealed class ShellSpecs
         uint away = cluster.Running.First(node => node != leader).Replica.Self.Node;
         await cluster.StopAsync(away);
         await Task.WhenAll(Enumerable.Range(0, 100).Select(i => ShellCluster.ProposeAsync(leader, $"line {i}")));
+        await cluster.CompactedAsync(behind: 10);
         leader.Machine.SnapshotsFlow.Reset();
         return (leader, cluster.Start(away));
     }

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Text.RegularExpressions;
 using Predastore.Cluster.Tests.Harness;
 using Xunit.Abstractions;
@@ -24,10 +25,15 @@ public sealed class ClockSpecs(ITestOutputHelper output)
                 ? new Dictionary<string, string> { ["LD_PRELOAD"] = library, ["WRONG_CLOCK_SECONDS"] = "7200" }
                 : new Dictionary<string, string>(),
         };
-        await using S3Cluster cluster = await S3Cluster.StartAsync(shape, output);
+        await using S3Cluster cluster = await S3Cluster.CreateAsync(shape, output);
 
         await cluster.RunAsync(async () =>
         {
+            // The wrong node is ready only until it has compared the clocks, so do not wait for that.
+            foreach (int node in cluster.Nodes)
+                cluster.StartNode(node);
+            await cluster.WaitReadyAsync(1, 2);
+
             // Right to within a round trip.
             const string hours = "(01:59:5|02:00:0)[0-9]";
             foreach ((int node, string words) in new[]
@@ -38,6 +44,8 @@ public sealed class ClockSpecs(ITestOutputHelper output)
             })
                 await S3Cluster.WaitUntilAsync(() => Task.FromResult(Regex.IsMatch(cluster.Files.LogOf(node), words)), Within, $"node {node} says: {words}");
             Assert.DoesNotContain("The clock of node 2", cluster.Files.LogOf(1));
+            using HttpClient http = cluster.Http(Wrong);
+            Assert.Equal(HttpStatusCode.ServiceUnavailable, (await http.GetAsync("/_/health/ready")).StatusCode);
         });
     }
 }
