@@ -35,7 +35,7 @@ public sealed partial class ActorSystemKeeper
 
             // The second wait ends when a stop is cut short, because nobody ends the system then.
             Task ended = Task.WhenAny(built.System.WhenTerminated, Task.Delay(Timeout.InfiniteTimeSpan, _cut.Token));
-            if (await IsLeftOutAsync(ended, patience))
+            if (await IsLeftOutAsync(built.System, ended, patience))
             {
                 // The seeds may have ended since, and other nodes may be up now.
                 Log.NotJoined(_log, Node, Incarnation);
@@ -63,7 +63,7 @@ public sealed partial class ActorSystemKeeper
     }
 
     // True if a system has not joined though it had the time to; false once it has, or has ended, or the node stops.
-    private async Task<bool> IsLeftOutAsync(Task ended, TimeSpan patience)
+    private async Task<bool> IsLeftOutAsync(ActorSystem system, Task ended, TimeSpan patience)
     {
         long since = _time.GetTimestamp();
         try
@@ -81,7 +81,7 @@ public sealed partial class ActorSystemKeeper
                     return false;
                 if (IsUp) return false;
             }
-            while (!isLast && (await _seeds.RunningAsync(_stopping.Token)).Count == 0);
+            while (!isLast && (IsWelcomed(system) || (await _seeds.RunningAsync(_stopping.Token)).Count == 0));
             return !IsUp;
         }
         catch (OperationCanceledException)
@@ -89,6 +89,11 @@ public sealed partial class ActorSystemKeeper
             return false;
         }
     }
+
+    // Such a system has working connections, and waits until all members know it. If it ended, the cluster would admit nobody until it
+    // has removed it. The other nodes that start at that time would then give up too.
+    private static bool IsWelcomed(ActorSystem system) => !system.WhenTerminated.IsCompleted
+        && Cluster.Get(system).SelfMember.Status is MemberStatus.Joining or MemberStatus.WeaklyUp;
 
     /// <summary>Tries until it works or the node stops; null then.</summary>
     private async Task<Built?> RebuildAsync(TimeSpan backoff)

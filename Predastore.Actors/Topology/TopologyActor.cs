@@ -21,8 +21,7 @@ internal sealed partial class TopologyActor : UntypedActor, IWithTimers
 
     private static readonly TimeSpan ProbeAgainAfter = TimeSpan.FromSeconds(1);
 
-    // While a member is unreachable, ask all of them this often. So each is asked several times before a silent one is removed.
-    private static readonly TimeSpan TroubleInterval = TimeSpan.FromMilliseconds(400);
+    private static readonly TimeSpan TroubleIntervalMin = TimeSpan.FromMilliseconds(400);
 
     // Longer than the interruptions of a flapping link, and longer than Akka.Remote holds back a dial.
     private static readonly TimeSpan RelinkAfter = TimeSpan.FromSeconds(8);
@@ -54,7 +53,7 @@ internal sealed partial class TopologyActor : UntypedActor, IWithTimers
         _settings = topology.Settings;
         _islands = new Islands(_settings.DbNodes);
         _answers = new Answers(2 * ProbeInterval);
-        _lost = new LostMembers(Context.System.Settings.Config.GetTimeSpan("predastore.downing.stable-after"));
+        _lost = new LostMembers(StableAfter);
         _farewell = new Farewell(_settings.Node, AnswerHolds);
         IActorRef self = Self;
         _onLeft = () => self.Tell(LeaveTick.Instance);
@@ -63,6 +62,13 @@ internal sealed partial class TopologyActor : UntypedActor, IWithTimers
     public ITimerScheduler Timers { get; set; } = null!;
 
     private static TimeSpan ProbeInterval => Context.System.Settings.Config.GetTimeSpan("predastore.topology.probe-interval");
+
+    private static TimeSpan StableAfter => Context.System.Settings.Config.GetTimeSpan("predastore.downing.stable-after");
+
+    // While a member is unreachable, each asks all others this often. Many nodes ask less often, or the questions would keep them
+    // from answering. Each is still asked several times before a silent one is removed.
+    private TimeSpan TroubleInterval => TimeSpan.FromTicks(Math.Max(
+        TroubleIntervalMin.Ticks, Math.Min(StableAfter.Ticks / 4, TroubleIntervalMin.Ticks * _settings.Nodes.Count / 4)));
 
     private TimeSpan Now => Context.System.Scheduler.MonotonicClock;
 

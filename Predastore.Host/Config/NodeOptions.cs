@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Predastore.Actors.Hosting;
 
 namespace Predastore.Host.Config;
 
@@ -124,6 +125,10 @@ public sealed record NodeOptions
 
     /// <summary>True for a cluster on loopback: it uses the quick cluster timings; production uses calmer ones.</summary>
     public bool IsDevelopment => !Cluster.IsAlone && HostAddress.IsLoopback(Control.Host);
+
+    /// <summary>The timings of this node. More than eight nodes on one machine slow each other too much for the short ones.</summary>
+    public TimingProfile Timing => Cluster.IsAlone ? TimingProfile.Alone
+        : IsDevelopment && Cluster.Nodes.Count <= 8 ? TimingProfile.Development : TimingProfile.Production;
 }
 
 /// <summary>A metadata replica and its folder.</summary>

@@ -86,7 +86,7 @@ internal sealed class NodeLauncher : INodeLauncher, IDisposable
                 Trust = trust,
                 BindHost = options.ControlBind == options.Control.Host ? null : options.ControlBind,
                 Overrides = options.HoconFile is { } hocon ? Overrides(hocon) : null,
-                Timing = file.IsAlone ? TimingProfile.Alone : options.IsDevelopment ? TimingProfile.Development : TimingProfile.Production,
+                Timing = options.Timing,
             },
             DataEndpoint = data,
             DataHost = options.Data.Host,
