@@ -118,6 +118,9 @@ internal enum PlantedBug
 
     /// <summary>A merge does not raise the clock of the stamps.</summary>
     ClockNotRaised,
+
+    /// <summary>Lifecycle removes a lone delete marker of a bucket whose older versions may still move in.</summary>
+    LoneMarkerExpiredEarly,
 }
 
 /// <summary>

@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Maintenance;
 using Predastore.Actors.Metadata;
+using Predastore.Shards;
 
 namespace Predastore.Actors.Lifecycle;
 
@@ -40,7 +41,7 @@ internal sealed partial class LifecycleWork(MaintenanceParts parts, LifecycleClo
             foreach (BucketRow bucket in page.Buckets.Where(bucket => string.CompareOrdinal(bucket.Name, fromBucket) >= 0))
             {
                 // Older versions, tags and locks may still come.
-                if (bucket.Move is not null)
+                if (bucket.Move is not null && !Planted.Has(PlantedBug.LoneMarkerExpiredEarly))
                     continue;
                 LifecycleRules? rules = LifecycleOf.Rules(bucket, out IReadOnlyList<int> unclear);
                 if (unclear.Count > 0)

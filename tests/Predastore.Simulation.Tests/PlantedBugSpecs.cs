@@ -31,6 +31,7 @@ public sealed class PlantedBugSpecs(ITestOutputHelper output)
         [nameof(PlantedBug.CopyWithOldKey)] = 5,
         [nameof(PlantedBug.HeadersNotReadAgain)] = 6,
         [nameof(PlantedBug.UnknownLockIgnored)] = 2,
+        [nameof(PlantedBug.StaleListingMerged)] = 31,
         [nameof(PlantedBug.HealedUnseen)] = 66,
     };
 

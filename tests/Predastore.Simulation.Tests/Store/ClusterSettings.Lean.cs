@@ -74,6 +74,7 @@ internal sealed partial record ClusterSettings
             // Rules of the highest feature level.
             PlantedBug.TailNotReplayed => drawn with { Troubles = Crashes, TroubleMs = soon + 2_000, RaisePerMille = 0 },
             PlantedBug.UnwalkedKeysBelieved or PlantedBug.MoveTombstoneDropped or PlantedBug.ClockNotRaised => CalmMove(drawn),
+            PlantedBug.LoneMarkerExpiredEarly => CalmMove(drawn),
             PlantedBug.HeadersNotReadAgain or PlantedBug.UnknownLockIgnored => CalmMove(drawn) with { MoveJobMs = 200_000 },
             PlantedBug.StaleListingMerged => CalmMove(drawn) with { MoveJobMs = 100, OldSlowPerMille = 400 },
             PlantedBug.BucketGenerationIgnored => drawn with { RaisePerMille = 0 },

@@ -1,4 +1,7 @@
+using Google.Protobuf;
+using Microsoft.Extensions.Logging.Abstractions;
 using Predastore.Actors.Hosting;
+using Predastore.Actors.Lifecycle;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Moving;
 using Predastore.Simulation.Tests.Raft;
@@ -44,6 +47,9 @@ internal sealed partial class ClusterSimulation
                 new Command { ChangeMove = new ChangeMove { Bucket = bucket, Start = "old" } }, CancellationToken.None);
         }
 
+        var rules = new LifecycleRules { Rules = { new LifecycleRule { Enabled = true, ExpireMarker = true } } };
+        var update = new UpdateBucket { Name = Locked, PutDocuments = { [LifecycleOf.RulesDocument] = rules.ToByteString() } };
+        await first.Store.ExecuteAsync(new Command { UpdateBucket = update }, CancellationToken.None);
         for (int i = 0; i < 30; i++)
         {
             ChangeOldStore();
@@ -57,6 +63,9 @@ internal sealed partial class ClusterSimulation
         for (int i = 0; i < 3; i++)
             _ = GuardAsync(RepeatAsync(1500, () => _working, MovedOperationAsync));
         _ = GuardAsync(RepeatAsync(4000, () => _working, MergeAsync));
+        _ = GuardAsync(RepeatAsync(3000, () => _working, gate
+            => new LifecycleWork(gate.Maintenance, LifecycleClock.Real, NullLogger.Instance)
+                .RunAsync(new JobRound(CancellationToken.None))));
 
         // Two rounds of a job may run at once, as they do when the leader changes.
         for (int i = 0; i < 4; i++)
@@ -114,21 +123,27 @@ internal sealed partial class ClusterSimulation
         await RepeatAsync(500, () => !AllMoves(move => move.Settled), _ => Task.CompletedTask);
         if (_wroteLate = _moveRandom.Chance(300))
             _old.Put(Locked, LateKey, isNull: false, Clock.Now, BodyOf());
+
+        // After the move the rule would rightly remove lone markers, which the last check expects.
+        await ExecuteSurelyAsync(
+            new Command { UpdateBucket = new UpdateBucket { Name = Locked, DeleteDocuments = { LifecycleOf.RulesDocument } } });
         await ChangeMovesAsync(new ChangeMove { Finish = true });
     }
 
     private async Task ChangeMovesAsync(ChangeMove change)
     {
         foreach (string bucket in MovedBuckets)
+            await ExecuteSurelyAsync(new Command { ChangeMove = new ChangeMove(change) { Bucket = bucket } });
+    }
+
+    private Task ExecuteSurelyAsync(Command command)
+    {
+        bool isDone = false;
+        return RepeatAsync(300, () => !isDone, async gate =>
         {
-            bool isDone = false;
-            await RepeatAsync(300, () => !isDone, async gate =>
-            {
-                var command = new Command { ChangeMove = new ChangeMove(change) { Bucket = bucket } };
-                CommandResult result = await gate.Store.ExecuteAsync(command, CancellationToken.None);
-                isDone |= result.Code == ResultCode.ResultOk && gate.Acts;
-            });
-        }
+            CommandResult result = await gate.Store.ExecuteAsync(command.Clone(), CancellationToken.None);
+            isDone |= result.Code == ResultCode.ResultOk && gate.Acts;
+        });
     }
 
     // What one client of the old store does. Its clock is wrong, and many writes share a millisecond.
