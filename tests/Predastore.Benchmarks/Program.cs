@@ -1,3 +1,4 @@
+using Predastore.Benchmarks.Fill;
 using Predastore.Benchmarks.Listing;
 using Predastore.Benchmarks.Load;
 using Predastore.Benchmarks.Policies;
@@ -12,6 +13,8 @@ if (args is ["listing", .. string[] listing])
     return ListingProgram.Run(listing);
 if (args is ["scale", .. string[] scale])
     return await ScaleProgram.RunAsync(scale);
+if (args is ["fill", .. string[] fill])
+    return await FillProgram.RunAsync(fill);
 if (args is ["policies"])
     return PoliciesProgram.Run();
 BenchmarkDotNet.Running.BenchmarkSwitcher.FromAssembly(typeof(Program).Assembly).Run(args);

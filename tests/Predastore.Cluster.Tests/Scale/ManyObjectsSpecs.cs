@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Net;
 using Predastore.Cluster.Tests.Harness;
+using Predastore.Testing;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Scale;
@@ -8,13 +9,10 @@ namespace Predastore.Cluster.Tests.Scale;
 /// <summary>Real processes with many objects or many disks. <c>scripts/bench.sh real OBJECTS</c> runs these.</summary>
 public sealed class ManyObjectsSpecs(ITestOutputHelper output)
 {
-    private const string Bucket = "many";
-    private const int Clients = 128, Rounds = 3;
+    private const string Bucket = ManyObjects.Bucket;
+    private const int Rounds = 3, EntriesOfCut = 12_000;
     private const double GrowthMax = 1.5;
-    private static readonly TimeSpan Idle = TimeSpan.FromSeconds(30), Limit = TimeSpan.FromMinutes(30);
-
-    // A tenth of the objects has shards. The others stand in the metadata.
-    private static readonly byte[] Small = new byte[100], Large = new byte[5000];
+    private static readonly TimeSpan Idle = TimeSpan.FromSeconds(20), Limit = TimeSpan.FromMinutes(30);
 
     private static int Objects => TestVariables.Number("PREDASTORE_SCALE_OBJECTS", 0);
 
@@ -33,6 +31,7 @@ public sealed class ManyObjectsSpecs(ITestOutputHelper output)
                 {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Principal": "*", "Action": "s3:*",
                   "Resource": ["arn:aws:s3:::{{Bucket}}", "arn:aws:s3:::{{Bucket}}/*"]}]}
                 """);
+            await CutLogAsync(cluster);
             await FillAsync(cluster, 0, Objects / 100);
             Dictionary<string, double> few = await MeasureAsync(cluster, Objects / 100);
             await FillAsync(cluster, Objects / 100, Objects);
@@ -69,9 +68,6 @@ public sealed class ManyObjectsSpecs(ITestOutputHelper output)
         });
     }
 
-    // Keys are spread, so that new rows do not simply follow the old ones.
-    private static string KeyOf(int number) => $"{(uint)number * 2654435761:x8}/object-{number}";
-
     private static async Task SendAsync(HttpClient http, HttpMethod method, string path, byte[]? body = null)
     {
         using var request = new HttpRequestMessage(
@@ -82,7 +78,18 @@ public sealed class ManyObjectsSpecs(ITestOutputHelper output)
     }
 
     private static Task PutAsync(HttpClient http, int number)
-        => SendAsync(http, HttpMethod.Put, $"/{KeyOf(number)}", number % 10 == 0 ? Large : Small);
+        => SendAsync(http, HttpMethod.Put, $"/{ManyObjects.KeyOf(number)}", ManyObjects.BodyOf(number));
+
+    private static async Task GetAsync(HttpClient http, int number)
+        => Assert.Equal(ManyObjects.BodyOf(number), await http.GetByteArrayAsync($"/{Bucket}/{ManyObjects.KeyOf(number)}"));
+
+    // The log lacks the objects of a fill. So it must not reach back to its start, or a new replica would only replay it.
+    private static async Task CutLogAsync(S3Cluster cluster)
+    {
+        using HttpClient http = cluster.Http();
+        await Parallel.ForAsync(
+            0, EntriesOfCut, new ParallelOptions { MaxDegreeOfParallelism = 16 }, async (_, _) => await PutAsync(http, 1));
+    }
 
     private static double CpuSeconds(S3Cluster cluster) => cluster.Nodes.Sum(node =>
     {
@@ -90,13 +97,20 @@ public sealed class ManyObjectsSpecs(ITestOutputHelper output)
         return process.TotalProcessorTime.TotalSeconds;
     });
 
+    // The median of some rounds, because the runtime still optimises code in the first one.
     private static async Task<double> IdlePercentAsync(S3Cluster cluster)
     {
-        double before = CpuSeconds(cluster);
+        List<double> rounds = [];
+        while (rounds.Count < Rounds)
+        {
+            double before = CpuSeconds(cluster);
 
-        // This is the measurement, and no wait for something.
-        await Task.Delay(Idle);
-        return 100 * (CpuSeconds(cluster) - before) / Idle.TotalSeconds;
+            // This is the measurement, and no wait for something.
+            await Task.Delay(Idle);
+            rounds.Add(100 * (CpuSeconds(cluster) - before) / Idle.TotalSeconds);
+        }
+
+        return rounds.Order().ElementAt(Rounds / 2);
     }
 
     // The best of some rounds, because the first one runs code that is not optimised yet.
@@ -125,7 +139,7 @@ public sealed class ManyObjectsSpecs(ITestOutputHelper output)
         var random = new Random(1);
         Dictionary<string, double> figures = new()
         {
-            ["p99 of GET in ms"] = await P99Async(() => SendAsync(http, HttpMethod.Get, $"/{KeyOf(random.Next(objects))}")),
+            ["p99 of GET in ms"] = await P99Async(() => GetAsync(http, random.Next(objects))),
             ["p99 of PUT in ms"] = await P99Async(() => PutAsync(http, random.Next(objects))),
             ["p99 of LIST in ms"] = await P99Async(
                 () => SendAsync(http, HttpMethod.Get, $"?list-type=2&max-keys=20&start-after={random.Next(128):x2}")),
@@ -145,19 +159,20 @@ public sealed class ManyObjectsSpecs(ITestOutputHelper output)
 
     private async Task FillAsync(S3Cluster cluster, int from, int to)
     {
-        // The other nodes would pass each command on to the leader. So many handshakes at once take long on few cores.
-        using SocketsHttpHandler handler = new TrustedHttp(cluster.Files.CaFile).CreateHandler();
-        handler.ConnectTimeout = TimeSpan.FromMinutes(1);
-        int leader = (int)(await cluster.StatusAsync()).Raft.Leader!;
-        using var http = new HttpClient(handler) { BaseAddress = cluster.Endpoint(leader) };
+        string program = Environment.GetEnvironmentVariable("PREDASTORE_BENCHMARKS")
+            ?? throw new InvalidOperationException("PREDASTORE_BENCHMARKS is not set; run scripts/bench.sh real");
+        await Task.WhenAll(cluster.Nodes.Select(node => cluster.Process(node).TerminateAsync()));
         var watch = Stopwatch.StartNew();
-        (double nodesBefore, TimeSpan ownBefore) = (CpuSeconds(cluster), Environment.CpuUsage.TotalTime);
-        await Parallel.ForAsync(
-            from, to, new ParallelOptions { MaxDegreeOfParallelism = Clients },
-            async (number, _) => await PutAsync(http, number));
-        output.WriteLine($"{to - from:N0} objects at {(to - from) / watch.Elapsed.TotalSeconds:N0} a second; CPU for each: "
-            + $"{1e6 * (CpuSeconds(cluster) - nodesBefore) / (to - from):0} us of the nodes, "
-            + $"{(Environment.CpuUsage.TotalTime - ownBefore).TotalMicroseconds / (to - from):0} us of the client");
+        using var fill = Process.Start("dotnet", [program, "fill", cluster.Files.Path, $"{from}", $"{to}"]);
+        await fill.WaitForExitAsync().WaitAsync(TimeSpan.FromHours(3));
+        Assert.Equal(0, fill.ExitCode);
+        long bytes = new DirectoryInfo(cluster.Files.DbFolder(1)).EnumerateFiles("*.sst", SearchOption.AllDirectories)
+            .Sum(file => file.Length);
+        output.WriteLine($"{to - from:N0} objects in {watch.Elapsed.TotalSeconds:0} s; a replica has {bytes >> 20:N0} MiB");
+
+        foreach (int node in cluster.Nodes)
+            cluster.StartNode(node);
+        await cluster.WaitReadyAsync();
     }
 
     private async Task CatchUpAsync(S3Cluster cluster)
@@ -179,6 +194,9 @@ public sealed class ManyObjectsSpecs(ITestOutputHelper output)
         await replaced;
 
         output.WriteLine($"a wiped replica voted again after {watch.Elapsed.TotalSeconds:0} s, beside {puts:N0} PUTs");
+        using HttpClient third = cluster.Http(3);
+        for (int i = 0; i < Samples; i++)
+            await GetAsync(third, Random.Shared.Next(Objects));
         Assert.Single(
             cluster.Files.LogOf(3).Split('\n'), line => line.Contains("by a received snapshot", StringComparison.Ordinal));
 
