@@ -21,19 +21,6 @@ internal static class MoveMetrics
     }
 
     private static IEnumerable<Measurement<long>> Measure(Func<Query, QueryResult?> ask, Func<MoveRow, long> value)
-    {
-        Dictionary<string, long> sums = [];
-        for (QueryResult? page = new() { Truncated = true }; page.Truncated;)
-        {
-            page = ask(new Query { ListMoves = new ListMoves { Running = true, After = page.NextCursor } });
-            if (page?.Moves is not { } found)
-                return [];
-            foreach (RemoteRow remote in found.Remotes)
-                sums.TryAdd(remote.Name, 0);
-            foreach (MoveRow move in found.Moves)
-                sums[move.Move.Remote] = sums.GetValueOrDefault(move.Move.Remote) + value(move);
-        }
-
-        return sums.Select(sum => new Measurement<long>(sum.Value, new KeyValuePair<string, object?>("remote", sum.Key)));
-    }
+        => RunningMoves.ByRemote(ask).Select(
+            moves => new Measurement<long>(moves.Value.Sum(value), new KeyValuePair<string, object?>("remote", moves.Key)));
 }

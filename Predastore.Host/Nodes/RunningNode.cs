@@ -153,6 +153,7 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
             if (node.LeaderRows is { } rows)
                 running._leaderMetrics = new LeaderMetrics(meters, rows, options.Cluster.Metrics?.Buckets ?? 0, TimeProvider.System);
             node.Reports.AddWarnings(() => node.LeaderRows is { } leader ? EventPause.Warnings(leader) : []);
+            node.Reports.AddWarnings(() => node.LeaderRows is { } leader ? RunningMoves.Warnings(leader.Ask) : []);
             running._backups = new BackupWatch(options.Cluster, node, meters, loggers.CreateLogger<ScheduledBackup>(), TimeProvider.System);
             if (running._certificate is { } certificate)
                 node.Reports.AddWarnings(() => certificate.Warnings(TimeProvider.System.GetUtcNow()));
