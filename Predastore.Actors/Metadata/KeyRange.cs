@@ -30,7 +30,14 @@ public sealed partial class KeyRange
         : Encoding.UTF8.GetString(bound.AsSpan(..^1)) + (bound[^1] == 0xFF ? HighestCharacter : "");
 
     /// <summary>The order of two keys in a listing.</summary>
-    public static int Compare(string left, string right) => left == right ? 0 : Compare(Before(left), Before(right));
+    public static int Compare(string left, string right)
+    {
+        int same = left.AsSpan().CommonPrefixLength(right);
+        return same == left.Length || same == right.Length ? left.Length - right.Length : Rank(left[same]) - Rank(right[same]);
+
+        // In UTF-8 the characters of surrogate pairs come last.
+        static int Rank(char letter) => char.IsSurrogate(letter) ? letter + 0x10000 : letter;
+    }
 
     /// <summary>The order of two bounds.</summary>
     public static int Compare(ReadOnlySpan<byte> left, ReadOnlySpan<byte> right) => left.SequenceCompareTo(right);

@@ -23,11 +23,3 @@ public sealed class ClientKey(byte[] bytes, InnerSeal seal, InnerKey inner) : ID
         inner.Dispose();
     }
 }
-
-/// <summary>A store that moves buckets in.</summary>
-public interface IMovingStore
-{
-    /// <summary>Fetches a version that has failed with <see cref="OldStoreFault.NeedsKey"/>, and disposes the key.</summary>
-    /// <exception cref="StoreException">It has not come yet, or the old store refuses the key.</exception>
-    Task FetchAsync(GetVersion query, ClientKey key, CancellationToken cancel);
-}

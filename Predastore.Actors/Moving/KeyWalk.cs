@@ -75,6 +75,7 @@ internal sealed class KeyWalk(MoveRows rows)
         BucketSource source, string prefix, string after, int limit, CancellationToken cancel)
     {
         List<VersionRow> found = [];
+        HashSet<(string Key, string? ImportedId)> seen = [];
         var query = new ListVersions
         {
             Bucket = source.Bucket.Name,
@@ -87,15 +88,10 @@ internal sealed class KeyWalk(MoveRows rows)
         {
             QueryResult page = await rows.PeekAsync(new Query { ListVersions = query.Clone() }, cancel).ConfigureAwait(false);
 
-            // What clients write here has no bound, so of that only the key is kept.
-            foreach (VersionRow row in page.Entries.Select(entry => entry.Version))
-            {
-                if (Stamp.IsImported(row.Position) || found.Count == 0 || found[^1].Key != row.Key)
-                    found.Add(row);
-            }
-
-            // A version that is replaced between two pages comes twice.
-            found = [.. found.DistinctBy(row => (row.Key, VersionId.Format(row), Stamp.IsImported(row.Position)))];
+            // What clients write here has no bound, so of that only the key is kept. A version that is replaced between two
+            // pages comes twice.
+            found.AddRange(page.Entries.Select(entry => entry.Version)
+                .Where(row => seen.Add((row.Key, Stamp.IsImported(row.Position) ? VersionId.Format(row) : null))));
             if (!page.Truncated)
                 return new WholeKeys<VersionRow>(found, null);
             if (OldListing.WithoutLastKey(found, row => row.Key) is { } keys)

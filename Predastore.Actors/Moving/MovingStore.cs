@@ -17,20 +17,28 @@ internal sealed class MovingStore(IObjectStore store, ReadThrough old) : IObject
 
     public uint FeatureLevel => store.FeatureLevel;
 
-    public async Task<QueryResult> QueryAsync(Query query, CancellationToken cancel)
+    public Task<QueryResult> QueryAsync(Query query, CancellationToken cancel) => QueryAsync(query, null, cancel);
+
+    public async Task<QueryResult> QueryAsync(Query query, IOldStoreGuard? guard, CancellationToken cancel)
     {
         QueryResult result = await store.QueryAsync(query, cancel).ConfigureAwait(false);
-        return IsAnswer(query, result)
-            ? result
-            : await old.WithinAsync(limit => AskAsync(query, result, limit), cancel).ConfigureAwait(false);
+        if (IsAnswer(query, result))
+            return result;
+        if (guard is not null && query.GetVersion is { } version)
+            await guard.AdmitAsync(version, result).ConfigureAwait(false);
+        return await old.WithinAsync(limit => AskAsync(query, result, limit), cancel).ConfigureAwait(false);
     }
 
-    public async Task<IObjectReader> OpenAsync(GetVersion query, CancellationToken cancel)
+    public Task<IObjectReader> OpenAsync(GetVersion query, CancellationToken cancel) => OpenAsync(query, null, cancel);
+
+    public async Task<IObjectReader> OpenAsync(GetVersion query, IOldStoreGuard? guard, CancellationToken cancel)
     {
         IObjectReader reader = await store.OpenAsync(query, cancel).ConfigureAwait(false);
         if (reader.Version.Code != ResultCode.ResultMoving && reader.Version.Version?.Remote is null)
             return reader;
         await reader.DisposeAsync().ConfigureAwait(false);
+        if (guard is not null)
+            await guard.AdmitAsync(query, reader.Version).ConfigureAwait(false);
         return await old.WithinAsync(limit => OpenMovingAsync(query, reader.Version, needsBytes: false, limit), cancel)
             .ConfigureAwait(false);
     }
@@ -91,7 +99,7 @@ internal sealed class MovingStore(IObjectStore store, ReadThrough old) : IObject
         : throw new StoreException(StoreFailure.Unavailable, "A client writes to a bucket whose move is not cut.")
         {
             Advice = result.Moves.Needs.Count > 0
-                ? "This bucket is being moved in, and what the request needs has not come yet. Try again."
+                ? ReadThrough.NotComeYet
                 : "This bucket is being moved in, and takes writes only after 's3d admin move cut'. "
                     + "Until then, write to the old store.",
         };

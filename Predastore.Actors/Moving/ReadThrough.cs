@@ -9,6 +9,8 @@ namespace Predastore.Actors.Moving;
 /// </summary>
 internal sealed class ReadThrough(MoveRows rows, KeyWalk walk, VersionFiller filler, TimeProvider time)
 {
+    public const string NotComeYet = "This bucket is being moved in, and what the request needs has not come yet. Try again.";
+
     private const int RequestsMax = 128;
     private const int FillsMax = 8;
     private const int KeyPageRows = 100;
@@ -48,7 +50,7 @@ internal sealed class ReadThrough(MoveRows rows, KeyWalk walk, VersionFiller fil
         {
             throw new StoreException(StoreFailure.Busy, "The old store is too slow for a request that needs it.")
             {
-                Advice = "This bucket is being moved in, and what the request needs has not come yet. Try again.",
+                Advice = NotComeYet,
             };
         }
     }

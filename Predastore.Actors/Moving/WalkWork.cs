@@ -44,10 +44,9 @@ internal sealed class WalkWork(MoveRows rows, KeyWalk walk, TimeProvider time)
             && (idleMs < 0 || idleMs >= Math.Max(PauseMinMs, move.Versions + move.Markers));
         if (move.Move.Phase == MovePhase.MoveCopying)
             return move.Cursor.Length > 0 || hasRested;
-        long owed = move.RemoteVersions + move.Unchecked;
         return !move.Settled
-            || (move.Finish && owed == move.FailedSince
-                && (move.Cursor.Length > 0 || move.CleanChecks == 0 || owed == 0 || hasRested));
+            || (move.Finish && move.OnlyFailuresAreLeft
+                && (move.Cursor.Length > 0 || move.CleanChecks == 0 || move.Owed == 0 || hasRested));
     }
 
     private async Task TurnAsync(string bucket, JobRound round)

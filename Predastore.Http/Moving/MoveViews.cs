@@ -28,7 +28,7 @@ internal static class MoveViews
         SizeOnly = move.SizeOnly,
         Notes = move.Notes,
         Stuck = move is { Move.Phase: MovePhase.MoveCut, Finish: true, Drop: false, CleanChecks: > 0, Failing: > 0 }
-            && move.Failing == move.RemoteVersions + move.Unchecked,
+            && move.OnlyFailuresAreLeft,
         BytesPerSecond = (long)PerSecond(move, move.Rate?.Bytes ?? 0, nowMs),
         Limit = (long)move.BytesPerSecond,
         Error = move.Error.Length > 0 ? move.Error : null,
@@ -62,7 +62,7 @@ internal static class MoveViews
     private static DateTimeOffset? TimeOf(long ms) => ms == 0 ? null : DateTimeOffset.FromUnixTimeMilliseconds(ms);
 
     private static double PerSecond(MoveRow move, long amount, long nowMs)
-        => move.RemoteVersions + move.Unchecked > 0 && (nowMs - move.Rate?.SinceMs) / 1000.0 is >= RateSecondsMin and var seconds
+        => move.Owed > 0 && (nowMs - move.Rate?.SinceMs) / 1000.0 is >= RateSecondsMin and var seconds
             ? amount / seconds
             : 0;
 

@@ -18,7 +18,6 @@ internal sealed record PageMarkers(string Key, string? Version);
 internal sealed record RemoteListing(IReadOnlyList<ListedVersion> Versions, PageMarkers? Next)
 {
     public const string OfVersions = "ListVersionsResult", OfObjects = "ListBucketResult";
-    public const string NullId = "null";
 
     private const int IdBytesMax = 1024, WordBytesMax = 128, MarkerBytesMax = 8 << 10;
 
@@ -33,7 +32,8 @@ internal sealed record RemoteListing(IReadOnlyList<ListedVersion> Versions, Page
         {
             ListedVersion version = EntryOf(entry, KeyOf(entry.TextOf("Key") ?? "", isEncoded));
             Require(version.Key.StartsWith(prefix, StringComparison.Ordinal), version.Key, "lacks the prefix that was asked for");
-            Require(versions.Count == 0 || Compare(versions[^1].Key, version.Key) <= 0, version.Key, "is out of order");
+            bool isInOrder = versions.Count == 0 || KeyRange.Compare(versions[^1].Key, version.Key) <= 0;
+            Require(isInOrder, version.Key, "is out of order");
             versions.Add(version);
         }
 
@@ -52,15 +52,6 @@ internal sealed record RemoteListing(IReadOnlyList<ListedVersion> Versions, Page
             : throw new InvalidDataException("it says that more follows, and not where");
     }
 
-    /// <summary>Orders keys by their UTF-8, as S3 does.</summary>
-    public static int Compare(string one, string other)
-    {
-        int same = one.AsSpan().CommonPrefixLength(other);
-        return same == one.Length || same == other.Length ? one.Length - other.Length : Rank(one[same]) - Rank(other[same]);
-
-        static int Rank(char letter) => char.IsSurrogate(letter) ? letter + 0x10000 : letter;
-    }
-
     /// <summary>True for a text that headers and documents can carry back to clients.</summary>
     public static bool IsPlain(string text, int bytesMax)
         => text.Length <= bytesMax && !text.AsSpan().ContainsAnyExceptInRange(' ', '~');
@@ -76,7 +67,7 @@ internal sealed record RemoteListing(IReadOnlyList<ListedVersion> Versions, Page
         var version = new ListedVersion
         {
             Key = key,
-            Id = entry.TextOf("VersionId") is { Length: > 0 } id ? id : NullId,
+            Id = entry.TextOf("VersionId") is { Length: > 0 } id ? id : VersionId.Null,
             DeleteMarker = entry.Name == "DeleteMarker",
             ModifiedMs = Math.Max(0, modifiedMs),
         };

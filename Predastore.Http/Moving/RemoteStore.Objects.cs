@@ -66,7 +66,7 @@ public sealed partial class RemoteStore
     private async Task<RemoteCall> CallOfAsync(OldVersion version, CancellationToken cancel)
     {
         RemoteCall call = RemoteCall.Of(version.Bucket, version.Listed.Key);
-        if (version.Listed.Id == RemoteListing.NullId && !_hasVersions.ContainsKey(version.Bucket))
+        if (version.Listed.Id == VersionId.Null && !_hasVersions.ContainsKey(version.Bucket))
             await ListAsync(version.Bucket, "", "", null, 1, cancel);
         call = call.With("versionId", _hasVersions.GetValueOrDefault(version.Bucket, true) ? version.Listed.Id : null);
         return version.Key is null ? call : WithKey(call, version.Key);

@@ -18,7 +18,7 @@ public sealed partial class RemoteStore
     /// <inheritdoc/>
     public async Task<IReadOnlyList<PartRow>> PartsAsync(OldVersion version, CancellationToken cancel)
     {
-        if (version.Listed.Etag.Split('-') is not [_, var suffix] || NumberOf(suffix) is not ({ } count and > 0 and <= PartsMax))
+        if (version.Listed.PartsByEtag() is not (> 0 and var count))
             return [];
         RemoteCall call = await CallOfAsync(version, cancel);
         List<PartRow> parts = await NamedPartsAsync(call, version, (int)count, cancel);

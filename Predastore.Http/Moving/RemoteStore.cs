@@ -43,7 +43,7 @@ public sealed partial class RemoteStore : IOldStore, IDisposable
 
         // MinIO refuses a marker that lacks the prefix.
         bool isWithin = place.After.Length > 0 && place.After.StartsWith(prefix, StringComparison.Ordinal);
-        if (!isWithin && RemoteListing.Compare(place.After, prefix) > 0)
+        if (!isWithin && KeyRange.Compare(place.After, prefix) > 0)
             return new OldPage([], null);
         RemoteAnswer answer = await PageAsync(bucket, place, isWithin ? place.After : null, limit, cancel);
         if (IsBadName(answer) && next is null)
@@ -59,9 +59,9 @@ public sealed partial class RemoteStore : IOldStore, IDisposable
         RemoteListing listing = ListingOf(answer, bucket, place.Prefix);
         if (listing.Next is not null && listing.Next == place.Markers)
             throw Line.Unusable($"sends the same page of the bucket {bucket} again and again. Look at its log");
-        bool isBeyond = listing.Versions is [.., var last] && !HasPrefix(last) && RemoteListing.Compare(last.Key, prefix) > 0;
+        bool isBeyond = listing.Versions is [.., var last] && !HasPrefix(last) && KeyRange.Compare(last.Key, prefix) > 0;
         return new OldPage(
-            [.. listing.Versions.Where(one => HasPrefix(one) && RemoteListing.Compare(one.Key, place.After) > 0)],
+            [.. listing.Versions.Where(one => HasPrefix(one) && KeyRange.Compare(one.Key, place.After) > 0)],
             listing.Next is null || isBeyond ? null : place with { Markers = listing.Next });
 
         bool HasPrefix(ListedVersion one) => one.Key.StartsWith(prefix, StringComparison.Ordinal);
@@ -79,7 +79,7 @@ public sealed partial class RemoteStore : IOldStore, IDisposable
         var found = new ListedVersion
         {
             Key = key,
-            Id = answer["x-amz-version-id"] is { Length: > 0 } id ? id : RemoteListing.NullId,
+            Id = answer["x-amz-version-id"] is { Length: > 0 } id ? id : VersionId.Null,
             DeleteMarker = isMarker,
             Size = isMarker ? 0 : SizeOf(answer) ?? throw Unreadable("The old store does not tell the size of this version."),
             Etag = isMarker ? "" : ETags.Bare(answer["ETag"] ?? ""),

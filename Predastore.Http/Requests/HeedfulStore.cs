@@ -2,6 +2,7 @@ using Predastore.Actors.Metadata;
 using Predastore.Actors.Moving;
 using Predastore.Actors.Objects;
 using Predastore.Http.Requests.Encryption;
+using Predastore.Http.Requests.Rights;
 
 namespace Predastore.Http.Requests;
 
@@ -9,15 +10,17 @@ namespace Predastore.Http.Requests;
 /// The store as one request sees it. Before the request is decided on an answer, the caller is what he was when the answer was given: a key that
 /// was revoked before the request began is refused, however long this node has known it.
 /// </summary>
-internal sealed class HeedfulStore(IObjectStore store, S3Request request) : IObjectStore
+internal sealed class HeedfulStore(IObjectStore store, S3Request request) : IObjectStore, IOldStoreGuard
 {
+    private readonly IMovingStore? _moving = store as IMovingStore;
+
     /// <inheritdoc/>
     public uint FeatureLevel => store.FeatureLevel;
 
     /// <inheritdoc/>
     public async Task<QueryResult> QueryAsync(Query query, CancellationToken cancel)
     {
-        QueryResult result = await store.QueryAsync(query, cancel);
+        QueryResult result = await (_moving?.QueryAsync(query, this, cancel) ?? store.QueryAsync(query, cancel));
         await request.HeedAsync(result);
         return result;
     }
@@ -59,18 +62,25 @@ internal sealed class HeedfulStore(IObjectStore store, S3Request request) : IObj
     public async Task<CommandResult> CopyAsync(IObjectReader source, BucketRow target, PutVersion put, CancellationToken cancel)
         => Tell(await store.CopyAsync(source, target, put, cancel));
 
+    /// <inheritdoc/>
+    public async Task AdmitAsync(GetVersion query, QueryResult found)
+    {
+        await request.HeedAsync(found);
+        Access.RequireAny(request, new Subject(found.Bucket, query.Key, found.Version, query.VersionId));
+    }
+
     // A version that is sealed with a client's key moves in when a client brings that key.
     private async Task<IObjectReader> OpenOrFetchAsync(GetVersion query, CancellationToken cancel)
     {
         try
         {
-            return await store.OpenAsync(query, cancel);
+            return await (_moving?.OpenAsync(query, this, cancel) ?? store.OpenAsync(query, cancel));
         }
         catch (StoreException error) when (error.InnerException is OldStoreException { Fault: OldStoreFault.NeedsKey })
         {
-            if (store is not IMovingStore moving || Seals.OfMove(request) is not { } key)
+            if (_moving is null || Seals.OfMove(request) is not { } key)
                 throw;
-            await moving.FetchAsync(query, key, cancel);
+            await _moving.FetchAsync(query, key, cancel);
             return await store.OpenAsync(query, cancel);
         }
     }

@@ -156,8 +156,7 @@ internal sealed partial class CommandApplier
         if (mode != MergeMode.MergeCheck)
             return;
         (move.CleanChecks, move.Differs) = (move.Differs ? 0 : move.CleanChecks + 1, false);
-        long owed = move.RemoteVersions + move.Unchecked;
-        if (move is { Finish: true, CleanChecks: > 0 } && owed == (move.Drop ? move.FailedSince : 0))
+        if (move is { Finish: true, CleanChecks: > 0 } && (move.Drop ? move.OnlyFailuresAreLeft : move.Owed == 0))
             Enter(bucket, MovePhase.MoveDropping);
     }
 }

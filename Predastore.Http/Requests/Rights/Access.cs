@@ -132,6 +132,18 @@ internal static class Access
         Require(request, on, "s3:ListBucket");
     }
 
+    /// <summary>
+    /// Denies a caller who may neither use a version that still moves in, nor learn that it is missing. Such a version belongs to
+    /// the owner of the bucket. If a policy asks for tags or documents, only the later decision can tell.
+    /// </summary>
+    public static void RequireAny(S3Request request, Subject on)
+    {
+        Subject stored = on with { Version = on.Version ?? new VersionRow { Owner = on.Bucket.Owner } };
+        if (!AsksFor(request, on.Bucket, CostlyFacts.StoredTags | CostlyFacts.Written)
+            && !RouteRights.Of(request.Route).Any(right => May(request, stored, right.ActionFor(on.VersionId.Length > 0))))
+            Require(request, on with { Version = null }, "s3:ListBucket");
+    }
+
     /// <summary>The stored object, if a decision about a key may depend on its tags; else null.</summary>
     public static async Task<VersionRow?> FindTaggedAsync(S3Request request, BucketRow bucket, string key, string versionId)
     {

@@ -37,6 +37,25 @@ public sealed class MoveClientSpecs
     }
 
     [Fact]
+    public async Task Caller_without_rights_should_be_refused_before_the_old_store_is_asked()
+    {
+        await using MovingDoor door = await MovingDoor.StartAsync();
+        door.PutOld("open/k", isNull: true, "for all");
+        door.PutOld("k", isNull: true, "private");
+        await door.CutAsync();
+        await door.S3.PutBucketPolicyAsync(door.Bucket, $$"""
+            {"Statement": [{"Effect": "Allow", "Principal": "*", "Action": "s3:GetObject",
+              "Resource": "arn:aws:s3:::{{door.Bucket}}/open/*"}]}
+            """);
+        using var nobody = new HttpClient { BaseAddress = new Uri(door.S3.Config.ServiceURL) };
+
+        foreach (string path in (string[])["k", "never", "k?tagging", "open/k?tagging"])
+            Assert.Equal(HttpStatusCode.Forbidden, (await nobody.GetAsync($"/{door.Bucket}/{path}")).StatusCode);
+        Assert.Equal(0, door.Calls);
+        Assert.Equal("for all", await nobody.GetStringAsync($"/{door.Bucket}/open/k"));
+    }
+
+    [Fact]
     public async Task Cut_without_any_row_should_serve_ids_ranges_parts_and_copies()
     {
         await using MovingDoor door = await MovingDoor.StartAsync(objectLock: true);
