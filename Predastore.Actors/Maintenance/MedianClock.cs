@@ -11,11 +11,11 @@ internal sealed class MedianClock(TimeProvider time)
     /// <summary>Takes by how much the clocks of the other nodes are ahead. Of two clocks nobody knows which is wrong.</summary>
     public void Look(IReadOnlyCollection<TimeSpan> othersAhead)
     {
+        if (othersAhead.Count < 2)
+            return;
         DateTimeOffset own = time.GetUtcNow();
         TimeSpan ahead = ClockGuard.AheadOfMedian(own, othersAhead.Select(one => own + one));
-        _distrusted = othersAhead.Count >= 2 && ahead.Duration() > ClockGuard.OffsetMax
-            ? new Sight(own - ahead, time.GetTimestamp())
-            : null;
+        _distrusted = ahead.Duration() > ClockGuard.OffsetMax ? new Sight(own - ahead, time.GetTimestamp()) : null;
     }
 
     public DateTimeOffset Now()

@@ -34,7 +34,11 @@ internal sealed class ClockSights
     }
 
     /// <summary>True if this node's clock is so far from that of the majority that it refuses all clients.</summary>
-    public static bool RefusesClients(IReadOnlyDictionary<uint, TimeSpan> ahead) => OwnBehind(ahead).Duration() > Refusing;
+    /// <param name="ahead">By how much the clock of each other node is ahead of this node's.</param>
+    /// <param name="refused">The last answer. While too few nodes answer, only one that agrees takes it back.</param>
+    public static bool RefusesClients(IReadOnlyDictionary<uint, TimeSpan> ahead, bool refused = false) => ahead.Count < 2
+        ? refused && ahead.Values.All(difference => difference.Duration() > Refusing)
+        : OwnBehind(ahead).Duration() > Refusing;
 
     // Others that agree with each other, this node not counted, must be most of the cluster: of two clocks nobody knows which one is wrong.
     private static TimeSpan OwnBehind(IReadOnlyDictionary<uint, TimeSpan> ahead)

@@ -32,7 +32,7 @@ internal sealed class ClockWatch(NodePeers peers, MedianClock median, ILogger lo
             peers.Others.Select(node => ReadClockAsync(node, round.Cancel))).ConfigureAwait(false);
         _clocksAhead = looks.Where(look => look.Ahead is not null).ToDictionary(look => look.Node, look => look.Ahead!.Value);
         median.Look([.. _clocksAhead.Values]);
-        _refusesClients = ClockSights.RefusesClients(_clocksAhead);
+        _refusesClients = ClockSights.RefusesClients(_clocksAhead, _refusesClients);
         foreach (ClockNews news in _sights.Look(_clocksAhead))
             Say(news);
     }

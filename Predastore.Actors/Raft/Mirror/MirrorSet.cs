@@ -14,6 +14,7 @@ internal sealed class MirrorSet : IDisposable
     private volatile MirrorPlace[] _members;
     private CopyStamp? _stamp;
     private bool _isStampOld;
+    private volatile MirrorPlace? _adding;
 
     /// <param name="disk">Has the folders.</param>
     /// <param name="places">The replica's own folder first. Those with a stamp have their id.</param>
@@ -39,6 +40,9 @@ internal sealed class MirrorSet : IDisposable
     public IReadOnlyList<MirrorPlace> Places { get; }
 
     public IReadOnlyList<MirrorPlace> Members => _members;
+
+    /// <summary>How many members a start would accept. A new one counts only when the stamps name it.</summary>
+    public int Copies => _members.Count(member => member != _adding);
 
     /// <summary>The member that is read, and that runs the state.</summary>
     public MirrorPlace Primary => _members[0];
@@ -109,9 +113,16 @@ internal sealed class MirrorSet : IDisposable
     public void Add(MirrorPlace place)
     {
         // An older image of this disk has the former id, so it can never pass for this copy.
-        (place.Id, place.Trouble) = (NewId(), null);
+        (place.Id, place.Trouble, _adding) = (NewId(), null, place);
         _members = [.. _members, place];
-        Stamp();
+        try
+        {
+            Stamp();
+        }
+        finally
+        {
+            _adding = null;
+        }
     }
 
     /// <summary>Lets every place with an id look at itself. One that fails is dropped, and gets no more stamps.</summary>

@@ -72,7 +72,7 @@ internal sealed class ReplicaMirror : IDisposable
     public IOrderedKvFactory Databases => _databases;
 
     /// <summary>How many copies are current.</summary>
-    public int Copies => _set.Members.Count;
+    public int Copies => _set.Copies;
 
     /// <summary>How many there can be.</summary>
     public int Places => _set.Places.Count;

@@ -17,6 +17,9 @@ public sealed class MedianClockSpecs
         clock.Look([.. othersAhead.Select(minutes => TimeSpan.FromMinutes(minutes))]);
         time.Advance(TimeSpan.FromSeconds(20));
 
+        // A look that only one node answers changes nothing.
+        clock.Look([TimeSpan.FromMinutes(othersAhead[0])]);
+
         Assert.Equal(time.GetUtcNow().AddMinutes(shownMinutes), clock.Now());
     }
 }

@@ -42,6 +42,12 @@ public sealed class ClockSightsSpecs
         refuses,
         ClockSights.RefusesClients(minutes.Index().ToDictionary(at => (uint)at.Index + 2, at => TimeSpan.FromMinutes(at.Item))));
 
+    [Theory]
+    [InlineData(true, 20)]
+    [InlineData(false, 0)]
+    public void Refusal_should_outlast_a_silent_node_until_the_clock_is_right(bool refuses, int minutes) => Assert.Equal(
+        refuses, ClockSights.RefusesClients(new Dictionary<uint, TimeSpan> { [2] = TimeSpan.FromMinutes(minutes) }, refused: true));
+
     private IReadOnlyList<ClockNews> Look(double two, double three) => _sights.Look(
         new Dictionary<uint, TimeSpan> { [2] = TimeSpan.FromSeconds(two), [3] = TimeSpan.FromSeconds(three) });
 }

@@ -163,7 +163,7 @@ public sealed class ShardStreamSpecs
         long started = _time.GetTimestamp();
         return ScriptedMetadata.UntilAsync(() =>
         {
-            if (fixture.Shards.OpenReads == 1 && _time.GetElapsedTime(started) < HedgeDelay.Max)
+            if (fixture.Shards.OpenReads == 1 && _time.GetElapsedTime(started) < HedgeDelay.Max + (2 * HedgeDelay.Min))
                 _time.Advance(TimeSpan.FromMilliseconds(5));
             return reading.IsCompleted;
         });

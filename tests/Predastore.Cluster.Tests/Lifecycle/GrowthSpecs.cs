@@ -50,5 +50,8 @@ public sealed class GrowthSpecs(ITestOutputHelper output)
         => (await cluster.TryStatusAsync())?.Storages.FirstOrDefault(storage => storage.Id == 4) is { Shards: long shards } ? shards : 0;
 
     private static Task<CommandResult> NodeAsync(S3Cluster cluster, string verb)
-        => S3dProcess.RunAsync(["admin", "node", verb, "--node", "4", "--config", cluster.Files.ConfigFile, "--tls-ca", cluster.Files.CaFile]);
+    {
+        var admin = new Administrator(cluster);
+        return admin.TryAsync(["admin", "node", verb, "--node", "4", .. admin.Target]);
+    }
 }

@@ -33,6 +33,13 @@ public sealed class OperationsSpecs(ITestOutputHelper output) : ClusterSpecs(out
         Assert.Equal(0, (await AdminAsync("backup", "--out", backup)).ExitCode);
         await PutAsync("after");
 
+        // Two replicas are enough for the answer, so node 3 may not have this write yet.
+        ulong? committed = null;
+        await S3Cluster.WaitUntilAsync(
+            async () => await Cluster.TryStatusAsync() is { } status
+                && (committed ??= status.Raft.CommitIndex) <= status.Nodes[2].Replica?.AppliedIndex,
+            Limit, "node 3 has the last write");
+
         // From now on nobody has the old key. Two of three replicas are lost.
         await BeginAnewAsync(Cluster.Files.DbFolder(3));
         Assert.Equal("before", await GetAsync("before"));

@@ -12,7 +12,7 @@ namespace Predastore.Cluster.Tests.Lifecycle;
 public sealed class OrderlyStopSpecs(ITestOutputHelper output) : ClusterSpecs(output)
 {
     private const string Bucket = "stops";
-    private const int GraceSeconds = 3;
+    private const int GraceSeconds = 7;
 
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
@@ -35,7 +35,12 @@ public sealed class OrderlyStopSpecs(ITestOutputHelper output) : ClusterSpecs(ou
         while (Stopwatch.GetElapsedTime(asked) < TimeSpan.FromSeconds(GraceSeconds - 1))
         {
             using var client = new OneShotClient(Cluster, home: 1, returns: true);
-            await client.PutAsync(Bucket, "during", new byte[20_000]);
+            Exception? error = await Record.ExceptionAsync(() => client.PutAsync(Bucket, "during", new byte[20_000]));
+
+            // A request that ended after the grace time may have met the closed door.
+            if (Stopwatch.GetElapsedTime(asked) >= TimeSpan.FromSeconds(GraceSeconds))
+                break;
+            Assert.Null(error);
             Assert.Equal(1, client.Node);
             served++;
         }

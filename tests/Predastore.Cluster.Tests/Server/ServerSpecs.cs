@@ -78,7 +78,9 @@ public sealed class ServerSpecs(ITestOutputHelper output) : IDisposable
 
         // That store had metadata and keys in its first folder alone.
         await S3Cluster.WaitUntilAsync(
-            async () => (await _server.AskAsync("status")).Contains("2 of 2 copies"), OneServer.Limit, "a second copy");
+            async () => (await S3dProcess.RunAsync(["status", "--endpoint", _server.Url], _server.Variables))
+                .Output.Contains("2 of 2 copies"),
+            OneServer.Limit, "a second copy");
         await _server.Process.KillAsync();
         Directory.Delete(_server["d1"], recursive: true);
         await _server.StartAsync(_server["d{1...3}"]);

@@ -35,9 +35,22 @@ public sealed class ShardRangeSpecs
         async Task ReadAsync()
         {
             using var range = new ShardRange(store.TryOpenRead(Key(1))!, start, length);
-            Assert.True(await range.BeginAsync());
+            Assert.True(await SeekAsync(() => range.BeginAsync()));
             for (int at = 0; at < read.Length;)
-                at += await range.ReadAsync(start + at, read.AsMemory(at, Math.Min(Piece, read.Length - at)), default);
+            {
+                Memory<byte> piece = read.AsMemory(at, Math.Min(Piece, read.Length - at));
+                at += await SeekAsync(() => range.ReadAsync(start + at, piece, default));
+            }
+        }
+
+        // A miss ends only after the call has returned, so the range always sees it.
+        async Task<T> SeekAsync<T>(Func<ValueTask<T>> call)
+        {
+            var seek = new TaskCompletionSource();
+            disk.Seek = _ => seek.Task;
+            ValueTask<T> pending = call();
+            seek.SetResult();
+            return await pending;
         }
     }
 }

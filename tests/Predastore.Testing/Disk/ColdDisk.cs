@@ -15,6 +15,9 @@ public sealed class ColdDisk(IDisk inner) : DiskWrapper(inner)
 
     public Func<string, bool> Counts { get; init; } = static _ => true;
 
+    /// <summary>What a read that misses the cache waits for.</summary>
+    public Func<CancellationToken, Task> Seek { get; set; } = static cancel => Task.Delay(SeekTime, cancel);
+
     /// <summary>Calls that read, whether the cache answers them or not.</summary>
     public int Reads { get; private set; }
 
@@ -44,7 +47,7 @@ public sealed class ColdDisk(IDisk inner) : DiskWrapper(inner)
         public async ValueTask<int> ReadAsync(long offset, Memory<byte> buffer, CancellationToken cancel = default)
         {
             if (Fetch(offset, buffer.Length, reads: 1))
-                await Task.Delay(SeekTime, cancel);
+                await disk.Seek(cancel);
             return file.Read(offset, buffer.Span);
         }
 

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Google.Protobuf;
 using Predastore.Actors.Raft;
 using Predastore.Actors.Raft.History;
@@ -35,7 +36,7 @@ public sealed class CatchUpSpecs
         leader.Machine.SnapshotsFlow.Reset();
         ShellNode back = cluster.Start(away);
         await cluster.UntilAsync("snapshot", () => leader.Machine.Snapshots == 1);
-        await WriteAsync(cluster, leader, chars: 1_000);
+        await WriteAsync(leader, chars: 1_000);
         leader.Machine.SnapshotsFlow.Set();
 
         Assert.Equal(leader.Machine.Lines, await ShellCluster.ReadAsync(back));
@@ -99,17 +100,21 @@ public sealed class CatchUpSpecs
         await ShellCluster.ProposeAsync(leader, "first");
         await ShellCluster.ReadAsync(follower);
         await cluster.StopAsync(follower.Replica.Self.Node);
-        await WriteAsync(cluster, leader, chars);
+        await WriteAsync(leader, chars);
         return (leader, follower.Replica.Self.Node);
     }
 
-    // A flush begins only after the cut of the one before. So after two more flushes the journal has been cut.
-    private static async Task WriteAsync(ShellCluster cluster, ShellNode leader, int chars)
+    // A flush begins only when something is written after the last cut. So write until a cut has passed the old end.
+    private static async Task WriteAsync(ShellNode leader, int chars)
     {
-        int flushes = leader.Machine.Flushes;
+        ulong before = leader.Group.Status.LastIndex;
         foreach (int[] lines in Enumerable.Range(0, Lines).Chunk(10))
             await Task.WhenAll(lines.Select(line => ShellCluster.ProposeAsync(leader, $"line {line}".PadRight(chars, '.'))));
-        await cluster.UntilAsync("cut of the journal", () => leader.Machine.Flushes >= flushes + 2);
+        for (long start = Stopwatch.GetTimestamp(); leader.Group.Status.BaseIndex <= before;)
+        {
+            Assert.True(Stopwatch.GetElapsedTime(start) < ShellCluster.Patience, $"no cut of the journal: {leader.Group.Status}");
+            await ShellCluster.ProposeAsync(leader, "line 0".PadRight(chars, '.'));
+        }
     }
 
     private string FolderOf(uint node)

@@ -105,7 +105,7 @@ public sealed class ReplicaMirrorSpecs : IDisposable
     [Fact]
     public void Disk_that_hangs_should_give_its_copy_to_another()
     {
-        using var replica = new MirroredReplica { Patience = TimeSpan.FromSeconds(2) };
+        using var replica = new MirroredReplica { Patience = TimeSpan.FromSeconds(8) };
         using var answers = new ManualResetEventSlim();
         Begin(replica);
         replica.Disk.Fault = call => call.Path.StartsWith(replica[1], StringComparison.Ordinal) && answers.Wait(60_000)
