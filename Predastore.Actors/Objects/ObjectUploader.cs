@@ -304,7 +304,12 @@ internal sealed class ObjectUploader(
         /// <summary>Why too few storage ids took the write.</summary>
         public StoreException Refusal(int taken) => new(
             _failures.Contains(StoreFailure.Busy) ? StoreFailure.Busy : HasFailures ? StoreFailure.Unavailable : StoreFailure.Full,
-            $"Only {taken} of {Plan.Geometry.Total} disks accepted the upload: {_lastError}");
+            $"Only {taken} of {Plan.Geometry.Total} disks accepted the upload: {_lastError}")
+        {
+            Advice = HasFailures && !_failures.Contains(StoreFailure.Busy)
+                ? "Too few disks accepted the upload. Send it again; if that lasts, 's3d status' names the disks."
+                : null,
+        };
 
         /// <summary>The plain bytes of the only batch, which nobody sends any more.</summary>
         public byte[] Unseal(ShardBatch batch)

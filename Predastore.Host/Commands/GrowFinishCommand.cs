@@ -50,6 +50,13 @@ internal sealed class GrowFinishCommand(CommandContext context, StatusTarget tar
                 : null;
             if (result.GetValue(timeout) is not (> 0 and < 86_400) || (code is null && result.GetValue(fewer)))
                 throw new StartupException("--timeout must be between 0 and 86400, and --fewer needs --shards", ExitCode.Usage);
+            if (code is not null && code.Data + code.Parity > file.Storages.Count)
+            {
+                throw new StartupException(
+                    $"{code.Data}+{code.Parity} needs {code.Data + code.Parity} disks, and the cluster file has "
+                    + $"{file.Storages.Count}: choose another code. Nothing was changed.", ExitCode.Refused);
+            }
+
             TimeSpan limit = TimeSpan.FromSeconds(result.GetValue(timeout));
             return await new GrowFinishCommand(context, flags.Read(result, context), limit, cancel).RunAsync(file, code);
         }));
@@ -72,7 +79,7 @@ internal sealed class GrowFinishCommand(CommandContext context, StatusTarget tar
 
         if (code is not null)
         {
-            await _client.RunAsync(target, CodeActions.Set, code, AdminClient.ActionTimeout, cancel);
+            await SetCodeAsync(code);
             context.Out.WriteLine($"New objects have the code {code.Data}+{code.Parity}, and the cluster rewrites the others.");
         }
 
@@ -88,6 +95,19 @@ internal sealed class GrowFinishCommand(CommandContext context, StatusTarget tar
         // A disk that the operator drains, or has removed, stays out.
         bool Waits(uint disk) => ring.Storages.FirstOrDefault(listed => listed.Id == disk) is not { HostInFile: null } known
             || (!known.InRing && known.State is not (DiskStates.Draining or DiskStates.Removed));
+    }
+
+    private async Task SetCodeAsync(CodeChange code)
+    {
+        try
+        {
+            await _client.RunAsync(target, CodeActions.Set, code, AdminClient.ActionTimeout, cancel);
+        }
+        catch (StartupException refused) when (refused.ExitCode == ExitCode.Refused)
+        {
+            throw new StartupException(
+                refused.Message.Replace("Nothing was changed", "The nodes have joined, and the code stays"), ExitCode.Refused);
+        }
     }
 
     // The nodes have just been started, and the others may not have read their new file yet.

@@ -53,7 +53,7 @@ internal sealed class RedundancyAdmin(ClusterNode node)
         DateTimeOffset? until = change.Seconds == 0 ? null : TimeProvider.System.GetUtcNow().AddSeconds(change.Seconds);
         await node.Maintenance.Storages.SetMaintenanceAsync(change.Node, until, cancel);
         return new NodeChange(true, until is null
-            ? $"Node {change.Node} is not in maintenance."
+            ? $"Node {change.Node} is out of maintenance now."
             : string.Create(
                 CultureInfo.InvariantCulture,
                 $"Node {change.Node} is in maintenance until {until:yyyy-MM-dd HH:mm} UTC. Its absence moves no shard "

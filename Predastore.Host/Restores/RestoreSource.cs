@@ -56,8 +56,8 @@ internal abstract class RestoreSource(BackupNote note, IDisposable place) : IDis
     /// <exception cref="StartupException">The master key of the snapshot is not among these.</exception>
     public static OpenSnapshot Open(Repository repository, SnapshotNote note, MasterKeys masters) => new(
         repository, note, RowsKey.Derive(masters, note.Tables.MasterKey, note.Tables.Salt.Span) ?? throw new StartupException(
-            $"this backup needs the master key {note.Tables.MasterKey}; name its file with --encryption-key-file",
-                ExitCode.Usage));
+            $"this backup needs the master key {note.Tables.MasterKey}, and no file of --encryption-key-file holds it: "
+            + "name its file too", ExitCode.Usage));
 
     /// <summary>Writes the metadata to an empty file, and checks it.</summary>
     public abstract Task<SnapshotFile> FetchAsync(FileStream file, CancellationToken cancel);

@@ -15,7 +15,13 @@ internal static class ClusterStatusOf
     private static readonly string Version =
         typeof(ClusterStatusOf).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion ?? "0";
 
-    public static ClusterStatus Make(ClusterFile file, StatusInputs inputs, IReadOnlyList<TransportStatus> transports) => new()
+    public static ClusterStatus Make(ClusterFile file, StatusInputs inputs, IReadOnlyList<TransportStatus> transports)
+    {
+        ClusterStatus status = Figures(file, inputs, transports);
+        return status with { Warnings = [.. StatusWarnings.Of(file, inputs), .. StatusWarnings.Uploads(status)] };
+    }
+
+    private static ClusterStatus Figures(ClusterFile file, StatusInputs inputs, IReadOnlyList<TransportStatus> transports) => new()
     {
         Cluster = file.Cluster.Name,
         ClusterId = ClusterId(inputs),
@@ -32,7 +38,7 @@ internal static class ClusterStatusOf
         Redundancy = RedundancyStatusOf.Make(inputs),
         Sessions = [.. (inputs.Rows?.Sessions ?? []).Where(session => !session.Closed)
             .Select(session => new SessionStatus(session.Id, session.Node, session.Low, session.Epoch))],
-        Warnings = [.. StatusWarnings.Of(file, inputs)],
+        Warnings = [],
     };
 
     // Without a majority nobody answers for the group, and each replica still knows whose it is.

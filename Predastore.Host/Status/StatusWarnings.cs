@@ -2,6 +2,7 @@ using Predastore.Actors.Client;
 using Predastore.Actors.Nodes;
 using Predastore.Host.Config;
 using Predastore.Host.Files;
+using Predastore.Http.Admin;
 
 namespace Predastore.Host.Status;
 
@@ -20,6 +21,10 @@ internal static class StatusWarnings
         .. RedundancyStatusOf.Warnings(inputs),
         .. inputs.Rows?.HealBacklog > 0 ? [$"{inputs.Rows.HealBacklog} {(inputs.Rows.HealBacklog == 1 ? "object is" : "objects are")} waiting to be healed."] : Array.Empty<string>(),
     ];
+
+    public static IEnumerable<string> Uploads(ClusterStatus status) => status.Raft.Leader is not null && ClusterHealth.LacksDisksForUploads(status)
+        ? [$"Uploads of more than 4 KiB fail, because they need {status.Ring.Parity + 1} disks that work: bring a disk back, or replace one."]
+        : [];
 
     private static IEnumerable<string> Group(StatusInputs inputs)
     {

@@ -17,7 +17,7 @@ public static class ClusterHealth
     /// <summary>Everything is served, and one more loss may end that.</summary>
     public const string Critical = "critical";
 
-    /// <summary>Some or all requests fail: no majority of the metadata group, or more shards away than parity makes up for.</summary>
+    /// <summary>Some or all requests fail: the metadata group has no majority, or too few disks are left for reads or for uploads.</summary>
     public const string Down = "down";
 
     /// <summary>All words, the best first.</summary>
@@ -34,7 +34,7 @@ public static class ClusterHealth
         StorageStatus[] disks = [.. status.Storages.Where(storage => storage is { State: not DiskStates.Removed, Unused: false })];
         int away = ShardsOn(disks.Where(disk => disk.State is DiskStates.Unreachable or DiskStates.Fenced), status.Ring);
         int lacking = ShardsOn(disks.Where(Lacks), status.Ring);
-        if (raft.Leader is null || raft.VotersReachable < quorum || away > status.Ring.Parity)
+        if (raft.Leader is null || raft.VotersReachable < quorum || away > status.Ring.Parity || LacksDisksForUploads(status))
             return Down;
 
         // Objects of an earlier code may survive less than the ring says.
@@ -48,6 +48,14 @@ public static class ClusterHealth
             || spared < status.Redundancy?.HostsSpared || status.Maintenance.HealBacklog > 0
             || disks.Any(disk => disk.State is DiskStates.Full);
         return lacks ? Degraded : status.Warnings.Count > 0 ? Warning : Ok;
+    }
+
+    /// <summary>True if disks are away, and no more than M are left. An upload needs one more.</summary>
+    public static bool LacksDisksForUploads(ClusterStatus status)
+    {
+        StorageStatus[] disks = [.. status.Storages.Where(storage => storage is { State: not DiskStates.Removed, Unused: false })];
+        int left = disks.Count(disk => disk.State is not (DiskStates.Unreachable or DiskStates.Fenced));
+        return left < disks.Length && left <= status.Ring.Parity;
     }
 
     /// <summary>True if the cluster would go on serving every request without the node that gave this status.</summary>

@@ -28,7 +28,7 @@ public sealed class StatusSpecs(ITestOutputHelper output) : ClusterSpecs(output)
 
         Assert.Contains(
             "[rs] data is 2 in the cluster file of nodes 1, 2, and is 1 in the cluster file of node 3. The cluster runs with 2: "
-                + "correct the file, or change the code with 's3d admin code set'.",
+                + "correct the file, or change the code with 's3d admin code set' or 's3d grow finish --shards'.",
             status.Warnings);
         Assert.Contains(status.Warnings, warning => warning.StartsWith(
             "The accounts ([[auth]]) differ between the cluster files of nodes 1, 2 and node 3", StringComparison.Ordinal));

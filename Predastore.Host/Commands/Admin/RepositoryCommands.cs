@@ -138,7 +138,8 @@ internal static class RepositoryCommands
                 IReadOnlyList<string> faults = await check.FaultsAsync(name, cancel);
                 damaged += faults.Count > 0 ? 1 : 0;
                 context.Out.WriteLine(
-                    $"Snapshot {name} {(faults.Count == 0 ? "is whole." : $"has {faults.Count} damaged files:")}");
+                    faults.Count == 0 ? $"Snapshot {name} is whole."
+                    : $"Snapshot {name} has {RedundancyLines.Count(faults.Count, "damaged file")}:");
                 foreach (string fault in faults.Take(FaultsShownMax))
                     context.Out.WriteLine($"  {fault}");
             }
@@ -146,7 +147,8 @@ internal static class RepositoryCommands
             context.Out.WriteLine($"{StatusTable.Bytes(check.ReadBytes)} were read.");
             if (damaged > 0)
                 throw new StartupException(
-                    $"{damaged} snapshots are damaged; run 's3d admin backup' once with --copy-all", ExitCode.Failed);
+                    $"damage was found in {RedundancyLines.Count(damaged, "snapshot")}; "
+                    + "run 's3d admin backup' once with --copy-all", ExitCode.Failed);
             return masters is null ? ExitCode.Ok
                 : await TryAsync(context, RestoreSource.Open(repository, await repository.NoteAsync(names[^1], cancel), masters),
                     masters, cancel);

@@ -27,6 +27,7 @@ public sealed class StatusCommandSpecs : IDisposable
         [
             new StorageStatus(1, 1, "ok", 10L << 30, 5L << 30, 1536, 42, 1, "rack[1]"),
             new StorageStatus(2, 2, "unreachable", null, null, null, null, 1, ""),
+            new StorageStatus(3, 1, "ok", 10L << 30, 5L << 30, 1536, 42, 1, "rack[1]"),
         ],
         Transports = [new PeerTransportStatus(2, "tls", "libmsquic is missing")],
         Maintenance = new MaintenanceStatus(17, 3, 1),

@@ -102,6 +102,18 @@ public sealed class ClusterStatusOfSpecs
         Assert.Equal(health, Make().Health);
     }
 
+    [Fact]
+    public void Cluster_that_reads_all_and_takes_no_upload_should_be_down()
+    {
+        _reports[3].Storages.Clear();
+        ClusterStatus status = Make();
+        Assert.Empty(StatusWarnings.Uploads(status));
+
+        status = status with { Ring = status.Ring with { Data = 1, Parity = 2 } };
+        Assert.Equal(ClusterHealth.Down, status.Health);
+        Assert.Contains("they need 3 disks", Assert.Single(StatusWarnings.Uploads(status)));
+    }
+
     [Theory]
     [InlineData("nothing", true)]
     [InlineData("own disk", true)]
@@ -149,7 +161,7 @@ public sealed class ClusterStatusOfSpecs
         string warning = Assert.Single(Make(new() { [1] = File.SharedKeys(), [2] = other.SharedKeys(), [3] = File.SharedKeys() }).Warnings);
 
         Assert.Equal(
-            "[rs] data is 2 in the cluster file of nodes 1, 3, and is 1 in the cluster file of node 2. The cluster runs with 2: correct the file, or change the code with 's3d admin code set'.", warning);
+            "[rs] data is 2 in the cluster file of nodes 1, 3, and is 1 in the cluster file of node 2. The cluster runs with 2: correct the file, or change the code with 's3d admin code set' or 's3d grow finish --shards'.", warning);
     }
 
     [Fact]

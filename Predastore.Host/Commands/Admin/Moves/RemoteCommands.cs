@@ -73,6 +73,6 @@ internal static class RemoteCommands
         if (list.Remotes.Count > 0)
             console.Write(table);
         else
-            console.WriteLine("There is no remote.");
+            console.WriteLine("The cluster has no remotes now.");
     }
 }
