@@ -1,3 +1,4 @@
+using System.Buffers;
 using Predastore.Shards.Disk;
 using Predastore.Shards.Protocol;
 
@@ -92,9 +93,11 @@ public sealed partial class SegmentStore
     /// <summary>Finds the extents in a range of a segment. False if a block that may hold a header cannot be read.</summary>
     private static bool Walk(Segment segment, long from, long to, Action<ExtentHeader, ExtentLocation> found)
     {
+        // A process with a large heap seldom collects, so it would keep one buffer for each segment.
+        using var rented = MemoryPool<byte>.Shared.Rent(WalkBufferBytes);
+        var buffer = rented.Memory.Span[..WalkBufferBytes];
         var whole = true;
         var length = Math.Min(to, segment.File.Length);
-        var buffer = new byte[WalkBufferBytes];
         long bufferAt = 0, bufferEnd = 0, singlyUntil = 0;
         for (long at = from; at + ExtentHeader.Bytes <= length;)
         {
@@ -104,7 +107,7 @@ public sealed partial class SegmentStore
                 bufferAt = at;
                 try
                 {
-                    bufferEnd = at + segment.File.Read(at, buffer.AsSpan(0, wanted));
+                    bufferEnd = at + segment.File.Read(at, buffer[..wanted]);
                 }
                 catch (IOException)
                 {
@@ -122,7 +125,7 @@ public sealed partial class SegmentStore
                 if (bufferEnd < at + ExtentHeader.Bytes)
                     return whole;
             }
-            if (!ExtentHeader.TryDecode(buffer.AsSpan((int)(at - bufferAt), ExtentHeader.Bytes), out var header)
+            if (!ExtentHeader.TryDecode(buffer.Slice((int)(at - bufferAt), ExtentHeader.Bytes), out var header)
                 || header.Length > length - at - ExtentHeader.Bytes)
             {
                 at += ExtentHeader.Alignment;

@@ -252,16 +252,20 @@ public sealed partial class RaftNode
             return;
         }
 
-        bool news = message.LogIndex > progress.Match;
+        (ulong matched, ulong committed) = (progress.Match, Commit);
         progress.Acknowledge(message.LogIndex);
         if (progress.Mode == ProgressMode.Probe || (progress.Mode == ProgressMode.Snapshot && Log.TermOf(progress.Match) is not null))
             progress.BecomeReplicate();
-        if (news)
+        if (progress.Match > matched)
             AdvanceCommit();
 
         // A leader that has committed its own removal steps down.
         if (Role != RaftRole.Leader)
             return;
+
+        // The quorum was faster than this follower. Its clients would otherwise wait for the next heartbeat.
+        if (Commit == committed && Math.Min(progress.Match, Commit) > matched)
+            SendHeartbeat(from, progress, quiet: true);
         SendAppends(from);
         if (from == _transferTo)
             TryTransfer();
@@ -305,12 +309,13 @@ public sealed partial class RaftNode
         if (candidate <= Commit || (Log.TermOf(candidate) != Term && !Has(RaftFault.CommitOldTerm)))
             return;
         _uncommittedBytes -= Log.BytesOf(Commit + 1, candidate);
+        ulong committed = Commit;
         Commit = candidate;
         ReleaseReads();
-        foreach (ReplicaId id in _progress.Keys)
+        foreach ((ReplicaId id, Progress progress) in _progress)
         {
-            if (id != Id && _progress[id].CanSend(_settings.InflightMax))
-                SendHeartbeat(id, _progress[id], quiet: true);
+            if (id != Id && progress.Match > committed)
+                SendHeartbeat(id, progress, quiet: true);
         }
 
         if (!Members.IsVoter(Id) && Log.MembershipIndex <= Commit)

@@ -25,12 +25,7 @@ public sealed class ManyObjectsSpecs(ITestOutputHelper output)
         await using S3Cluster cluster = await S3Cluster.StartAsync(ClusterShape.Three, output);
         await cluster.RunAsync(async () =>
         {
-            await cluster.Client().PutBucketAsync(Bucket);
-            // Without signatures the load leaves the cores to the nodes.
-            await cluster.Client().PutBucketPolicyAsync(Bucket, $$"""
-                {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Principal": "*", "Action": "s3:*",
-                  "Resource": ["arn:aws:s3:::{{Bucket}}", "arn:aws:s3:::{{Bucket}}/*"]}]}
-                """);
+            await MakeBucketAsync(cluster);
             await CutLogAsync(cluster);
             await FillAsync(cluster, 0, Objects / 100);
             Dictionary<string, double> few = await MeasureAsync(cluster, Objects / 100);
@@ -42,6 +37,37 @@ public sealed class ManyObjectsSpecs(ITestOutputHelper output)
 
             await CatchUpAsync(cluster);
             Assert.All(few.Keys, what => Assert.True(many[what] <= GrowthMax * few[what], what));
+        });
+    }
+
+    [SkippableFact]
+    public async Task Backup_should_bring_one_of_many_objects_back_in_seconds()
+    {
+        Skip.If(Objects == 0, "scripts/bench.sh real runs it");
+        await using S3Cluster cluster = await S3Cluster.StartAsync(ClusterShape.Three, output);
+        await cluster.RunAsync(async () =>
+        {
+            await MakeBucketAsync(cluster);
+            await FillAsync(cluster, 0, Objects);
+            var admin = new Administrator(cluster);
+            var watch = Stopwatch.StartNew();
+            await admin.AdminAsync("backup", "--repository", cluster.Files["repository"]);
+            output.WriteLine($"the backup took {watch.Elapsed.TotalSeconds:0} s");
+
+            // The first has shards, and the second is inline.
+            using HttpClient http = cluster.Http();
+            foreach (int number in (int[])[Objects / 30 * 10, (Objects / 30 * 20) + 1])
+            {
+                string key = ManyObjects.KeyOf(number);
+                await cluster.Client().DeleteObjectAsync(Bucket, key);
+                watch.Restart();
+                CommandResult restored = await S3dProcess.RunAsync(
+                    ["restore", "object", "--from", cluster.Files["repository"], "--bucket", Bucket, "--key", key, .. admin.Target]);
+                Assert.True(restored.ExitCode == 0, restored.Error);
+                await GetAsync(http, number);
+                output.WriteLine($"{key} was back after {watch.Elapsed.TotalSeconds:0.0} s");
+                Assert.InRange(watch.Elapsed.TotalSeconds, 0, 10);
+            }
         });
     }
 
@@ -66,6 +92,16 @@ public sealed class ManyObjectsSpecs(ITestOutputHelper output)
             Assert.All(cluster.Nodes, node =>
                 Assert.DoesNotContain("left the cluster", cluster.Files.LogOf(node), StringComparison.Ordinal));
         });
+    }
+
+    // Without signatures the load leaves the cores to the nodes.
+    private static async Task MakeBucketAsync(S3Cluster cluster)
+    {
+        await cluster.Client().PutBucketAsync(Bucket);
+        await cluster.Client().PutBucketPolicyAsync(Bucket, $$"""
+            {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Principal": "*", "Action": "s3:*",
+              "Resource": ["arn:aws:s3:::{{Bucket}}", "arn:aws:s3:::{{Bucket}}/*"]}]}
+            """);
     }
 
     private static async Task SendAsync(HttpClient http, HttpMethod method, string path, byte[]? body = null)

@@ -27,6 +27,18 @@ public sealed class RaftNodePaceSpecs
         Assert.Equal((Rounds - 1) * Each, applied);
     }
 
+    [Theory]
+    [InlineData(3)]
+    [InlineData(5)]
+    public void Follower_that_answers_after_the_quorum_should_apply_without_a_tick(int voters)
+    {
+        var group = new Group(voters);
+        group.Elect(1);
+        group[1].Propose(Group.Text("one"), out _);
+        group.Deliver();
+        Assert.All(Enumerable.Range(1, voters), node => Assert.Equal(["one"], group.Applied[(uint)node]));
+    }
+
     [Fact]
     public void Reads_should_not_make_a_follower_look_stalled()
     {
