@@ -31,8 +31,8 @@ public static class ClusterHealth
     {
         RaftStatus raft = status.Raft;
         int quorum = (raft.Voters / 2) + 1;
-        StorageStatus[] disks = [.. status.Storages.Where(storage => storage is { State: not DiskStates.Removed, Unused: false })];
-        int away = ShardsOn(disks.Where(disk => disk.State is DiskStates.Unreachable or DiskStates.Fenced), status.Ring);
+        StorageStatus[] disks = DisksInUse(status);
+        int away = ShardsOn(disks.Where(IsAway), status.Ring);
         int lacking = ShardsOn(disks.Where(Lacks), status.Ring);
         if (raft.Leader is null || raft.VotersReachable < quorum || away > status.Ring.Parity || LacksDisksForUploads(status))
             return Down;
@@ -53,8 +53,8 @@ public static class ClusterHealth
     /// <summary>True if disks are away, and no more than M are left. An upload needs one more.</summary>
     public static bool LacksDisksForUploads(ClusterStatus status)
     {
-        StorageStatus[] disks = [.. status.Storages.Where(storage => storage is { State: not DiskStates.Removed, Unused: false })];
-        int left = disks.Count(disk => disk.State is not (DiskStates.Unreachable or DiskStates.Fenced));
+        StorageStatus[] disks = DisksInUse(status);
+        int left = disks.Count(disk => !IsAway(disk));
         return left < disks.Length && left <= status.Ring.Parity;
     }
 
@@ -78,8 +78,12 @@ public static class ClusterHealth
         return voters > status.Raft.Voters / 2 && readable && writable > status.Ring.Parity;
     }
 
-    private static bool Lacks(StorageStatus disk)
-        => disk.State is DiskStates.Unreachable or DiskStates.Fenced or DiskStates.Healing;
+    private static StorageStatus[] DisksInUse(ClusterStatus status)
+        => [.. status.Storages.Where(storage => storage is { State: not DiskStates.Removed, Unused: false })];
+
+    private static bool IsAway(StorageStatus disk) => disk.State is DiskStates.Unreachable or DiskStates.Fenced;
+
+    private static bool Lacks(StorageStatus disk) => IsAway(disk) || disk.State is DiskStates.Healing;
 
     // The most shards of one object that these disks hold together.
     private static int ShardsOn(IEnumerable<StorageStatus> disks, RingStatus ring) => disks.GroupBy(disk => disk.Zone).Sum(zone => Math.Min(

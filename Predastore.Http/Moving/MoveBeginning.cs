@@ -52,7 +52,9 @@ internal sealed class MoveBeginning(Gate gate, MoveStart asked, string account, 
 
         // A key that was revoked here after a cut must not come back with the next bucket.
         bool keepsUsers = !asked.NoUsers && !asked.Replace && before.Any(move => move is { CutMs: > 0, Cancelled: false });
-        List<ImportResult> users = asked.NoUsers || keepsUsers ? [] : await UsersAsync(caller, cancel);
+        List<ImportResult> users = asked.NoUsers || keepsUsers || await NamesNoBucketAsync(cancel)
+            ? []
+            : await UsersAsync(caller, compareKeys: before.Length > 0, cancel);
         _imported.AddRange(users);
         ulong limit = (ulong?)asked.BytesPerSecond ?? before.FirstOrDefault(StoredMoves.IsRunning)?.BytesPerSecond ?? 0;
         Dictionary<string, MoveRow> known = before
@@ -83,13 +85,33 @@ internal sealed class MoveBeginning(Gate gate, MoveStart asked, string account, 
             await _moves.NoteAsync(oldest.Bucket, users, cancel);
         string[] warnings = keepsUsers && _isMinio
             ? ["Clients already work here, so no user was taken. --replace makes the users as the old store has them."]
-            : before.Length > 0 ? _warnings : [];
+            : _warnings;
         return new MoveStarted(_started, _known, _refused, _imported, warnings);
     }
 
     private static AdminException Refusal(string why) => new(AdminFault.Refused, why);
 
-    private async Task<List<ImportResult>> UsersAsync(AdminCaller caller, CancellationToken cancel)
+    // A mistyped name begins no move, so it must not bring the users either.
+    private async Task<bool> NamesNoBucketAsync(CancellationToken cancel)
+    {
+        foreach (string name in (asked.Buckets ?? []).Where(ResourceName.IsValidBucket))
+        {
+            try
+            {
+                await store.ListAsync(name, "", "", null, 1, cancel);
+                return false;
+            }
+            catch (OldStoreException)
+            {
+                // The bucket is refused later, with the reason. If the whole store is away, stop now.
+                await _old.IsMinioAsync(null, cancel);
+            }
+        }
+
+        return asked.Buckets is { Count: > 0 };
+    }
+
+    private async Task<List<ImportResult>> UsersAsync(AdminCaller caller, bool compareKeys, CancellationToken cancel)
     {
         try
         {
@@ -104,7 +126,8 @@ internal sealed class MoveBeginning(Gate gate, MoveStart asked, string account, 
                 results.AddRange((await identities.ImportAsync(request, caller, cancel)).Results);
             }
 
-            _warnings = await StaleKeys.WarningsAsync(gate.Store, account, import, cancel);
+            if (compareKeys)
+                _warnings = await StaleKeys.WarningsAsync(gate.Store, account, import, cancel);
             return [.. results, .. import.Losses];
         }
         catch (MinioArchiveException error)

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Amazon.S3;
 using Amazon.S3.Model;
 using Microsoft.AspNetCore.Http;
@@ -135,6 +136,9 @@ public sealed class MoveTroubleSpecs(ITestOutputHelper output)
         await here.WriteAsync("taken", "mine", "mine");
         await OldObjects.EachAsync(Enumerable.Range(0, 1100), key => old.WriteAsync(
             "sealed", $"{key}", "x", put => put.ServerSideEncryptionMethod = ServerSideEncryptionMethod.AWSKMS));
+        CommandResult mistyped = await move.TryAsync("start --bucket absent --json");
+        MoveStarted nothing = JsonSerializer.Deserialize(mistyped.Output, MoveJson.Default.MoveStarted)!;
+        Assert.Equal((6, 1, 0), (mistyped.ExitCode, nothing.Refused.Count, nothing.Imported.Count));
         CommandResult start = await move.TryAsync("start --no-users --bucket history sealed taken absent");
         Assert.Equal(6, start.ExitCode);
         Assert.Matches("(?s)begun \\(2\\).*absent cannot move.*NoSuchBucket.*taken cannot move.*has objects here", start.Output);
