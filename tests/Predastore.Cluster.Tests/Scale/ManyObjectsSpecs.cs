@@ -10,9 +10,9 @@ namespace Predastore.Cluster.Tests.Scale;
 public sealed class ManyObjectsSpecs(ITestOutputHelper output)
 {
     private const string Bucket = ManyObjects.Bucket;
-    private const int Rounds = 3, EntriesOfCut = 12_000;
+    private const int Rounds = 5, RoundsOfRequests = 9, EntriesOfCut = 12_000;
     private const double GrowthMax = 1.5;
-    private static readonly TimeSpan Idle = TimeSpan.FromSeconds(20), Limit = TimeSpan.FromMinutes(30);
+    private static readonly TimeSpan Idle = TimeSpan.FromSeconds(15), Limit = TimeSpan.FromMinutes(30);
 
     private static int Objects => TestVariables.Number("PREDASTORE_SCALE_OBJECTS", 0);
 
@@ -50,8 +50,9 @@ public sealed class ManyObjectsSpecs(ITestOutputHelper output)
             await MakeBucketAsync(cluster);
             await FillAsync(cluster, 0, Objects);
             var admin = new Administrator(cluster);
+            string repository = cluster.Files["repository"];
             var watch = Stopwatch.StartNew();
-            await admin.AdminAsync("backup", "--repository", cluster.Files["repository"]);
+            await admin.AdminAsync("backup", "--repository", repository);
             output.WriteLine($"the backup took {watch.Elapsed.TotalSeconds:0} s");
 
             // The first has shards, and the second is inline.
@@ -62,7 +63,7 @@ public sealed class ManyObjectsSpecs(ITestOutputHelper output)
                 await cluster.Client().DeleteObjectAsync(Bucket, key);
                 watch.Restart();
                 CommandResult restored = await S3dProcess.RunAsync(
-                    ["restore", "object", "--from", cluster.Files["repository"], "--bucket", Bucket, "--key", key, .. admin.Target]);
+                    ["restore", "object", "--from", repository, "--bucket", Bucket, "--key", key, .. admin.Target]);
                 Assert.True(restored.ExitCode == 0, restored.Error);
                 await GetAsync(http, number);
                 output.WriteLine($"{key} was back after {watch.Elapsed.TotalSeconds:0.0} s");
@@ -149,48 +150,65 @@ public sealed class ManyObjectsSpecs(ITestOutputHelper output)
         return rounds.Order().ElementAt(Rounds / 2);
     }
 
-    // The best of some rounds, because the first one runs code that is not optimised yet.
     private static async Task<double> P99Async(Func<Task> request)
     {
-        List<double> rounds = [];
-        while (rounds.Count < Rounds)
+        List<double> times = [];
+        while (times.Count < Samples)
         {
-            List<double> times = [];
-            while (times.Count < Samples)
-            {
-                long started = Stopwatch.GetTimestamp();
-                await request();
-                times.Add(Stopwatch.GetElapsedTime(started).TotalMilliseconds);
-            }
-
-            rounds.Add(times.Order().ElementAt(Samples * 99 / 100));
+            long started = Stopwatch.GetTimestamp();
+            await request();
+            times.Add(Stopwatch.GetElapsedTime(started).TotalMilliseconds);
         }
 
-        return rounds.Min();
+        return times.Order().ElementAt(Samples * 99 / 100);
     }
 
-    private static async Task<Dictionary<string, double>> MeasureAsync(S3Cluster cluster, int objects)
+    private static string Text(IEnumerable<double> rounds) => string.Join(' ', rounds.Select(round => $"{round:0.0}"));
+
+    private async Task<Dictionary<string, double>> MeasureAsync(S3Cluster cluster, int objects)
     {
         using HttpClient http = cluster.Http();
         var random = new Random(1);
-        Dictionary<string, double> figures = new()
+        (string Name, Func<Task> Send, List<double> Rounds)[] requests =
+        [
+            ("GET", () => GetAsync(http, random.Next(objects)), []),
+            ("PUT", () => PutAsync(http, random.Next(objects)), []),
+            ("LIST", () => SendAsync(http, HttpMethod.Get, $"?list-type=2&max-keys=20&start-after={random.Next():x8}"), []),
+        ];
+        for (int round = 0; round < RoundsOfRequests; round++)
         {
-            ["p99 of GET in ms"] = await P99Async(() => GetAsync(http, random.Next(objects))),
-            ["p99 of PUT in ms"] = await P99Async(() => PutAsync(http, random.Next(objects))),
-            ["p99 of LIST in ms"] = await P99Async(
-                () => SendAsync(http, HttpMethod.Get, $"?list-type=2&max-keys=20&start-after={random.Next(128):x2}")),
-        };
+            foreach ((_, Func<Task> send, List<double> rounds) in requests)
+                rounds.Add(await P99Async(send));
+        }
+
+        // The best round counts. During the first ones the runtime optimises code, and RocksDB compacts what the fill wrote.
+        Dictionary<string, double> figures = requests.ToDictionary(one => $"p99 of {one.Name} in ms", one => one.Rounds.Min());
+        foreach ((string name, _, List<double> rounds) in requests)
+            output.WriteLine($"p99 of each round of {name} with {objects:N0} objects: {Text(rounds)}");
 
         await S3Cluster.WaitUntilAsync(
             async () => await cluster.TryStatusAsync() is { Maintenance.GarbageBacklog: 0 }, Limit, "the garbage is collected");
         figures["idle CPU of three nodes in % of a core"] = await IdlePercentAsync(cluster);
-
-        await cluster.KillAsync(3);
-        var watch = Stopwatch.StartNew();
-        cluster.StartNode(3);
-        await cluster.WaitReadyAsync(3);
-        figures["seconds until a killed node is ready"] = watch.Elapsed.TotalSeconds;
+        figures["seconds until a killed node is ready"] = await SecondsToReadyAsync(cluster, requests[1].Send);
         return figures;
+    }
+
+    // The median of some kills, because a start takes longer if the node has led, or has many entries to apply again.
+    private async Task<double> SecondsToReadyAsync(S3Cluster cluster, Func<Task> put)
+    {
+        List<double> rounds = [];
+        while (rounds.Count < Rounds)
+        {
+            await P99Async(put);
+            await cluster.KillAsync(3);
+            var watch = Stopwatch.StartNew();
+            cluster.StartNode(3);
+            await cluster.WaitReadyAsync(3);
+            rounds.Add(watch.Elapsed.TotalSeconds);
+        }
+
+        output.WriteLine($"seconds of each start: {Text(rounds)}");
+        return rounds.Order().ElementAt(Rounds / 2);
     }
 
     private async Task FillAsync(S3Cluster cluster, int from, int to)
