@@ -30,6 +30,9 @@ internal sealed class PartitionWalk(MaintenanceParts parts, string name, uint pa
     private const int RestPerWork = 20;
     private static readonly TimeSpan SaveInterval = TimeSpan.FromSeconds(30);
 
+    // A read that takes longer has waited, perhaps for a leader. That is no work to rest from.
+    private static readonly TimeSpan ReadingMax = TimeSpan.FromMilliseconds(100);
+
     private readonly List<ByteString> _failed = [];
     private readonly List<RowTask> _planned = [];
     private readonly string _cursor = $"{name}-{partition}";
@@ -125,6 +128,9 @@ internal sealed class PartitionWalk(MaintenanceParts parts, string name, uint pa
     private ReadOnlySpan<byte> SortKeyOf(ByteString dataId)
         => _inLanes && !dataId.IsEmpty ? LaneOrder.KeyOf(dataId.Span) : dataId.Span;
 
+    private TimeSpan ReadingSince(long began)
+        => parts.Time.GetElapsedTime(began) is var took && took < ReadingMax ? took : ReadingMax;
+
     private bool HasRested(long since, TimeSpan work)
         => parts.Time.GetElapsedTime(since) >= work * RestPerWork * KeySchema.Partitions / parts.Cluster.Require().StorageNodes;
 
@@ -160,10 +166,10 @@ internal sealed class PartitionWalk(MaintenanceParts parts, string name, uint pa
     private async Task ReadAsync(IReadOnlyCollection<uint> disks, PlanRows plan, long started, CancellationToken cancel)
     {
         WalkState state = _state!;
-        long reading = parts.Time.GetTimestamp();
         _read = (state.After, false);
         do
         {
+            long reading = parts.Time.GetTimestamp();
             var walk = new WalkData { Partition = partition, After = _read.After, Limit = parts.Settings.PageRows };
             walk.StorageIds.AddRange(disks);
             (walk.NamedMin, walk.InLanes) = (state.NamedMin, _inLanes);
@@ -171,9 +177,9 @@ internal sealed class PartitionWalk(MaintenanceParts parts, string name, uint pa
             _planned.AddRange(await plan([.. page.DataRows.Where(row => !IsPastStart(row.DataId))]).ConfigureAwait(false));
             _read = (page.NextCursor, !page.Truncated || IsPastStart(page.NextCursor));
             _lap.Pages++;
+            _lap.Reading += ReadingSince(reading);
         }
         while (!_read.IsEnd && _planned.Count < PagesOfBatch * parts.Settings.PageRows && !parts.IsOver(started));
-        _lap.Reading += parts.Time.GetElapsedTime(reading);
 
         bool IsPastStart(ByteString dataId) => state.Wrapped && SortKeyOf(dataId).SequenceCompareTo(SortKeyOf(state.Start)) > 0;
     }
@@ -220,7 +226,7 @@ internal sealed class PartitionWalk(MaintenanceParts parts, string name, uint pa
             ids.Select(id => parts.QueryAsync(new Query { GetData = new GetData { DataId = id } }, cancel)))
                 .ConfigureAwait(false);
         List<RowTask> tasks = [.. await plan([.. rows.Select(row => row.Data).OfType<DataRow>()]).ConfigureAwait(false)];
-        _retried = (parts.Time.GetTimestamp(), parts.Time.GetElapsedTime(started));
+        _retried = (parts.Time.GetTimestamp(), ReadingSince(started));
         bool[] done = tasks.Count == 0 ? [] : await RowBatch.RunAsync(parts, tasks, started, cancel).ConfigureAwait(false);
         _failed.Clear();
         foreach (RowTask task in tasks.Where((_, i) => i >= done.Length || !done[i]))
