@@ -51,6 +51,18 @@ public sealed class SegmentRebuildSpecs : ModelledStore
     }
 
     [Fact]
+    public async Task Rebuild_should_not_allocate_a_buffer_for_each_segment()
+    {
+        for (var i = 0; i < 200; i++)
+            await Store.PutAsync(Key(i), Content(i, 4000));
+        Assert.InRange(Files().Count, 50, 200);
+        Store.Dispose();
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        Assert.Equal(200, SegmentStore.RebuildIndex(Disk, Databases, Tiny("/d")).Shards);
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 16 << 20);
+    }
+
+    [Fact]
     public async Task Lost_index_should_refuse_to_open_and_be_rebuilt()
     {
         for (var i = 0; i < 20; i++)
