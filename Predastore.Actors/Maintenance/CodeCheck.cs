@@ -22,22 +22,20 @@ internal static class CodeCheck
         if (cluster.Ring.Members.Count < code.Total)
         {
             return $"{Name(code)} needs {code.Total} disks, and the ring has {cluster.Ring.Members.Count}: add nodes or "
-                + "disks first. "
-                + "Nothing was changed.";
+                + "disks first.";
         }
 
         (int hostsNow, int hosts) = (Redundancy.HostsSpared(cluster.Ring, now), Redundancy.HostsSpared(cluster.Ring, code));
         if (!acceptFewer && (hosts < hostsNow || code.M < now.M))
         {
             return $"With {Name(code)} an object can lose {Losses(code.M, hosts)}, and with {Name(now)} it can lose "
-                + $"{Losses(now.M, hostsNow)}: "
-                + "add --fewer if you want that. Nothing was changed.";
+                + $"{Losses(now.M, hostsNow)}: add --fewer if you want that.";
         }
 
         if (!acceptFewer && hostsNow > 0 && WritesWithoutAHost(cluster, now) && !WritesWithoutAHost(cluster, code))
         {
             return $"With {Name(code)} an upload needs {code.M + 1} disks, so uploads would fail while one host is down: "
-                + "add a host first, or add --fewer if you want that. Nothing was changed.";
+                + "add a host first, or add --fewer if you want that.";
         }
 
         return WhyTooLarge(cluster, code);
@@ -62,7 +60,7 @@ internal static class CodeCheck
         return more <= room ? null : string.Create(
             CultureInfo.InvariantCulture,
             $"With {Name(code)} the objects need {more / 1e9:0.###} GB more, and the disks have room for {room / 1e9:0.###} GB: "
-            + $"add disks first. Nothing was changed.");
+            + $"add disks first.");
     }
 
     private static double Factor(Geometry code) => (double)code.Total / code.K;

@@ -75,7 +75,7 @@ public sealed class StorageAdmin(IMetadata metadata, TimeProvider time)
     /// <param name="cancel">Ends the wait for the metadata group.</param>
     public Task<RingRow> SetCodeAsync(Geometry code, bool acceptFewer, CancellationToken cancel) => ChangeAsync(
         rows => CodeCheck.WhyNot(ClusterView.From(rows)!, code, acceptFewer) is { } why
-            ? throw new StorageChangeException(refused: true, why)
+            ? throw new StorageChangeException(refused: true, $"{why} The code stays as it is.")
             : rows.Rings[0].Members,
         cancel, code);
 

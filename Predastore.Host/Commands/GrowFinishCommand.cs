@@ -105,8 +105,7 @@ internal sealed class GrowFinishCommand(CommandContext context, StatusTarget tar
         }
         catch (StartupException refused) when (refused.ExitCode == ExitCode.Refused)
         {
-            throw new StartupException(
-                refused.Message.Replace("Nothing was changed", "The nodes have joined, and the code stays"), ExitCode.Refused);
+            throw new StartupException($"{refused.Message} The nodes have joined.", ExitCode.Refused);
         }
     }
 

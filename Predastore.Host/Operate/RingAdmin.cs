@@ -93,7 +93,9 @@ internal sealed class RingAdmin(CurrentFile current, ClusterNode node)
     private RingMember Member(uint id)
     {
         Config.StorageEntry entry = File.Storages.FirstOrDefault(storage => storage.Id == id)
-            ?? throw new AdminException(AdminFault.NotFound, $"The cluster file of node {node.Node} does not have storage id {id}. Give every node the same file.");
+            ?? throw new AdminException(AdminFault.NotFound,
+                $"Node {node.Node} does not have storage id {id}. 's3d admin storage list' shows the ids. "
+                + "A new one must stand in the cluster file of every node.");
         return new RingMember
         {
             StorageId = id, Node = entry.Node, Host = File.HostOf(entry.Node), Zone = entry.Zone ?? "", Weight = (uint)entry.Weight,
