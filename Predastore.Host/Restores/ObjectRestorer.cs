@@ -132,7 +132,7 @@ internal sealed class ObjectRestorer(StatusTarget cluster, WantedObjects wanted,
         {
             string what = wanted.Key is { } key ? $"the key '{key}'" : $"a key that begins with '{wanted.Prefix}'";
             throw new StartupException(
-                $"the bucket {wanted.Bucket} did not have {what} in snapshot {note.Number}; try an older one with --at",
+                $"the bucket {wanted.Bucket} did not have {what} in snapshot {note.Number}; try another one with --at",
                     ExitCode.Refused);
         }
 

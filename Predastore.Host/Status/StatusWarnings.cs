@@ -23,7 +23,7 @@ internal static class StatusWarnings
     ];
 
     public static IEnumerable<string> Uploads(ClusterStatus status) => status.Raft.Leader is not null && ClusterHealth.LacksDisksForUploads(status)
-        ? [$"Uploads of more than 4 KiB fail, because they need {status.Ring.Parity + 1} disks that work: bring a disk back, or replace one."]
+        ? [$"Uploads of more than 4 KiB can fail, because they need {status.Ring.Parity + 1} disks that work: bring a disk back, or replace one."]
         : [];
 
     private static IEnumerable<string> Group(StatusInputs inputs)

@@ -27,7 +27,7 @@ public sealed class SnapshotObjects(OpenSnapshot snapshot) : IDisposable
     {
         BucketRow found = await RowAsync(KeySchema.Bucket(wanted.Bucket), BucketRow.Parser, cancel).ConfigureAwait(false)
             ?? throw new RepositoryException(
-            $"snapshot {snapshot.Note.Number} has no bucket {wanted.Bucket}; check the name, or try an older snapshot with --at");
+            $"snapshot {snapshot.Note.Number} has no bucket {wanted.Bucket}; check the name, or try another snapshot with --at");
         var bucket = new BucketRow { Id = found.Id, Name = found.Name, Keys = { found.Keys } };
         byte[] prefix = wanted.Key is null
             ? KeySchema.VersionsFrom(bucket.Id, KeySchema.Escape(wanted.Prefix)) : KeySchema.VersionsOf(bucket.Id, wanted.Key);
