@@ -35,6 +35,7 @@ usage() {
 
 require_dotnet
 what=${1:-}
+verbosity=normal
 case $what in
   kill)
     filter=KillSpecs
@@ -83,7 +84,7 @@ case $what in
   partition) filter=LinkSpecs ;;
   growth) filter=Tests.Growing ;;
   move)
-    filter=Tests.Moving
+    filter=Tests.Moving verbosity=detailed
     export MOVE_VERSIONS=${2:-100000} MOVE_KILLS=${3:-20} MOVE_MINUTES=${MOVE_MINUTES:-60}
     CLIENT_RETRY=1 "$ROOT/scripts/clients.sh" minio minio-mc garage restic
     ;;
@@ -107,4 +108,4 @@ mkdir -p "$(dirname "$CHAOS_REPORT")"
 if [[ ${CHAOS_PRECOMPILED:-} == 1 ]]; then
   precompile_s3d
 fi
-run_specs Predastore.Cluster.Tests "$filter" normal
+run_specs Predastore.Cluster.Tests "$filter" "$verbosity"
