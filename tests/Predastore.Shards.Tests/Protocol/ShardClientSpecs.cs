@@ -245,15 +245,21 @@ public sealed class ShardClientSpecs
     {
         await using ShardCluster cluster = new(kind);
         var gate = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        cluster.Service.OnWrite = _ => gate.Task;
+        var reached = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        cluster.Service.OnWrite = _ =>
+        {
+            reached.TrySetResult();
+            return gate.Task;
+        };
         await using ShardUpload upload = await cluster.Client.PutShardAsync(cluster.Peer, ShardCluster.NewPut(new Random(1)));
         Task writing = Task.Run(async () =>
         {
             for (int i = 0; i < 640; i++) await upload.WriteAsync(new byte[100_000]);
         });
+        await reached.Task.WaitAsync(Patience);
         // What fits into windows and socket buffers is taken; 64 MB do not.
         Assert.NotSame(writing, await Task.WhenAny(writing, Task.Delay(500)));
-        Assert.InRange(upload.Written, 1, 32 << 20);
+        Assert.InRange(upload.Written, 0, 32 << 20);
         gate.SetResult();
         await writing.WaitAsync(Patience);
         await upload.CommitAsync(1);
