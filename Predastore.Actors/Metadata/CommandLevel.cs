@@ -23,7 +23,12 @@ public static class CommandLevel
         Op.OpenSession or Op.ReportSession or Op.CloseSession or Op.DeleteBucket or Op.AbortUpload => 1,
         Op.PlaceShards or Op.QueueHeal or Op.CollectGarbage or Op.ExpandGarbage or Op.HealedPartition => 1,
         Op.UseMasterKey or Op.RetireMasterKeys => Feature.MasterKeys,
-        Op.WrapAnew => Highest(Feature.MasterKeys, From(Feature.Moves, command.WrapAnew.Items.Any(item => item.Remote.Length > 0))),
+        Op.WrapAnew => Highest(
+            Feature.MasterKeys,
+            From(Feature.Moves, command.WrapAnew.Items.Any(item => item.Remote.Length > 0)),
+            From(Feature.Links, command.WrapAnew.Items.Any(item => item.LinkKey.Length > 0))),
+        Op.PutLinkKey or Op.RemoveLinkKey or Op.ChangeLink or Op.MergeOffer => Feature.Links,
+        Op.ChangeSite => Feature.Sites,
         Op.PutRemote or Op.RemoveRemote or Op.ChangeMove or Op.MergeListing => Feature.Moves,
         Op.CountUsage or Op.SetAccountQuota => Feature.Quotas,
         Op.PutTarget or Op.RemoveTarget or Op.SettleEvents or Op.MoveOutbox => Feature.Events,
@@ -39,7 +44,7 @@ public static class CommandLevel
         Op.DeleteVersions => Of(command.DeleteVersions),
         Op.UpdateVersion => Of(command.UpdateVersion),
         Op.CreateUpload => Of(command.CreateUpload.Upload),
-        Op.PutPart => Highest(Of(command.PutPart.Part), Of(command.PutPart.Data), From(Feature.Moves, command.PutPart.Fill is not null)),
+        Op.PutPart => Of(command.PutPart),
         Op.CompleteUpload => Of(command.CompleteUpload),
         Op.ChangeIdentities => Highest([Feature.Identities, .. command.ChangeIdentities.Puts.Select(Of)]),
         _ => throw new ArgumentException($"The command {command.OpCase} has no feature level: add it to {nameof(CommandLevel)}."),
@@ -56,6 +61,7 @@ public static class CommandLevel
         From(Feature.Quotas, update.Quota is not null),
         From(Feature.Events, update is not { Notifications: null, TestOrigin: null }),
         From(Feature.BucketGeneration, update.HasIfGeneration),
+        From(Feature.Links, update.Links is not null),
         From(Feature.MinioEvents, update.Notifications?.Rules.Any(rule => rule.MinioForm) == true),
         OfDocuments(update.PutDocuments.Keys, settings),
     ]);
@@ -65,7 +71,10 @@ public static class CommandLevel
 
     private static uint Of(PutVersion put) => Highest(
         From(Feature.Events, put.Origin is not null), From(Feature.QuickWrites, put.DecidedOn is not null), Of(put.Version), Of(put.Data),
-        From(Feature.Moves, put.Fill is not null), From(Feature.Stamps, put.Merge));
+        From(Feature.Moves, put.Fill is not null), From(Feature.Stamps, put.Merge), From(Feature.Links, put.Link is not null));
+
+    private static uint Of(PutPart put)
+        => Highest(Of(put.Part), Of(put.Data), From(Feature.Moves, put.Fill is not null), From(Feature.Links, put.Link is not null));
 
     private static uint Of(DataRow? data)
         => Highest(From(Feature.Copies, data is { Copies: true }), From(Feature.Shapes, data is { Shape.IsEmpty: false }));
@@ -83,6 +92,7 @@ public static class CommandLevel
     [
         From(Feature.Events, complete.Origin is not null),
         From(Feature.Stamps, complete.Merge is not null),
+        From(Feature.Links, complete.Link is not null),
         Of(complete.ExpectedChecksum),
         .. complete.Parts.Select(part => Of(part.Checksum)),
     ]);
@@ -98,6 +108,7 @@ public static class CommandLevel
     private static uint Of(UploadRow? upload) => upload is null ? 1 : Highest(
         From(Feature.InnerSeals, upload.InnerSeal is not null),
         From(Feature.UploadHeaders, upload.FirstHeaders is not null),
+        From(Feature.Links, upload.Linked is not null),
         Of(upload.ChecksumAlgorithm),
         Of(upload.Completed));
 
@@ -106,6 +117,7 @@ public static class CommandLevel
         From(Feature.Stamps, version is { Stamps: not null } or { ForeignId.Length: > 0 }),
         From(Feature.Moves, version is { Remote: not null } or { Unlisted: true } or { OldKmsKey.Length: > 0 }),
         From(Feature.Moves, version is { Headers: not HeadersRead.HeadersFinal }),
+        From(Feature.Links, version is { Replica: true } or { Expired: true }),
         Of(version?.Checksum));
 
     private static uint Of(Checksum? checksum) => checksum is null ? 1 : Of(checksum.Algorithm);

@@ -15,6 +15,7 @@ public static class EventNames
     public const string Expired = "LifecycleExpiration:Delete";
     public const string ExpiredMarker = "LifecycleExpiration:DeleteMarkerCreated";
     public const string Transition = "LifecycleTransition";
+    public const string ReplicationFailed = "Replication:OperationFailedReplication";
 
     /// <summary>Reads. Only listeners get them.</summary>
     public const string Get = "ObjectAccessed:Get", Head = "ObjectAccessed:Head";

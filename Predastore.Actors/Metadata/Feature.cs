@@ -143,4 +143,10 @@ public static class Feature
 
     /// <summary>Remotes, and buckets that move in from them.</summary>
     public const uint Moves = 3;
+
+    /// <summary>Links of buckets, and the keys with which other clusters merge.</summary>
+    public const uint Links = 3;
+
+    /// <summary>A primary site and its standby.</summary>
+    public const uint Sites = 3;
 }

@@ -1,0 +1,41 @@
+using Google.Protobuf;
+using Predastore.Actors.Metadata;
+
+namespace Predastore.Actors.Replication;
+
+/// <summary>
+/// The far end of the links to one remote. A member throws <see cref="LinkException"/> if nothing can be sent now: the link then
+/// waits, and its rows stay PENDING. Thread-safe.
+/// </summary>
+public interface ILinkTarget
+{
+    /// <summary>Checks that the target would take a link, before it is made. It changes nothing there.</summary>
+    Task TestAsync(LinkView view, CancellationToken cancel);
+
+    /// <summary>Checks that the target takes the link now, and tells it how far the link is.</summary>
+    /// <returns>Null if the target cannot say who it is.</returns>
+    Task<PeerMark?> GreetAsync(LinkView view, CancellationToken cancel);
+
+    /// <summary>Sends due rows. No two calls at once have the same key of one link.</summary>
+    Task<Delivered> DeliverAsync(LinkView view, IReadOnlyList<DueVersion> rows, CancellationToken cancel);
+
+    /// <summary>Compares a range of versions with the target.</summary>
+    Task<Compared> CompareAsync(LinkView view, LinkedRange range, CancellationToken cancel);
+}
+
+/// <summary>What has arrived or has failed. A row that is not named stays due, and is read again.</summary>
+/// <param name="Rows">Made by <see cref="LinkView.Settle"/>.</param>
+/// <param name="Peer">Who has confirmed them; null if the target cannot say.</param>
+public sealed record Delivered(IReadOnlyList<SettledRow> Rows, PeerMark? Peer = null);
+
+/// <summary>The versions that a link covers between two places, by key and newest first.</summary>
+/// <param name="After">Exclusive; empty for the beginning.</param>
+/// <param name="Until">Inclusive; empty for the end.</param>
+/// <param name="Versions">Those that are due may differ.</param>
+/// <param name="Deep">True to read the bytes at both ends.</param>
+public sealed record LinkedRange(ByteString After, ByteString Until, IReadOnlyList<DueVersion> Versions, bool Deep);
+
+/// <summary>The differences in a range.</summary>
+/// <param name="Findings">At most <see cref="LinkLimits.ItemsMax"/> beyond those of the range's own versions.</param>
+/// <param name="Until">The place up to which it was compared. It may lie before the end of the range.</param>
+public sealed record Compared(IReadOnlyList<Finding> Findings, ByteString Until);

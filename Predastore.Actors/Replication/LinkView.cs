@@ -1,0 +1,55 @@
+using Predastore.Actors.Metadata;
+
+namespace Predastore.Actors.Replication;
+
+/// <summary>A link as one read of the metadata has shown it.</summary>
+/// <param name="Link">Its row.</param>
+/// <param name="Bucket">Null if it was deleted, and only deletions are left to send.</param>
+/// <param name="Remote">Where it sends.</param>
+/// <param name="Head">What a Predastore is told with each request.</param>
+/// <param name="ReadMs">The time just before the read.</param>
+public sealed record LinkView(LinkRow Link, BucketRow? Bucket, RemoteRow Remote, LinkHead Head, long ReadMs)
+{
+    /// <summary>Call it before that many bytes are sent. It waits for the limit of the remote.</summary>
+    public Func<long, CancellationToken, Task> PaceAsync { get; init; } = static (_, _) => Task.CompletedTask;
+
+    /// <summary>The view of a link that is not made yet, for <see cref="ILinkTarget.TestAsync"/>.</summary>
+    /// <param name="page">The answer to <see cref="ListLinks"/> for the bucket.</param>
+    /// <param name="wanted">The link. Its remote is on the page.</param>
+    public static LinkView OfWanted(QueryResult page, BucketLink wanted)
+    {
+        BucketRow bucket = page.Bucket.Clone();
+        bucket.Links.Clear();
+        bucket.Links.Add(new BucketLink(wanted) { Id = 0 });
+        var link = new LinkRow { Bucket = bucket.Name, Owner = bucket.Owner, Remote = wanted.Remote, Target = wanted.Target };
+        return Of(page, link, bucket, 0);
+    }
+
+    /// <summary>The rule that decides for a version; null for the link of a site, or if no rule fits any more.</summary>
+    public LinkRule? RuleOf(VersionRow row) => Bucket?.Links.FirstOrDefault(link => link.Id == Link.Id)?.RuleOf(row);
+
+    /// <summary>Says that a row has arrived, or why it has not.</summary>
+    public SettledRow Settle(DueVersion row, LinkError? error = null)
+        => new() { Key = row.Due.Key, Slot = row.Due.Slot, Last = row.Due.Last, ReadMs = ReadMs, Error = error };
+
+    internal static LinkView Of(QueryResult page, LinkRow link, BucketRow? bucket, long readMs)
+    {
+        RemoteRow remote = page.Links.Remotes.First(one => one.Name == link.Remote);
+        var head = new LinkHead
+        {
+            Target = link.Target,
+            Source = link.Bucket,
+            ClusterId = page.Cluster.ClusterId,
+            Origin = page.Counters.Origin,
+            ReadIndex = page.ReadIndex,
+            UntilMs = link.CompleteUntilMs(readMs) ?? 0,
+            Peer = link.Peer,
+            Versioned = bucket is { Versioning: not Versioning.Off },
+            ObjectLock = bucket is { ObjectLock: true },
+            Deletes = remote.Deletes && bucket?.Links.FirstOrDefault(one => one.Id == link.Id)?.Rules.Any(rule => rule.Deletes) != false,
+            Site = link.Site,
+            Uid = link.Site ? bucket?.Uid : null,
+        };
+        return new LinkView(link, bucket, remote, head, readMs);
+    }
+}
