@@ -1,0 +1,35 @@
+using Predastore.Http.Admin.Replication;
+using static Predastore.Http.Admin.Replication.ReplicationWords;
+
+namespace Predastore.Host.Client;
+
+/// <summary>The first lines about a replication: where it goes, and up to when everything has arrived.</summary>
+internal static class ReplicationSummary
+{
+    public static IEnumerable<string> Outgoing(OutgoingReplication one)
+    {
+        yield return one.Bucket is null
+            ? $"Replication of {Count(one.Buckets, "bucket")} to {(one.Site ? "the standby site " : "")}{one.Remote}: {one.State}"
+            : $"Replication of {one.Bucket} to {(one.Site ? $"the standby site {one.Remote}" : $"{one.Remote}/{one.Target}")}: "
+                + one.State;
+        yield return one.CompleteUntil is { } until
+            ? $"  Everything acknowledged before {Moment(until)} is there. The lag is {Length(one.LagSeconds)}."
+            : "  No time can be promised yet, because existing versions are still being listed or moved in.";
+        if (one.Waiting > 0)
+        {
+            yield return $"  Waiting: {Count(one.Waiting, "version")} with {StatusTable.Bytes(one.WaitingBytes)}."
+                + (one.Failed > 0 ? $" Of these, {one.Failed:N0} failed and will be tried again." : "");
+        }
+    }
+
+    public static IEnumerable<string> Incoming(IncomingReplication one)
+    {
+        string from = one.Site ? "the other site" : one.Source is null ? one.Key : $"{one.Key}/{one.Source}";
+        yield return $"Replication from {from} into {one.Bucket ?? Count(one.Buckets, "bucket")}";
+        yield return one is { CompleteUntil: { } until, LagSeconds: { } lag }
+            ? $"  Everything acknowledged there before {Moment(until)} is here. That was {Length(lag)} ago."
+            : "  No time can be promised yet, because the source has not finished listing its existing versions.";
+        if (one.Heard is { } heard)
+            yield return $"  The source was last heard at {Moment(heard)}.";
+    }
+}

@@ -1,0 +1,64 @@
+using System.CommandLine;
+using Predastore.Host.Client;
+using Predastore.Host.Terminal;
+using Predastore.Http.Admin;
+using Predastore.Http.Admin.Replication;
+
+namespace Predastore.Host.Commands.Admin.Replication;
+
+/// <summary><c>s3d admin replication</c>: shows how far replication is, and steers it.</summary>
+internal static class ReplicationCommands
+{
+    /// <summary>For a change. A node makes it bucket by bucket, and a site may have thousands.</summary>
+    public static readonly TimeSpan ChangeTimeout = TimeSpan.FromMinutes(10);
+
+    public static Command Create(CommandContext context)
+    {
+        return new Command("replication", "Show how far replication is, and steer it.")
+        {
+            Verb(context, ReplicationActions.Status, ReplicationLines.Status),
+            VerifyCommand.Create(context),
+            Findings(context),
+            Verb(context, ReplicationActions.Pause, ReplicationLines.Status),
+            Verb(context, ReplicationActions.Resume, ReplicationLines.Status),
+            Verb(context, ReplicationActions.Resend, ReplicationLines.Status),
+            Verb(context, ReplicationActions.Remove, ReplicationLines.Removed),
+        };
+    }
+
+    public static Option<string> Bucket() => new("--bucket") { Description = "Only this bucket.", HelpName = "NAME" };
+
+    public static Option<string> Remote() => new("--remote") { Description = "Only what goes to this remote.", HelpName = "NAME" };
+
+    private static Command Verb<TAnswer>(
+        CommandContext context, AdminContract<ReplicationChoice, TAnswer> action, Action<TextWriter, TAnswer> show)
+    {
+        Option<string> bucket = Bucket(), remote = Remote();
+        return new AdminVerb<ReplicationChoice, TAnswer>(action)
+        {
+            Options = [bucket, remote],
+            Read = flags => new ReplicationChoice(flags.GetValue(bucket), flags.GetValue(remote)),
+            Timeout = action.Changes ? ChangeTimeout : AdminClient.ActionTimeout,
+            Show = (_, answer) => show(context.Out, answer),
+        }.Create(context);
+    }
+
+    private static Command Findings(CommandContext context)
+    {
+        Option<string> bucket = Bucket(), remote = Remote();
+        return new AdminVerb<FindingsRequest, FindingList>(ReplicationActions.Findings)
+        {
+            Options = [bucket, remote],
+            Read = flags => new FindingsRequest(flags.GetValue(bucket), flags.GetValue(remote)),
+            InSteps = async (ask, first, _) =>
+            {
+                FindingList page = await ask(first);
+                List<ReplicationFinding> all = [.. page.Findings];
+                for (; page.Next is not null; all.AddRange(page.Findings))
+                    page = await ask(first with { After = page.Next });
+                return page with { Findings = all };
+            },
+            Show = (_, list) => ReplicationLines.Findings(context.Out, list),
+        }.Create(context);
+    }
+}

@@ -1,0 +1,105 @@
+using Predastore.Host.Client;
+using Predastore.Http.Admin.Replication;
+using Predastore.Http.Protocol;
+using static Predastore.Http.Admin.Replication.ReplicationWords;
+
+namespace Predastore.Host.Commands.Admin.Replication;
+
+/// <summary>Replication, for people. Keys and the words of a remote are foreign text, so each line is made safe.</summary>
+internal static class ReplicationLines
+{
+    private static readonly Dictionary<string, string> Headings = new()
+    {
+        ["missing"] = "These versions were missing there, and are sent again",
+        ["behind"] = "These versions had older tags, ACLs or locks there, and are sent again",
+        ["changed"] = "Somebody has changed these versions there",
+        ["extra"] = "Only the destination has these versions, and they stay",
+        ["damaged"] = "The bytes of these versions differ, or one end cannot read them",
+    };
+
+    public static void Status(TextWriter to, ReplicationReport report)
+    {
+        if (report is { Outgoing: [], Incoming: [] })
+            to.WriteLine("No bucket is replicated from or to this cluster.");
+        Write(to, report.Outgoing.SelectMany(Outgoing));
+        Write(to, report.Incoming.SelectMany(ReplicationSummary.Incoming));
+        Write(to, report.Warnings.Select(warning => $"! {warning}"));
+    }
+
+    public static void Removed(TextWriter to, ReplicationRemoved removed)
+    {
+        foreach (OutgoingReplication one in removed.Removed)
+        {
+            Write(to, [$"{one.Bucket} is no longer replicated to {one.Remote}/{one.Target}. The copies there stay."]);
+            to.WriteLine(one.CompleteUntil is { } until
+                ? $"  Everything acknowledged before {Moment(until)} is there."
+                : "  Its existing versions were still being listed, so any of them may be missing there.");
+            if (one.Waiting > 0)
+                to.WriteLine($"  Not sent: {Count(one.Waiting, "version")} with {StatusTable.Bytes(one.WaitingBytes)}.");
+        }
+
+        if (removed.Unsent.Count > 0)
+            to.WriteLine("These have not arrived:");
+        Write(to, Versions(removed.Unsent, removed.Removed.Sum(one => one.Waiting), "  "));
+    }
+
+    public static void Findings(TextWriter to, FindingList list)
+    {
+        if (list is { Findings: [], Counted: 0 })
+            to.WriteLine("There is no finding. 's3d admin replication status' shows when the last comparison was.");
+        foreach (IGrouping<string, ReplicationFinding> kind in list.Findings.GroupBy(one => one.Kind))
+        {
+            to.WriteLine($"{Headings.GetValueOrDefault(kind.Key, kind.Key)} ({kind.Count():N0}):");
+            Write(to, kind.Select(one
+                => $"  {one.Bucket}/{one.Key}, version {one.VersionId}, at {one.Remote}/{one.Target}"
+                    + (one.Text.Length > 0 ? $": {one.Text}" : "")));
+        }
+
+        if (list.Counted - list.Findings.Count is > 0 and long unnamed)
+            to.WriteLine($"The cluster has counted {Count(unnamed, "further finding")}, which were too many to keep.");
+    }
+
+    private static void Write(TextWriter to, IEnumerable<string> lines)
+    {
+        foreach (string line in lines)
+            to.WriteLine(SafeText.Line(line));
+    }
+
+    private static IEnumerable<string> Outgoing(OutgoingReplication one)
+    {
+        foreach (string line in ReplicationSummary.Outgoing(one))
+            yield return line;
+        foreach (string line in Versions(one.Failures, one.Failed, "    "))
+            yield return line;
+        foreach (ReplicationFault fault in one.Failures.Select(failed => failed.Error).OfType<ReplicationFault>().DistinctBy(fault => fault.Class))
+            yield return $"  What to do about '{fault.Class}': {fault.Advice}";
+        if (one is { Error: { } error, ErrorSince: { } since })
+            yield return $"  Nothing can be sent since {Moment(since)}. The reason is {Reason(error)}";
+        if (one.Deleted > 0)
+            yield return $"  Deleted here: {Count(one.Deleted, "bucket")}. The last deletions are still being sent.";
+        yield return $"  Sent so far: {Count(one.Sent, "version")} with {StatusTable.Bytes(one.SentBytes)}."
+            + (one.Kept > 0 ? $" Locks there have stopped {Count(one.Kept, "deletion")}." : "");
+        if (one.Comparing is { } running)
+            yield return $"  A {KindOf(running, one)} runs since {Moment(running.Started)}: {Figures(running)}.";
+        if (one.Compared is { Ended: { } ended } last)
+            yield return $"  The last {KindOf(last, one)} ended at {Moment(ended)}: {Figures(last)}.";
+    }
+
+    private static IEnumerable<string> Versions(IReadOnlyList<UnsentVersion> named, long all, string indent)
+    {
+        foreach (UnsentVersion one in named)
+        {
+            yield return $"{indent}{one.Bucket}/{one.Key}, {(one.Deletion ? "deletion of " : "")}version {one.VersionId}"
+                + (one.Error is null ? "" : $": {Reason(one.Error)}");
+        }
+
+        if (named.Count > 0 && all > named.Count)
+            yield return $"{indent}and {all - named.Count:N0} more";
+    }
+
+    private static string KindOf(ReplicationComparison check, OutgoingReplication of)
+        => $"{(check.Deep ? "deep " : "")}comparison{(of.Bucket is null ? $" of {Count(check.Buckets, "bucket")}" : "")}";
+
+    private static string Figures(ReplicationComparison check)
+        => $"{Count(check.Versions, "version")} compared, {check.Mended:N0} sent again, {Count(check.Left, "difference")} left";
+}

@@ -1,0 +1,98 @@
+using System.CommandLine;
+using System.Text.Json;
+using Predastore.Host.Client;
+using Predastore.Host.Config;
+using Predastore.Host.Terminal;
+using Predastore.Http.Admin.Replication;
+using static Predastore.Http.Admin.Replication.ReplicationWords;
+
+namespace Predastore.Host.Commands.Admin.Replication;
+
+/// <summary><c>s3d admin replication verify</c>. The cluster compares also if nobody waits for it.</summary>
+internal static class VerifyCommand
+{
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500), Telling = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan PatienceWithRemote = TimeSpan.FromMinutes(1), PatienceWithCluster = TimeSpan.FromMinutes(10);
+
+    public static Command Create(CommandContext context)
+    {
+        Option<string> bucket = ReplicationCommands.Bucket(), remote = ReplicationCommands.Remote();
+        Option<bool> deep = new("--deep") { Description = "Read the bytes at both ends too." };
+        Option<bool> wait = new("--wait")
+        {
+            Description = "Wait for the end. The exit code is 1 if differences are left, and 6 if the comparison cannot end.",
+        };
+        Option<uint?> timeout = new("--timeout") { Description = "With --wait: fail after this time.", HelpName = "SECONDS" };
+        Option<bool> json = new("--json") { Description = "Print the answer as JSON." };
+        var command = new Command("verify", ReplicationActions.Verify.Description) { bucket, remote, deep, wait, timeout, json };
+        var target = new TargetOptions();
+        target.AddTo(command);
+        command.SetAction((flags, cancel) => CommandLine.GuardAsync(context, async () =>
+        {
+            bool waits = flags.GetValue(wait);
+            if (!waits && flags.GetValue(timeout) is not null)
+                throw new StartupException("--timeout is for --wait; add that, or leave it out", ExitCode.Usage);
+            var choice = new ReplicationChoice(flags.GetValue(bucket), flags.GetValue(remote));
+            (StatusTarget whom, var client) = (target.Read(flags, context), new AdminClient(context.Time));
+            ReplicationReport report = await client.RunAsync(
+                whom, ReplicationActions.Verify, new ReplicationCheck(choice.Bucket, choice.Remote, flags.GetValue(deep)),
+                ReplicationCommands.ChangeTimeout, cancel);
+            if (waits)
+            {
+                report = await WaitAsync(
+                    () => client.RunAsync(whom, ReplicationActions.Status, choice, AdminClient.ActionTimeout, cancel),
+                    report, flags.GetValue(timeout), context, cancel);
+            }
+
+            if (flags.GetValue(json))
+                context.Out.WriteLine(JsonSerializer.Serialize(report, ReplicationActions.Status.Answer));
+            else
+                ReplicationLines.Status(context.Out, report);
+            return waits && report.Outgoing.Any(one => one.Compared?.Left > 0) ? ExitCode.Failed : ExitCode.Ok;
+        }));
+        return command;
+    }
+
+    /// <returns>The first report in which no comparison runs.</returns>
+    /// <exception cref="StartupException">The comparison cannot end now.</exception>
+    internal static async Task<ReplicationReport> WaitAsync(
+        Func<Task<ReplicationReport>> ask, ReplicationReport report, uint? seconds, CommandContext context, CancellationToken cancel)
+    {
+        TimeProvider time = context.Time;
+        DateTimeOffset began = time.GetUtcNow(), answered = began, usable = began, told = began;
+        while (report.Outgoing.Where(one => one.Comparing is not null).ToArray() is [_, ..] open)
+        {
+            // In a sum, the other buckets may still be compared.
+            if (open.All(one => one.Paused >= one.Comparing!.Buckets))
+                throw Stopped("replication is paused. It goes on after 's3d admin replication resume'");
+            if (open.Any(one => one.Paused + one.Blocked < one.Comparing!.Buckets))
+                usable = answered;
+            else if (answered - usable >= PatienceWithRemote && open.First(one => one.Blocked > 0) is { Error: { } error } blocked)
+                throw Stopped($"{blocked.Remote} cannot be used ({Reason(error).TrimEnd('.')}). It goes on by itself after that");
+
+            string progress = $"{Count(open.Sum(one => one.Comparing!.Versions), "version")} compared so far";
+            if ((time.GetUtcNow() - began).TotalSeconds >= seconds)
+                throw Stopped($"it takes more than {seconds} s. It goes on, with {progress}");
+            if (time.GetUtcNow() - told >= Telling)
+            {
+                told = time.GetUtcNow();
+                context.Error.WriteLine($"The comparison runs, with {progress}.");
+            }
+
+            await Task.Delay(Pause, time, cancel);
+            try
+            {
+                (report, answered) = (await ask(), time.GetUtcNow());
+            }
+            catch (StartupException away)
+                when (away.ExitCode == ExitCode.Unreachable && time.GetUtcNow() - answered < PatienceWithCluster)
+            {
+                // The comparison survives a restart of the nodes, so the wait does too.
+            }
+        }
+
+        return report;
+
+        static StartupException Stopped(string why) => new($"the comparison has not ended, because {why}", ExitCode.Refused);
+    }
+}

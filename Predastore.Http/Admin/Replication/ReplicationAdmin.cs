@@ -1,0 +1,139 @@
+using Google.Protobuf;
+using Predastore.Actors.Metadata;
+using Predastore.Http.Requests;
+
+namespace Predastore.Http.Admin.Replication;
+
+/// <summary>The actions of the area <c>replication</c>. They change rows here, and the leader's job does what these ask for.</summary>
+public sealed partial class ReplicationAdmin(Gate gate)
+{
+    private const int FailuresMax = 100, FailuresOfLineMin = 5, FindingsMax = 1000, ChangesAtOnce = 32;
+
+    private readonly AdminRows _rows = new(gate, Feature.Links, "replication");
+
+    public IEnumerable<AdminAction> Actions() =>
+    [
+        ReplicationActions.Status.By(StatusAsync),
+        ReplicationActions.Verify.By(VerifyAsync),
+        ReplicationActions.Findings.By(FindingsAsync),
+        ReplicationActions.Pause.By((asked, cancel) => ChangeAsync(
+            asked, link => !link.Paused, new ChangeLink { Paused = true }, "PauseReplication", cancel)),
+        ReplicationActions.Resume.By((asked, cancel) => ChangeAsync(
+            asked, link => link.Paused, new ChangeLink { Paused = false }, "ResumeReplication", cancel)),
+        ReplicationActions.Resend.By((asked, cancel) => ChangeAsync(
+            asked, IsActive, new ChangeLink { WalkAgain = true }, "ResendReplication", cancel)),
+        ReplicationActions.Remove.By(RemoveAsync),
+    ];
+
+    private static bool IsActive(LinkRow link) => link.State == LinkState.LinkActive;
+
+    private static string NameOf(LinkRow link) => $"replication of {link.Bucket} to {link.Remote}/{link.Target}";
+
+    private static AdminException NoneFor(ReplicationChoice asked) => new(
+        AdminFault.NotFound,
+        $"There is no replication{(asked.Bucket is null ? "" : $" of the bucket {asked.Bucket}")}"
+            + $"{(asked.Remote is null ? "" : $" to {asked.Remote}")}. 's3d admin replication status' shows what there is.");
+
+    private async Task<ReplicationRows> ReadAsync(ReplicationChoice asked, CancellationToken cancel)
+    {
+        if (asked.Bucket is "" || asked.Remote is "")
+            throw new AdminException(AdminFault.Invalid, "The name of a bucket or a remote is empty. Leave it out to choose all.");
+        return await new ReplicationRows(gate.Time.GetUtcNow().ToUnixTimeMilliseconds(), asked)
+            .ReadAsync(query => _rows.QueryAsync(query, cancel));
+    }
+
+    private async Task<ReplicationRows> ChosenAsync(ReplicationChoice asked, CancellationToken cancel)
+        => await ReadAsync(asked, cancel) is { Links.Count: > 0 } rows ? rows : throw NoneFor(asked);
+
+    private async Task<ReplicationReport> StatusAsync(ReplicationChoice asked, CancellationToken cancel)
+    {
+        ReplicationRows rows = await ReadAsync(asked, cancel);
+        if (rows is { Links: [], Inlets: [] } && asked != new ReplicationChoice())
+            throw NoneFor(asked);
+        bool sumsSite = asked.Bucket is null;
+        LinkRow[][] lines = [.. ReplicationViews.Lines(rows, sumsSite)];
+        int share = Math.Max(FailuresOfLineMin, FailuresMax / Math.Max(1, lines.Count(line => line.Any(link => link.Failing > 0))));
+        int room = FailuresMax;
+        List<OutgoingReplication> outgoing = [];
+        foreach (LinkRow[] line in lines)
+        {
+            List<UnsentVersion> failures = await UnsentAsync(line, failing: true, Math.Min(share, room), cancel);
+            room -= failures.Count;
+            outgoing.Add(ReplicationViews.Outgoing(line, rows.ReadMs, sumsSite && line[0].Site) with { Failures = failures });
+        }
+
+        return new ReplicationReport(
+            outgoing, ReplicationViews.Incoming(rows, key => sumsSite && key.Site), ReplicationViews.Warnings(rows));
+    }
+
+    private async Task<List<UnsentVersion>> UnsentAsync(IEnumerable<LinkRow> links, bool failing, int max, CancellationToken cancel)
+    {
+        List<UnsentVersion> found = [];
+        foreach (LinkRow link in links.Where(link => (failing ? link.Failing : link.Due - link.Failing) > 0))
+        {
+            for (QueryResult page = new() { Truncated = true }; page.Truncated && found.Count < max;)
+            {
+                var list = new ListDue { Link = link.Id, Failing = failing, After = page.NextCursor, Limit = (uint)(max - found.Count) };
+                page = await _rows.QueryAsync(new Query { ListDue = list }, cancel);
+                found.AddRange(page.Links?.Versions.Select(one => ReplicationViews.Unsent(link, one)) ?? []);
+            }
+        }
+
+        return found;
+    }
+
+    private Task<ReplicationReport> VerifyAsync(ReplicationCheck asked, CancellationToken cancel) => ChangeAsync(
+        new ReplicationChoice(asked.Bucket, asked.Remote), IsActive, new ChangeLink { Check = new LinkCheck { Deep = asked.Deep } },
+        "VerifyReplication", cancel);
+
+    private async Task<ReplicationReport> ChangeAsync(
+        ReplicationChoice asked, Func<LinkRow, bool> needs, ChangeLink change, string action, CancellationToken cancel)
+    {
+        foreach (LinkRow[] some in (await ChosenAsync(asked, cancel)).Links.Where(needs).Chunk(ChangesAtOnce))
+            await Task.WhenAll(some.Select(link => ChangeAsync(link, change, action, cancel)));
+        return await StatusAsync(asked, cancel);
+    }
+
+    private async Task ChangeAsync(LinkRow link, ChangeLink change, string action, CancellationToken cancel)
+    {
+        try
+        {
+            var command = new Command { ChangeLink = new ChangeLink(change) { Link = link.Id } };
+            await _rows.ChangeAsync(command, action, NameOf(link), cancel);
+        }
+        catch (AdminException gone) when (gone.Fault == AdminFault.NotFound)
+        {
+            // Its owner has removed it meanwhile. The other buckets must still get the change.
+        }
+    }
+
+    // The cursor is the id of a link, and the cursor of its findings in hex.
+    private async Task<FindingList> FindingsAsync(FindingsRequest asked, CancellationToken cancel)
+    {
+        if ((asked.After ?? "0:").Split(':') is not [var id, var hex] || !ulong.TryParse(id, out ulong first)
+            || hex.Length % 2 != 0 || !hex.All(char.IsAsciiHexDigit))
+            throw new AdminException(AdminFault.Invalid, "'after' must be 'next' of the page before.");
+        List<LinkRow> links = (await ChosenAsync(new ReplicationChoice(asked.Bucket, asked.Remote), cancel)).Links;
+        long counted = links.Sum(CountOf);
+        List<ReplicationFinding> found = [];
+        foreach (LinkRow link in links.Where(link => link.Id >= first && CountOf(link) > 0))
+        {
+            if (found.Count == FindingsMax)
+                return new FindingList(found, counted, $"{link.Id}:");
+            var list = new ListFindings
+            {
+                Link = link.Id,
+                After = ByteString.CopyFrom(link.Id == first ? Convert.FromHexString(hex) : []),
+                Limit = (uint)(FindingsMax - found.Count),
+            };
+            QueryResult page = await _rows.QueryAsync(new Query { ListFindings = list }, cancel);
+            found.AddRange(page.Links?.Findings.Select(one => ReplicationViews.Finding(link, one)) ?? []);
+            if (page.Truncated)
+                return new FindingList(found, counted, $"{link.Id}:{Convert.ToHexStringLower(page.NextCursor.Span)}");
+        }
+
+        return new FindingList(found, counted, null);
+
+        static long CountOf(LinkRow link) => (link.Check ?? link.Checked) is { } check ? check.Mended + check.Left : 0;
+    }
+}

@@ -1,0 +1,59 @@
+using Predastore.Actors.Metadata;
+
+namespace Predastore.Http.Admin.Replication;
+
+/// <summary>The rows of replication at one time. It names the queries, so that callers with and without tasks can read it.</summary>
+/// <param name="readMs">A time before the first query. What was acknowledged earlier is in the rows.</param>
+/// <param name="choice">Which rows it keeps.</param>
+public sealed class ReplicationRows(long readMs, ReplicationChoice choice)
+{
+    public long ReadMs => readMs;
+
+    /// <summary>What to ask now; null when all is read.</summary>
+    public Query? Next { get; private set; } = new() { ListLinks = new ListLinks { Bucket = choice.Bucket ?? "" } };
+
+    /// <summary>Those that send, by id.</summary>
+    public List<LinkRow> Links { get; } = [];
+
+    /// <summary>Those that receive, with their keys.</summary>
+    public List<(InletRow Inlet, LinkKeyRow Key)> Inlets { get; } = [];
+
+    /// <summary>The names of all remotes.</summary>
+    public SortedSet<string> Remotes { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>When the cluster was restored; 0 if never.</summary>
+    public long RestoredMs { get; private set; }
+
+    /// <summary>Reads all pages.</summary>
+    public async Task<ReplicationRows> ReadAsync(Func<Query, Task<QueryResult>> ask)
+    {
+        while (Next is { } query)
+            Take(await ask(query));
+        return this;
+    }
+
+    /// <summary>Takes the answer to <see cref="Next"/>.</summary>
+    public void Take(QueryResult answer)
+    {
+        LinkPage page = answer.Links ?? new LinkPage();
+        if (Next?.ListLinks is { } asked)
+        {
+            Links.AddRange(page.Links.Where(link => link.State != LinkState.LinkRemoved && IsChosen(link.Bucket, link.Remote)));
+            Remotes.UnionWith(page.Remotes.Select(remote => remote.Name));
+            RestoredMs = answer.Cluster?.RestoredMs ?? 0;
+            Next = answer.Truncated
+                ? new Query { ListLinks = new ListLinks(asked) { After = answer.NextCursor } }
+                : new Query { ListLinkKeys = new ListLinkKeys() };
+            return;
+        }
+
+        Inlets.AddRange(
+            from inlet in page.Inlets
+            join key in page.Keys on inlet.KeyId equals key.Id
+            where IsChosen(inlet.Bucket, key.Name)
+            select (inlet, key));
+        Next = answer.Truncated ? new Query { ListLinkKeys = new ListLinkKeys { After = answer.NextCursor } } : null;
+    }
+
+    private bool IsChosen(string bucket, string peer) => (choice.Bucket ?? bucket) == bucket && (choice.Remote ?? peer) == peer;
+}

@@ -1,0 +1,106 @@
+using Predastore.Actors.Metadata;
+
+namespace Predastore.Http.Admin.Replication;
+
+/// <summary>The rows of replication, as administrators see them. A sum promises no more than its slowest bucket.</summary>
+public static class ReplicationViews
+{
+    /// <summary>One sum for each remote and for each key, so that its size does not grow with the buckets.</summary>
+    public static ReplicationReport Sums(ReplicationRows rows) => new(
+        [.. ByRemote(rows).Select(links => Outgoing([.. links], rows.ReadMs, sum: true))],
+        Incoming(rows, _ => true),
+        Warnings(rows));
+
+    /// <summary>The links of each line of a status.</summary>
+    internal static IEnumerable<LinkRow[]> Lines(ReplicationRows rows, bool sumsSite) =>
+        from link in rows.Links
+        orderby !link.Site
+        group link by (link.Remote, link.Site && sumsSite ? 0 : link.Id) into line
+        select line.ToArray();
+
+    internal static IReadOnlyList<string> Warnings(ReplicationRows rows)
+        => [.. ByRemote(rows).SelectMany(links => ReplicationWarnings.Of([.. links], rows))];
+
+    internal static OutgoingReplication Outgoing(LinkRow[] links, long readMs, bool sum)
+    {
+        LinkRow[] blocked = [.. links.Where(IsBlocked).OrderBy(link => link.ErrorSinceMs)];
+        LinkRow first = links[0];
+        return new OutgoingReplication(sum ? null : first.Bucket, first.Remote, sum ? null : first.Target, StateOf(links))
+        {
+            Site = links.Any(link => link.Site),
+            Buckets = links.Length,
+            Paused = links.Count(link => link.Paused),
+            Blocked = blocked.Length,
+            Deleted = links.Count(link => link.State == LinkState.LinkDraining),
+            CompleteUntil = links.All(link => link.CompleteUntilMs(readMs) is not null)
+                ? TimeOf(links.Min(link => link.CompleteUntilMs(readMs)!.Value))
+                : null,
+            LagSeconds = (readMs - links.Min(link => OldestMs(link, readMs))) / 1000.0,
+            Waiting = links.Sum(link => link.Due),
+            WaitingBytes = links.Sum(link => link.DueBytes),
+            Failed = links.Sum(link => link.Failing),
+            Error = ReplicationFaults.Of(blocked.FirstOrDefault()?.Error),
+            ErrorSince = blocked is [var longest, ..] ? TimeOf(longest.ErrorSinceMs) : null,
+            Sent = links.Sum(link => link.Sent),
+            SentBytes = links.Sum(link => link.SentBytes),
+            Kept = links.Sum(link => link.Kept),
+            Comparing = Comparison([.. links.Select(link => link.Check).OfType<LinkCheck>()]),
+            Compared = Comparison([.. links.Select(link => link.Checked).OfType<LinkCheck>()]),
+        };
+    }
+
+    /// <param name="rows">What was read.</param>
+    /// <param name="sums">True for a key whose buckets are shown as one.</param>
+    internal static IncomingReplication[] Incoming(ReplicationRows rows, Func<LinkKeyRow, bool> sums) =>
+    [
+        .. from one in rows.Inlets
+           group one by (one.Key.Name, one.Key.Site, Id: sums(one.Key) ? 0 : one.Inlet.Id) into line
+           let alone = sums(line.First().Key) ? null : line.First().Inlet
+           let untilMs = line.Min(one => one.Inlet.UntilMs)
+           let heardMs = line.Max(one => one.Inlet.HeardMs)
+           select new IncomingReplication(
+               alone?.Bucket, line.Key.Name, alone?.Source, line.Key.Site, line.Count(), untilMs > 0 ? TimeOf(untilMs) : null,
+               untilMs > 0 ? Math.Max(0, rows.ReadMs - untilMs) / 1000.0 : null, heardMs > 0 ? TimeOf(heardMs) : null),
+    ];
+
+    internal static UnsentVersion Unsent(LinkRow link, DueVersion one) => new(
+        link.Bucket, one.Due.Key, (one.Version ?? one.Due.Removed) is { } row ? VersionId.Format(row) : IdOf(one.Due.Slot),
+        !one.Due.Live, TimeOf(one.Due.SinceMs), ReplicationFaults.Of(one.Due.Error));
+
+    internal static ReplicationFinding Finding(LinkRow link, Finding found) => new(
+        found.Kind switch
+        {
+            FindingKind.FindingMissing => "missing",
+            FindingKind.FindingBehind => "behind",
+            FindingKind.FindingChanged => "changed",
+            FindingKind.FindingExtra => "extra",
+            _ => "damaged",
+        },
+        link.Bucket, link.Remote, link.Target, found.Key, found.VersionId.Length > 0 ? found.VersionId : IdOf(found.Slot), found.Text);
+
+    internal static DateTimeOffset TimeOf(long ms) => DateTimeOffset.FromUnixTimeMilliseconds(ms);
+
+    private static IEnumerable<IGrouping<string, LinkRow>> ByRemote(ReplicationRows rows)
+        => rows.Links.GroupBy(link => link.Remote).OrderBy(links => links.Key, StringComparer.Ordinal);
+
+    private static bool IsBlocked(LinkRow link) => link.Error is { Fault: not LinkFault.None };
+
+    private static string IdOf(Position? slot) => slot is null ? VersionId.Null : VersionId.Format(slot);
+
+    // A link that lists has no time to promise. What waits there still gets old, and an alert must see that.
+    private static long OldestMs(LinkRow link, long readMs)
+        => (link.Walking ? new LinkRow(link) { Walking = false } : link).CompleteUntilMs(readMs) ?? readMs;
+
+    private static string StateOf(LinkRow[] links)
+        => links.Any(link => link.Paused) ? "paused"
+            : links.Any(IsBlocked) ? "blocked"
+            : links.Any(link => link.Failing > 0) ? "failing"
+            : links.Any(link => link.Walking) ? "listing"
+            : links.Any(link => link.Due > 0) ? "sending"
+            : "current";
+
+    private static ReplicationComparison? Comparison(LinkCheck[] checks) => checks.Length == 0 ? null : new(
+        TimeOf(checks.Min(check => check.StartedMs)), checks.Min(check => check.EndedMs) is > 0 and long ms ? TimeOf(ms) : null,
+        checks.All(check => check.Deep), checks.Length, checks.Sum(check => check.Compared), checks.Sum(check => check.Mended),
+        checks.Sum(check => check.Left));
+}
