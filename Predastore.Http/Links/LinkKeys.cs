@@ -1,0 +1,57 @@
+using System.Security.Cryptography;
+using Google.Protobuf;
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Replication;
+using Predastore.Http.Identity;
+using Predastore.Http.Protocol;
+using Predastore.Http.Settings;
+using Predastore.Shards.Crypto;
+
+namespace Predastore.Http.Links;
+
+/// <summary>
+/// Carries the inner keys of SSE-KMS from one keyring to another. On the way they are wrapped under the secret of the link key,
+/// so a proxy that ends TLS cannot open them. A seal of SSE-C needs no key of a cluster, and passes as it is. Thread-safe.
+/// </summary>
+internal sealed class LinkKeys(IKeyring keyring, MasterKeys masters) : ILinkKeys
+{
+    public async Task<InnerSeal> ExportAsync(InnerSeal seal, RemoteRow remote, CancellationToken cancel)
+    {
+        if (seal.Kind != InnerSealKind.InnerSealKms)
+            return seal;
+        using InnerKey inner = await OpenAsync(seal, cancel);
+        return new InnerSeal(seal) { Key = ByteString.CopyFrom(inner.Wrap(LinkSecrets.Of(masters, remote.Secret), PurposeOf(seal))) };
+    }
+
+    public async Task<InnerSeal> ImportAsync(InnerSeal seal, LinkKeyRow key, CancellationToken cancel)
+    {
+        if (seal.Kind != InnerSealKind.InnerSealKms)
+            return seal;
+        using InnerKey inner = await GuardAsync("target", () => Task.FromResult(
+            InnerKey.TryUnwrap(seal.Key.Span, LinkSecrets.Of(masters, key.Secret), PurposeOf(seal))
+            ?? throw new LinkException(LinkFault.Key, "The key of the object was not wrapped for this link key.")));
+        byte[] wrapped = await GuardAsync("target", () => keyring.WrapAsync(KeyName.Of(seal.KeyId), inner, seal.Context.Memory, cancel));
+        return new InnerSeal(seal) { Key = ByteString.CopyFrom(wrapped) };
+    }
+
+    public Task<InnerKey> OpenAsync(InnerSeal seal, CancellationToken cancel) => seal.Kind == InnerSealKind.InnerSealKms
+        ? GuardAsync("source", () => keyring.UnwrapAsync(KeyName.Of(seal.KeyId), seal.Key.Memory, seal.Context.Memory, cancel))
+        : throw new LinkException(LinkFault.Unsupported, "Only the client has the key of an object with SSE-C.");
+
+    private static string PurposeOf(InnerSeal seal)
+        => $"predastore/1/link-inner-key/{Convert.ToHexStringLower(SHA256.HashData(seal.Context.Span))}";
+
+    private static async Task<T> GuardAsync<T>(string end, Func<Task<T>> use)
+    {
+        try
+        {
+            return await use();
+        }
+        catch (Exception error) when (error is S3Exception or IamError or KeyUnwrapException
+            or StoreException { Failure: StoreFailure.Damaged })
+        {
+            LinkFault fault = error is S3Exception { Error.Status: >= 500 } ? LinkFault.Unreachable : LinkFault.Key;
+            throw new LinkException(fault, $"The {end} cannot use the key of an object with SSE-KMS. {error.Message}", error);
+        }
+    }
+}

@@ -1,0 +1,26 @@
+using System.Collections.Concurrent;
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Replication;
+using Predastore.Http.Moving;
+using Predastore.Shards.Crypto;
+
+namespace Predastore.Http.Links;
+
+/// <summary>The ways to other Predastores. It keeps their connections, which close by themselves when idle. Thread-safe.</summary>
+public sealed class LinkPeers(MasterKeys masters, TimeProvider time)
+{
+    private const int PoolsMax = 256;
+
+    private readonly ConcurrentDictionary<(string Address, string Ca), HttpMessageInvoker> _pools = new();
+
+    /// <summary>The peer connects only when it is called.</summary>
+    public ILinkPeer Of(RemoteRow remote)
+    {
+        // Calls may still use the pools, so they are left to the collector.
+        if (_pools.Count >= PoolsMax)
+            _pools.Clear();
+        HttpMessageInvoker http = _pools.GetOrAdd(
+            (remote.Address, remote.Ca), _ => new(RemoteSockets.HandlerOf(remote, RemoteSockets.IsLinkLocal)));
+        return new LinkLine(remote, http, masters, time);
+    }
+}

@@ -1,0 +1,31 @@
+using System.Security.Cryptography;
+using Google.Protobuf;
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Replication;
+using Predastore.Shards.Crypto;
+
+namespace Predastore.Http.Links;
+
+/// <summary>The secret of a link key, which both ends hold under their own master key.</summary>
+public static class LinkSecrets
+{
+    /// <summary>32 bytes that both ends share, for a <see cref="KeyWrap"/> with a purpose of its own.</summary>
+    /// <param name="masters">Of this node.</param>
+    /// <param name="wrapped">The secret of a remote, or of a link key.</param>
+    /// <exception cref="LinkException">This node cannot unwrap it.</exception>
+    public static byte[] Of(MasterKeys masters, ByteString wrapped)
+        => HMACSHA256.HashData(Unwrap(masters, wrapped), "predastore/1/link-secret"u8);
+
+    /// <exception cref="LinkException">This node cannot unwrap it.</exception>
+    internal static byte[] Unwrap(MasterKeys masters, ByteString wrapped)
+    {
+        try
+        {
+            return masters.UnwrapSecret(wrapped.Span);
+        }
+        catch (KeyUnwrapException error)
+        {
+            throw new LinkException(LinkFault.Key, $"This node cannot read the secret of the link key: {error.Message}", error);
+        }
+    }
+}
