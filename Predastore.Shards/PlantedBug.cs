@@ -121,6 +121,45 @@ internal enum PlantedBug
 
     /// <summary>Lifecycle removes a lone delete marker of a bucket whose older versions may still move in.</summary>
     LoneMarkerExpiredEarly,
+
+    /// <summary>A completed upload does not become due on the links of its bucket.</summary>
+    CompleteNotDue,
+
+    /// <summary>A null version that replaced another leaves no tombstone if it is deleted before it is sent.</summary>
+    ReplacedNullForgotten,
+
+    /// <summary>A version that is deleted while it is on its way leaves no tombstone.</summary>
+    TakenVersionForgotten,
+
+    /// <summary>A tombstone lacks the lock fields of its version.</summary>
+    TombstoneWithoutLocks,
+
+    /// <summary>A further change moves a due row to the back.</summary>
+    DueRowMovedBack,
+
+    /// <summary>A due row is settled although it has changed since it was read.</summary>
+    SettledDespiteChange,
+
+    /// <summary>A link does not offer its versions again to a target that was restored.</summary>
+    NewTargetNotWalked,
+
+    /// <summary>A target takes offers however late they are.</summary>
+    NoFloor,
+
+    /// <summary>A target forgets a deletion while older offers are under way.</summary>
+    NoGrave,
+
+    /// <summary>A target deletes a version that its own lock holds.</summary>
+    LinkIgnoresLock,
+
+    /// <summary>Of two retentions the one that arrives last wins.</summary>
+    RetentionByLastWrite,
+
+    /// <summary>Lifecycle removes a lone delete marker while a link may still bring older versions.</summary>
+    LinkedMarkerExpiredEarly,
+
+    /// <summary>A primary steps down before its standby has everything.</summary>
+    SwitchNotDrained,
 }
 
 /// <summary>

@@ -100,6 +100,7 @@ public static class CommandLevel
     private static uint Of(IdentityRow row) => Highest(
     [
         From(Feature.ProviderCa, !row.Ca.IsEmpty),
+        From(Feature.Sites, row.Kind == IdentityType.IdentitySiteKey),
         From(Feature.SessionFacts,
             row is { SessionsFromMs: not 0, Kind: IdentityType.IdentityKey or IdentityType.IdentitySettings }),
         .. row.Documents.Keys.Select(DocumentLevels.OfIdentity),

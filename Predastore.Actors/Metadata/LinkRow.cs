@@ -1,3 +1,5 @@
+using Predastore.Actors.Metadata.Storage;
+
 namespace Predastore.Actors.Metadata;
 
 /// <content>How far a link is.</content>
@@ -10,4 +12,10 @@ public sealed partial class LinkRow
     /// <param name="readMs">The time just before this row was read.</param>
     public long? CompleteUntilMs(long readMs) => Walking ? null : Math.Min(
         readMs, Math.Min(Due > Failing ? WaitingSinceMs : long.MaxValue, Failing > 0 ? FailingSinceMs : long.MaxValue));
+
+    /// <summary>True if the walk has yet to reach a version.</summary>
+    internal bool Awaits(VersionRow row) => Walking && KeySchema.PlaceOf(row).AsSpan().SequenceCompareTo(Walked.Span) > 0;
+
+    /// <summary>Begins the walk over all versions anew.</summary>
+    internal void WalkAgain() => (Walking, Walked) = (true, Google.Protobuf.ByteString.Empty);
 }

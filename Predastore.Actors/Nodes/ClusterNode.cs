@@ -145,7 +145,7 @@ public sealed class ClusterNode : IAsyncDisposable
     public uint Node => _settings.System.Node;
 
     /// <summary>Buckets and objects.</summary>
-    public IObjectStore Store => _objects.Store;
+    public ILinkStore Store => _objects.Store;
 
     /// <inheritdoc cref="NodeMasterKeys"/>
     public NodeMasterKeys Masters { get; }

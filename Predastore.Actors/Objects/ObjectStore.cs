@@ -16,7 +16,7 @@ internal sealed record ObjectStoreParts(
 }
 
 /// <summary>The door of this process to buckets and objects. Thread-safe.</summary>
-internal sealed class ObjectStore(ObjectStoreParts parts) : IObjectStore
+internal sealed class ObjectStore(ObjectStoreParts parts) : ILinkStore
 {
     /// <summary>The most parts whose keys fit into one entry. A copy of an object with more parts to another bucket moves its bytes.</summary>
     public const int CopiedKeysMax = 500;
@@ -123,7 +123,28 @@ internal sealed class ObjectStore(ObjectStoreParts parts) : IObjectStore
     }
 
     /// <inheritdoc/>
-    public async Task<IObjectReader> OpenAsync(GetVersion query, CancellationToken cancel)
+    public Task<IObjectReader> OpenAsync(GetVersion query, CancellationToken cancel) => OpenAsync(query, isStored: false, cancel);
+
+    /// <inheritdoc/>
+    public Task<IObjectReader> OpenStoredAsync(GetVersion query, CancellationToken cancel) => OpenAsync(query, isStored: true, cancel);
+
+    /// <inheritdoc/>
+    public byte[] Open(BucketRow bucket, InlineData inline) => PieceList.OpenInline(parts.Reads, bucket, inline);
+
+    /// <inheritdoc/>
+    public InlineData? TrySeal(BucketRow bucket, ReadOnlySpan<byte> body)
+    {
+        if (body.Length > StagedInline.BodyBytesMax)
+            return null;
+
+        // No shard bears this id, so it is decided at once.
+        WriteSession session = parts.Sessions.Require();
+        ulong writeId = session.Allocate();
+        session.Decide(writeId);
+        return Seal(new StagedInline(bucket, body.ToArray()), writeId);
+    }
+
+    private async Task<IObjectReader> OpenAsync(GetVersion query, bool isStored, CancellationToken cancel)
     {
         WriteSession session = parts.Sessions.Require();
 
@@ -133,7 +154,7 @@ internal sealed class ObjectStore(ObjectStoreParts parts) : IObjectStore
         {
             query.WithData = true;
             QueryResult version = await QueryAsync(new Query { GetVersion = query }, cancel).ConfigureAwait(false);
-            return new ObjectReader(parts.Reads, version, session, token);
+            return new ObjectReader(parts.Reads, isStored ? StoredBytes.Of(version) : version, session, token);
         }
         catch
         {

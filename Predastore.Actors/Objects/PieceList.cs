@@ -136,7 +136,7 @@ internal sealed class PieceList : IDisposable
         long left = Math.Min(_end, start + (long)_part.Row.Size) - _next;
         if (_part.Row.DataCase == PartRow.DataOneofCase.Inline)
         {
-            byte[] body = OpenInline(_part.Row.Inline);
+            byte[] body = OpenInline(_context, _version.Bucket, _part.Row.Inline);
             _next += left;
             if (_innerKey is { } key)
             {
@@ -252,10 +252,10 @@ internal sealed class PieceList : IDisposable
         return found.Data;
     }
 
-    private byte[] OpenInline(InlineData inline)
+    internal static byte[] OpenInline(ReadContext context, BucketRow bucket, InlineData inline)
     {
-        using DataKey key = _context.Keys.Unwrap(_version.Bucket, inline.Key);
-        ObjectHash hash = ObjectHash.Compute(_context.Cluster(), inline.WriteId);
+        using DataKey key = context.Keys.Unwrap(bucket, inline.Key);
+        ObjectHash hash = ObjectHash.Compute(context.Cluster(), inline.WriteId);
         FragmentFault fault = InlineSealer.TryOpen(key, hash, inline.WriteId, inline.Sealed.Span, out byte[] body);
         return fault == FragmentFault.None
             ? body

@@ -46,7 +46,7 @@ public sealed record LinkView(LinkRow Link, BucketRow? Bucket, RemoteRow Remote,
             Peer = link.Peer,
             Versioned = bucket is { Versioning: not Versioning.Off },
             ObjectLock = bucket is { ObjectLock: true },
-            Deletes = remote.Deletes && bucket?.Links.FirstOrDefault(one => one.Id == link.Id)?.Rules.Any(rule => rule.Deletes) != false,
+            Drains = bucket is null,
             Site = link.Site,
             Uid = link.Site ? bucket?.Uid : null,
         };

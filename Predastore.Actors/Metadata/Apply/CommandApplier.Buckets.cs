@@ -39,6 +39,7 @@ internal sealed partial class CommandApplier
         row.Tags.AddRange(create.Tags);
         SetDocuments(row, [], create.Documents);
         if (create.Key is not null) row.Keys.Add(create.Key);
+        LinkToSite(row);
         _rows.PutBucket(row);
         _rows.Counters().Buckets++;
         return new CommandResult { Bucket = row };
@@ -63,6 +64,7 @@ internal sealed partial class CommandApplier
             return Refuse(ResultCode.ResultInvalidArgument, "a default retention has days or years");
 
         if (CheckTargets(row, update.Notifications) is { } unknown) return unknown;
+        if (CheckLinks(row, update.Links) is { } unlinked) return unlinked;
         if (HeedWrapping([update.AddKey?.Blob]) is { } retired) return retired;
         row.Versioning = versioning;
         row.ObjectLock = objectLock;
@@ -74,6 +76,7 @@ internal sealed partial class CommandApplier
         SetDocuments(row, update.DeleteDocuments, update.PutDocuments);
         if (update.Quota is not null) row.Quota = Quotas.OrNone(update.Quota);
         if (update.Notifications is not null) SetNotifications(row, update);
+        if (update.Links is not null) SetLinks(row, update.Links.Items);
         row.Generation++;
         _rows.PutBucket(row);
         return new CommandResult { Bucket = row };
@@ -122,6 +125,7 @@ internal sealed partial class CommandApplier
 
         ForgetUsage(row);
         ForgetMove(row);
+        ForgetLinks(row);
         _rows.DeleteBucket(row);
         _rows.Counters().Buckets--;
         return new CommandResult { Bucket = row };

@@ -19,7 +19,8 @@ internal sealed partial class CommandApplier
             : PackedParts.TryUnpack(complete.PackedParts);
         if (named is null || named.Count == 0) return Refuse(ResultCode.ResultInvalidArgument, "part list");
         UploadRow? upload = complete.UploadId.Length == KeySchema.UploadIdBytes ? _rows.Upload(complete.UploadId) : null;
-        if (upload is null || upload.BucketId != bucket.Id || upload.Key != complete.Key)
+        if (upload is null || upload.BucketId != bucket.Id || upload.Key != complete.Key
+            || !Equals(upload.Linked, complete.Link is null ? null : complete.Merge?.Position ?? new Position()))
             return Refuse(ResultCode.ResultNoSuchUpload);
         ByteString digest = DigestOf(named);
         if (upload.State == UploadState.UploadCompleted)
@@ -48,12 +49,12 @@ internal sealed partial class CommandApplier
             return Refuse(ResultCode.ResultBadDigest, "the checksum of the object differs from the one given");
         VersionRow? newest = _rows.Newest(bucket, upload.Key);
         if (CheckMove(bucket, upload.Key, complete.Preconditions, newest) is { } moving) return moving;
-        if (complete.Merge is { } merged && CheckMerge(bucket, upload.Key, merged) is { } unfit) return unfit;
+        if (complete.Merge is { } merged && CheckMerge(bucket, complete.Link, upload.Key, merged) is { } unfit) return unfit;
         ResultCode condition = Preconditioning.ForWrite(complete.Preconditions, newest);
         if (condition != ResultCode.ResultOk) return Refuse(condition);
 
         // The parts count already, so only the number of objects can grow.
-        if (OverQuota(Quotas.Refusal(_rows, bucket, upload.Key, 0)) is { } full) return full;
+        if (complete.Link is not { Site: true } && OverQuota(Quotas.Refusal(_rows, bucket, upload.Key, 0)) is { } full) return full;
 
         long droppedBytes = StoreParts(upload.UploadId, parts);
         CountUpload(bucket, upload, -1, -((long)size + droppedBytes));

@@ -33,6 +33,8 @@ internal sealed partial class CommandApplier
         if (newest is null && Preconditioning.NamesExisting(item.Preconditions)) return new DeleteResult();
         if (newest is not null && Preconditioning.ForDelete(item.Preconditions, newest) is var code and not ResultCode.ResultOk)
             return new DeleteResult { Code = code };
+        if (IsOfLifecycle && bucket.Versioning != Versioning.Enabled && WaitsForLinks(bucket, _rows.NullVersion(bucket.Id, item.Key)))
+            return new DeleteResult { Code = ResultCode.ResultConflict };
         if (bucket.Versioning == Versioning.Off)
         {
             if (newest is null) return new DeleteResult();
@@ -57,6 +59,7 @@ internal sealed partial class CommandApplier
         ResultCode condition = Preconditioning.ForDelete(item.Preconditions, row);
         if (condition == ResultCode.ResultOk && ObjectLocking.Holds(row, TimeMs, delete.BypassGovernance))
             condition = ResultCode.ResultObjectLocked;
+        if (condition == ResultCode.ResultOk && WaitsForLinks(bucket, row)) condition = ResultCode.ResultConflict;
         if (condition != ResultCode.ResultOk) return new DeleteResult { Code = condition, VersionId = item.VersionId };
         RemoveVersion(bucket, row);
         TellRemoved(bucket, row, delete.Origin);

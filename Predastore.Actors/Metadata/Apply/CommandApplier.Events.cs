@@ -24,7 +24,7 @@ internal sealed partial class CommandApplier
     }
 
     // A change that makes no version has no position yet. It takes one, so that all events of a key have different sequencers.
-    private void Tell(BucketRow bucket, VersionRow row, EventOrigin? origin, Position? position, string name)
+    private void Tell(BucketRow bucket, VersionRow row, EventOrigin? origin, Position? position, string name, Action<EventRow>? add = null)
     {
         // Only some replicas have listeners, so this must take no position and write no row.
         if (_rows.Listeners is { Any: true } listeners)
@@ -39,6 +39,7 @@ internal sealed partial class CommandApplier
             EventRow told = NewEvent(bucket, name, position ??= NextPosition(), origin);
             (told.Rule, told.MinioForm) = (rule.Id, rule.MinioForm);
             EventRows.Describe(told, bucket, row);
+            add?.Invoke(told);
             Enqueue(target, told);
         }
     }

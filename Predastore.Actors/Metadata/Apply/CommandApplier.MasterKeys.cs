@@ -46,6 +46,11 @@ internal sealed partial class CommandApplier
                 remote.Secret = item.Renewed;
                 _rows.Put(KeySchema.Remote(remote.Name), remote);
             }
+            else if (_rows.LinkKey(item.LinkKey) is { } linkKey && linkKey.Secret == item.Blob)
+            {
+                linkKey.Secret = item.Renewed;
+                _rows.Put(KeySchema.LinkKey(linkKey.Id), linkKey);
+            }
             else if (_rows.Target(item.Target) is { } target && target.Secrets == item.Blob)
             {
                 target.Secrets = item.Renewed;

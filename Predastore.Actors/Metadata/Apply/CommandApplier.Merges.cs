@@ -10,17 +10,20 @@ internal sealed partial class CommandApplier
     private CommandResult Merge(BucketRow bucket, PutVersion put)
     {
         VersionRow row = put.Version;
-        if (CheckMerge(bucket, row.Key, row) is { } unfit)
+        if (CheckMerge(bucket, put.Link, row.Key, row) is { } unfit)
             return unfit;
         if (row.DeleteMarker && (put.Data is not null || put.Source is not null || row.Inline is not null))
             return Refuse(ResultCode.ResultInvalidArgument, "a delete marker has no bytes");
-        if (!row.DeleteMarker && CheckQuota(bucket, put) is { } full)
+        if (!row.DeleteMarker && put.Link is not { Site: true } && CheckQuota(bucket, put) is { } full)
             return full;
         if (TakeData(bucket, put, row) is { } wrong)
             return wrong;
         AddMerged(bucket, row);
         return new CommandResult { Version = WithoutData(row) };
     }
+
+    private CommandResult? CheckMerge(BucketRow bucket, LinkHead? head, string key, VersionRow row)
+        => head is null ? CheckMerge(bucket, key, row) : CheckLinked(bucket, head, key, row);
 
     private CommandResult? CheckMerge(BucketRow bucket, string key, VersionRow row)
     {
@@ -48,32 +51,36 @@ internal sealed partial class CommandApplier
     private void AddMerged(BucketRow bucket, VersionRow row)
     {
         (row.BucketId, row.Headers) = (bucket.Id, HeadersRead.HeadersFinal);
-        if (row.IsNull && _rows.NullVersion(bucket.Id, row.Key) is { } replaced)
-            RemoveVersion(bucket, replaced);
+        if (_head is not null)
+            Adopt(bucket, row);
         if (row.ForeignId.Length > 0 && !bucket.HasAliases)
             ChangeBucket(bucket, () => bucket.HasAliases = true);
-        Position?[] stamps = [row.Position, row.Stamps?.Tags, row.Stamps?.Acl, row.Stamps?.LegalHold, row.Stamps?.Retention];
-        foreach (Position? seen in stamps)
-        {
-            if (seen is not null && !Planted.Has(PlantedBug.ClockNotRaised))
-                StampClock.Meet(_rows.Counters(), seen);
-        }
-
-        InsertVersion(bucket, row);
+        MeetStamps(row);
+        InsertVersion(bucket, row, row.IsNull ? _rows.NullVersion(bucket.Id, row.Key) : null);
+        if (_head is not null)
+            TellMerged(bucket, row);
     }
 
-    private void StampFields(VersionRow row, UpdateVersion update, Retention? before)
+    private void MeetStamps(VersionRow row)
     {
+        foreach (Position seen in VersionMerge.StampsOf(row).Where(_ => !Planted.Has(PlantedBug.ClockNotRaised)))
+            StampClock.Meet(_rows.Counters(), seen);
+    }
+
+    private void StampFields(BucketRow bucket, VersionRow row, UpdateVersion update, Retention? before)
+    {
+        bool isClass = update.HasStorageClass && bucket.Links.Count > 0;
         bool isAcl = update.HasAcl || update.Grants is not null;
         bool isShorter = before is not null
             && (row.Retention is null || row.Retention.UntilMs < before.UntilMs || row.Retention.Mode < before.Mode);
-        if (!(update.SetTags || isAcl || update.HasLegalHold || isShorter) || NextStamp() is not { } stamp)
+        if (!(update.SetTags || isAcl || update.HasLegalHold || isShorter || isClass) || NextStamp() is not { } stamp)
             return;
         FieldStamps stamps = row.Stamps ??= new FieldStamps();
         stamps.Tags = update.SetTags ? stamp : stamps.Tags;
         stamps.Acl = isAcl ? stamp : stamps.Acl;
         stamps.LegalHold = update.HasLegalHold ? stamp : stamps.LegalHold;
         stamps.Retention = isShorter ? stamp : stamps.Retention;
+        stamps.StorageClass = isClass ? stamp : stamps.StorageClass;
     }
 
     // Gates decide on rows that they have cached, and notice a change by the generation.

@@ -85,6 +85,7 @@ internal sealed partial class CommandApplier
             Rate = new FillRate { SinceMs = TimeMs },
         };
         bucket.HasAliases = true;
+        AwaitMove(bucket, remote);
         Enter(bucket, MovePhase.MoveCopying);
         return null;
     }

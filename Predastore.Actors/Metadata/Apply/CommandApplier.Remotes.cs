@@ -30,6 +30,14 @@ internal sealed partial class CommandApplier
                 $"The bucket {move.Bucket} is being moved in from {remove.Name}. Finish or cancel the move first.");
         }
 
+        if (_rows.Links().Find(row => row.Remote == remove.Name && row.State != LinkState.LinkRemoved) is { } link)
+        {
+            return Refuse(
+                ResultCode.ResultInvalidState,
+                $"The bucket {link.Bucket} replicates to {remove.Name}. End that first, with "
+                + (link.Site ? "'s3d admin site leave'." : "'s3d admin replication remove'."));
+        }
+
         _rows.Delete(KeySchema.Remote(remove.Name));
         return Ok();
     }

@@ -64,13 +64,15 @@ internal sealed partial class CommandApplier
         if (BucketFor(put.Bucket, put.BucketId) is not { } bucket) return Refuse(ResultCode.ResultNoSuchBucket);
         if (put.Fill is not null) return Fill(bucket, put);
         if (OpenUploadOf(put.Bucket, put.BucketId, put.Key, put.UploadId) is not { } upload) return Refuse(ResultCode.ResultNoSuchUpload);
+        if (upload.Linked is null != put.Link is null) return Refuse(ResultCode.ResultNoSuchUpload);
+        if (put.Link is not null && Admit(bucket, put.Link) is { } refused) return refused;
         if (put.Part is not { Number: >= 1 and <= PartNumberMax } part) return Refuse(ResultCode.ResultInvalidArgument, "part number");
         if (upload.InnerSeal is null != part.InnerSalt.IsEmpty) return Refuse(ResultCode.ResultInvalidArgument, "inner seal");
         PartRow? replaced = _rows.Part(put.UploadId, part.Number);
-        if (CheckQuota(bucket, put, replaced) is { } full) return full;
+        if (put.Link is not { Site: true } && CheckQuota(bucket, put, replaced) is { } full) return full;
         part.UploadId = put.UploadId;
         if (TakeData(bucket, put, part) is { } wrong) return wrong;
-        part.ModifiedMs = Math.Max(TimeMs, replaced?.ModifiedMs ?? 0);
+        if (put.Link is null) part.ModifiedMs = Math.Max(TimeMs, replaced?.ModifiedMs ?? 0);
         if (replaced is not null) DropPartData(replaced);
         _rows.PutPart(part);
         CountUpload(bucket, upload, 0, (long)part.Size - (long)(replaced?.Size ?? 0));

@@ -75,6 +75,7 @@ internal sealed partial class CommandApplier
             : _rows.VersionById(bucket, update.Key, update.VersionId, out valid);
         if (CheckMove(bucket, needs => [needs.OfKey(update.Key, row) ?? needs.OfHeaders(row)]) is { } moving) return moving;
         Retention? before = row?.Retention;
+        VersionRow? unchanged = bucket.Links.Count > 0 ? row?.Clone() : null;
         if (!valid) return Refuse(ResultCode.ResultInvalidArgument, "version id");
         if (row is null)
             return Refuse(update.VersionId.Length == 0 ? ResultCode.ResultNoSuchKey : ResultCode.ResultNoSuchVersion);
@@ -110,8 +111,9 @@ internal sealed partial class CommandApplier
             (row.Attributes.Acl, row.Attributes.Grants) = (update.HasAcl ? update.Acl : "", update.Grants);
         }
 
-        StampFields(row, update, before);
+        StampFields(bucket, row, update, before);
         _rows.PutVersion(row);
+        if (unchanged is not null) MarkChanged(bucket, unchanged, row);
         TellUpdated(bucket, row, update);
         return new CommandResult { Version = WithoutData(row) };
     }
@@ -146,28 +148,37 @@ internal sealed partial class CommandApplier
         _made = NextPosition();
         row.Position = NextStamp() ?? _made;
         (row.ForeignId, row.Headers, row.Unlisted, row.Stamps) = ("", HeadersRead.HeadersFinal, false, null);
+        (row.Replica, row.Expired) = (false, IsOfLifecycle && bucket.Links.Count > 0);
         row.IsNull = bucket.Versioning != Versioning.Enabled;
         row.ModifiedMs = Planted.Has(PlantedBug.ModifiedGoesBack) ? TimeMs : Math.Max(TimeMs, newest?.ModifiedMs ?? 0);
         if (row.Retention is { Mode: LockMode.LockNone }) row.Retention = null;
         if (!row.DeleteMarker) row.Retention ??= ObjectLocking.Default(bucket, row.ModifiedMs);
 
         // The null version is read only if it can lie behind a newer one.
-        if (row.IsNull && (newest is { IsNull: false } ? _rows.NullVersion(bucket.Id, row.Key) : newest) is { } replaced) RemoveVersion(bucket, replaced);
-        InsertVersion(bucket, row);
+        InsertVersion(bucket, row, !row.IsNull ? null : newest is { IsNull: false } ? _rows.NullVersion(bucket.Id, row.Key) : newest);
     }
 
-    private void InsertVersion(BucketRow bucket, VersionRow row)
+    // For links, a null version that takes the place of another is one change, and no deletion.
+    private void InsertVersion(BucketRow bucket, VersionRow row, VersionRow? replaced = null)
     {
+        if (replaced is not null)
+        {
+            Bury(bucket, replaced);
+            EraseVersion(bucket, replaced);
+        }
+
         _rows.PutVersion(row);
         _rows.Counters().Versions++;
         CountVersion(bucket, row, 1);
         Track(bucket, row, 1);
+        MarkNew(bucket, row, replaced is not null);
     }
 
     private void RemoveVersion(BucketRow bucket, VersionRow row)
     {
         Bury(bucket, row);
         EraseVersion(bucket, row);
+        MarkGone(bucket, row);
     }
 
     private void EraseVersion(BucketRow bucket, VersionRow row)

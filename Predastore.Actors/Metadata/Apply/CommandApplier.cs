@@ -97,6 +97,7 @@ internal sealed partial class CommandApplier
         if (!early && cluster is null)
             return Refuse(ResultCode.ResultRefused, "the cluster is not initialised");
         if (cluster is not null && LevelRefusal(cluster) is { } refusal) return refusal;
+        if (SiteRefusal() is { } readOnly) return readOnly;
         CommandResult result = _command.OpCase switch
         {
             Command.OpOneofCase.InitCluster => Init(_command.InitCluster),
@@ -142,8 +143,14 @@ internal sealed partial class CommandApplier
             Command.OpOneofCase.RemoveRemote => Remove(_command.RemoveRemote),
             Command.OpOneofCase.ChangeMove => Change(_command.ChangeMove),
             Command.OpOneofCase.MergeListing => Merge(_command.MergeListing),
+            Command.OpOneofCase.PutLinkKey => Put(_command.PutLinkKey),
+            Command.OpOneofCase.RemoveLinkKey => Remove(_command.RemoveLinkKey),
+            Command.OpOneofCase.ChangeLink => Change(_command.ChangeLink),
+            Command.OpOneofCase.MergeOffer => Merge(_command.MergeOffer),
             _ => throw Unknown(_index, $"command {_command.OpCase} is unknown here"),
         };
+        if (result.Code == ResultCode.ResultOk) NoteForSite();
+        if (_links is not null && result.Code == ResultCode.ResultOk) StoreLinks();
         if (_move is not null && result.Code == ResultCode.ResultOk) _rows.Put(KeySchema.Move(_move.BucketId), _move);
         if (_command.Audit is not null && result.Code == ResultCode.ResultOk) NoteChange(new IdentityTables(_rows.Now).Newest().Index, _command.Audit);
         return result;

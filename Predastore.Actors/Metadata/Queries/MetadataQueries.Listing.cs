@@ -168,7 +168,7 @@ public sealed partial class MetadataQueries
             }
 
             var id = Google.Protobuf.ByteString.CopyFrom(KeySchema.UploadIdOfOpenUpload(cursor.Key));
-            if (_rows.Upload(id) is { } upload)
+            if (_rows.Upload(id) is { Linked: null } upload)
             {
                 result.Entries.Add(new ListEntry { Upload = upload });
                 result.NextAfter = upload.Key;

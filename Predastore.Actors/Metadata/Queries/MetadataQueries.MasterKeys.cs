@@ -15,7 +15,7 @@ public sealed partial class MetadataQueries
             .SelectMany(key => new[] { key.Id, key.SecretsId })];
         if (former.Count == 0) return result;
         int limit = Limit(query.Limit, RowsMax), scanned = 0;
-        foreach (byte table in (byte[])[KeySchema.BucketTable, KeySchema.IdentityTable, KeySchema.TargetTable, KeySchema.RemoteTable])
+        foreach (byte table in (byte[])[KeySchema.BucketTable, KeySchema.IdentityTable, KeySchema.TargetTable, KeySchema.RemoteTable, KeySchema.LinkKeyTable])
         {
             if (!query.After.IsEmpty && query.After[0] > table) continue;
             byte[] start = query.After.IsEmpty || query.After[0] < table ? [table] : [.. query.After.Span, 0];
@@ -55,6 +55,12 @@ public sealed partial class MetadataQueries
         {
             RemoteRow remote = RemoteRow.Parser.ParseFrom(value);
             return [new WrappedSecret { Remote = remote.Name, Blob = remote.Secret }];
+        }
+
+        if (table == KeySchema.LinkKeyTable)
+        {
+            LinkKeyRow key = LinkKeyRow.Parser.ParseFrom(value);
+            return [new WrappedSecret { LinkKey = key.Id, Blob = key.Secret }];
         }
 
         IdentityRow row = IdentityRow.Parser.ParseFrom(value);

@@ -32,6 +32,7 @@ public sealed partial class MetadataQueries
         }
 
         result.IsLatest = row.Position.Equals(newest!.Position);
+        result.Replication = StatusOf(bucket, row);
         if (row.DeleteMarker)
         {
             result.Code = current ? ResultCode.ResultNoSuchKey : ResultCode.ResultMethodNotAllowed;

@@ -59,6 +59,11 @@ public sealed partial class MetadataQueries(IKvView view)
             Query.OpOneofCase.ListMoves => Answer(query.ListMoves),
             Query.OpOneofCase.ListMoveNotes => Answer(query.ListMoveNotes),
             Query.OpOneofCase.ListOwed => Answer(query.ListOwed),
+            Query.OpOneofCase.ListLinks => Answer(query.ListLinks),
+            Query.OpOneofCase.ListDue => Answer(query.ListDue),
+            Query.OpOneofCase.ListLinked => Answer(query.ListLinked),
+            Query.OpOneofCase.ListLinkKeys => Answer(query.ListLinkKeys),
+            Query.OpOneofCase.ListFindings => Answer(query.ListFindings),
             _ => Refuse(ResultCode.ResultUnsupported, "this replica does not know the query"),
         };
         result.ReadIndex = _rows.Applied().Index;
@@ -90,7 +95,7 @@ public sealed partial class MetadataQueries(IKvView view)
         for (cursor.Seek(start); cursor.Valid && cursor.Key.StartsWith(prefix); cursor.Next())
         {
             BucketRow row = BucketRow.Parser.ParseFrom(cursor.Value);
-            if (query.Owner.Length > 0 && row.Owner != query.Owner) continue;
+            if (row.Dropped || (query.Owner.Length > 0 && row.Owner != query.Owner)) continue;
             if (result.Buckets.Count == limit)
             {
                 result.Truncated = true;

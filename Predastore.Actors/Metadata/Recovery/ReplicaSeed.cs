@@ -99,6 +99,13 @@ public static class ReplicaSeed
                 rows.PutOutbox(outbox);
             }
 
+            // A copy must not send to the real targets. What was due may have been sent since.
+            foreach (LinkRow link in rows.Links())
+            {
+                (link.Paused, link.Taken) = (true, link.Changes);
+                rows.Put(KeySchema.OfLink(KeySchema.LinkTable, link.Id), link);
+            }
+
             // The replicas of the lost group must never speak in this one.
             foreach (ReplicaRow replica in rows.Replicas())
             {

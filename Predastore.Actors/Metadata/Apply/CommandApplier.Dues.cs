@@ -1,0 +1,186 @@
+using Predastore.Actors.Metadata.Storage;
+using Predastore.Shards;
+
+namespace Predastore.Actors.Metadata.Apply;
+
+/// <content>
+/// What links owe. A change of a version is marked in its own batch, so none is ever lost. A link has at most one due row for each
+/// slot, and each due row has one entry in the order of its first change.
+/// </content>
+internal sealed partial class CommandApplier
+{
+    // The links that this command has read. They are stored once, at its end.
+    private Dictionary<ulong, LinkRow>? _links;
+
+    private bool IsOfLifecycle => _command.DeleteVersions?.Origin?.Cause == EventCause.Lifecycle;
+
+    private LinkRow LinkOf(ulong id)
+    {
+        _links ??= [];
+        return _links.TryGetValue(id, out LinkRow? link) ? link : _links[id] = _rows.Link(id)!;
+    }
+
+    // The order does not matter, because the overlay sorts.
+    private void StoreLinks()
+    {
+        foreach (LinkRow link in _links!.Values)
+            _rows.Put(KeySchema.OfLink(KeySchema.LinkTable, link.Id), link);
+    }
+
+    // What a move imports is left to the walk that follows the move.
+    private IEnumerable<BucketLink> LinksFor(BucketRow bucket, VersionRow row)
+        => bucket.Links.Count == 0 || (bucket.Move is not null && Stamp.IsImported(row.Position)) ? [] : bucket.Links.Where(Marks);
+
+    private void MarkNew(BucketRow bucket, VersionRow row, bool replaces)
+    {
+        if (_command.CompleteUpload is not null && Planted.Has(PlantedBug.CompleteNotDue))
+            return;
+        foreach (BucketLink link in LinksFor(bucket, row))
+        {
+            if (link.Fits(row))
+                Owe(LinkOf(link.Id), row, TimeMs, isBorn: !replaces || Planted.Has(PlantedBug.ReplacedNullForgotten));
+            else if (replaces)
+                Withdraw(LinkOf(link.Id), row);
+        }
+    }
+
+    private void MarkChanged(BucketRow bucket, VersionRow before, VersionRow row)
+    {
+        // The rule of a bucket's link decides the storage class of its copies.
+        bool isTransition = _command.UpdateVersion is { HasStorageClass: true };
+        foreach (BucketLink link in LinksFor(bucket, row))
+        {
+            bool isSent = link.Covers(before) || link.Covers(row) || _rows.Due(link.Id, row.Key, row.Slot) is { Live: true };
+            if (isSent && (link.Site || !isTransition))
+                Owe(LinkOf(link.Id), row, TimeMs, isBorn: false);
+        }
+    }
+
+    private void MarkGone(BucketRow bucket, VersionRow row)
+    {
+        VersionRow? tombstone = null;
+        foreach (BucketLink link in LinksFor(bucket, row))
+        {
+            LinkRow state = LinkOf(link.Id);
+            DueRow? due = _rows.Due(link.Id, row.Key, row.Slot);
+            bool wasNeverSent = due is { Born: true } && (due.First > state.Taken || Planted.Has(PlantedBug.TakenVersionForgotten));
+            if (wasNeverSent || !SendsDeletion(link, row))
+                Withdraw(state, row);
+            else
+                Change(state, row, TimeMs, one => (one.Live, one.Size, one.Removed) = (false, 0, tombstone ??= TombstoneOf(row)));
+        }
+    }
+
+    private bool SendsDeletion(BucketLink link, VersionRow row) => link.Site
+        || (!IsOfLifecycle && link.Fits(row) && link.RuleOf(row)!.Deletes && _rows.Remote(link.Remote)!.Deletes);
+
+    // It carries the lock fields. Else "hold off, then delete" would arrive as the deletion of a held version.
+    private VersionRow TombstoneOf(VersionRow row)
+    {
+        var tombstone = new VersionRow(row.Name()) { DeleteMarker = row.DeleteMarker, Parts = row.Parts };
+        if (Planted.Has(PlantedBug.TombstoneWithoutLocks))
+            return tombstone;
+        bool isBypass = ObjectLocking.Holds(row, TimeMs, bypassGovernance: false);
+        (tombstone.Retention, tombstone.LegalHoldKnown) = (isBypass ? null : row.Retention, row.LegalHoldKnown);
+        if (isBypass || row.Stamps is not null)
+        {
+            tombstone.Stamps = new FieldStamps
+            {
+                LegalHold = row.Stamps?.LegalHold,
+                Retention = isBypass ? NextStamp() : row.Stamps!.Retention,
+            };
+        }
+
+        return tombstone;
+    }
+
+    private void Owe(LinkRow link, VersionRow row, long sinceMs, bool isBorn) => Change(link, row, sinceMs, due =>
+    {
+        due.Born |= isBorn && due.First == due.Last;
+        (due.Live, due.Size, due.Removed) = (true, row.Size, row.IsNull ? due.Removed : null);
+    });
+
+    // The row keeps its place in the order. Else a key that changes all the time would starve unseen.
+    private void Change(LinkRow link, VersionRow row, long sinceMs, Action<DueRow> change)
+    {
+        DueRow? before = _rows.Due(link.Id, row.Key, row.Slot);
+        DueRow due = before?.Clone() ?? new DueRow { Key = row.Key, Slot = row.Slot, First = link.Changes + 1, SinceMs = long.MaxValue };
+        (due.Last, due.NextMs) = (++link.Changes, 0);
+        due.SinceMs = Math.Max(0, Planted.Has(PlantedBug.DueRowMovedBack) ? sinceMs : Math.Min(due.SinceMs, sinceMs));
+        change(due);
+        SetDue(link, before, due);
+    }
+
+    // The version in the slot is not to be sent. An earlier deletion still is.
+    private void Withdraw(LinkRow link, VersionRow row)
+    {
+        DueRow? due = _rows.Due(link.Id, row.Key, row.Slot);
+        if (due?.Removed is not null)
+        {
+            Change(link, row, TimeMs, one => (one.Live, one.Size) = (false, 0));
+            return;
+        }
+
+        SetDue(link, due, null);
+        SetCopy(link, row.Key, row.Slot, null);
+    }
+
+    private void SetDue(LinkRow link, DueRow? before, DueRow? due)
+    {
+        if ((due ?? before) is not { } any)
+            return;
+        byte[] key = KeySchema.Slot(KeySchema.DueTable, link.Id, any.Key, any.Slot);
+        bool moves = before is null || due is null || before.SinceMs != due.SinceMs || before.Tries > 0 != due.Tries > 0;
+        if (before is not null)
+        {
+            Count(link, before, -1);
+            if (moves)
+                _rows.Delete(KeySchema.DueInOrder(link.Id, before));
+        }
+
+        if (due is null)
+        {
+            _rows.Delete(key);
+            return;
+        }
+
+        if (due.Tries > 0)
+            link.FailingSinceMs = link.Failing > 0 ? Math.Min(link.FailingSinceMs, due.SinceMs) : due.SinceMs;
+        else
+            link.WaitingSinceMs = link.Due > link.Failing ? Math.Min(link.WaitingSinceMs, due.SinceMs) : due.SinceMs;
+        Count(link, due, 1);
+        _rows.Put(key, due);
+        if (moves)
+            _rows.PutRaw(KeySchema.DueInOrder(link.Id, due), key);
+    }
+
+    private static void Count(LinkRow link, DueRow due, int sign)
+    {
+        link.Due += sign;
+        link.DueBytes += sign * (long)due.Size;
+        link.Failing += due.Tries > 0 ? sign : 0;
+    }
+
+    private void SetCopy(LinkRow link, string key, Position? slot, ForeignCopy? copy)
+    {
+        byte[] at = KeySchema.Slot(KeySchema.ForeignCopyTable, link.Id, key, slot);
+        if (copy is not null && copy.CalculateSize() > 0)
+            _rows.Put(at, copy);
+        else if (_rows.View.Get(at) is not null)
+            _rows.Delete(at);
+    }
+
+    // Lifecycle must not remove what a link has not sent, nor a marker that hides versions which are still on their way here.
+    private bool WaitsForLinks(BucketRow bucket, VersionRow? row)
+    {
+        if (row is null || !IsOfLifecycle)
+            return false;
+        if (bucket.Links.Any(link => !link.Site && IsPending(link)))
+            return true;
+        return row is { DeleteMarker: true, Replica: true } && !Planted.Has(PlantedBug.LinkedMarkerExpiredEarly)
+            && _rows.Inlets(bucket.Id).Exists(inlet => inlet.UntilMs <= row.ModifiedMs);
+
+        bool IsPending(BucketLink link)
+            => _rows.Due(link.Id, row.Key, row.Slot) is { Live: true } || (link.Covers(row) && _rows.Link(link.Id)!.Awaits(row));
+    }
+}

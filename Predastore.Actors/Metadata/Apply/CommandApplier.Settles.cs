@@ -1,0 +1,172 @@
+using Google.Protobuf;
+using Predastore.Actors.Metadata.Storage;
+using Predastore.Shards;
+
+namespace Predastore.Actors.Metadata.Apply;
+
+/// <content>What the sender of a link reports, its walk, and its comparisons.</content>
+internal sealed partial class CommandApplier
+{
+    private const int LinkRowsMax = 1000;
+    private const int FindingsMax = 1000;
+    private const long RetryMinMs = 1000, RetryMaxMs = 5 * 60_000;
+
+    private CommandResult Change(ChangeLink change)
+    {
+        if (_rows.Link(change.Link) is not { } found || (found.State == LinkState.LinkRemoved && change.Sweep == 0))
+            return Refuse(ResultCode.ResultNotFound, "The bucket does not replicate there any more.");
+        if (change.Remove && found.Site)
+            return Refuse(ResultCode.ResultInvalidState, "This belongs to the standby site. End it with 's3d admin site leave'.");
+        LinkRow link = LinkOf(change.Link);
+        if (link.State == LinkState.LinkRemoved)
+            SweepLink(link, (int)Math.Min(change.Sweep, LinkRowsMax));
+        else if (change.Remove)
+            RemoveLink(link);
+        else
+            Report(link, _rows.Bucket(link.BucketId), change);
+        return new CommandResult { Links = new LinkPage { Links = { link } } };
+    }
+
+    private void Report(LinkRow link, BucketRow? bucket, ChangeLink change)
+    {
+        // A target that was restored or made anew may lack what it has confirmed.
+        bool isAnother = change.Peer is not null && link.Peer is not null && !change.Peer.Equals(link.Peer);
+        if (bucket is not null && (change.WalkAgain || (isAnother && !Planted.Has(PlantedBug.NewTargetNotWalked))))
+            link.WalkAgain();
+        link.Peer = change.Peer ?? link.Peer;
+        link.Paused = change.HasPaused ? change.Paused : link.Paused;
+        if (change.Error is { } error)
+        {
+            link.ErrorSinceMs = error.Fault == LinkFault.None ? 0 : link.Error is null ? TimeMs : link.ErrorSinceMs;
+            link.Error = error.Fault == LinkFault.None ? null : error;
+        }
+
+        foreach (SettledRow settled in change.Settled)
+            Settle(link, bucket, settled);
+        if (bucket?.Links.FirstOrDefault(one => one.Id == link.Id) is { } rules)
+        {
+            if (change.Walk > 0 && link.Walking && bucket.Move is null)
+                Walk(link, rules, (int)Math.Min(change.Walk, LinkRowsMax));
+            if (change.Check is { } check && (link.Check is null || (check.Deep && !link.Check.Deep)))
+                BeginCheck(link, check.Deep);
+            if (change.Compared is { } range && link.Check?.StartedMs == range.StartedMs && link.Check.Place == range.After)
+                Note(link, rules, range);
+        }
+
+        link.Taken = change.Take ? link.Changes : link.Taken;
+        if (link.Due > link.Failing)
+            link.WaitingSinceMs = OldestFrom(KeySchema.WaitingTable, link, link.WaitingSinceMs);
+        if (link.Failing > 0)
+            link.FailingSinceMs = OldestFrom(KeySchema.FailingTable, link, link.FailingSinceMs);
+        if (link is { State: LinkState.LinkDraining, Due: 0 })
+            EndLink(link);
+    }
+
+    // The seek begins at the known bound, because it would step over each settled row that is not compacted yet.
+    private long OldestFrom(byte table, LinkRow link, long boundMs) => (long)KeySchema.NumberIn(
+        _rows.Page(KeySchema.OfLink(table, link.Id), KeySchema.Numbered(table, link.Id, (ulong)boundMs), 1)[0].Key);
+
+    private void Settle(LinkRow link, BucketRow? bucket, SettledRow settled)
+    {
+        DueRow? due = _rows.Due(link.Id, settled.Key, settled.Slot);
+        if (settled.Copy is not null && (due is not null || _rows.InSlot(link.BucketId, settled.Key, settled.Slot) is not null))
+            SetCopy(link, settled.Key, settled.Slot, settled.Copy);
+
+        // A row that began after the read is another one.
+        if (settled.CopyOnly || due is null || due.First > settled.Last)
+            return;
+        bool hasChanged = due.Last != settled.Last && !Planted.Has(PlantedBug.SettledDespiteChange);
+        if (settled.Error is not null)
+        {
+            if (!hasChanged)
+                Fail(link, bucket, due, settled.Error);
+            return;
+        }
+
+        link.Sent++;
+        link.SentBytes += (long)due.Size;
+        link.Kept += settled.Kept ? 1 : 0;
+        if (hasChanged)
+        {
+            // All before the read has arrived, unless a walk has asked for the row again.
+            long sinceMs = due.Again > settled.Last ? due.SinceMs : Math.Max(due.SinceMs, settled.ReadMs);
+            SetDue(link, due, new DueRow(due) { SinceMs = sinceMs, Born = false, Tries = 0, NextMs = 0, Error = null });
+            return;
+        }
+
+        SetDue(link, due, null);
+        if (!due.Live)
+            SetCopy(link, due.Key, due.Slot, null);
+    }
+
+    private void Fail(LinkRow link, BucketRow? bucket, DueRow due, LinkError error)
+    {
+        long waitMs = Math.Min(RetryMinMs << (int)Math.Min(due.Tries, 16), RetryMaxMs);
+        SetDue(link, due, new DueRow(due) { Tries = due.Tries + 1, NextMs = TimeMs + waitMs, Error = error });
+        if (due.Tries == 0 && !link.Site && bucket is not null && (_rows.InSlot(bucket.Id, due.Key, due.Slot) ?? due.Removed) is { } row)
+        {
+            Tell(
+                bucket, row, new EventOrigin { Principal = ReplicationPrincipal }, null, EventNames.ReplicationFailed,
+                told => (told.Destination, told.Fault) = ($"{link.Remote}/{link.Target}", (uint)error.Fault));
+        }
+    }
+
+    private void Walk(LinkRow link, BucketLink rules, int limit)
+    {
+        byte[] prefix = KeySchema.Versions(link.BucketId);
+        List<(byte[] Key, byte[] Value)> page = _rows.Page(prefix, [.. prefix, .. link.Walked.Span, 0], limit);
+        foreach (VersionRow row in page.Select(one => VersionRow.Parser.ParseFrom(one.Value)).Where(rules.Covers))
+            OweAgain(link, row);
+        link.Walking = page.Count == limit;
+        link.Walked = link.Walking ? ByteString.CopyFrom(page[^1].Key.AsSpan(prefix.Length)) : ByteString.Empty;
+    }
+
+    // The target may lack the version, so the promise goes back to the time at which it was written.
+    private void OweAgain(LinkRow link, VersionRow row) => Change(link, row, Math.Min(row.ModifiedMs, TimeMs), due
+        => (due.Live, due.Born, due.Size, due.Again) = (true, false, row.Size, due.Last));
+
+    private void BeginCheck(LinkRow link, bool isDeep)
+    {
+        foreach ((byte[] key, _) in _rows.Page(KeySchema.OfLink(KeySchema.FindingTable, link.Id), [], FindingsMax))
+            _rows.Delete(key);
+        long before = Math.Max(link.Check?.StartedMs ?? 0, link.Checked?.StartedMs ?? 0);
+        link.Check = new LinkCheck { StartedMs = Math.Max(TimeMs, before + 1), Deep = isDeep };
+    }
+
+    private void Note(LinkRow link, BucketLink rules, ComparedRange range)
+    {
+        LinkCheck check = link.Check;
+        foreach (Finding finding in range.Findings.Where(one => _rows.Due(link.Id, one.Key, one.Slot) is null))
+        {
+            VersionRow? row = _rows.InSlot(link.BucketId, finding.Key, finding.Slot);
+            if (finding.Kind == FindingKind.FindingExtra ? row is not null : row is null || !rules.Covers(row))
+                continue;
+            if (finding.Kind == FindingKind.FindingMissing)
+                SetCopy(link, finding.Key, finding.Slot, null);
+            if (finding.Kind is FindingKind.FindingMissing or FindingKind.FindingBehind)
+            {
+                OweAgain(link, row!);
+                check.Mended++;
+            }
+            else if (finding.Kind != FindingKind.FindingExtra)
+            {
+                check.Left++;
+            }
+            else if (++check.Extra > FindingsMax / 2)
+            {
+                // They can be many, and must leave room for the others.
+                continue;
+            }
+
+            long number = check.Mended + check.Left + Math.Min(check.Extra, FindingsMax / 2);
+            if (number <= FindingsMax)
+                _rows.Put(KeySchema.Numbered(KeySchema.FindingTable, link.Id, (ulong)number), finding);
+        }
+
+        if (range.More)
+            return;
+        (check.Place, check.Compared) = (range.Until, check.Compared + range.Compared);
+        if (range.Until.IsEmpty)
+            (check.EndedMs, link.Checked, link.Check) = (TimeMs, check, null);
+    }
+}

@@ -1,0 +1,166 @@
+using Google.Protobuf;
+using Predastore.Actors.Metadata.Storage;
+
+namespace Predastore.Actors.Metadata.Queries;
+
+/// <content>Links, what they owe, and what comes in.</content>
+public sealed partial class MetadataQueries
+{
+    private const int LinkedScanMax = 5000;
+
+    private QueryResult Answer(ListLinks query)
+    {
+        QueryResult result = WithRemotes();
+        IEnumerable<LinkRow> links = query.Bucket.Length > 0
+            ? _rows.Links().Where(link => link.Bucket == query.Bucket)
+            : PageOf(result, [KeySchema.LinkTable], query.After, RowsMax).Select(one => LinkRow.Parser.ParseFrom(one.Value));
+        result.Links.Links.AddRange(links.Where(link => query.Ended || link.State != LinkState.LinkRemoved));
+        result.Bucket = query.Bucket.Length > 0 ? _rows.Bucket(query.Bucket) : null;
+        return query.Bucket.Length > 0 && result is { Bucket: null, Links.Links.Count: 0 } ? Refuse(ResultCode.ResultNoSuchBucket) : result;
+    }
+
+    private QueryResult Answer(ListDue query)
+    {
+        if (WithLink(query.Link) is not { Links.Links: [var link] } result)
+            return Refuse(ResultCode.ResultNotFound);
+        int limit = Limit(query.Limit, RowsMax);
+        IEnumerable<byte[]> rows;
+        if (query.Key.Length > 0)
+        {
+            rows = PageOf(result, KeySchema.Slots(KeySchema.DueTable, link.Id, query.Key), query.After, limit).Select(one => one.Value);
+        }
+        else
+        {
+            (byte table, long sinceMs, long count) = query.Failing
+                ? (KeySchema.FailingTable, link.FailingSinceMs, link.Failing)
+                : (KeySchema.WaitingTable, link.WaitingSinceMs, link.Due - link.Failing);
+
+            // Without the bounds, a seek would step over each settled row that is not compacted yet.
+            byte[] first = KeySchema.Numbered(table, link.Id, (ulong)sinceMs);
+            ByteString after = query.After.Span.SequenceCompareTo(first) > 0 ? query.After : ByteString.CopyFrom(first);
+            rows = count == 0 ? [] : PageOf(result, KeySchema.OfLink(table, link.Id), after, limit).Select(one => _view.Get(one.Value)!);
+        }
+
+        foreach (DueRow due in rows.Select(row => DueRow.Parser.ParseFrom(row)))
+            result.Links.Versions.Add(Describe(result, link, due, due.Live ? _rows.InSlot(link.BucketId, due.Key, due.Slot) : null));
+        return result;
+    }
+
+    private QueryResult Answer(ListLinked query)
+    {
+        if (query.Head is { } head)
+        {
+            BucketRow? bucket = _rows.Bucket(head.Target);
+            var page = new LinkPage { Error = InletRules.Refusal(_rows, head, bucket), Peer = _rows.MarkOf(bucket) };
+            var target = new QueryResult { Links = page, Bucket = page.Error is null ? bucket : null };
+            if (target.Bucket is not null && query.Limit > 0)
+                AddLinked(target, query, row => head.Site || row.Replica, row => new DueVersion { Version = row });
+            return target;
+        }
+
+        if (WithLink(query.Link) is not { Links.Links: [var link], Bucket: { } source } result)
+            return Refuse(ResultCode.ResultNotFound);
+        BucketLink rules = source.Links.First(one => one.Id == link.Id);
+        AddLinked(result, query, rules.Covers, row => Describe(result, link, _rows.Due(link.Id, row.Key, row.Slot), row));
+        return result;
+    }
+
+    private void AddLinked(QueryResult result, ListLinked query, Func<VersionRow, bool> counts, Func<VersionRow, DueVersion> describe)
+    {
+        byte[] prefix = KeySchema.Versions(result.Bucket.Id);
+        byte[] end = query.Until.IsEmpty ? KeySchema.After(prefix) : [.. prefix, .. query.Until.Span, 0];
+        using Shards.Disk.IKvCursor cursor = _view.CursorBefore(end);
+        cursor.Seek([.. prefix, .. query.After.Span, 0]);
+        for (int scanned = 0; cursor.Valid && cursor.Key.SequenceCompareTo(end) < 0; cursor.Next())
+        {
+            if (result.Links.Versions.Count == Limit(query.Limit, RowsMax) || scanned++ == LinkedScanMax)
+            {
+                result.Truncated = true;
+                return;
+            }
+
+            result.NextCursor = ByteString.CopyFrom(cursor.Key[prefix.Length..]);
+            if (VersionRow.Parser.ParseFrom(cursor.Value) is var row && !counts(row))
+                continue;
+            result.Links.Versions.Add(describe(row));
+            row.ClearData();
+        }
+
+        result.NextCursor = query.Until;
+    }
+
+    private DueVersion Describe(QueryResult result, LinkRow link, DueRow? due, VersionRow? row)
+    {
+        UploadRow? upload = row is { UploadId.IsEmpty: false } ? _rows.Upload(row.UploadId) : null;
+        var described = new DueVersion
+        {
+            Due = due,
+            Version = row,
+            ChecksumAlgorithm = upload?.ChecksumAlgorithm ?? default,
+            ChecksumType = upload?.ChecksumType ?? default,
+        };
+
+        // Only a foreign store needs these, and the newest version costs a seek.
+        if (result.Links.Remotes[0].Merges)
+            return described;
+        described.Copy = _rows.Copy(link.Id, due?.Key ?? row!.Key, due is null ? row!.Slot : due.Slot);
+        described.IsLatest = row is not null && row.Position.Equals(_rows.Newest(result.Bucket, row.Key)!.Position);
+        return described;
+    }
+
+    private QueryResult Answer(ListLinkKeys query)
+    {
+        var result = new QueryResult { Links = new LinkPage() };
+        if (query.Id.Length > 0)
+        {
+            result.Links.Keys.AddRange(_rows.LinkKey(query.Id) is { } key ? [key] : []);
+            return result;
+        }
+
+        result.Links.Keys.AddRange(_rows.LinkKeys());
+        result.Links.Inlets.AddRange(
+            PageOf(result, [KeySchema.InletTable], query.After, RowsMax).Select(one => InletRow.Parser.ParseFrom(one.Value)));
+        return result;
+    }
+
+    private QueryResult Answer(ListFindings query)
+    {
+        if (WithLink(query.Link) is not { } result)
+            return Refuse(ResultCode.ResultNotFound);
+        byte[] prefix = KeySchema.OfLink(KeySchema.FindingTable, query.Link);
+        result.Links.Findings.AddRange(
+            PageOf(result, prefix, query.After, Limit(query.Limit, RowsMax)).Select(one => Finding.Parser.ParseFrom(one.Value)));
+        return result;
+    }
+
+    // It comes from the due rows, so success rewrites no version.
+    private ReplicationStatus StatusOf(BucketRow bucket, VersionRow row)
+    {
+        ReplicationStatus status = row.Replica ? ReplicationStatus.ReplicationReplica : ReplicationStatus.ReplicationNone;
+        if (bucket.Links.Count == 0)
+            return status;
+        foreach (BucketLink link in bucket.Links.Where(one => !one.Site))
+        {
+            DueRow? due = _rows.Due(link.Id, row.Key, row.Slot);
+            if (due is { Live: true, Tries: > 0 })
+                return ReplicationStatus.ReplicationFailed;
+            if (due is { Live: true } || (link.Covers(row) && _rows.Link(link.Id)!.Awaits(row)))
+                status = ReplicationStatus.ReplicationPending;
+            else if (status == ReplicationStatus.ReplicationNone && link.Covers(row))
+                status = ReplicationStatus.ReplicationCompleted;
+        }
+
+        return status;
+    }
+
+    private QueryResult WithRemotes()
+        => new() { Cluster = _rows.Cluster(), Counters = _rows.Counters(), Links = new LinkPage { Remotes = { _rows.Remotes() } } };
+
+    private QueryResult? WithLink(ulong id) => _rows.Link(id) is not { State: not LinkState.LinkRemoved } link ? null : new()
+    {
+        Cluster = _rows.Cluster(),
+        Counters = _rows.Counters(),
+        Bucket = _rows.Bucket(link.BucketId),
+        Links = new LinkPage { Links = { link }, Remotes = { _rows.Remote(link.Remote)! } },
+    };
+}

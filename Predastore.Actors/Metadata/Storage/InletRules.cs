@@ -1,0 +1,78 @@
+namespace Predastore.Actors.Metadata.Storage;
+
+/// <summary>Decides whether a cluster takes the requests of a link. Commands and queries ask the same rules.</summary>
+internal static class InletRules
+{
+    private const int InletsMax = 64;
+    private const int NameCharsMax = 255;
+
+    /// <summary>Why the head is refused; null if it is taken.</summary>
+    /// <param name="rows">Of the target.</param>
+    /// <param name="head">Without a target it only asks whether the key is known.</param>
+    /// <param name="bucket">The bucket that the head names.</param>
+    public static LinkError? Refusal(MetadataReader rows, LinkHead head, BucketRow? bucket)
+    {
+        if (rows.LinkKey(head.KeyId) is not { } key)
+            return LinkError.Of(LinkFault.Denied, "The target has revoked the key. Issue another with 's3d admin remote accept'.");
+        if (head.Target.Length == 0)
+            return null;
+        if (head.Site != key.Site || !key.IsFor(head.Target) || head.Source.Length > NameCharsMax)
+        {
+            return LinkError.Of(
+                LinkFault.Denied, $"The key is not for the bucket {head.Target}. Name it in 's3d admin remote accept' there.");
+        }
+
+        if (SiteGuard.Refusal(rows, head, bucket) is { } role)
+            return role;
+        if (bucket is null || bucket.Dropped || (head.Site && head.Uid is not null && !head.Uid.Equals(bucket.Uid)))
+            return LinkError.Of(LinkFault.NoBucket, $"The target has no bucket {head.Target}. Make it there.");
+        return StateRefusal(head, key, bucket) is { } why
+            ? LinkError.Of(LinkFault.BucketState, why)
+            : SenderRefusal(rows, head, bucket);
+    }
+
+    private static string? StateRefusal(LinkHead head, LinkKeyRow key, BucketRow bucket)
+    {
+        string name = bucket.Name;
+        if (bucket.Move is not null)
+            return $"The bucket {name} of the target is being moved in. Finish that move first.";
+        if (head.Versioned && bucket.Versioning == Versioning.Off)
+            return $"The source has versioning, and the bucket {name} of the target has none. Enable it there.";
+        if (head.ObjectLock && !bucket.ObjectLock)
+            return $"The source has Object Lock, and the bucket {name} of the target has none. Enable it there.";
+        if (head.Site || head.Drains)
+            return null;
+        if (!head.Versioned && bucket.Versioning != Versioning.Off)
+            return $"The bucket {name} of the target has versioning, and the source has none. Enable it at the source.";
+        return bucket.Versioning != Versioning.Enabled && !key.Deletes
+            ? $"Without versioning an overwrite erases, and the bucket {name} of the target takes no deletions. "
+                + "Enable versioning at both ends, or add --deletes to 's3d admin remote accept' there."
+            : null;
+    }
+
+    private static LinkError? SenderRefusal(MetadataReader rows, LinkHead head, BucketRow bucket)
+    {
+        if (rows.Inlet(bucket.Id, head) is { } inlet)
+        {
+            return !inlet.FormerOrigins.Contains(head.Origin) ? null : LinkError.Of(
+                LinkFault.Denied,
+                "A restored copy of the source has taken over this key. If that is a mistake, stop the copy and issue a new key.");
+        }
+
+        bool isSelf = head.Origin == rows.Counters().Origin && head.Source == bucket.Name;
+        if (isSelf || (!head.Site && bucket.Links.Any(SendsBack)))
+        {
+            return LinkError.Of(
+                LinkFault.TwoWay,
+                $"The bucket {bucket.Name} of the target replicates to the source, or is the source. Predastore does not "
+                + "replicate in both directions. Remove one of the two rules.");
+        }
+
+        return bucket.HasInlets && rows.Inlets(bucket.Id).Count >= InletsMax
+            ? LinkError.Of(LinkFault.Denied, $"A bucket takes at most {InletsMax} sources. Revoke a key at the target.")
+            : null;
+
+        bool SendsBack(BucketLink link)
+            => !link.Site && link.Target == head.Source && rows.Link(link.Id)!.Peer?.ClusterId == head.ClusterId;
+    }
+}

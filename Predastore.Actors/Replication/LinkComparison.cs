@@ -1,0 +1,66 @@
+using Google.Protobuf;
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Metadata.Storage;
+
+namespace Predastore.Actors.Replication;
+
+/// <summary>Compares the next range of a link's versions with its target. The place is in the row of the link.</summary>
+internal static class LinkComparison
+{
+    private const int RangesMax = 8;
+
+    public static async Task StepAsync(LinkRows rows, LinkCheck check, CancellationToken cancel)
+    {
+        ByteString after = check.Place;
+        for (int ranges = 0; ranges < RangesMax; ranges++)
+        {
+            var query = new ListLinked { Link = rows.Id, After = after, Limit = LinkLimits.ItemsMax };
+            if (await rows.ReadAsync(new Query { ListLinked = query }, cancel).ConfigureAwait(false) is not { } read
+                || read.View.Link is not { Walking: false, Check: { } now } || now.Place != after)
+                return;
+            var range = new LinkedRange(after, read.Page.NextCursor, read.Page.Links.Versions, now.Deep);
+            Compared compared = await read.End.Target.CompareAsync(read.View, range, cancel).ConfigureAwait(false);
+            List<DueVersion> versions = [.. range.Versions.Where(one => IsWithin(one.Version, compared.Until))];
+            List<Finding> findings = await ConfirmAsync(rows, query, versions, compared, cancel).ConfigureAwait(false);
+
+            // The place moves with the last command, so a step that breaks before it is made again.
+            List<List<Finding>> chunks = [.. LinkRows.Chunks(findings, finding => finding).DefaultIfEmpty([])];
+            foreach (List<Finding> chunk in chunks)
+            {
+                var report = new ComparedRange { StartedMs = now.StartedMs, After = after, Findings = { chunk }, More = chunk != chunks[^1] };
+                (report.Until, report.Compared) = (compared.Until, (uint)versions.Count);
+                await rows.ChangeAsync(new ChangeLink { Compared = report }, cancel).ConfigureAwait(false);
+            }
+
+            if ((after = compared.Until).IsEmpty)
+                return;
+        }
+    }
+
+    public static bool IsWithin(VersionRow row, ByteString until)
+        => until.IsEmpty || KeySchema.PlaceOf(row).AsSpan().SequenceCompareTo(until.Span) <= 0;
+
+    // A version that was due, or has changed during the comparison, may differ.
+    private static async Task<List<Finding>> ConfirmAsync(
+        LinkRows rows, ListLinked query, List<DueVersion> versions, Compared compared, CancellationToken cancel)
+    {
+        if (compared.Findings.Count == 0)
+            return [];
+        var again = new ListLinked(query) { Until = compared.Until, Limit = 0 };
+        LinkRead? read = await rows.ReadAsync(new Query { ListLinked = again }, cancel).ConfigureAwait(false);
+        ILookup<(string, Position?), DueVersion> before = BySlot(versions), after = BySlot(read?.Page.Links.Versions ?? []);
+        return
+        [
+            .. from finding in compared.Findings
+               let was = before[(finding.Key, finding.Slot)].FirstOrDefault()
+               let now = after[(finding.Key, finding.Slot)].FirstOrDefault()
+               where finding.Kind == FindingKind.FindingExtra
+                   ? was is null && now is null
+                   : was is { Due: null } && now is { Due: null } && was.Version.Equals(now.Version)
+               select finding,
+        ];
+    }
+
+    private static ILookup<(string, Position?), DueVersion> BySlot(IEnumerable<DueVersion> versions)
+        => versions.ToLookup(one => (one.Version.Key, one.Version.Slot));
+}

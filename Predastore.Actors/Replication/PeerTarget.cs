@@ -1,0 +1,97 @@
+using Google.Protobuf;
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Objects;
+
+namespace Predastore.Actors.Replication;
+
+/// <summary>Another Predastore. It takes versions with their stamps, so order and repeats do not matter.</summary>
+public sealed class PeerTarget(ILinkStore store, ILinkPeer peer, ILinkKeys keys) : ILinkTarget
+{
+    public Task TestAsync(LinkView view, CancellationToken cancel) => CallAsync(peer, new LinkRequest { Test = view.Head }, null, cancel);
+
+    public async Task<PeerMark?> GreetAsync(LinkView view, CancellationToken cancel)
+        => (await CallAsync(peer, new LinkRequest { Offer = new LinkOffer { Head = view.Head } }, null, cancel).ConfigureAwait(false)).Peer;
+
+    public Task<Delivered> DeliverAsync(LinkView view, IReadOnlyList<DueVersion> rows, CancellationToken cancel)
+        => new PeerDelivery(store, peer, keys, view, cancel).RunAsync(rows);
+
+    public async Task<Compared> CompareAsync(LinkView view, LinkedRange range, CancellationToken cancel)
+    {
+        List<VersionRow> versions = [.. range.Versions.Select(one => one.Version)];
+        var compare = new LinkCompare { Head = view.Head, After = range.After, Until = range.Until, Hash = RangeComparer.HashOf(versions) };
+        LinkAnswer answer = await CallAsync(peer, new LinkRequest { Compare = compare }, null, cancel).ConfigureAwait(false);
+        if (!answer.Same)
+        {
+            compare = new LinkCompare(compare) { Hash = ByteString.Empty };
+            compare.Items.AddRange(versions.Select(row => new OfferedVersion { Version = new VersionRow(row) { InnerSeal = null } }));
+            answer = await CallAsync(peer, new LinkRequest { Compare = compare }, null, cancel).ConfigureAwait(false);
+        }
+
+        ByteString until = answer.Reached.IsEmpty ? range.Until : answer.Reached;
+        List<Finding> findings = [.. answer.Findings];
+        if (range.Deep)
+        {
+            HashSet<(string, Position?)> found = [.. findings.Select(one => (one.Key, one.Slot))];
+            await CompareBytesAsync(
+                view, versions.Where(row => LinkComparison.IsWithin(row, until) && !found.Contains((row.Key, row.Slot))), findings, cancel)
+                .ConfigureAwait(false);
+        }
+
+        return new Compared([.. findings.DistinctBy(one => (one.Key, one.Slot, one.Kind))], until);
+    }
+
+    /// <summary>True if the bytes of a version need requests of their own.</summary>
+    internal static bool IsLarge(VersionRow row) => row.Parts > 0 || row.Size > LinkLimits.SmallBytesMax;
+
+    internal static async Task<LinkAnswer> CallAsync(ILinkPeer peer, LinkRequest request, Stream? body, CancellationToken cancel)
+        => await peer.CallAsync(request, body, cancel).ConfigureAwait(false) is var answer && answer.Error is { } error
+            ? throw new LinkException(error)
+            : answer;
+
+    private async Task CompareBytesAsync(LinkView view, IEnumerable<VersionRow> versions, List<Finding> findings, CancellationToken cancel)
+    {
+        (List<LinkPiece> pieces, long bytes) = ([], 0);
+        foreach (VersionRow row in versions.Where(one => one.Size > 0))
+        {
+            var stored = new StoredVersion(store, view.Bucket!, row);
+            try
+            {
+                if (row.Parts == 0)
+                    await AddAsync(stored, row, null).ConfigureAwait(false);
+                else
+                    await foreach (PartRow part in stored.PartsAsync(cancel).ConfigureAwait(false))
+                        await AddAsync(stored, row, part).ConfigureAwait(false);
+            }
+            catch (StoreException error) when (error.Failure == StoreFailure.Damaged)
+            {
+                findings.Add(RangeComparer.FindingOf(FindingKind.FindingDamaged, row, "The source cannot read its bytes."));
+            }
+            catch (VersionGoneException)
+            {
+                // Its deletion is due, or stays local.
+            }
+        }
+
+        await SendAsync().ConfigureAwait(false);
+
+        async Task AddAsync(StoredVersion stored, VersionRow row, PartRow? part)
+        {
+            long size = StoredBytes.CountOf(row, part);
+            for (uint number = 0; number * StoredVersion.PieceBytes < size; number++)
+            {
+                ulong crc = await stored.CrcAsync(part?.Number ?? 0, number, cancel).ConfigureAwait(false);
+                pieces.Add(new LinkPiece { Version = row.Name(), Part = part?.Number ?? 0, Number = number, Crc = crc });
+                if ((bytes += size) >= StoredVersion.PieceBytes || pieces.Count == LinkLimits.ItemsMax)
+                    await SendAsync().ConfigureAwait(false);
+            }
+        }
+
+        async Task SendAsync()
+        {
+            var request = new LinkRequest { Compare = new LinkCompare { Head = view.Head, Pieces = { pieces } } };
+            if (pieces.Count > 0)
+                findings.AddRange((await CallAsync(peer, request, null, cancel).ConfigureAwait(false)).Findings);
+            (pieces, bytes) = ([], 0);
+        }
+    }
+}

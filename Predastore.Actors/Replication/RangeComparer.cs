@@ -1,0 +1,107 @@
+using System.Security.Cryptography;
+using Google.Protobuf;
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Objects;
+
+namespace Predastore.Actors.Replication;
+
+/// <summary>
+/// The target's half of a comparison. It changes nothing, and it tells only of versions that a link has brought. For one use.
+/// </summary>
+internal sealed class RangeComparer(ILinkStore store, BucketRow bucket, LinkCompare compare, CancellationToken cancel)
+{
+    /// <summary>Covers what is the same at both ends of every link.</summary>
+    public static ByteString HashOf(IEnumerable<VersionRow> versions)
+    {
+        using var sha = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        foreach (VersionRow row in versions)
+        {
+            var shared = new VersionRow(row.Name()) { DeleteMarker = row.DeleteMarker, Size = row.Size, Etag = row.Etag, Tags = { row.Tags } };
+            (shared.ModifiedMs, shared.Retention, shared.LegalHold, shared.Stamps) = (row.ModifiedMs, row.Retention, row.LegalHold, row.Stamps);
+            sha.AppendData(new ListEntry { Version = shared }.ToByteArray());
+        }
+
+        return ByteString.CopyFrom(sha.GetHashAndReset());
+    }
+
+    public static Finding FindingOf(FindingKind kind, VersionRow row, string text)
+        => new() { Kind = kind, Key = row.Key, Slot = row.Slot, VersionId = VersionId.Format(row), Text = text };
+
+    public async Task<LinkAnswer> RunAsync()
+    {
+        if (compare.Items.Select(item => item.Version).Concat(compare.Pieces.Select(piece => piece.Version)).Any(row => row?.Position is null))
+            throw LinkReceiver.Malformed("it names no version");
+        if (compare.Pieces.Count > 0)
+            return await ReadAsync().ConfigureAwait(false);
+        var query = new ListLinked { Head = compare.Head, After = compare.After, Until = compare.Until, Limit = 2 * LinkLimits.ItemsMax };
+        QueryResult page = await store.QueryAsync(new Query { ListLinked = query }, cancel).ConfigureAwait(false);
+        if (page.Links.Error is { } error)
+            throw new LinkException(error);
+        List<VersionRow> own = [.. page.Links.Versions.Select(one => one.Version)];
+        if (!compare.Hash.IsEmpty)
+            return new LinkAnswer { Same = !page.Truncated && HashOf(own) == compare.Hash };
+        var answer = new LinkAnswer { Reached = page.Truncated ? page.NextCursor : ByteString.Empty };
+        Dictionary<(string, Position), VersionRow> holders = own.ToDictionary(row => (row.Key, row.Position));
+        foreach (VersionRow row in compare.Items.Select(item => item.Version).Where(row => LinkComparison.IsWithin(row, answer.Reached)))
+        {
+            if (!holders.Remove((row.Key, row.Position), out VersionRow? holder))
+                holder = await FindAsync(row).ConfigureAwait(false);
+            if (Judge(row, holder) is { } finding)
+                answer.Findings.Add(finding);
+        }
+
+        answer.Findings.AddRange(own.Where(row => holders.ContainsKey((row.Key, row.Position)))
+            .Select(row => FindingOf(FindingKind.FindingExtra, row, "Only the target has it.")));
+        return answer;
+    }
+
+    private Finding? Judge(VersionRow row, VersionRow? holder)
+    {
+        if (holder is null || Stamp.IsBelow(holder.Position, row.Position))
+            return FindingOf(FindingKind.FindingMissing, row, "The target lacks it.");
+        if (!holder.Position.Equals(row.Position) || !VersionMerge.IsSame(holder, row))
+            return FindingOf(FindingKind.FindingChanged, row, "Somebody has replaced it at the target.");
+        VersionRow merged = holder.Clone();
+        VersionMerge.TakeFields(merged, row, nowMs: long.MaxValue / 2, compare.Head.Site);
+        if (!Equals(merged.Stamps, holder.Stamps) || !Equals(merged.Retention, holder.Retention))
+            return FindingOf(FindingKind.FindingBehind, row, "Its tags, ACL or locks are older at the target.");
+
+        // A target may lock for longer than the source.
+        bool isWeaker = row.Retention is not null && !(holder.Retention?.UntilMs >= row.Retention.UntilMs);
+        return isWeaker || holder.LegalHold != row.LegalHold || !holder.Tags.Equals(row.Tags) || !Equals(holder.Stamps?.Acl, row.Stamps?.Acl)
+            ? FindingOf(FindingKind.FindingChanged, row, "Somebody has changed its tags, ACL or locks at the target.")
+            : null;
+    }
+
+    private async Task<LinkAnswer> ReadAsync()
+    {
+        var answer = new LinkAnswer();
+        foreach (LinkPiece piece in compare.Pieces)
+        {
+            string? fault = null;
+            try
+            {
+                if (await FindAsync(piece.Version).ConfigureAwait(false) is { } row && (row.Replica || compare.Head.Site)
+                    && await new StoredVersion(store, bucket, piece.Version).CrcAsync(piece.Part, piece.Number, cancel).ConfigureAwait(false) != piece.Crc)
+                    fault = "Its bytes differ at the target.";
+            }
+            catch (StoreException error) when (error.Failure == StoreFailure.Damaged)
+            {
+                fault = "The target cannot read its bytes.";
+            }
+            catch (VersionGoneException)
+            {
+                // The next comparison finds it missing.
+            }
+
+            if (fault is not null)
+                answer.Findings.Add(FindingOf(FindingKind.FindingDamaged, piece.Version, fault));
+        }
+
+        return answer;
+    }
+
+    private async Task<VersionRow?> FindAsync(VersionRow row) => (await store.QueryAsync(
+        new Query { GetVersion = new GetVersion { Bucket = bucket.Name, Key = row.Key, VersionId = VersionId.Format(row) } }, cancel)
+        .ConfigureAwait(false)).Version;
+}
