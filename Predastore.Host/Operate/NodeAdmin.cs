@@ -4,6 +4,7 @@ using Predastore.Host.Files;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Events;
 using Predastore.Http.Admin.Quotas;
+using Predastore.Http.Admin.Replication;
 using Predastore.Http.Admin.Users;
 using Predastore.Http.Console;
 using Predastore.Http.Moving;
@@ -20,6 +21,7 @@ internal static class NodeAdmin
         .. new QuotaAdmin(gate).Actions(),
         .. new EventAdmin(gate, TargetAccess.Opener(node.Masters.Keys)).Actions(),
         .. new RemoteAdmin(gate).Actions(),
+        .. new ReplicationAdmin(gate).Actions(),
         .. new MoveAdmin(gate, current.Now.Auths[0].AccountId).Actions(),
         .. new MemberAdmin(current, node).Actions(),
         .. new ReplicaAdmin(current, node).Actions(),

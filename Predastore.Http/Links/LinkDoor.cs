@@ -66,7 +66,7 @@ internal sealed class LinkDoor(Gate gate, LinkHandler? links, LinkHandler? site)
     {
         if (request.BodyBytes > 0)
             return await AnswerAsync(key, request, http.Request.Body, http.RequestAborted);
-        using var limit = new CancellationTokenSource(request.Compare is { Deep: true } ? DeepWorkMax : WorkMax, gate.Time);
+        using var limit = new CancellationTokenSource(request.Compare is { Pieces.Count: > 0 } ? DeepWorkMax : WorkMax, gate.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted, limit.Token);
         Task<LinkAnswer> work = AnswerAsync(key, request, Stream.Null, either.Token);
         while (true)

@@ -39,6 +39,9 @@ public sealed class AuditSpecs(ITestOutputHelper output)
 
         // They need another store. MovingGuideSpecs looks for their rows.
         "move/start", "move/limit", "move/cut", "move/finish", "move/cancel", "remote/set", "remote/remove",
+
+        // They need a destination. ReplicationAdminSpecs looks for their rows.
+        "replication/verify", "replication/pause", "replication/resume", "replication/resend", "replication/remove",
     ];
 
     [Fact]

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Predastore.Host.Commands.Admin.Identities;
 using Predastore.Host.Commands.Admin.Moves;
+using Predastore.Host.Commands.Admin.Replication;
 using Predastore.Host.Terminal;
 
 namespace Predastore.Host.Commands.Admin;
@@ -23,6 +24,7 @@ internal static class AdminCommand
             BackupCommand.Create(context),
             RemoteCommands.Create(context),
             MoveCommands.Create(context),
+            ReplicationCommands.Create(context),
             ImportCommand.Create(context),
             EncryptionKeyCommands.Create(context),
             ProviderCommands.Create(context),
