@@ -26,7 +26,8 @@ public static class CommandLevel
         Op.WrapAnew => Highest(
             Feature.MasterKeys,
             From(Feature.Moves, command.WrapAnew.Items.Any(item => item.Remote.Length > 0)),
-            From(Feature.Links, command.WrapAnew.Items.Any(item => item.LinkKey.Length > 0))),
+            From(Feature.Links, command.WrapAnew.Items.Any(item => item.LinkKey.Length > 0)),
+            Highest([.. command.WrapAnew.Items.Select(item => Of(item.Kind))])),
         Op.PutLinkKey or Op.RemoveLinkKey or Op.ChangeLink or Op.MergeOffer => Feature.Links,
         Op.ChangeSite => Feature.Sites,
         Op.PutRemote or Op.RemoveRemote or Op.ChangeMove or Op.MergeListing => Feature.Moves,
@@ -46,7 +47,12 @@ public static class CommandLevel
         Op.CreateUpload => Of(command.CreateUpload.Upload),
         Op.PutPart => Of(command.PutPart),
         Op.CompleteUpload => Of(command.CompleteUpload),
-        Op.ChangeIdentities => Highest([Feature.Identities, .. command.ChangeIdentities.Puts.Select(Of)]),
+        Op.ChangeIdentities => Highest(
+        [
+            Feature.Identities,
+            .. command.ChangeIdentities.Puts.Select(Of),
+            .. command.ChangeIdentities.Deletes.Select(name => Of(name.Kind)),
+        ]),
         _ => throw new ArgumentException($"The command {command.OpCase} has no feature level: add it to {nameof(CommandLevel)}."),
     };
 
@@ -100,11 +106,13 @@ public static class CommandLevel
     private static uint Of(IdentityRow row) => Highest(
     [
         From(Feature.ProviderCa, !row.Ca.IsEmpty),
-        From(Feature.Sites, row.Kind == IdentityType.IdentitySiteKey),
+        Of(row.Kind),
         From(Feature.SessionFacts,
             row is { SessionsFromMs: not 0, Kind: IdentityType.IdentityKey or IdentityType.IdentitySettings }),
         .. row.Documents.Keys.Select(DocumentLevels.OfIdentity),
     ]);
+
+    private static uint Of(IdentityType kind) => From(Feature.Sites, kind == IdentityType.IdentitySiteKey);
 
     private static uint Of(UploadRow? upload) => upload is null ? 1 : Highest(
         From(Feature.InnerSeals, upload.InnerSeal is not null),
