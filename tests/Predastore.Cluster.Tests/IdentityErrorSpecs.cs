@@ -55,7 +55,7 @@ public sealed class IdentityErrorSpecs(ITestOutputHelper output) : ClusterSpecs(
 
         Output.WriteLine(result.Error);
         Assert.NotEqual(0, result.ExitCode);
-        string line = Assert.Single(result.Error.Split('\n').Distinct());
+        string line = result.OnlyError();
         Assert.StartsWith("s3d: ", line);
         Assert.Contains(words, line);
         Assert.DoesNotContain("   at ", result.Output);

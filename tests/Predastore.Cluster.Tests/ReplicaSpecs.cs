@@ -34,7 +34,7 @@ public sealed class ReplicaSpecs(ReplicaSpecs.Fixture fixture) : IClassFixture<R
         // A disk that is not mounted looks the same: whoever knows better has to say so.
         CommandResult refused = await S3dProcess.RunAsync(Cluster.Files.NodeArgs(1, Cluster.Shape));
         Assert.NotEqual(0, refused.ExitCode);
-        Assert.Contains("start the node with --new-replica", Assert.Single(refused.Error.Split('\n').Distinct()));
+        Assert.Contains("start the node with --new-replica", refused.OnlyError());
 
         // It serves S3 at once; only its replica has to wait.
         Cluster.StartNode(1, "--new-replica");

@@ -100,7 +100,7 @@ public sealed class StartupErrorSpecs : IAsyncLifetime
     private static void AssertRefused(CommandResult result, string words)
     {
         Assert.NotEqual(0, result.ExitCode);
-        string line = Assert.Single(result.Error.Split('\n').Distinct());
+        string line = result.OnlyError();
         Assert.StartsWith("s3d: ", line);
         Assert.Contains(words, line);
     }

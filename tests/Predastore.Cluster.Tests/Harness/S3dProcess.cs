@@ -220,4 +220,11 @@ public sealed class S3dProcess : IDisposable
 }
 
 /// <summary>How a command ended, and the last lines of its stderr.</summary>
-public sealed record CommandResult(int ExitCode, string Output, string Error);
+public sealed record CommandResult(int ExitCode, string Output, string Error)
+{
+    /// <summary>The one line of the error. Only a node that has failed and stops slowly prints its cause twice.</summary>
+    public string OnlyError() => Error.Split('\n') is [var first, var last] && first == last
+        && first.StartsWith("s3d: node ", StringComparison.Ordinal) && first.Contains(" failed: ", StringComparison.Ordinal)
+            ? first
+            : Assert.Single(Error.Split('\n'));
+}

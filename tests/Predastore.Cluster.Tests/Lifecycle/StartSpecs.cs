@@ -22,7 +22,7 @@ public sealed class StartSpecs(ITestOutputHelper output) : ClusterSpecs(output)
         CommandResult second = await S3dProcess.RunAsync(args);
 
         Assert.Equal(3, second.ExitCode);
-        string line = Assert.Single(second.Error.Split('\n').Distinct());
+        string line = second.OnlyError();
         Assert.Contains($"{Cluster.Files.DbFolder(1)} of node 1 is in use by process {Cluster.Process(1).Pid} (", line);
         Assert.DoesNotContain("was closed", Cluster.Files.LogOf(1));
         await Cluster.Client(1).PutBucketAsync("unharmed");
@@ -34,7 +34,7 @@ public sealed class StartSpecs(ITestOutputHelper output) : ClusterSpecs(output)
         CommandResult second = await S3dProcess.RunAsync(Cluster.Files.NodeArgs(2, Cluster.Shape));
 
         Assert.Equal(3, second.ExitCode);
-        Assert.Contains($"is in use by process {Cluster.Process(2).Pid} (", Assert.Single(second.Error.Split('\n').Distinct()));
+        Assert.Contains($"is in use by process {Cluster.Process(2).Pid} (", second.OnlyError());
     });
 
     [Fact]
@@ -43,7 +43,7 @@ public sealed class StartSpecs(ITestOutputHelper output) : ClusterSpecs(output)
         Assert.Equal(0, await Cluster.Process(3).TerminateAsync());
         CommandResult few = await S3dProcess.RunAsync(Cluster.Files.NodeArgs(3, Cluster.Shape), prefix: Limited("ulimit -n 256"));
         Assert.Equal(3, few.ExitCode);
-        Assert.Matches(@"^s3d: this process may open 256 files and sockets, and needs at least \d+; raise the limit to \d+: 'ulimit -n \d+'", Assert.Single(few.Error.Split('\n').Distinct()));
+        Assert.Matches(@"^s3d: this process may open 256 files and sockets, and needs at least \d+; raise the limit to \d+: 'ulimit -n \d+'", few.OnlyError());
 
         // A soft limit is a default; the node takes what the hard one allows.
         CommandResult soft = await S3dProcess.RunAsync([.. Cluster.Files.NodeArgs(1, Cluster.Shape)], prefix: Limited("ulimit -Sn 256"));
@@ -70,7 +70,7 @@ public sealed class StartSpecs(ITestOutputHelper output) : ClusterSpecs(output)
         CommandResult result = await S3dProcess.RunAsync(args, prefix: alone);
 
         Assert.Equal(3, result.ExitCode);
-        string line = Assert.Single(result.Error.Split('\n').Distinct());
+        string line = result.OnlyError();
         Assert.Contains("the name node-3.invalid", line);
         Assert.Contains("/etc/hosts", line);
     }

@@ -77,7 +77,7 @@ public sealed class OldImageSpecs(ITestOutputHelper output)
             Replace(files.DbFolder(Node), Path.Combine(files["image"], Path.GetFileName(files.DbFolder(Node))));
             CommandResult refused = await S3dProcess.RunAsync(files.NodeArgs(Node, cluster.Shape));
             Assert.NotEqual(0, refused.ExitCode);
-            Assert.Contains("its folder is a copy or a restored backup", Assert.Single(refused.Error.Split('\n').Distinct()));
+            Assert.Contains("its folder is a copy or a restored backup", refused.OnlyError());
             Assert.True(await ChaosCluster.TakesWriteAsync(s3), "the others stopped with the refused node");
             chaos.Say($"old image: {_expected.Count} keys read right over every gate, census exact {exact.TotalSeconds:0} s after the reads; an old replica is refused");
         });
