@@ -93,7 +93,7 @@ internal sealed class Deliveries(LinkRows rows, LinkMemo memo, TimeProvider time
     // Each request of a delivery has a time limit, so permits come back.
     private async Task<IDisposable?> TakeAsync(Permits permits, TimeSpan waitMax)
     {
-        for (long since = time.GetTimestamp(); ; await Task.Delay(LookAgain, time, _ending.Token).ConfigureAwait(false))
+        for (long since = time.GetTimestamp(); ; await time.PauseAsync(LookAgain, _ending.Token).ConfigureAwait(false))
         {
             if (permits.TryTake(1) is var permit && (permit is not null || time.GetElapsedTime(since) >= waitMax))
                 return permit;

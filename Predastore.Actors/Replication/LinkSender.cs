@@ -58,7 +58,7 @@ public sealed class LinkSender(ILinkStore store, Func<RemoteRow, ILinkTarget> op
         try
         {
             while (await LookAsync(memos, round, ending.Token).ConfigureAwait(false) is var links and > 0)
-                await Task.Delay(TimeSpan.FromMilliseconds(Math.Max(LookMinMs, links / 10)), time, round.Cancel).ConfigureAwait(false);
+                await time.PauseAsync(TimeSpan.FromMilliseconds(Math.Max(LookMinMs, links / 10)), round.Cancel).ConfigureAwait(false);
         }
         finally
         {

@@ -37,7 +37,7 @@ internal sealed class LinkTurn(LinkSender sender, ulong id, LinkMemo memo)
     {
         while (!memo.MustYield
             && (await _rows.ChangeAsync(new ChangeLink { Sweep = SweepRows }, cancel).ConfigureAwait(false)).Code == ResultCode.ResultOk)
-            await Task.Delay(RestForPage, sender.Time, cancel).ConfigureAwait(false);
+            await sender.Time.PauseAsync(RestForPage, cancel).ConfigureAwait(false);
     }
 
     private async Task SendAsync(LinkRow link, CancellationToken cancel)
@@ -49,7 +49,7 @@ internal sealed class LinkTurn(LinkSender sender, ulong id, LinkMemo memo)
             await using (deliveries.ConfigureAwait(false))
             {
                 while (!memo.MustYield && await PassAsync(deliveries, cancel).ConfigureAwait(false) is { } rest)
-                    await Task.Delay(rest, sender.Time, cancel).ConfigureAwait(false);
+                    await sender.Time.PauseAsync(rest, cancel).ConfigureAwait(false);
                 await deliveries.EndAsync().ConfigureAwait(false);
             }
         }

@@ -121,9 +121,13 @@ internal sealed partial class CommandApplier
         link.Walked = link.Walking ? ByteString.CopyFrom(page[^1].Key.AsSpan(prefix.Length)) : ByteString.Empty;
     }
 
-    // The target may lack the version, so the promise goes back to the time at which it was written.
-    private void OweAgain(LinkRow link, VersionRow row) => Change(link, row, Math.Min(row.ModifiedMs, TimeMs), due
-        => (due.Live, due.Born, due.Size, due.Again) = (true, false, row.Size, due.Last));
+    // The target may lack the version, so the promise goes back to the time at which it was written. A null version also
+    // stands for those that it has replaced, and their times are not known.
+    private void OweAgain(LinkRow link, VersionRow row)
+    {
+        long sinceMs = row.IsNull ? Math.Min(row.ModifiedMs, _rows.Bucket(link.BucketId)!.CreatedMs) : row.ModifiedMs;
+        Change(link, row, Math.Min(sinceMs, TimeMs), due => (due.Live, due.Born, due.Size, due.Again) = (true, false, row.Size, due.Last));
+    }
 
     private void BeginCheck(LinkRow link, bool isDeep)
     {
