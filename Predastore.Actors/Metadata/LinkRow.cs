@@ -11,7 +11,8 @@ public sealed partial class LinkRow
     /// </summary>
     /// <param name="readMs">The time just before this row was read.</param>
     public long? CompleteUntilMs(long readMs) => Walking ? null : Math.Min(
-        readMs, Math.Min(Due > Failing ? WaitingSinceMs : long.MaxValue, Failing > 0 ? FailingSinceMs : long.MaxValue));
+        Math.Min(readMs, Again > 0 ? AgainSinceMs : readMs),
+        Math.Min(Due > Failing ? WaitingSinceMs : readMs, Failing > 0 ? FailingSinceMs : readMs));
 
     /// <summary>True if the walk has yet to reach a version.</summary>
     internal bool Awaits(VersionRow row) => Walking && KeySchema.PlaceOf(row).AsSpan().SequenceCompareTo(Walked.Span) > 0;

@@ -8,12 +8,14 @@ namespace Predastore.Actors.Replication;
 internal static class LinkComparison
 {
     private const int RangesMax = 8;
+    private static readonly TimeSpan RestMax = TimeSpan.FromSeconds(10);
 
-    public static async Task StepAsync(LinkRows rows, LinkCheck check, CancellationToken cancel)
+    public static async Task StepAsync(LinkRows rows, LinkCheck check, TimeProvider time, CancellationToken cancel)
     {
         ByteString after = check.Place;
         for (int ranges = 0; ranges < RangesMax; ranges++)
         {
+            long begun = time.GetTimestamp();
             var query = new ListLinked { Link = rows.Id, After = after, Limit = LinkLimits.ItemsMax };
             if (await rows.ReadAsync(new Query { ListLinked = query }, cancel).ConfigureAwait(false) is not { } read
                 || read.View.Link is not { Walking: false, Check: { } now } || now.Place != after)
@@ -34,6 +36,9 @@ internal static class LinkComparison
 
             if ((after = compared.Until).IsEmpty)
                 return;
+
+            // A comparison is in no hurry, so it leaves half of the time to clients.
+            await time.PauseAsync(time.GetElapsedTime(begun) is var took && took < RestMax ? took : RestMax, cancel).ConfigureAwait(false);
         }
     }
 

@@ -94,7 +94,7 @@ internal sealed class LinkTurn(LinkSender sender, ulong id, LinkMemo memo)
         }
 
         if (checks)
-            deliveries.Compare(token => LinkComparison.StepAsync(_rows, link.Check!, token));
+            deliveries.Compare(token => LinkComparison.StepAsync(_rows, link.Check!, sender.Time, token));
         return !waits && !checks && deliveries.IsIdle ? null : deliveries.TakeSkipped() ? Rest + (RestForPage * pages) : Rest;
     }
 

@@ -38,7 +38,7 @@ internal sealed partial class CommandApplier
         foreach (BucketLink link in LinksFor(bucket, row))
         {
             if (link.Fits(row))
-                Owe(LinkOf(link.Id), row, TimeMs, isBorn: !replaces || Planted.Has(PlantedBug.ReplacedNullForgotten));
+                Owe(LinkOf(link.Id), row, isBorn: !replaces || Planted.Has(PlantedBug.ReplacedNullForgotten));
             else if (replaces)
                 Withdraw(LinkOf(link.Id), row);
         }
@@ -52,7 +52,7 @@ internal sealed partial class CommandApplier
         {
             bool isSent = link.Covers(before) || link.Covers(row) || _rows.Due(link.Id, row.Key, row.Slot) is { Live: true };
             if (isSent && (link.Site || !isTransition))
-                Owe(LinkOf(link.Id), row, TimeMs, isBorn: false);
+                Owe(LinkOf(link.Id), row, isBorn: false);
         }
     }
 
@@ -67,7 +67,7 @@ internal sealed partial class CommandApplier
             if (wasNeverSent || !SendsDeletion(link, row))
                 Withdraw(state, row);
             else
-                Change(state, row, TimeMs, one => (one.Live, one.Size, one.Removed) = (false, 0, tombstone ??= TombstoneOf(row)));
+                Change(state, row, one => (one.Live, one.Size, one.Removed) = (false, 0, tombstone ??= TombstoneOf(row)));
         }
     }
 
@@ -94,19 +94,19 @@ internal sealed partial class CommandApplier
         return tombstone;
     }
 
-    private void Owe(LinkRow link, VersionRow row, long sinceMs, bool isBorn) => Change(link, row, sinceMs, due =>
+    private void Owe(LinkRow link, VersionRow row, bool isBorn) => Change(link, row, due =>
     {
         due.Born |= isBorn && due.First == due.Last;
         (due.Live, due.Size, due.Removed) = (true, row.Size, row.IsNull ? due.Removed : null);
     });
 
     // The row keeps its place in the order. Else a key that changes all the time would starve unseen.
-    private void Change(LinkRow link, VersionRow row, long sinceMs, Action<DueRow> change)
+    private void Change(LinkRow link, VersionRow row, Action<DueRow> change)
     {
         DueRow? before = _rows.Due(link.Id, row.Key, row.Slot);
         DueRow due = before?.Clone() ?? new DueRow { Key = row.Key, Slot = row.Slot, First = link.Changes + 1, SinceMs = long.MaxValue };
         (due.Last, due.NextMs) = (++link.Changes, 0);
-        due.SinceMs = Math.Max(0, Planted.Has(PlantedBug.DueRowMovedBack) ? sinceMs : Math.Min(due.SinceMs, sinceMs));
+        due.SinceMs = Math.Max(0, Planted.Has(PlantedBug.DueRowMovedBack) ? TimeMs : Math.Min(due.SinceMs, TimeMs));
         change(due);
         SetDue(link, before, due);
     }
@@ -117,7 +117,7 @@ internal sealed partial class CommandApplier
         DueRow? due = _rows.Due(link.Id, row.Key, row.Slot);
         if (due?.Removed is not null)
         {
-            Change(link, row, TimeMs, one => (one.Live, one.Size) = (false, 0));
+            Change(link, row, one => (one.Live, one.Size) = (false, 0));
             return;
         }
 
@@ -159,6 +159,7 @@ internal sealed partial class CommandApplier
         link.Due += sign;
         link.DueBytes += sign * (long)due.Size;
         link.Failing += due.Tries > 0 ? sign : 0;
+        link.Again += due.Again > 0 ? sign : 0;
     }
 
     private void SetCopy(LinkRow link, string key, Position? slot, ForeignCopy? copy)

@@ -89,8 +89,10 @@ internal sealed partial class CommandApplier
         if (hasChanged)
         {
             // All before the read has arrived, unless a walk has asked for the row again.
-            long sinceMs = due.Again > settled.Last ? due.SinceMs : Math.Max(due.SinceMs, settled.ReadMs);
-            SetDue(link, due, new DueRow(due) { SinceMs = sinceMs, Born = false, Tries = 0, NextMs = 0, Error = null });
+            var next = new DueRow(due) { Born = false, Tries = 0, NextMs = 0, Error = null };
+            if (due.Again <= settled.Last)
+                (next.SinceMs, next.Again) = (Math.Max(due.SinceMs, settled.ReadMs), 0);
+            SetDue(link, due, next);
             return;
         }
 
@@ -126,7 +128,10 @@ internal sealed partial class CommandApplier
     private void OweAgain(LinkRow link, VersionRow row)
     {
         long sinceMs = row.IsNull ? Math.Min(row.ModifiedMs, _rows.Bucket(link.BucketId)!.CreatedMs) : row.ModifiedMs;
-        Change(link, row, Math.Min(sinceMs, TimeMs), due => (due.Live, due.Born, due.Size, due.Again) = (true, false, row.Size, due.Last));
+        link.AgainSinceMs = Math.Min(link.Again > 0 ? link.AgainSinceMs : TimeMs, sinceMs);
+
+        // The row itself joins the back. Among old times, each seek would step over all rows that the walk has settled.
+        Change(link, row, due => (due.Live, due.Born, due.Size, due.Again) = (true, false, row.Size, due.Last));
     }
 
     private void BeginCheck(LinkRow link, bool isDeep)

@@ -31,6 +31,7 @@ public sealed class LevelThreeGoldenLogWriter
 
         Redundancy(bench);
         new MoveCommands(bench).Run();
+        new LinkCommands(bench).Run();
         if (Environment.GetEnvironmentVariable("GOLDEN_LOGS") is { } folder)
             new GoldenLog(GoldenLog.HashOf(bench.Store), bench.Log).Write(Path.Combine(folder, "level-3.log.gz"));
     }
