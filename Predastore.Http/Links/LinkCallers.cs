@@ -28,7 +28,9 @@ internal sealed class LinkCallers(Gate gate)
         LinkKeyRow? row = gate.Store.FeatureLevel < Feature.Links
             ? null
             : (await gate.Store.QueryAsync(query, http.RequestAborted)).Links?.Keys.FirstOrDefault(key => key.Id == id);
-        AccessKey? known = row is null ? null : new(id, Encoding.UTF8.GetString(gate.Masters.UnwrapSecret(row.Secret.Span)), Nobody);
+        AccessKey? known = row is null
+            ? null
+            : new(id, Encoding.UTF8.GetString(gate.Masters.UnwrapSecret(row.Secret.Span)), Nobody);
         try
         {
             AuthResult auth = _authenticator.Authenticate(http.Request.Method, target, http.Request.Headers, caller: known);

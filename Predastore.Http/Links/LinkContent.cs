@@ -25,7 +25,8 @@ internal sealed class LinkContent(byte[] frame, Stream? body, long bodyBytes, Ac
     protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context)
         => SerializeToStreamAsync(stream, context, CancellationToken.None);
 
-    protected override async Task SerializeToStreamAsync(Stream stream, TransportContext? context, CancellationToken cancellationToken)
+    protected override async Task SerializeToStreamAsync(
+        Stream stream, TransportContext? context, CancellationToken cancellationToken)
     {
         for (int at = 0; at < frame.Length; at += PieceBytes)
             await WriteAsync(stream, frame.AsMemory(at, Math.Min(PieceBytes, frame.Length - at)), cancellationToken);

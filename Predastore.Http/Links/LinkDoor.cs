@@ -18,14 +18,15 @@ internal sealed class LinkDoor(Gate gate, LinkHandler? links, LinkHandler? site)
     /// <summary>Each answer has this header, so a sender can tell a refusal from a store that has no such door.</summary>
     public const string Mark = "x-predastore-link";
 
-    /// <summary>Requests at once. One with a long <see cref="LinkRequest"/> counts once more for each <see cref="PlaceBytes"/>.</summary>
+    /// <summary>
+    /// Requests at once. One with a long <see cref="LinkRequest"/> counts once more for each <see cref="PlaceBytes"/>.
+    /// </summary>
     public const int PlacesMax = 256, PlaceBytes = 512 << 10;
 
     /// <summary>While the work goes on, the sender gets a sign of life this often.</summary>
     public static readonly TimeSpan Beat = TimeSpan.FromSeconds(5);
 
-    // A deep comparison reads at least one whole version, which may have terabytes.
-    private static readonly TimeSpan WorkMax = TimeSpan.FromMinutes(10), DeepWorkMax = TimeSpan.FromDays(1);
+    private static readonly TimeSpan WorkMax = TimeSpan.FromMinutes(10);
 
     // The field "same" with the value false. A LinkAnswer means the same with any number of these before it.
     private static readonly byte[] SignOfLife = [LinkAnswer.SameFieldNumber << 3, 0];
@@ -41,24 +42,26 @@ internal sealed class LinkDoor(Gate gate, LinkHandler? links, LinkHandler? site)
         long contentBytes = http.Request.ContentLength ?? throw new S3Exception(S3Error.MissingContentLength);
         int length = await LinkFrame.ReadLengthAsync(http.Request.Body, contentBytes, http.RequestAborted);
         int places = 1 + (length / PlaceBytes);
+        byte[] answer;
         try
         {
             if (Interlocked.Add(ref _places, places) > PlacesMax)
                 throw S3Error.SlowDown.Because("This node takes too many requests of other clusters at once.");
             LinkRequest request = await LinkFrame.ReadAsync(http.Request.Body, length, contentBytes, sha256, http.RequestAborted);
-            byte[] answer = (await WorkAsync(http, key, request)).ToByteArray();
+            answer = (await WorkAsync(http, key, request)).ToByteArray();
 
             // The sender reads the answer only when it has sent everything.
             if (request.BodyBytes > 0)
                 await http.Request.Body.CopyToAsync(Stream.Null, http.RequestAborted);
-            if (!http.Response.HasStarted)
-                http.Response.ContentLength = answer.Length;
-            await http.Response.Body.WriteAsync(answer, http.RequestAborted);
         }
         finally
         {
             Interlocked.Add(ref _places, -places);
         }
+
+        if (!http.Response.HasStarted)
+            http.Response.ContentLength = answer.Length;
+        await http.Response.Body.WriteAsync(answer, http.RequestAborted);
     }
 
     // A request with a body needs no sign of life and no limit: its bytes show that it moves, and each read has a timeout.
@@ -66,7 +69,7 @@ internal sealed class LinkDoor(Gate gate, LinkHandler? links, LinkHandler? site)
     {
         if (request.BodyBytes > 0)
             return await AnswerAsync(key, request, http.Request.Body, http.RequestAborted);
-        using var limit = new CancellationTokenSource(request.Compare is { Pieces.Count: > 0 } ? DeepWorkMax : WorkMax, gate.Time);
+        using var limit = new CancellationTokenSource(WorkMax, gate.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted, limit.Token);
         Task<LinkAnswer> work = AnswerAsync(key, request, Stream.Null, either.Token);
         while (true)

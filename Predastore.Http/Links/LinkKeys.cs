@@ -20,7 +20,8 @@ internal sealed class LinkKeys(IKeyring keyring, MasterKeys masters) : ILinkKeys
         if (seal.Kind != InnerSealKind.InnerSealKms)
             return seal;
         using InnerKey inner = await OpenAsync(seal, cancel);
-        return new InnerSeal(seal) { Key = ByteString.CopyFrom(inner.Wrap(LinkSecrets.Of(masters, remote.Secret), PurposeOf(seal))) };
+        byte[] wrapped = inner.Wrap(LinkSecrets.Of(masters, remote.Secret), PurposeOf(seal));
+        return new InnerSeal(seal) { Key = ByteString.CopyFrom(wrapped) };
     }
 
     public async Task<InnerSeal> ImportAsync(InnerSeal seal, LinkKeyRow key, CancellationToken cancel)
@@ -30,7 +31,8 @@ internal sealed class LinkKeys(IKeyring keyring, MasterKeys masters) : ILinkKeys
         using InnerKey inner = await GuardAsync("target", () => Task.FromResult(
             InnerKey.TryUnwrap(seal.Key.Span, LinkSecrets.Of(masters, key.Secret), PurposeOf(seal))
             ?? throw new LinkException(LinkFault.Key, "The key of the object was not wrapped for this link key.")));
-        byte[] wrapped = await GuardAsync("target", () => keyring.WrapAsync(KeyName.Of(seal.KeyId), inner, seal.Context.Memory, cancel));
+        byte[] wrapped = await GuardAsync(
+            "target", () => keyring.WrapAsync(KeyName.Of(seal.KeyId), inner, seal.Context.Memory, cancel));
         return new InnerSeal(seal) { Key = ByteString.CopyFrom(wrapped) };
     }
 

@@ -107,7 +107,8 @@ internal sealed class LinkLine(RemoteRow row, HttpMessageInvoker http, MasterKey
             "is a Predastore that takes no replication there. Upgrade it, and give the address of its S3 port without a bucket"),
         _ => Fault(
             LinkFault.Unsupported,
-            $"answers {answer.Words}, so it is no Predastore that takes replication. Correct the address, or give an S3 key of it"),
+            $"answers {answer.Words}, so it is no Predastore that takes replication. Correct the address, "
+            + "or give an S3 key of it"),
     };
 
     private LinkException Fault(LinkFault fault, string words, Exception? inner = null)

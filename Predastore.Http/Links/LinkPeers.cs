@@ -6,7 +6,9 @@ using Predastore.Shards.Crypto;
 
 namespace Predastore.Http.Links;
 
-/// <summary>The ways to other Predastores. It keeps their connections, which close by themselves when idle. Thread-safe.</summary>
+/// <summary>
+/// The ways to other Predastores. It keeps their connections, which close by themselves when idle. Thread-safe.
+/// </summary>
 public sealed class LinkPeers(MasterKeys masters, TimeProvider time)
 {
     private const int PoolsMax = 256;

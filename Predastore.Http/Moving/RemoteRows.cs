@@ -15,6 +15,9 @@ namespace Predastore.Http.Moving;
 /// <summary>Checks what an administrator says of another store, and makes its row.</summary>
 internal static class RemoteRows
 {
+    /// <summary>Of the allowances of one remote, and of the patterns of one link key.</summary>
+    public const int PatternsMax = 100;
+
     private const int WordCharsMax = 256, CaCharsMax = 16 << 10;
 
     /// <exception cref="AdminException">
@@ -22,9 +25,7 @@ internal static class RemoteRows
     /// </exception>
     public static RemoteRow Read(RemoteChange asked, MasterKeys masters)
     {
-        Require(
-            TargetNames.IsValid(asked.Name),
-            $"The name of a remote has 1 to {TargetNames.CharsMax} letters, digits, hyphens and underscores.");
+        RequireName(asked.Name);
         Require(
             Urls.TryParse(asked.Address ?? "", out Uri? url) && url.Host.Length <= WordCharsMax
                 && url is { Scheme: "https" or "http", UserInfo: "", PathAndQuery: "/", Fragment: "", Port: > 0 },
@@ -52,6 +53,46 @@ internal static class RemoteRows
         };
     }
 
+    /// <summary>Sets what a request says of replication, and takes the rest from the row before.</summary>
+    /// <exception cref="AdminException">It is not valid.</exception>
+    public static void SetUse(RemoteRow row, RemoteChange asked, RemoteRow before)
+    {
+        Require(asked.BytesPerSecond is not < 0, "Give the bytes a second, or 0 for no limit.");
+        if (asked.Allow is { } allow)
+        {
+            Require(
+                allow.All(one => one is { Account.Length: > 0 and <= WordCharsMax }),
+                "Each allowance needs the id of an account, as in --allow 123456789012:photos-*.");
+            RequirePatterns([.. allow.Select(one => one.Pattern)]);
+        }
+
+        RemoteAllowance[] allows = asked.Allow is null
+            ? [.. before.Allows]
+            : [.. asked.Allow.Distinct().Select(one => new RemoteAllowance { Account = one.Account, Pattern = one.Pattern })];
+        row.Allows.Clear();
+        row.Allows.AddRange(allows);
+        row.Deletes = asked.Deletes ?? before.Deletes;
+        row.BytesPerSecond = (ulong?)asked.BytesPerSecond ?? before.BytesPerSecond;
+    }
+
+    public static void RequireName([NotNull] string? name) => Require(
+        name is not null && TargetNames.IsValid(name),
+        $"The name of a remote has 1 to {TargetNames.CharsMax} letters, digits, hyphens and underscores.");
+
+    public static void RequirePatterns(IReadOnlyList<string?> patterns)
+    {
+        Require(patterns.Count <= PatternsMax, $"Give at most {PatternsMax} patterns of buckets. A * stands for any text.");
+        Require(
+            patterns.All(one => one is not null && BucketPattern.IsValid(one)),
+            "A pattern of buckets has 1 to 63 small letters, digits, dots, hyphens and stars, like photos-*.");
+    }
+
+    public static void Require([DoesNotReturnIf(false)] bool holds, string rule)
+    {
+        if (!holds)
+            throw new AdminException(AdminFault.Invalid, rule);
+    }
+
     private static bool IsWord(string? text)
         => text is { Length: > 0 and <= WordCharsMax } && text.All(letter => letter is > ' ' and <= '~' and not ',');
 
@@ -67,11 +108,5 @@ internal static class RemoteRows
         {
             throw new AdminException(AdminFault.Invalid, $"The CA must be certificates in PEM: {error.Message}");
         }
-    }
-
-    private static void Require([DoesNotReturnIf(false)] bool holds, string rule)
-    {
-        if (!holds)
-            throw new AdminException(AdminFault.Invalid, rule);
     }
 }

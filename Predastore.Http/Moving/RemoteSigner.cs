@@ -5,7 +5,7 @@ using Predastore.Http.Auth;
 namespace Predastore.Http.Moving;
 
 /// <summary>Makes signed requests to another store. Thread-safe.</summary>
-internal sealed class RemoteSigner(RemoteRow row, string secret, TimeProvider time)
+public sealed class RemoteSigner(RemoteRow row, string secret, TimeProvider time)
 {
     private static readonly UriCreationOptions Unchanged = new() { DangerousDisablePathAndQueryCanonicalization = true };
 

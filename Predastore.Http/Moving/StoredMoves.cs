@@ -72,6 +72,13 @@ internal sealed class StoredMoves(Gate gate)
     public async Task<RemoteStore> OpenAsync(string? remote, CancellationToken cancel)
     {
         RemoteRow row = (await AllAsync(cancel)).Remotes.FirstOrDefault(one => one.Name == remote) ?? throw NoRemote(remote);
+        if (row.Merges)
+        {
+            throw new AdminException(
+                AdminFault.Refused,
+                $"The remote {remote} has a key for replication, which cannot read. Enter a remote with an S3 key for the move.");
+        }
+
         return await AskAsync(() => Task.FromResult(RemoteStore.Open(row, gate.Masters, gate.Time)), "Nothing was changed.");
     }
 

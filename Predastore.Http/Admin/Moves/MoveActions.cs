@@ -44,6 +44,8 @@ public static class MoveActions
 [JsonSerializable(typeof(RemoteChange))]
 [JsonSerializable(typeof(RemoteName))]
 [JsonSerializable(typeof(RemoteList))]
+[JsonSerializable(typeof(Acceptance))]
+[JsonSerializable(typeof(Accepted))]
 [JsonSerializable(typeof(MoveStart))]
 [JsonSerializable(typeof(MoveStarted))]
 [JsonSerializable(typeof(MoveChoice))]

@@ -2,23 +2,33 @@ using System.Text.Json.Serialization;
 
 namespace Predastore.Http.Admin.Moves;
 
-/// <summary>The other S3 stores that the cluster may read.</summary>
+/// <summary>The other S3 stores that the cluster may use, and the keys of clusters that replicate to it.</summary>
 public static class RemoteActions
 {
     public static readonly AdminContract<RemoteChange, RemoteList> Set = new(
         "remote/set", AdminEffect.Converges, MoveJson.Default.RemoteChange, MoveJson.Default.RemoteList,
-        "Enter another S3 store, or change its address or key. The node tests it first.");
+        "Enter another S3 store, or change its address, its key or who may replicate to it. The node tests a key first.");
 
     public static readonly AdminContract<NoArguments, RemoteList> List = new(
         "remote/list", AdminEffect.Reads, MoveJson.Default.NoArguments, MoveJson.Default.RemoteList,
-        "Show the other stores.");
+        "Show the other stores, and the keys of clusters that may replicate to this one.");
 
     public static readonly AdminContract<RemoteName, RemoteList> Remove = new(
         "remote/remove", AdminEffect.Changes, MoveJson.Default.RemoteName, MoveJson.Default.RemoteList,
-        "Forget another store and its key. No move may need it.");
+        "Forget another store and its key. No move and no replication may need it.");
+
+    public static readonly AdminContract<Acceptance, Accepted> Accept = new(
+        "remote/accept", AdminEffect.Changes, MoveJson.Default.Acceptance, MoveJson.Default.Accepted,
+        "Issue a key with which another Predastore replicates to this one, or change what such a key may do.");
+
+    public static readonly AdminContract<RemoteName, RemoteList> Revoke = new(
+        "remote/revoke", AdminEffect.Changes, MoveJson.Default.RemoteName, MoveJson.Default.RemoteList,
+        "End a key that was issued for replication. What has arrived stays.");
 }
 
-/// <summary>Another store. It replaces all that was entered under this name.</summary>
+/// <summary>
+/// Another store. Address, key, secret, region and CA are replaced together, and stay if all are left out.
+/// </summary>
 /// <param name="Address">Scheme, host and port of its S3 API.</param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record RemoteChange(string? Name = null, string? Address = null, string? KeyId = null, string? Secret = null)
@@ -38,16 +48,38 @@ public sealed record RemoteChange(string? Name = null, string? Address = null, s
     /// <summary>True to store it untested.</summary>
     public bool SkipTest { get; init; }
 
+    /// <summary>Who may replicate to it, in place of those before. Without it they stay; at first nobody may.</summary>
+    public IReadOnlyList<Allowance>? Allow { get; init; }
+
+    /// <summary>
+    /// True if rules may send deletions for ever there. Without it, that stays as it is; at first they may not.
+    /// </summary>
+    public bool? Deletes { get; init; }
+
+    /// <summary>The most that replication sends there; 0 for no limit. Without it, the limit stays.</summary>
+    public long? BytesPerSecond { get; init; }
+
     /// <summary>Without the secret, for whoever logs it.</summary>
     public override string ToString() => $"remote {Name}";
 }
 
-/// <summary>Names another store.</summary>
+/// <summary>Lets the buckets of an account replicate to some buckets of another store.</summary>
+/// <param name="Account">Id of an account here.</param>
+/// <param name="Pattern">Names of buckets there; <c>*</c> stands for any text.</param>
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
+public sealed record Allowance(string? Account = null, string? Pattern = null);
+
+/// <summary>Names another store, or an issued key.</summary>
 public sealed record RemoteName(string? Name = null);
 
-/// <summary>All other stores.</summary>
-public sealed record RemoteList(IReadOnlyList<KnownRemote> Remotes);
+/// <summary>All other stores, and all keys that were issued for replication.</summary>
+public sealed record RemoteList(IReadOnlyList<KnownRemote> Remotes, IReadOnlyList<AcceptedKey> Accepted);
 
 /// <summary>Another store, without its secret.</summary>
 /// <param name="OwnCa">False if the authorities of the system count.</param>
-public sealed record KnownRemote(string Name, string Address, string Region, string KeyId, bool OwnCa);
+/// <param name="Allow">Who may replicate to it.</param>
+/// <param name="Deletes">True if rules may send deletions for ever there.</param>
+/// <param name="BytesPerSecond">The most that replication sends there; 0 for no limit.</param>
+public sealed record KnownRemote(
+    string Name, string Address, string Region, string KeyId, bool OwnCa,
+    IReadOnlyList<Allowance> Allow, bool Deletes, long BytesPerSecond);

@@ -24,9 +24,9 @@ internal sealed class MoveFlags(bool needsRemote = true)
     public static Option<bool> Switch(string name, string description) => new(name) { Description = description };
 
     /// <summary>It is 0 for "none", and null if it is not given.</summary>
-    public static Option<long?> Limit(bool required) => new("--bytes-per-second")
+    public static Option<long?> Limit(bool required, string what = "the move reads") => new("--bytes-per-second")
     {
-        Description = "The most that the move reads, for all buckets of the remote together: a size such as 100MB, or none.",
+        Description = $"The most that {what}, for all buckets of the remote together: a size such as 100MB, or none.",
         HelpName = "SIZE",
         Required = required,
         CustomParser = given =>

@@ -1,8 +1,8 @@
 using System.CommandLine;
+using Predastore.Host.Config;
 using Predastore.Host.Terminal;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Moves;
-using Spectre.Console;
 using static Predastore.Host.Commands.Admin.EventTargetCommand;
 
 namespace Predastore.Host.Commands.Admin.Moves;
@@ -15,16 +15,19 @@ internal static class RemoteCommands
     public static Command Create(CommandContext context)
     {
         Option<string> name = Name();
-        return new Command("remote", "Enter the other S3 stores that buckets can move in from.")
+        return new Command("remote", "Enter other stores for moves and replication, and accept replication from other clusters.")
         {
             Set(context),
-            new AdminVerb<NoArguments, RemoteList>(RemoteActions.List) { Read = _ => new(), Show = Show }.Create(context),
+            new AdminVerb<NoArguments, RemoteList>(RemoteActions.List) { Read = _ => new(), Show = RemoteLines.Show }
+                .Create(context),
             new AdminVerb<RemoteName, RemoteList>(RemoteActions.Remove)
             {
                 Options = [name],
                 Read = flags => new RemoteName(flags.GetValue(name)),
-                Show = Show,
+                Show = RemoteLines.Show,
             }.Create(context),
+            AcceptCommands.Accept(context),
+            AcceptCommands.Revoke(context),
         };
     }
 
@@ -33,18 +36,29 @@ internal static class RemoteCommands
     private static Command Set(CommandContext context)
     {
         Option<string> name = Name();
-        Option<string> address = Flag("--address", "URL", "Its S3 API, like https://minio.example.com:9000.", required: true);
-        Option<string> key = Flag("--key-id", "ID", "An access key of that store. It is only used to read.", required: true);
-        Option<string> secret = Flag("--secret-file", "FILE", "Holds the secret of that key.", required: true);
+        Option<string> address = Flag("--address", "URL", "Its S3 API, like https://minio.example.com:9000.");
+        Option<string> key = Flag("--key-id", "ID", "An access key of that store, or one from its 's3d admin remote accept'.");
+        Option<string> secret = Flag("--secret-file", "FILE", "Holds the secret of that key.");
         Option<string> ca = Flag(
             "--ca", "FILE", "The CA of its certificate, in PEM. The default is the authorities of the system.");
         Option<string> region = Flag("--region", "NAME", "Its region. The default is us-east-1.");
         Option<bool> plain = new("--plain-http") { Description = "Allow an address with http://." };
         Option<string> bucket = Flag("--bucket", "BUCKET", "Test with this bucket, for a key that may not list the buckets.");
         Option<bool> skipTest = new("--skip-test") { Description = "Store the remote without asking it." };
+        Option<string[]> allow = new("--allow")
+        {
+            Description = "Buckets of this account may replicate to these buckets there; * stands for any text. "
+                + "Repeat it for more. It replaces the list before, and none empties it.",
+            HelpName = "ACCOUNT:PATTERN",
+        };
+        Option<bool?> deletes = new("--deletes")
+        {
+            Description = "Rules may send deletions for ever there. '--deletes false' takes that back.",
+        };
+        Option<long?> limit = MoveFlags.Limit(required: false, "replication sends");
         return new AdminVerb<RemoteChange, RemoteList>(RemoteActions.Set)
         {
-            Options = [name, address, key, secret, ca, region, plain, bucket, skipTest],
+            Options = [name, address, key, secret, ca, region, plain, bucket, skipTest, allow, deletes, limit],
             Read = flags => new RemoteChange(
                 flags.GetValue(name), flags.GetValue(address), flags.GetValue(key), Content(flags, secret))
             {
@@ -53,26 +67,20 @@ internal static class RemoteCommands
                 PlainHttp = flags.GetValue(plain),
                 Bucket = flags.GetValue(bucket),
                 SkipTest = flags.GetValue(skipTest),
+                Allow = flags.GetValue(allow) is [_, ..] given ? Allowances(given) : null,
+                Deletes = flags.GetValue(deletes),
+                BytesPerSecond = flags.GetValue(limit),
             },
             Timeout = TimeSpan.FromMinutes(2),
-            Show = Show,
+            Show = RemoteLines.Show,
         }.Create(context);
     }
 
-    private static void Show(IAnsiConsole console, RemoteList list)
-    {
-        Table table = Tables.New("Remote", "Address", "Region", "Key", "CA");
-        foreach (KnownRemote remote in list.Remotes)
-        {
-            string ca = remote.OwnCa
-                ? "its own"
-                : remote.Address.StartsWith("https", StringComparison.Ordinal) ? "of the system" : "";
-            Tables.Row(table, remote.Name, remote.Address, remote.Region, remote.KeyId, ca);
-        }
-
-        if (list.Remotes.Count > 0)
-            console.Write(table);
-        else
-            console.WriteLine("The cluster has no remotes now.");
-    }
+    private static Allowance[] Allowances(string[] given) => given is ["none"] ? [] :
+    [
+        .. given.Select(text => text.Split(':') is [var account, var pattern]
+            ? new Allowance(account, pattern)
+            : throw new StartupException(
+                $"--allow must be ACCOUNT:PATTERN, like 123456789012:photos-*, or only none, and not '{text}'", ExitCode.Usage)),
+    ];
 }

@@ -1,0 +1,27 @@
+using System.Security.Cryptography;
+using CsCheck;
+using Predastore.Http.Links;
+using Predastore.Http.Tests.Links;
+
+namespace Predastore.Http.Tests.Fuzz;
+
+/// <summary>What the holder of a link key sends to the link door. He can sign anything.</summary>
+public sealed partial class FuzzSpecs
+{
+    [Fact]
+    public void Link_frame_should_give_a_request_that_fits_its_body_or_be_refused() => Fuzz(
+        Gen.Select(LinkFrameSpecs.Sound, Gen.Select(Gen.Int[0, 1 << 20], Gen.Byte).Array[0, 4], (sound, changes) =>
+        {
+            byte[] sent = [.. sound.Sent];
+            foreach ((int at, byte value) in changes)
+                sent[at % (at % 2 == 0 ? sent.Length : Math.Min(sent.Length, 16))] = value;
+            return sent;
+        }),
+        input => input.Length,
+        input =>
+        {
+            using var from = new MemoryStream(input);
+            ulong announced = LinkFrameSpecs.Read(from, n => SHA256.HashData(input.AsSpan(LinkFrame.LengthBytes, n))).BodyBytes;
+            Assert.Equal((ulong)(from.Length - from.Position), announced);
+        });
+}
