@@ -7,6 +7,7 @@ using Predastore.Actors.Nodes;
 using Predastore.Host.Config;
 using Predastore.Host.Events;
 using Predastore.Host.Files;
+using Predastore.Http.Links;
 using Predastore.Shards.Transport;
 
 namespace Predastore.Host.Nodes;
@@ -15,7 +16,8 @@ namespace Predastore.Host.Nodes;
 internal static class NodeJobs
 {
     public static IEnumerable<Job> Of(
-        NodeOptions options, ClusterNode node, CurrentFile file, ClusterTrust? trust, Mover mover, ILoggerFactory loggers)
+        NodeOptions options, ClusterNode node, CurrentFile file, ClusterTrust? trust, Mover mover, LinkEnds links,
+        ILoggerFactory loggers)
     {
         ILogger log = loggers.CreateLogger<RunningNode>();
         if (options.Tls is { } tls && trust is not null)
@@ -35,5 +37,6 @@ internal static class NodeJobs
             rows, TargetAccess.Opener(node.Masters.Keys), TimeProvider.System, loggers.CreateLogger<EventDispatcher>()).Job;
         foreach (Job job in mover.Jobs)
             yield return job;
+        yield return links.Sender.Job;
     }
 }

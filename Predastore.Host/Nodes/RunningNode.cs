@@ -133,6 +133,7 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
                     Masters = node.Masters.Keys,
                     Hindrance = async cancel => (await new UpgradeAdmin(node).StatusAsync(cancel)).Message,
                     Store = running._mover.Store,
+                    LinkStore = node.Store,
                     Health = running,
                     Admin = gate => NodeAdmin.Of(running._file, node, gate, traffic),
                     Traffic = traffic,
@@ -168,7 +169,7 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
 
     private IEnumerable<Job> Jobs(S3Endpoint door)
     {
-        foreach (Job job in NodeJobs.Of(Options, _node, _file, _trust, _mover, _loggers).Concat(_backups?.Jobs ?? []))
+        foreach (Job job in NodeJobs.Of(Options, _node, _file, _trust, _mover, door.Links!, _loggers).Concat(_backups?.Jobs ?? []))
             yield return job;
         yield return _buckets.Job;
         if (_certificate is not null)

@@ -7,6 +7,7 @@ using Predastore.Http.Admin.Quotas;
 using Predastore.Http.Admin.Replication;
 using Predastore.Http.Admin.Users;
 using Predastore.Http.Console;
+using Predastore.Http.Links;
 using Predastore.Http.Moving;
 using Predastore.Http.Requests;
 

@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Nodes;
 using Predastore.Actors.Objects;
+using Predastore.Actors.Replication;
 using Predastore.Http.Auth;
 using Predastore.Http.Identity;
 using Predastore.Http.Requests.Rights;
@@ -60,6 +61,9 @@ public sealed class Gate
     public Func<CancellationToken, Task<string>>? Hindrance => _options.Hindrance;
 
     public TimeProvider Time => _options.Time;
+
+    /// <summary>The far end of the links to a remote; null in a gate that sends nothing. It is set before the gate opens.</summary>
+    public Func<RemoteRow, ILinkTarget>? LinkTargets { get; internal set; }
 
     /// <summary>Checks signatures.</summary>
     internal Authenticator Authenticator { get; }

@@ -12,6 +12,7 @@ using Predastore.Http.Admin;
 using Predastore.Http.Auth;
 using Predastore.Http.Console;
 using Predastore.Http.Iam;
+using Predastore.Http.Links;
 using Predastore.Http.Minio;
 using Predastore.Http.Minio.Mc;
 using Predastore.Http.Operations;
@@ -48,10 +49,11 @@ internal sealed class RequestPipeline
     private readonly WebsiteDoor _websites;
     private readonly MinioPaths _minio;
     private readonly McDoor _mc;
+    private readonly LinkDoor _links;
 
-    public RequestPipeline(Gate gate, S3EndpointOptions options, RequestWatch watch, KeyUse keys)
+    public RequestPipeline(Gate gate, S3EndpointOptions options, RequestWatch watch, KeyUse keys, LinkDoor links)
     {
-        (_gate, _options, _watch, _keys) = (gate, options, watch, keys);
+        (_gate, _options, _watch, _keys, _links) = (gate, options, watch, keys, links);
         _log = options.Loggers.CreateLogger<RequestPipeline>();
         _admin = new AdminDoor(options.Admin(gate), gate.Authenticator);
         _minio = new MinioPaths(gate, () => options.Health.IsReady);
@@ -211,6 +213,9 @@ internal sealed class RequestPipeline
                 return;
             case "/_/health/stoppable":
                 http.Response.StatusCode = await _stopCheck.IsStoppableAsync() ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable;
+                return;
+            case LinkDoor.Path:
+                await _links.HandleAsync(http, RawTarget.Parse(raw), RequireReadyAsync);
                 return;
             case "/_/status":
                 AuthResult auth = _gate.Authenticator.Authenticate(

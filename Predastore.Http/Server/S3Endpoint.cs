@@ -15,6 +15,7 @@ using Predastore.Actors.Hosting;
 using Predastore.Http.Console;
 using Predastore.Http.Iam;
 using Predastore.Http.Identity.Vault;
+using Predastore.Http.Links;
 using Predastore.Http.Logs;
 using Predastore.Http.Protocol;
 using Predastore.Http.Requests;
@@ -46,6 +47,9 @@ public sealed class S3Endpoint : IAsyncDisposable
 
     /// <inheritdoc cref="InnerDoor"/>
     public required InnerDoor Inner { get; init; }
+
+    /// <summary>Sends and takes replication; null without <see cref="S3EndpointOptions.LinkStore"/>.</summary>
+    public LinkEnds? Links { get; private init; }
 
     /// <summary>Where it listens, HTTPS first; with the port that was chosen where 0 was asked for.</summary>
     public IReadOnlyList<Uri> Addresses => [.. _app.Urls.Select(url => new Uri(url))];
@@ -95,13 +99,16 @@ public sealed class S3Endpoint : IAsyncDisposable
         var gate = new Gate(options, () => options.Health.ServingNodes, options.Loggers.CreateLogger<RequestPipeline>(),
             self => new Keyrings(new StoredKeyring(self), vaultKeys))
         { Closing = ending.Token };
+        LinkEnds? ends = options.LinkStore is { } linkStore ? new LinkEnds(gate, linkStore) : null;
+        gate.LinkTargets = ends is null ? null : ends.Sender.TargetOf;
+        var linkDoor = new LinkDoor(gate, ends is null ? null : ends.Receiver.AnswerAsync, options.SiteCalls?.Invoke(gate));
         var keys = new KeyUse(gate);
         WebApplication app = builder.Build();
         var logs = new BucketLogs(
             new LogDelivery(gate).WriteAsync, options.LogsDeliverAfter, options.Loggers.CreateLogger<BucketLogs>(), jobs);
         var metrics = new S3Metrics(options.Meters, options.AccessLog, logs);
         var pipeline = new RequestPipeline(
-            gate, options, new RequestWatch(metrics, options, new ServerLogs(logs, gate.Identities)), keys);
+            gate, options, new RequestWatch(metrics, options, new ServerLogs(logs, gate.Identities)), keys, linkDoor);
         var links = new ConsoleLinks(options.IsConsolePlain, options.PublicUrl, () => PortOf(s3), () => PortOf(consolePort));
         var console = new ConsoleDoor(pipeline.HandleAsync, gate, links, options.Authority, options.Loggers.CreateLogger<ConsoleDoor>());
         RequestDelegate serve = new TrustedProxies(options.TrustedProxies).Before(http
@@ -114,6 +121,7 @@ public sealed class S3Endpoint : IAsyncDisposable
         return new S3Endpoint(app, sockets, closing, metrics, logs, vaultKeys)
         {
             Gate = gate, Inner = new InnerDoor(gate, options.Health, pipeline.HandleAsync), Vault = watch, Jobs = running, Ending = ending,
+            Links = ends,
         };
 
         static int PortOf(ListenOptions? listener) => listener!.IPEndPoint!.Port;

@@ -3,10 +3,12 @@ using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.Logging;
 using Predastore.Actors.Hosting;
+using Predastore.Actors.Objects;
 using Predastore.Actors.Tracing;
 using Predastore.Http.Admin;
 using Predastore.Http.Console;
 using Predastore.Http.Identity.Vault;
+using Predastore.Http.Links;
 using Predastore.Http.Logs;
 using Predastore.Http.Requests;
 using Predastore.Shards.Metrics;
@@ -59,6 +61,12 @@ public sealed record S3EndpointOptions : GateOptions
 
     /// <summary>Makes what <c>/_/admin/</c> serves.</summary>
     public Func<Gate, AdminActions> Admin { get; init; } = _ => AdminActions.None;
+
+    /// <summary>The store for replication; null for a gate that neither sends nor takes any.</summary>
+    public ILinkStore? LinkStore { get; init; }
+
+    /// <summary>Makes what answers the other site at the link door; null for nothing.</summary>
+    public Func<Gate, LinkHandler>? SiteCalls { get; init; }
 
     public required ILoggerFactory Loggers { get; init; }
 

@@ -102,6 +102,8 @@ public sealed class AuditSpecs(ITestOutputHelper output)
         yield return ("events/resend", "ResendEvents", Type(admin, "events resend --name hook"));
         yield return ("events/skip", "SkipEvents", SkipAsync);
         yield return ("events/remove", "RemoveEventTarget", Type(admin, "events remove --name hook --force"));
+        yield return ("remote/accept", "AcceptRemote key main", Type(admin, "remote accept --name main --bucket a*"));
+        yield return ("remote/revoke", "RevokeRemote key main", Type(admin, "remote revoke --name main"));
         yield return ("master-key/use", "admin master-key/use master key", async () => await admin.UseNewMasterKeyAsync());
 
         // Event 1 is the test event of the new rule, which is tried once and then gone. That of the object waits.
