@@ -35,6 +35,8 @@ public static class Stamp
     // 0 for the bands that the clock does not give.
     internal static ulong TicksOf(Position position) => position.Index >> BandShift == 2 ? position.Index - WrittenBand : 0;
 
+    internal static long MsOf(ulong written) => (long)Math.Min((written - WrittenBand) >> CounterBits, MsMax);
+
     internal static Position Written(ulong ticks, uint origin) => new() { Index = WrittenBand | ticks, Place = origin };
 
     internal static bool IsBelow(Position left, Position right)

@@ -18,10 +18,11 @@ internal static class VersionMerge
             && (!row.DeleteMarker || row is { Size: 0, Inline: null })
             && row is { Size: <= 5UL << 40, Parts: <= 10_000 };
 
-    public static bool IsAhead(VersionRow row, long limitMs, Counters own)
+    /// <summary>The time of the row's newest stamp, if that is beyond a limit and beyond the stamp clock here.</summary>
+    public static long? AheadMs(VersionRow row, long limitMs, Counters own)
     {
-        ulong limit = Stamp.Written(Math.Max(Stamp.TicksOf(limitMs), own.Stamp), 0).Index;
-        return StampsOf(row).Any(stamp => stamp.Index > limit);
+        ulong newest = StampsOf(row).Max(stamp => stamp.Index);
+        return newest > Stamp.Written(Math.Max(Stamp.TicksOf(limitMs), own.Stamp), 0).Index ? Stamp.MsOf(newest) : null;
     }
 
     public static IEnumerable<Position> StampsOf(VersionRow row) => new[]

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Google.Protobuf;
 using Predastore.Actors.Metadata.Storage;
 using Predastore.Shards;
@@ -86,12 +87,14 @@ internal sealed partial class CommandApplier
             return null;
         if (!ValidKey(name) || row.Key != name || !VersionMerge.IsWellFormed(row) || !ValidForeignId(row.ForeignId))
             return Refused(LinkFault.Unsupported, "The row of the version is not valid.");
-        return VersionMerge.IsAhead(row, Math.Max(TimeMs + VersionMerge.AheadMaxMs, key.AcceptsUntilMs), _rows.Counters())
-            ? Refused(
-                LinkFault.Clock,
-                "The version was written more than 15 minutes ahead of the target's clock. Set both clocks. It goes when that "
-                + "time comes, or when 's3d admin remote accept' at the target accepts it.")
-            : null;
+        long limitMs = Math.Max(TimeMs + VersionMerge.AheadMaxMs, key.AcceptsUntilMs);
+        return VersionMerge.AheadMs(row, limitMs, _rows.Counters()) is not { } aheadMs ? null : Refused(
+            LinkFault.Clock,
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"The version was written more than 15 minutes ahead of the target's clock. Set both clocks. It goes when its time "
+                + $"comes, or after 's3d admin remote accept --name {key.Name} --ahead-until "
+                + $"{DateTimeOffset.FromUnixTimeMilliseconds(aheadMs).AddHours(1):s}Z' at the target."));
     }
 
     // Null if the bucket has a place for a version that it lacks.
