@@ -24,7 +24,11 @@ public static class EventNames
     public const string Test = "TestEvent";
 
     /// <summary>All that a rule can ask for.</summary>
-    public static IReadOnlyList<string> All { get; } = [Put, Post, Copy, Complete, Delete, Marker, TagsPut, TagsDeleted, AclPut, Expired, ExpiredMarker, Transition];
+    public static IReadOnlyList<string> All { get; } =
+    [
+        Put, Post, Copy, Complete, Delete, Marker, TagsPut, TagsDeleted, AclPut, Expired, ExpiredMarker, Transition,
+        ReplicationFailed,
+    ];
 
     /// <summary>What MinIO calls an event.</summary>
     public static string OfMinio(string name) => name switch

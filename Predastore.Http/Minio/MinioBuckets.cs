@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using Predastore.Http.Admin.Imports;
 using Predastore.Http.Admin.Users;
 using Predastore.Http.Protocol;
 using Predastore.Http.Settings;
@@ -14,8 +15,7 @@ internal static class MinioBuckets
     public static readonly IReadOnlyDictionary<string, (string Setting, string Root)> Documents = BucketSettings.All
         .Where(setting => setting.MinioFile is not null)
         .Select(setting => (File: setting.MinioFile!, (setting.Subresource, setting.Shape!.Name)))
-        .Append((File: "replication.xml", ("replication", "ReplicationConfiguration")))
-        .Append((File: "bucket-targets.json", ("replication targets", "BucketTargets")))
+        .Append((File: "bucket-targets.json", (BucketImport.ReplicationTargets, "BucketTargets")))
         .DistinctBy(document => document.File).ToDictionary();
 
     public static void Read(MinioImport import, string archive, IEnumerable<ArchiveFile> files)

@@ -3,6 +3,7 @@ using Predastore.Actors.Moving;
 using Predastore.Http.Admin.Users;
 using Predastore.Http.Minio;
 using Predastore.Http.Protocol;
+using Predastore.Http.Settings;
 
 namespace Predastore.Http.Moving;
 
@@ -83,6 +84,8 @@ internal sealed class RemoteBuckets(RemoteLine line)
                 lose($"Its setting {name} cannot be read: {answer.Words}. If it has one, set it again here.");
             else if (IsEmpty(name, answer))
                 continue;
+            else if (name == ReplicationDocument.Name)
+                lose($"Its setting {name}: {ReplicationDocument.StaysBehind}");
             else if (Named.Contains(name))
                 lose($"Its setting {name} names things of the old store, so it stays behind. Set it again here.");
             else if (TextOf(name, Encoding.UTF8.GetString(answer.Body), lose) is { } text)

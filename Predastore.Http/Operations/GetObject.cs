@@ -45,6 +45,7 @@ internal static class GetObject
         if (!head && length > 0)
             await reader.StartAsync(offset, length, request.Cancel);
         ObjectHeaders.Write(request, found.Bucket, version);
+        BucketReplication.WriteStatus(request, found);
         ListenBucket.TellRead(request, found.Bucket, version);
         if (part > 0 && version.Parts > 0)
             response.Headers["x-amz-mp-parts-count"] = version.Parts.ToString(CultureInfo.InvariantCulture);

@@ -17,9 +17,6 @@ internal static class ObjectHeaders
     private const int MetadataBytesMax = 2048;
     private const string ChunkedToken = "aws-chunked";
 
-    private static readonly string[] StorageClasses =
-        ["STANDARD", "REDUCED_REDUNDANCY", "STANDARD_IA", "ONEZONE_IA", "INTELLIGENT_TIERING", "GLACIER", "DEEP_ARCHIVE", "GLACIER_IR"];
-
     /// <summary>What the client says of the object besides its bytes.</summary>
     /// <exception cref="S3Exception">MetadataTooLarge, InvalidStorageClass, InvalidArgument.</exception>
     public static Attributes Attributes(S3Request request)
@@ -37,7 +34,7 @@ internal static class ObjectHeaders
         };
         WantedAccess access = AccessHeaders.Read(request);
         (attributes.Acl, attributes.Grants) = (access.Canned, access.Grants);
-        if (attributes.StorageClass.Length > 0 && !StorageClasses.Contains(attributes.StorageClass))
+        if (attributes.StorageClass.Length > 0 && !StorageClasses.All.Contains(attributes.StorageClass))
             throw new S3Exception(S3Error.InvalidStorageClass);
         int bytes = 0;
         foreach ((string name, var values) in request.Headers)

@@ -13,6 +13,12 @@ public sealed class AccessRequest(PolicyPrincipal principal, string action, stri
 
     public string Resource { get; } = resource;
 
+    /// <summary>
+    /// True if it is asked for every resource that begins with <see cref="Resource"/>. An Allow then counts only if it fits all
+    /// of them, and a Deny if it can fit one.
+    /// </summary>
+    public bool IsPrefix { get; init; }
+
     /// <summary>The action as compiled policies compare it.</summary>
     internal string ActionInLowerCase { get; } = S3Actions.Find(action)?.InLowerCase ?? action.ToLowerInvariant();
 

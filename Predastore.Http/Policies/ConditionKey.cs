@@ -5,6 +5,9 @@ namespace Predastore.Http.Policies;
 /// <param name="Detail">What follows the slash, as it was written: the key of a tag. Null if there is no slash.</param>
 public readonly record struct ConditionKey(string Name, string? Detail)
 {
+    /// <summary>The keys whose value depends on the stored object.</summary>
+    internal static readonly string[] OfObject = ["s3:existingobjecttag", "s3:versionid"];
+
     public static ConditionKey Parse(string text)
     {
         // The name of an identity provider may have slashes of its own, before the colon.

@@ -58,7 +58,7 @@ public readonly record struct Decision(
     public string Explain(AccessRequest request)
     {
         string who = request.Principal.Arn.Length > 0 ? request.Principal.Arn : "An unsigned request";
-        string what = $"{request.Action} on {request.Resource}";
+        string what = $"{request.Action} on {request.Resource}{(request.IsPrefix ? "*" : "")}";
         return Reason switch
         {
             DecisionReason.ExplicitDeny => $"{who} may not do {what}: {Statement} of {Policy?.Name} denies it.",

@@ -116,6 +116,27 @@ internal sealed class PatternText
         return GlobOf(request, text.Length) is { } glob && glob.Matches(text);
     }
 
+    /// <summary>True if it surely fits every text that begins with this one.</summary>
+    public bool MatchesAllFrom(string start, AccessRequest request)
+        => _parts is [.., { Kind: PartKind.Run }] && !Array.Exists(_parts, part => part.DependsOnObject)
+            && Matches(start, request);
+
+    /// <summary>True if it can fit a text that begins with this one.</summary>
+    public bool CanBeginWith(ReadOnlySpan<char> start, AccessRequest request)
+    {
+        foreach (Part part in _parts)
+        {
+            if (start.IsEmpty || part.Kind == PartKind.Run || part.DependsOnObject)
+                return true;
+            string? text = part.Kind == PartKind.One ? start[..1].ToString() : part.ValueFor(request);
+            if (text is null || !(start.StartsWith(text) || text.AsSpan().StartsWith(start)))
+                return false;
+            start = start[Math.Min(text.Length, start.Length)..];
+        }
+
+        return start.IsEmpty;
+    }
+
     /// <summary>True if it is that text, for patterns without wildcards. Never if a variable has no value.</summary>
     public bool Is(string text, bool ignoreCase, AccessRequest request)
         => string.Equals(_plain ?? TextOf(request, text.Length), text, ignoreCase ? StringComparison.OrdinalIgnoreCase : StringComparison.Ordinal);
@@ -213,6 +234,8 @@ internal sealed class PatternText
     /// <param name="Key">Of a variable: whose value it is.</param>
     private readonly record struct Part(PartKind Kind, string? Text = null, ConditionKey Key = default)
     {
+        public bool DependsOnObject => Kind == PartKind.Variable && ConditionKey.OfObject.Contains(Key.Name);
+
         public string? ValueFor(AccessRequest? request) => Kind == PartKind.Variable ? request?.Find(Key).Single ?? Text : Text;
     }
 }

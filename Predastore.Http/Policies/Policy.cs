@@ -91,8 +91,6 @@ public sealed class Policy
 
     private sealed class Statement(PolicyStatement source, (PrincipalName Name, string? UniqueId)[] principals)
     {
-        private readonly Condition[] _conditions = [.. source.Conditions.Select(condition => condition.Condition)];
-
         public PolicyStatement Source { get; } = source;
 
         // What is cheap and rules out most statements comes first.
@@ -102,16 +100,18 @@ public sealed class Policy
             failed = null;
             if (!Source.Actions.Matches(request.ActionInLowerCase, request))
                 return StatementOutcome.OtherAction;
-            if (Source.Resources is { } resources && !resources.Matches(request.Resource, request))
+            bool oneIsEnough = request.IsPrefix && Source.Effect == PolicyEffect.Deny;
+            if (Source.Resources is { } resources
+                && !(request.IsPrefix ? resources.MatchesBelow(request, oneIsEnough) : resources.Matches(request.Resource, request)))
                 return StatementOutcome.OtherResource;
             reach = ReachOf(request.Principal);
             if (reach == Reach.None)
                 return StatementOutcome.OtherPrincipal;
-            foreach (Condition condition in _conditions)
+            foreach (ConditionAt one in Source.Conditions)
             {
-                if (!condition.Holds(request))
+                if (!(request.IsPrefix && one.DependsOnObject ? oneIsEnough : one.Condition.Holds(request)))
                 {
-                    failed = condition;
+                    failed = one.Condition;
                     return StatementOutcome.ConditionFails;
                 }
             }

@@ -96,10 +96,21 @@ internal sealed record PatternList(string Element, bool Not, PatternAt[] Items, 
 
         return Not;
     }
+
+    /// <summary>True if it fits all resources that begin with that of the request, or with that flag, if it can fit one.</summary>
+    public bool MatchesBelow(AccessRequest request, bool oneIsEnough) => Not != Array.Exists(Items, item => oneIsEnough != Not
+        ? item.Pattern.CanBeginWith(request.Resource, request)
+        : item.Pattern.MatchesAllFrom(request.Resource, request));
 }
 
 internal readonly record struct PatternAt(string Text, PatternText Pattern, int Offset);
 
 internal sealed record PrincipalList(bool Not, (PrincipalName Name, int Offset)[] Items, int Offset);
 
-internal sealed record ConditionAt(Condition Condition, ConditionOperator Operator, ConditionKey Key, string[] Values, int Offset);
+internal sealed record ConditionAt(Condition Condition, ConditionOperator Operator, ConditionKey Key, string[] Values, int Offset)
+{
+    /// <summary>True if it may hold for one object and fail for the next.</summary>
+    public bool DependsOnObject => Array.Exists(ConditionKey.OfObject, name => Key.Name == name
+        || Array.Exists(Values, value => value.Contains("${", StringComparison.Ordinal)
+            && value.Contains(name, StringComparison.OrdinalIgnoreCase)));
+}

@@ -36,8 +36,9 @@ public static class Routes
     private static readonly string[] Deletable =
     [
         "analytics", "intelligent-tiering", "inventory", "metadataConfiguration", "metadataTable", "metrics",
-        "replication",
     ];
+
+    private static readonly S3Error NoTiering = S3Error.NotImplemented with { Message = StorageClasses.NoTiering };
 
     private static readonly string[] ObjectSubresources = ["annotation", "encryption", "renameObject", "restore", "select", "torrent"];
 
@@ -151,10 +152,7 @@ public static class Routes
         foreach ((string name, _) in BucketSubresources)
         {
             foreach (string method in (string[])["GET", "PUT", "POST", "DELETE"])
-            {
-                bool isReplication = (method, name) is ("GET", "replication");
-                Unset(method, name, isReplication ? S3Error.NoSuchReplicationConfiguration : S3Error.NotImplemented);
-            }
+                Unset(method, name, name == "intelligent-tiering" ? NoTiering : S3Error.NotImplemented);
         }
 
         Object("GET", "", S3Operation.GetObject);

@@ -62,7 +62,7 @@ internal class BucketSetting(string subresource, string operation, string action
     public int Index { get; set; }
 
     /// <summary>True if GET answers with the stored bytes.</summary>
-    public virtual bool ShowsStoredBytes => true;
+    public virtual bool ShowsStoredBytes => Show is null;
 
     /// <summary>Its routes.</summary>
     public IEnumerable<Route> Routes()

@@ -154,6 +154,19 @@ public static class BucketSettings
         DeleteAction = "s3:DeleteBucketPolicy",
     });
 
+    internal static readonly BucketSetting Replication = Add(
+        new BucketSetting("replication", "BucketReplication", "ReplicationConfiguration")
+        {
+            Feature = Feature.Links,
+            Document = ReplicationDocument.Name,
+            Shape = ReplicationDocument.Shape,
+            Missing = S3Error.NoSuchReplicationConfiguration,
+            Change = ReplicationDocument.RefuseImport,
+            Show = ReplicationDocument.Show,
+            Clear = update => update.Links = new BucketLinks(),
+            MinioFile = "replication.xml",
+        });
+
     /// <summary>The feature level of each document. A node proposes no document that has no level.</summary>
     public static IReadOnlyDictionary<string, uint> Levels
         => field ??= Rows.Where(row => row.Document.Length > 0).ToFrozenDictionary(row => row.Document, row => row.Feature);

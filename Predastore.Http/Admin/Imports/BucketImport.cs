@@ -14,6 +14,9 @@ namespace Predastore.Http.Admin.Imports;
 /// <summary>Takes over a bucket with its settings. Its objects come with a move.</summary>
 internal sealed class BucketImport(Gate gate, string account, bool dryRun, bool replace)
 {
+    /// <summary>What an import calls the servers to which MinIO replicates a bucket.</summary>
+    public const string ReplicationTargets = "replication targets";
+
     /// <summary>Takes it over. A setting that cannot be had stays behind alone.</summary>
     /// <returns>What became of the bucket, and which settings do not carry over.</returns>
     public async Task<IReadOnlyList<ImportResult>> RunAsync(ImportedBucket item, CancellationToken cancel)
@@ -93,6 +96,8 @@ internal sealed class BucketImport(Gate gate, string account, bool dryRun, bool 
     // Adds a setting to the change, and says whether the bucket has it already.
     private bool Take(string name, string document, BucketRow bucket, UpdateBucket all)
     {
+        if (name == ReplicationTargets)
+            throw S3Error.NotImplemented.Because(ReplicationDocument.StaysBehind);
         if (BucketSettings.Find(name) is not { MinioFile: not null } setting)
             throw S3Error.NotImplemented.Because("This store has no such setting.");
         var change = new SettingChange(Encoding.UTF8.GetBytes(document), gate.Store.FeatureLevel) { IsImport = true };

@@ -1,3 +1,5 @@
+using Predastore.Http.Protocol;
+
 namespace Predastore.Http.Minio.Mc;
 
 /// <summary>What to do instead of an admin call of MinIO that this store does not serve.</summary>
@@ -21,8 +23,10 @@ internal static class McAdvice
         (["pools", "rebalance"], "Use 's3d admin storage'."),
         (["import-"], "Use 's3d admin import minio'."),
         (["export-"], "Use 's3d admin backup'."),
-        (["tier"], "This store has no tiers. 's3d admin backup' copies it to another place."),
-        (["replication", "remote-target"], "This store has no replication. 's3d admin backup' copies it to another place."),
+        (["tier"], StorageClasses.NoTiering),
+        (["site-replication"], "Use 's3d admin site'. It keeps one site as a read-only standby. See docs/replication.md."),
+        (["replication", "remote-target"], "Use 's3d admin remote set' and 's3d admin replication'. Set the rules of a bucket "
+            + "with PutBucketReplication. See docs/replication.md."),
         (["service", "update"], "Restart or upgrade the process itself. 's3d admin upgrade status' shows the versions."),
         (["info", "metrics"], "Use 's3d status' and 's3d admin usage'."),
         (["log"], "A node logs to its standard output, and 's3d admin audit' shows changes."),

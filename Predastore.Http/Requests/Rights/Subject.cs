@@ -9,7 +9,11 @@ namespace Predastore.Http.Requests.Rights;
 /// <param name="VersionId">The version that the request names; "" for the current one.</param>
 /// <param name="Written">What the request would set; null if its headers say all of that, or no policy asks.</param>
 internal sealed record Subject(
-    BucketRow Bucket, string Key, VersionRow? Version = null, string VersionId = "", Written? Written = null);
+    BucketRow Bucket, string Key, VersionRow? Version = null, string VersionId = "", Written? Written = null)
+{
+    /// <summary>True if the right is asked for on every key that begins with <see cref="Key"/>.</summary>
+    public bool IsPrefix { get; init; }
+}
 
 /// <summary>
 /// What a request would set, where its own headers do not say it: a document does, the source of a copy, or an upload.

@@ -3,6 +3,7 @@ using System.Text;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Protocol;
 using Predastore.Http.Routing;
+using Predastore.Http.Tests.Replicating;
 using Predastore.Http.Tests.Wire;
 using static Predastore.Http.Protocol.S3Operation;
 
@@ -68,6 +69,8 @@ public sealed class SettingAuditSpecs
             <NotificationConfiguration><QueueConfiguration><Queue>arn:aws:sqs:::hook</Queue><Event>s3:ObjectCreated:*</Event>
             </QueueConfiguration></NotificationConfiguration>
             """),
+        ("PutBucketReplication", Documents.Of(Documents.Rule())),
+        ("DeleteBucketReplication", ""),
         ("PutBucketVersioning", "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>"),
         ("PutObjectLockConfiguration",
             "<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled></ObjectLockConfiguration>"),
@@ -85,6 +88,7 @@ public sealed class SettingAuditSpecs
     {
         await using WireDoor door = await WireDoor.StartAsync();
         await door.Store.ExecuteAsync(new Command { PutTarget = new TargetRow { Name = "hook" } }, default);
+        await Documents.AllowAsync(door);
         await (door.Call("PUT", "/logs") with { Headers = [("x-amz-acl", "log-delivery-write")] }).SendAsync();
         foreach ((string operation, string body) in Changes)
         {

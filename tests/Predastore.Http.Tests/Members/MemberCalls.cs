@@ -1,5 +1,6 @@
 using System.Text;
 using System.Xml.Linq;
+using Predastore.Http.Tests.Replicating;
 using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Members;
@@ -43,12 +44,15 @@ public sealed class MemberCalls : IAsyncLifetime
         new XElement("IndexDocument", new XElement("Suffix", "index.html")),
         new XElement("RoutingRules", new XElement("RoutingRule", new XElement("Condition", new XElement("KeyPrefixEquals", "old/")), new XElement("Redirect", new XElement("ReplaceKeyWith", "new")))));
 
+    private static readonly XElement Replication = XElement.Parse(Documents.Of(Documents.Rule()));
+
     private WireDoor _door = null!;
     private int _buckets;
 
     public async Task InitializeAsync()
     {
         _door = await WireDoor.StartAsync();
+        await Documents.AllowAsync(_door);
         await DoneAsync(Call("PUT", Bucket).With("x-amz-bucket-object-lock-enabled:", "true"));
         await DoneAsync(Call("PUT", Bucket, "tagging") with { Document = Tags });
         await DoneAsync(Call("PUT", Bucket, "object-lock") with { Document = Lock });
@@ -122,6 +126,9 @@ public sealed class MemberCalls : IAsyncLifetime
             "GetBucketWebsite" => Call("GET", await AgeingBucketAsync(), "website"),
             "PutBucketWebsite" => Call("PUT", await MadeBucketAsync(), "website") with { Document = Website },
             "DeleteBucketWebsite" => Call("DELETE", await AgeingBucketAsync(), "website"),
+            "GetBucketReplication" => Call("GET", await AgeingBucketAsync(), "replication"),
+            "PutBucketReplication" => Call("PUT", await MadeBucketAsync(), "replication") with { Document = Replication },
+            "DeleteBucketReplication" => Call("DELETE", await AgeingBucketAsync(), "replication"),
             "GetBucketAccelerateConfiguration" => Call("GET", Bucket, "accelerate"),
             "GetBucketLogging" => Call("GET", Bucket, "logging"),
             "PutBucketLogging" => Call("PUT", Bucket, "logging") with { Document = Logging(await LogBucketAsync()) },
@@ -230,6 +237,7 @@ public sealed class MemberCalls : IAsyncLifetime
         await DoneAsync(Call("PUT", bucket, "lifecycle") with { Document = Lifecycle });
         await DoneAsync(Call("PUT", bucket, "encryption") with { Document = Encryption });
         await DoneAsync(Call("PUT", bucket, "website") with { Document = Website });
+        await DoneAsync(Call("PUT", bucket, "replication") with { Document = Replication });
         return bucket;
     }
 

@@ -14,7 +14,7 @@ public sealed class RoutesSpecs
     [InlineData("DELETE", "/b/k?tagging", "DeleteObjectTagging")]
     [InlineData("DELETE", "/b?cors", "DeleteBucketCors")]
     [InlineData("DELETE", "/b?analytics&id=x", "BucketSubresource")]
-    [InlineData("PUT", "/b?replication", "BucketSubresource")]
+    [InlineData("PUT", "/b?inventory", "BucketSubresource")]
     [InlineData("PUT", "/b/k?x-id=PutObject&X-Amz-Expires=1&x-user=me", "PutObject")]
     [InlineData("GET", "/b/k?download", "GetObject")]
     [InlineData("GET", "/b/k?annotation&annotationName=a", "ObjectSubresource")]

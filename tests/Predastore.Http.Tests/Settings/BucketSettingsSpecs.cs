@@ -18,6 +18,7 @@ public sealed class BucketSettingsSpecs
         ["ownershipControls"] = 2,
         ["policy"] = 2,
         ["publicAccessBlock"] = 2,
+        ["replication"] = 3,
         ["website"] = 2,
     };
 

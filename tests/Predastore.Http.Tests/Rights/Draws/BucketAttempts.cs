@@ -1,6 +1,7 @@
 using Predastore.Http.Protocol;
 using Predastore.Http.Requests.Rights;
 using Predastore.Http.Routing;
+using Predastore.Http.Tests.Replicating;
 using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Rights.Draws;
@@ -40,6 +41,9 @@ internal sealed class BucketAttempts(Scene scene, DrawnCaller caller, DrawnPolic
             "<CORSConfiguration><CORSRule><AllowedOrigin>*</AllowedOrigin><AllowedMethod>GET</AllowedMethod></CORSRule></CORSConfiguration>"),
         ("website", "BucketWebsite",
             "<WebsiteConfiguration><IndexDocument><Suffix>index.html</Suffix></IndexDocument></WebsiteConfiguration>"),
+
+        // A disabled rule copies nothing. PrefixRightsSpecs draws the rights on the prefix of an enabled one.
+        ("replication", "ReplicationConfiguration", Documents.Of(Documents.Rule(status: "Disabled"))),
     ];
 
     private string Arn => $"arn:aws:s3:::{scene.Bucket}";
@@ -145,12 +149,14 @@ internal sealed class BucketAttempts(Scene scene, DrawnCaller caller, DrawnPolic
             deletes && name is ("policy" or "website") ? $"s3:Delete{setting}" : $"s3:Put{setting}", Arn,
             name == "acl" ? [("s3:x-amz-acl", "public-read")] : []);
 
-        // Another account gets 405 for the policy, and may never say where the log goes. Some documents say what is so already.
+        // Another account gets 405 for the policy, and may never say where the log or copies go.
+        // Some documents say what is so already.
         bool stays = (name == "policy" && !caller.IsOwn)
             || name is "logging" or "notification" or "accelerate" or "requestPayment";
         return new Attempt(call, new Effect([need], stays ? [] : [Scene.OfBucket])
         {
-            IsDue = verdicts => verdicts[0] == Verdict.Allowed && (name != "logging" || caller.IsOwn),
+            IsDue = verdicts => verdicts[0] == Verdict.Allowed
+                && (caller.IsOwn || deletes || name is not ("logging" or "replication")),
         });
     }
 }

@@ -1,0 +1,116 @@
+using Microsoft.AspNetCore.Http;
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Replication;
+using Predastore.Http.Protocol;
+using Predastore.Http.Requests;
+using Predastore.Http.Requests.Rights;
+using Predastore.Http.Settings;
+
+namespace Predastore.Http.Operations;
+
+/// <summary>PUT bucket?replication. New rules hold for every write that is ordered after them, on every gate.</summary>
+internal static class BucketReplication
+{
+    /// <summary>How long a destination may take to say whether it would take copies.</summary>
+    public static readonly TimeSpan TestTimeout = TimeSpan.FromSeconds(10);
+
+    private const int AllowancesShownMax = 20;
+
+    public static async Task PutAsync(S3Request request)
+    {
+        BucketRow bucket = await request.BucketAsync();
+        ReplicationRights.RequireOwner(request, bucket);
+        BucketSettings.Replication.RequireLevel(request.Store.FeatureLevel);
+        byte[] body = await request.ReadDocumentAsync(S3Request.DocumentBytesMax);
+        ReplicationDocument document = ReplicationDocument.Read(
+            body.Length > 0 ? body : throw new S3Exception(S3Error.MissingRequestBody));
+        UpdateBucket update = document.ToUpdate();
+        foreach (string prefix in document.Rules.Where(rule => rule.Enabled).Select(rule => rule.Link.Prefix).Distinct())
+            ReplicationRights.RequirePrefix(request, bucket, prefix);
+
+        QueryResult found = await request.Store.QueryAsync(
+            new Query { ListLinks = new ListLinks { Bucket = bucket.Name } }, request.Cancel);
+        StoreResults.Require(found.Code, found.Message);
+        var page = new QueryResult(found) { Bucket = bucket };
+        foreach (ReplicationRule rule in document.Rules)
+            RequireAllowed(page, rule);
+        await Task.WhenAll(update.Links.Items.Select(link => TestAsync(request, page, link)));
+        await SettingOperations.ExecuteAsync(request, bucket, update);
+        await request.Empty(StatusCodes.Status200OK);
+    }
+
+    /// <summary>Says whether the version has arrived at all of its destinations, or is itself a copy.</summary>
+    public static void WriteStatus(S3Request request, QueryResult found)
+    {
+        if (found.Replication == ReplicationStatus.ReplicationNone)
+            return;
+        request.Response.Headers["x-amz-replication-status"] = found.Replication switch
+        {
+            ReplicationStatus.ReplicationCompleted => "COMPLETED",
+            ReplicationStatus.ReplicationReplica => "REPLICA",
+            ReplicationStatus.ReplicationFailed => "FAILED",
+            _ => "PENDING",
+        };
+    }
+
+    // A remote that is not there and one that is not allowed get the same answer, so nobody learns the names of remotes.
+    private static void RequireAllowed(QueryResult page, ReplicationRule rule)
+    {
+        (string name, string target) = rule.Destination;
+        string owner = page.Bucket.Owner;
+        if (page.Links.Remotes.FirstOrDefault(one => one.Name == name && one.Permits(owner, target)) is not { } remote)
+        {
+            string allowed = string.Join(", ", page.Links.Remotes
+                .SelectMany(one => one.Allows.Where(allow => allow.Account == owner), (one, allow) => $"{one.Name}/{allow.Pattern}")
+                .Take(AllowancesShownMax));
+            throw Refusal(
+                name, target, LinkFaults.Advice(LinkFault.NotAllowed) + (allowed.Length > 0 ? $" It may use {allowed}." : ""));
+        }
+
+        if (rule is { Enabled: true, DemandsDeletes: true } && !remote.Deletes)
+        {
+            throw Refusal(name, target, "No administrator has allowed deletions for ever to go there. Set DeleteReplication to "
+                + "Disabled, or ask one to run 's3d admin remote set --deletes'.");
+        }
+    }
+
+    // Nobody looks for copies that never come, so refuse at once what the destination would refuse. But a destination that has
+    // trouble must not keep the owner from disabling its rules, or from changing those of another one.
+    private static async Task TestAsync(S3Request request, QueryResult page, BucketLink wanted)
+    {
+        BucketLink? known = page.Bucket.Links.FirstOrDefault(new ReplicationDestination(wanted.Remote, wanted.Target).IsOf);
+        bool asksNothingNew = known is not null && (wanted.Rules.Count == 0
+            || known.Rules.Select(rule => new LinkRule(rule) { Since = 0 }).SequenceEqual(wanted.Rules));
+        if (asksNothingNew || request.Gate.LinkTargets is not { } targets)
+            return;
+        LinkError? error = await AskAsync(request, targets, LinkView.OfWanted(page, wanted));
+        if (error is null || (known is not null && error.Fault == LinkFault.Unreachable))
+            return;
+        request.Denials.Write(
+            request.RequestId, $"{request.Bucket} cannot replicate to {wanted.Remote}/{wanted.Target}: {error.Text}");
+        throw Refusal(wanted.Remote, wanted.Target, LinkFaults.Advice(error.Fault));
+    }
+
+    private static async Task<LinkError?> AskAsync(S3Request request, Func<RemoteRow, ILinkTarget> targets, LinkView view)
+    {
+        using var timeout = new CancellationTokenSource(TestTimeout, request.Gate.Time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, request.Cancel);
+        try
+        {
+            await targets(view.Remote).TestAsync(view, either.Token);
+            return null;
+        }
+        catch (LinkException error)
+        {
+            return error.Error;
+        }
+        catch (OperationCanceledException) when (!request.Cancel.IsCancellationRequested)
+        {
+            return LinkError.Of(LinkFault.Unreachable, $"The remote gave no answer in {TestTimeout.TotalSeconds} seconds.");
+        }
+    }
+
+    // Clients repeat a 503 for minutes, and then hide its message.
+    private static S3Exception Refusal(string remote, string target, string why)
+        => S3Error.InvalidRequest.Because($"The bucket cannot replicate to {remote}/{target}. {why}");
+}
