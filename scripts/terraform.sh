@@ -22,7 +22,9 @@ work=$(mktemp -d)
 export PREDA_CONFIG_DIR=$work
 sed "s/127\.11\.12\./$NET./; /^\[s3\]/a domains = [\"$DOMAIN\"]" "$ROOT/config/3node.toml" > "$work/terraform.toml"
 use_cluster terraform new
+far=
 tidy() {
+  [[ -z $far ]] || { kill "$far" && wait "$far"; } || true
   "$ROOT/scripts/stop.sh" "$CLUSTER" > /dev/null || true
   "$ROOT/scripts/clean.sh" "$CLUSTER" > /dev/null || true
   rm -rf "$work"
@@ -31,6 +33,22 @@ trap tidy EXIT
 "$ROOT/scripts/start.sh" -w "$CLUSTER" > /dev/null
 # A notification needs a target. Nobody reads its events, so it is a closed port of the first node.
 s3d admin events set --name hook --kind webhook --address "http://$NET.1:9/" --skip-test --config "$CONFIG" --tls-ca "$DIR/ca.pem"
+
+# Replication rules need a store that takes the copies.
+FAR=(env MINIO_ROOT_USER=far-user MINIO_ROOT_PASSWORD=far-password "S3D_BUCKETS=copies,copies-cold"
+  dotnet "$ROOT/artifacts/s3d/current/s3d.dll")
+"${FAR[@]}" server "$work/far" --address "$NET.9:9000" > "$work/far.log" 2>&1 9>&- &
+far=$!
+end=$((SECONDS + 60))
+until grep -qs 'To try it' "$work/far.log"; do
+  ((SECONDS < end)) || die "the second store did not start: $(tail -n 5 "$work/far.log")"
+  sleep 0.2
+done
+"${FAR[@]}" admin remote accept --name terraform --bucket 'copies*' --deletes --endpoint "http://$NET.9:9000" > "$work/accepted"
+sed -n 's/^Secret: //p' "$work/accepted" > "$work/secret"
+s3d admin remote set --name dr --address "http://$NET.9:9000" --plain-http --allow "$ACCOUNT:copies*" --deletes \
+  --key-id "$(sed -n 's/.* --key-id \([^ ]*\) .*/\1/p' "$work/accepted")" --secret-file "$work/secret" \
+  --config "$CONFIG" --tls-ca "$DIR/ca.pem"
 
 sed "s|\"hashicorp/aws\"|\"$provider\"|" "$ROOT/tests/terraform/main.tf" > "$work/main.tf"
 echo "$NET.1 $DOMAIN" {"$ACCOUNT",site,logs,vault}".$DOMAIN" > "$work/hosts"

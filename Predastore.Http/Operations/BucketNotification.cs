@@ -15,8 +15,9 @@ internal static class BucketNotification
         byte[] document = await request.ReadDocumentAsync(S3Request.DocumentBytesMax);
         Notifications wanted = document.Length > 0
             ? NotificationDocument.Read(document, WantsMinioForm) : throw new S3Exception(S3Error.MissingRequestBody);
-        if (request.Store.FeatureLevel < Feature.Links && wanted.Rules.Any(rule => EventNames.Covers(rule, EventNames.ReplicationFailed)))
-            throw Upgrading.Refusal("knows no events of replication");
+        if (request.Store.FeatureLevel < Feature.Links
+            && wanted.Rules.Any(rule => EventNames.Covers(rule, EventNames.ReplicationFailed)))
+            throw Upgrading.Refusal("know no events of replication");
         if (wanted.Rules.Count > 0 || bucket.Notifications is not null)
         {
             BucketSettings.Notification.RequireLevel(request.Store.FeatureLevel);

@@ -61,7 +61,7 @@ internal static class BucketReplication
         if (page.Links.Remotes.FirstOrDefault(one => one.Name == name && one.Permits(owner, target)) is not { } remote)
         {
             string allowed = string.Join(", ", page.Links.Remotes
-                .SelectMany(one => one.Allows.Where(allow => allow.Account == owner), (one, allow) => $"{one.Name}/{allow.Pattern}")
+                .SelectMany(one => one.Allows.Where(its => its.Account == owner), (one, its) => $"{one.Name}/{its.Pattern}")
                 .Take(AllowancesShownMax));
             throw Refusal(
                 name, target, LinkFaults.Advice(LinkFault.NotAllowed) + (allowed.Length > 0 ? $" It may use {allowed}." : ""));

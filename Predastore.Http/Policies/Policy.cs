@@ -101,8 +101,9 @@ public sealed class Policy
             if (!Source.Actions.Matches(request.ActionInLowerCase, request))
                 return StatementOutcome.OtherAction;
             bool oneIsEnough = request.IsPrefix && Source.Effect == PolicyEffect.Deny;
-            if (Source.Resources is { } resources
-                && !(request.IsPrefix ? resources.MatchesBelow(request, oneIsEnough) : resources.Matches(request.Resource, request)))
+            if (Source.Resources is { } resources && !(request.IsPrefix
+                ? resources.MatchesBelow(request, oneIsEnough)
+                : resources.Matches(request.Resource, request)))
                 return StatementOutcome.OtherResource;
             reach = ReachOf(request.Principal);
             if (reach == Reach.None)

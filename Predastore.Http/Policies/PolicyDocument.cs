@@ -97,7 +97,7 @@ internal sealed record PatternList(string Element, bool Not, PatternAt[] Items, 
         return Not;
     }
 
-    /// <summary>True if it fits all resources that begin with that of the request, or with that flag, if it can fit one.</summary>
+    /// <summary>True if it fits all resources that begin with that of the request, or can fit one if that is enough.</summary>
     public bool MatchesBelow(AccessRequest request, bool oneIsEnough) => Not != Array.Exists(Items, item => oneIsEnough != Not
         ? item.Pattern.CanBeginWith(request.Resource, request)
         : item.Pattern.MatchesAllFrom(request.Resource, request));

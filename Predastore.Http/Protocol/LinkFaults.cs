@@ -2,7 +2,7 @@ using Predastore.Actors.Metadata;
 
 namespace Predastore.Http.Protocol;
 
-/// <summary>What the owner of a bucket may learn of a fault. The words and the address of a remote are for administrators.</summary>
+/// <summary>What the owner of a bucket may learn of a fault. Only administrators see the words of a remote.</summary>
 internal static class LinkFaults
 {
     /// <summary>Why nothing arrives, and what to do.</summary>

@@ -148,7 +148,8 @@ internal static class LifecycleDocument
     {
         string storageClass = node.TextOf("StorageClass") ?? "";
         if (!Classes.Contains(storageClass))
-            throw S3Error.MalformedXml.Because($"StorageClass must be one of {string.Join(", ", Classes)}. {StorageClasses.NoTiering}");
+            throw S3Error.MalformedXml.Because(
+                $"StorageClass must be one of {string.Join(", ", Classes)}. {StorageClasses.NoTiering}");
         var transition = new Transition
         {
             StorageClass = storageClass, DateMs = Date(node), NewerNoncurrent = Days(node, "NewerNoncurrentVersions", isNeeded: false),

@@ -83,7 +83,7 @@ internal sealed record ReplicationDocument(string? Role, IReadOnlyList<Replicati
     private static void RequireUnicode(XmlNode node)
     {
         if (Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(node.Text)) != node.Text)
-            throw S3Error.MalformedXml.Because($"Line {node.Line}, column {node.Column}: the text of {node.Name} is not Unicode.");
+            throw S3Error.MalformedXml.Because($"Line {node.Line}, column {node.Column}: the text is not Unicode.");
         foreach (XmlNode child in node.Children)
             RequireUnicode(child);
     }
@@ -112,7 +112,8 @@ internal sealed record ReplicationDocument(string? Role, IReadOnlyList<Replicati
             if (earlier.FindIndex(rule.Rivals) is >= 0 and int rival)
             {
                 throw S3Error.InvalidRequest.Because(
-                    $"An object can fit it and rule {rival + 1}, and both go to {rule.Destination}. Give them another Priority each.");
+                    $"An object can fit it and rule {rival + 1}, and both go to {rule.Destination}. "
+                    + "Give each a Priority of its own.");
             }
 
             return earlier.FindIndex(other => other.Id == rule.Id) is >= 0 and int twin

@@ -171,6 +171,59 @@ resource "aws_s3_bucket_policy" "site" {
   })
 }
 
+# Round 1 has the old form of a rule. The buckets of the remote have no versioning, like this one.
+resource "aws_s3_bucket_replication_configuration" "logs" {
+  bucket = aws_s3_bucket.logs.id
+  role   = aws_iam_role.job.arn
+  dynamic "rule" {
+    for_each = var.round == 1 ? ["old/"] : []
+    content {
+      prefix = rule.value
+      status = "Enabled"
+      destination {
+        bucket = "arn:aws:s3:::dr/copies"
+      }
+    }
+  }
+  dynamic "rule" {
+    for_each = var.round == 2 ? ["all"] : []
+    content {
+      id     = rule.value
+      status = "Enabled"
+      filter {}
+      delete_marker_replication { status = "Enabled" }
+      existing_object_replication { status = "Enabled" }
+      destination {
+        bucket = "arn:aws:s3:::dr/copies"
+        metrics { status = "Enabled" }
+      }
+    }
+  }
+  dynamic "rule" {
+    for_each = var.round == 2 ? ["tagged"] : []
+    content {
+      id       = rule.value
+      priority = 2
+      status   = "Enabled"
+      filter {
+        and {
+          prefix = "in/"
+          tags   = { keep = "yes", colour = "red" }
+        }
+      }
+      delete_marker_replication { status = "Disabled" }
+      source_selection_criteria {
+        sse_kms_encrypted_objects { status = "Enabled" }
+      }
+      destination {
+        bucket        = "arn:aws:s3:::dr/copies-cold"
+        storage_class = "GLACIER"
+        encryption_configuration { replica_kms_key_id = "arn:aws:kms:us-east-1:123456789012:alias/aws/s3" }
+      }
+    }
+  }
+}
+
 resource "aws_s3_object" "note" {
   bucket  = aws_s3_bucket.logs.id
   key     = "note.txt"

@@ -11,6 +11,19 @@ fail() {
   exit 1
 }
 
+#   says WORDS COMMAND...
+says() {
+  local said
+  said=$("${@:2}" 2>&1) || fail "${*:2} failed: $said"
+  [[ $said == *"$1"* ]] || fail "${*:2} did not say $1: $said"
+}
+
+refuses() {
+  local said
+  ! said=$("${@:2}" 2>&1) || fail "${*:2} succeeded"
+  [[ $said == *"$1"* ]] || fail "${*:2} did not say $1: $said"
+}
+
 eventually() {
   local end=$((SECONDS + 60))
   until "$@" > /dev/null 2>&1; do

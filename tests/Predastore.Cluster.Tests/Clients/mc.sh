@@ -8,19 +8,6 @@ mc() {
   timeout 90 minio-mc "$@"
 }
 
-#   says WORDS COMMAND...
-says() {
-  local said
-  said=$("${@:2}" 2>&1) || fail "${*:2} failed: $said"
-  [[ $said == *"$1"* ]] || fail "${*:2} did not say $1: $said"
-}
-
-refuses() {
-  local said
-  ! said=$("${@:2}" 2>&1) || fail "${*:2} succeeded"
-  [[ $said == *"$1"* ]] || fail "${*:2} did not say $1: $said"
-}
-
 mc alias set root "$S3_ENDPOINT" "$MINIO_ROOT_USER" "$MINIO_ROOT_PASSWORD"
 says 'is ready' mc ready root
 for check in live ready cluster; do curl -fsS "$S3_ENDPOINT/minio/health/$check"; done
@@ -62,6 +49,9 @@ says service mc admin user svcacct list root ann
 says 'no-expiry' mc admin user svcacct info root service
 says '1 drive online' mc admin info root
 refuses "s3d admin group" mc admin group list root
+refuses "no tiering" mc ilm tier ls root
+refuses "s3d admin site" mc admin replicate info root
+refuses "s3d admin remote set" mc replicate add root/one --remote-bucket ann/two
 
 # It says nothing when it has begun to listen.
 timeout 90 minio-mc watch --json ann/two --suffix .log > events &

@@ -13,7 +13,7 @@ public sealed partial class FuzzSpecs
         Inputs(
             Documents.Of(Documents.Rule(
                 "<ID>the photos of all the years that have gone by</ID><Priority>1</Priority><Filter><And>"
-                + "<Prefix>photos/of/all/the/years/that/have/gone/by/</Prefix><Tag><Key>colour</Key><Value>light blue</Value></Tag>"
+                + "<Prefix>photos/of/all/the/years/that/have/gone/by/</Prefix><Tag><Key>colour</Key><Value>blue</Value></Tag>"
                 + "</And></Filter>" + Documents.Status("DeleteMarkerReplication", "Disabled"))),
             ["<ReplicationConfiguration>", "</ReplicationConfiguration>", Documents.Rule(), Documents.Rule("<Prefix> </Prefix>"),
                 "<Rule>", "</Rule>", "<ID/>", "<Tag/>", "&#13;", "&#xD800;", "<Priority>2147483648</Priority>"]),

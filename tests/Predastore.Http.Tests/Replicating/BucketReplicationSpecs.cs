@@ -140,7 +140,7 @@ public sealed class BucketReplicationSpecs : IAsyncLifetime, ILinkTarget
     [InlineData("s3:GetObject", "a/secret/*", "", 200)]
     [InlineData("s3:GetObjectVersion", "a/one", "", 200)]
     [InlineData("s3:GetObject", "*", """, "Condition": {"StringEquals": {"s3:ExistingObjectTag/class": "secret"}}""", 403)]
-    public async Task Rule_should_not_copy_what_a_policy_denies_below_its_prefix(string action, string keys, string more, int beside)
+    public async Task Rule_should_not_copy_what_a_policy_denies_below_it(string action, string keys, string more, int beside)
     {
         await SetPolicyAsync("Deny", action, $"{Bucket}/{keys}", more);
 
@@ -222,7 +222,8 @@ public sealed class BucketReplicationSpecs : IAsyncLifetime, ILinkTarget
 
         IReadOnlyList<ImportResult> results = await ImportAsync(MinioImport.Read(null, archive, null, _time.GetUtcNow()).Items);
 
-        Assert.Equal(2, results.Count(result => result.Reason?.EndsWith(ReplicationDocument.StaysBehind, StringComparison.Ordinal) == true));
+        Assert.Equal(2, results.Count(
+            result => result.Reason?.EndsWith(ReplicationDocument.StaysBehind, StringComparison.Ordinal) == true));
         Assert.Empty(await LinksAsync());
     }
 

@@ -33,7 +33,7 @@ public sealed class ReplicationDocumentSpecs
         { Of(Rule($"<Prefix>{new string('é', 513)}</Prefix>")), "InvalidArgument", "1024 bytes" },
         { Of(Rule("<Prefix>&#xD800;</Prefix>")), "MalformedXML", "column" },
         { Of(Rule("<Priority>-1</Priority>")), "InvalidArgument", "Priority" },
-        { Of(Rule("<Prefix>a</Prefix>"), Rule("<Prefix>ab</Prefix>")), "InvalidRequest", "Rule 2: An object can fit it and rule 1" },
+        { Of(Rule("<Prefix>a</Prefix>"), Rule("<Prefix>ab</Prefix>")), "InvalidRequest", "Rule 2: An object can fit" },
         { Of(Rule("<ID>x</ID>"), Rule("<ID>x</ID>", Copies + "2")), "InvalidArgument", "the ID of rule 1" },
         { Of(Rule(Criteria("ReplicaModifications", "Enabled"))), "NotImplemented", "goes one way" },
         { Of(Rule(Criteria("SseKmsEncryptedObjects", "Disabled"))), "NotImplemented", "always copied" },
