@@ -111,6 +111,14 @@ public sealed record EventMessage(string Id, string Key, byte[] Body)
             json.WriteEndObject();
         }
 
+        // The class of the fault only: the words of the remote are for administrators.
+        if (row.Destination.Length > 0)
+        {
+            WriteGroup(
+                json, "replicationEventData", ("destinationBucket", "arn:aws:s3:::" + row.Destination),
+                ("failureReason", $"{(LinkFault)row.Fault}"));
+        }
+
         json.WriteEndObject();
     }
 

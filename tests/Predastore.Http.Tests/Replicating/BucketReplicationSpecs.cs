@@ -1,6 +1,7 @@
 using System.Text;
 using Amazon.S3.Model;
 using Microsoft.Extensions.Time.Testing;
+using Predastore.Actors.Events;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Replication;
 using Predastore.Http.Admin.Users;
@@ -203,6 +204,15 @@ public sealed class BucketReplicationSpecs : IAsyncLifetime, ILinkTarget
         Assert.Equal(501, (await SendAsync("PUT", document, setting: "notification")).Status);
         Assert.Equal((501, 404, 204), ((await PutAsync(Of(Rule()))).Status, (await SendAsync("GET")).Status,
             (await SendAsync("DELETE")).Status));
+    }
+
+    [Fact]
+    public void Event_of_a_failure_should_name_the_destination_and_the_class_of_the_fault()
+    {
+        var row = new EventRow { Name = EventNames.ReplicationFailed, Destination = "dr/copies", Fault = (uint)LinkFault.Quota };
+        Assert.Contains(
+            """ "replicationEventData":{"destinationBucket":"arn:aws:s3:::dr/copies","failureReason":"Quota"}""".Trim(),
+            Encoding.UTF8.GetString(EventMessage.Of(new ClusterRow(), "hook", [row]).Body), StringComparison.Ordinal);
     }
 
     [Fact]
