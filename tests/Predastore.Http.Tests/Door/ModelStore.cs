@@ -133,7 +133,7 @@ public sealed class ModelStore : IObjectStore, IDisposable
     {
         await BeforeOpen(query);
         query.WithData = true;
-        QueryResult found = _rows.Answer(new Query { GetVersion = query });
+        QueryResult found = await QueryAsync(new Query { GetVersion = query }, cancel);
         return new Reader(this, found);
     }
 

@@ -29,7 +29,8 @@ public sealed class BucketReplicationSpecs : IAsyncLifetime, ILinkTarget
 
     public async Task InitializeAsync()
     {
-        _door = await WireDoor.StartAsync(time: _time, change: options => options with { LinkTargets = _ => this });
+        _door = await WireDoor.StartAsync(time: _time);
+        _door.Gate.LinkTargets = _ => this;
         await AllowAsync(_door);
         Assert.Equal(200, (await _door.Call("PUT", $"/{Bucket}").SendAsync()).Status);
     }
