@@ -1,4 +1,5 @@
 using Predastore.Http.Admin.Replication;
+using Predastore.Http.Protocol;
 using static Predastore.Http.Admin.Replication.ReplicationWords;
 
 namespace Predastore.Host.Client;
@@ -6,6 +7,9 @@ namespace Predastore.Host.Client;
 /// <summary>The first lines about a replication: where it goes, and up to when everything has arrived.</summary>
 internal static class ReplicationSummary
 {
+    public static IEnumerable<string> Of(ReplicationReport? sums)
+        => sums is null ? [] : sums.Outgoing.SelectMany(Outgoing).Concat(sums.Incoming.SelectMany(Incoming)).Select(SafeText.Line);
+
     public static IEnumerable<string> Outgoing(OutgoingReplication one)
     {
         yield return one.Bucket is null

@@ -25,7 +25,7 @@ internal static class StatusTable
         console.MarkupLineInterpolated($"ring {epoch}, RS({status.Ring.Data},{status.Ring.Parity}), {status.Sessions.Count} sessions{level}");
         console.MarkupLineInterpolated(
             $"heal backlog {status.Maintenance.HealBacklog}, garbage {status.Maintenance.GarbageBacklog}, open uploads {status.Maintenance.OpenUploads}");
-        foreach (string line in RedundancyLines.Of(status))
+        foreach (string line in RedundancyLines.Of(status).Concat(ReplicationSummary.Of(status.Replication)))
             console.WriteLine(line);
         console.Write(Nodes(status));
         if (status.Nodes.Any(node => node.LevelMax is not null))

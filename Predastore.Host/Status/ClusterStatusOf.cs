@@ -36,6 +36,7 @@ internal static class ClusterStatusOf
         Transports = [.. file.Nodes.Where(number => number != inputs.Node).Select(number => Transport(number, transports))],
         Maintenance = MaintenanceStatusOf.Make(inputs.Rows, inputs.Reports) with { Work = RedundancyStatusOf.Work(inputs) },
         Redundancy = RedundancyStatusOf.Make(inputs),
+        Replication = inputs.Replication,
         Sessions = [.. (inputs.Rows?.Sessions ?? []).Where(session => !session.Closed)
             .Select(session => new SessionStatus(session.Id, session.Node, session.Low, session.Epoch))],
         Warnings = [],

@@ -5,16 +5,21 @@ using Predastore.Actors.Nodes;
 using Predastore.Host.Config;
 using Predastore.Host.Files;
 using Predastore.Http.Admin;
+using Predastore.Http.Admin.Replication;
 
 namespace Predastore.Host.Status;
 
 /// <summary>Asks the metadata group and all nodes for what <c>GET /_/status</c> answers.</summary>
 internal sealed class NodeStatusSource(CurrentFile current, ClusterNode node)
 {
+    // As long as for the other rows: a status must come quickly also while the metadata group is away.
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+
     public async Task<ClusterStatus> GetAsync(CancellationToken cancel)
     {
         ClusterFile file = current.Now;
         Task<QueryResult?> rows = RowsAsync(cancel);
+        Task<ReplicationReport?> replication = ReplicationAsync(cancel);
         NodeReport?[] answers = await Task.WhenAll(file.Nodes.Select(number => node.Reports.OfAsync(number, cancel)));
         Dictionary<uint, NodeReport> reports = answers.OfType<NodeReport>().ToDictionary(report => report.Node);
         var inputs = new StatusInputs
@@ -26,6 +31,7 @@ internal sealed class NodeStatusSource(CurrentFile current, ClusterNode node)
             Topology = node.Topology.View,
             ClocksAheadMs = node.ClocksAhead.ToDictionary(clock => clock.Key, clock => (long)clock.Value.TotalMilliseconds),
             Files = await FilesAsync(file, reports, cancel),
+            Replication = await replication,
             Now = TimeProvider.System.GetUtcNow(),
         };
         return ClusterStatusOf.Make(file, inputs, node.Transports);
@@ -38,6 +44,23 @@ internal sealed class NodeStatusSource(CurrentFile current, ClusterNode node)
             return await node.Reports.ClusterRowsAsync(cancel);
         }
         catch (StoreException)
+        {
+            return null;
+        }
+    }
+
+    private async Task<ReplicationReport?> ReplicationAsync(CancellationToken cancel)
+    {
+        if (node.Store.FeatureLevel < Feature.Links)
+            return null;
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        limit.CancelAfter(Patience);
+        try
+        {
+            var rows = new ReplicationRows(TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds(), new ReplicationChoice());
+            return ReplicationViews.Sums(await rows.ReadAsync(query => node.Store.QueryAsync(query, limit.Token)));
+        }
+        catch (Exception error) when (error is StoreException or OperationCanceledException)
         {
             return null;
         }

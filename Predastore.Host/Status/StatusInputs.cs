@@ -3,6 +3,7 @@ using Predastore.Actors.Metadata;
 using Predastore.Actors.Nodes;
 using Predastore.Actors.Raft.Core;
 using Predastore.Actors.Topology;
+using Predastore.Http.Admin.Replication;
 
 namespace Predastore.Host.Status;
 
@@ -32,6 +33,9 @@ internal sealed record StatusInputs
 
     /// <summary>Cluster files of nodes whose file differs from this node's, and this node's.</summary>
     public IReadOnlyDictionary<uint, IReadOnlyDictionary<string, string>> Files { get; init; } = new Dictionary<uint, IReadOnlyDictionary<string, string>>();
+
+    /// <summary>The sums of replication; null below its feature level, and if the metadata group does not answer.</summary>
+    public ReplicationReport? Replication { get; init; }
 
     public required DateTimeOffset Now { get; init; }
 

@@ -19,6 +19,7 @@ internal static class StatusWarnings
         .. Group(inputs), .. Restored(inputs), .. Nodes(file, inputs), .. Clocks(inputs), .. Replicas(inputs.Reports), .. Disks(inputs.Reports), .. FileWarnings.Of(inputs),
         .. SingleCopy(file, inputs),
         .. RedundancyStatusOf.Warnings(inputs),
+        .. inputs.Replication?.Warnings ?? [],
         .. inputs.Rows?.HealBacklog > 0 ? [$"{inputs.Rows.HealBacklog} {(inputs.Rows.HealBacklog == 1 ? "object is" : "objects are")} waiting to be healed."] : Array.Empty<string>(),
     ];
 

@@ -1,4 +1,5 @@
 using Predastore.Http.Admin.MasterKeys;
+using Predastore.Http.Admin.Replication;
 
 namespace Predastore.Http.Admin;
 
@@ -52,6 +53,9 @@ public sealed record ClusterStatus
 
     /// <summary>What the stored objects survive; null until the cluster has counted them, and below feature level 3.</summary>
     public RedundancyStatus? Redundancy { get; init; }
+
+    /// <summary>Replication, as one sum for each remote and each source; null below feature level 3, and while it is not known.</summary>
+    public ReplicationReport? Replication { get; init; }
 }
 
 /// <summary>The metadata quorum. <see cref="Leader"/> is null while there is none or it is not known.</summary>

@@ -136,3 +136,48 @@ groups:
         annotations:
           summary: "The last good backup is {{ $value | humanizeDuration }} old"
           description: "If the cluster is lost now, so is everything that was written since."
+
+      - alert: PredastoreReplicationLags
+        expr: max by (job, remote) (predastore_replication_lag_seconds) > 600
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Replication to {{ $labels.remote }} is {{ $value | humanizeDuration }} behind"
+          description: "If this cluster is lost now, changes of that time may be lost with it. Nothing is dropped while it lives."
+
+      - alert: PredastoreReplicationBlocked
+        expr: max by (job, remote) (predastore_replication_blocked_buckets) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The remote {{ $labels.remote }} does not answer, or refuses everything of {{ $value }} buckets"
+          description: "Changes wait, and are sent when it takes them again."
+
+      - alert: PredastoreReplicationFails
+        expr: max by (job, remote) (predastore_replication_failing_versions) > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value }} versions cannot be replicated to {{ $labels.remote }}"
+          description: "They are tried for ever. The other versions go on."
+
+      - alert: PredastoreReplicationDiffers
+        expr: max by (job, remote) (predastore_replication_differences) > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The last comparison with {{ $labels.remote }} has left {{ $value }} differences"
+          description: "Sending does not mend them: versions were changed there, or are damaged."
+
+      - alert: PredastoreReplicationSilent
+        expr: min by (job, source) (predastore_replication_incoming_silence_seconds) > 600
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The source {{ $labels.source }} has not been heard for {{ $value | humanizeDuration }}"
+          description: "It is gone, cut off or paused. Its later changes are not here."

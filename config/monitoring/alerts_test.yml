@@ -160,3 +160,41 @@ tests:
         exp_samples:
           - labels: '{job="stopped"}'
             value: 1
+
+  - name: each remote has another fault of replication, and two have theirs only for a moment
+    interval: 1m
+    input_series:
+      - series: predastore_replication_lag_seconds{job="a", instance="a", remote="slow"}
+        values: "0+60x30"
+      - series: predastore_replication_lag_seconds{job="a", instance="a", remote="busy"}
+        values: "590x30"
+      - series: predastore_replication_blocked_buckets{job="a", instance="a", remote="away"}
+        values: "1x30"
+      - series: predastore_replication_blocked_buckets{job="a", instance="a", remote="restarted"}
+        values: "0x26 1x3"
+      - series: predastore_replication_failing_versions{job="a", instance="a", remote="full"}
+        values: "3x30"
+      - series: predastore_replication_failing_versions{job="a", instance="a", remote="flaky"}
+        values: "0x20 3x9"
+      - series: predastore_replication_differences{job="a", instance="a", remote="changed"}
+        values: "2x30"
+      - series: predastore_replication_differences{job="a", instance="a", remote="busy"}
+        values: "0x30"
+      - series: predastore_replication_incoming_silence_seconds{job="a", instance="a", source="gone"}
+        values: "0+60x30"
+      - series: predastore_replication_incoming_silence_seconds{job="a", instance="a", source="idle"}
+        values: "10x30"
+    promql_expr_test:
+      - expr: count by (alertname, remote, source) (ALERTS{alertstate="firing"})
+        eval_time: 30m
+        exp_samples:
+          - labels: '{alertname="PredastoreReplicationLags", remote="slow"}'
+            value: 1
+          - labels: '{alertname="PredastoreReplicationBlocked", remote="away"}'
+            value: 1
+          - labels: '{alertname="PredastoreReplicationFails", remote="full"}'
+            value: 1
+          - labels: '{alertname="PredastoreReplicationDiffers", remote="changed"}'
+            value: 1
+          - labels: '{alertname="PredastoreReplicationSilent", source="gone"}'
+            value: 1

@@ -109,6 +109,7 @@ public sealed partial class MetricsSpecs(ITestOutputHelper output) : ClusterSpec
         await admin.CommandAsync(
             "remote", "set", "--name", "old", "--address", $"{Cluster.Endpoint(1)}", "--key-id", "key",
             "--secret-file", Cluster.Files["old.secret"], "--skip-test");
+        await admin.CommandAsync("remote", "accept", "--name", "other", "--bucket", "metrics");
         Assert.Contains("25 % of 4.0 MiB", await admin.CommandAsync("quota", "set", "--bucket", "metrics", "--bytes", "4MiB"), StringComparison.Ordinal);
     }
 

@@ -134,6 +134,6 @@ public sealed partial class ReplicationAdmin(Gate gate)
 
         return new FindingList(found, counted, null);
 
-        static long CountOf(LinkRow link) => (link.Check ?? link.Checked) is { } check ? check.Mended + check.Left : 0;
+        static long CountOf(LinkRow link) => (link.Check ?? link.Checked) is { } check ? check.Mended + check.Left + check.Extra : 0;
     }
 }

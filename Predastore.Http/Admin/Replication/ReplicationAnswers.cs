@@ -63,7 +63,7 @@ public sealed record OutgoingReplication(string? Bucket, string Remote, string? 
     /// <summary>The size of those.</summary>
     public long SentBytes { get; init; }
 
-    /// <summary>Deletions that met a lock of the destination, which has kept the version.</summary>
+    /// <summary>Deletions that the destination has not carried out, because it has a lock or takes no deletions.</summary>
     public long Kept { get; init; }
 
     /// <summary>The comparison that runs.</summary>
@@ -95,9 +95,10 @@ public sealed record UnsentVersion(
 /// <param name="Buckets">How many buckets it stands for.</param>
 /// <param name="Versions">How many it has compared.</param>
 /// <param name="Mended">Versions that were missing or behind, and are sent again.</param>
-/// <param name="Left">Differences that sending does not mend.</param>
+/// <param name="Left">Versions that were changed there, or are damaged. Sending does not mend that.</param>
+/// <param name="Extra">Versions that only the destination has. That is usual where deletions stay here.</param>
 public sealed record ReplicationComparison(
-    DateTimeOffset Started, DateTimeOffset? Ended, bool Deep, int Buckets, long Versions, long Mended, long Left);
+    DateTimeOffset Started, DateTimeOffset? Ended, bool Deep, int Buckets, long Versions, long Mended, long Left, long Extra);
 
 /// <summary>A bucket that another cluster sends to, or the sum of several that one key sends to.</summary>
 /// <param name="Bucket">Null in a sum.</param>

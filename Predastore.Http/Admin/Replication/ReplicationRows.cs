@@ -21,6 +21,9 @@ public sealed class ReplicationRows(long readMs, ReplicationChoice choice)
     /// <summary>The names of all remotes.</summary>
     public SortedSet<string> Remotes { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>All keys that let others send, by id.</summary>
+    public Dictionary<string, LinkKeyRow> Keys { get; } = [];
+
     /// <summary>When the cluster was restored; 0 if never.</summary>
     public long RestoredMs { get; private set; }
 
@@ -38,7 +41,7 @@ public sealed class ReplicationRows(long readMs, ReplicationChoice choice)
         LinkPage page = answer.Links ?? new LinkPage();
         if (Next?.ListLinks is { } asked)
         {
-            Links.AddRange(page.Links.Where(link => link.State != LinkState.LinkRemoved && IsChosen(link.Bucket, link.Remote)));
+            Links.AddRange(page.Links.Where(link => IsChosen(link.Bucket, link.Remote)));
             Remotes.UnionWith(page.Remotes.Select(remote => remote.Name));
             RestoredMs = answer.Cluster?.RestoredMs ?? 0;
             Next = answer.Truncated
@@ -47,9 +50,11 @@ public sealed class ReplicationRows(long readMs, ReplicationChoice choice)
             return;
         }
 
+        foreach (LinkKeyRow key in page.Keys)
+            Keys[key.Id] = key;
         Inlets.AddRange(
             from inlet in page.Inlets
-            join key in page.Keys on inlet.KeyId equals key.Id
+            join key in Keys.Values on inlet.KeyId equals key.Id
             where IsChosen(inlet.Bucket, key.Name)
             select (inlet, key));
         Next = answer.Truncated ? new Query { ListLinkKeys = new ListLinkKeys { After = answer.NextCursor } } : null;

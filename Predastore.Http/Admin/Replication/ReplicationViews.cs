@@ -102,5 +102,5 @@ public static class ReplicationViews
     private static ReplicationComparison? Comparison(LinkCheck[] checks) => checks.Length == 0 ? null : new(
         TimeOf(checks.Min(check => check.StartedMs)), checks.Min(check => check.EndedMs) is > 0 and long ms ? TimeOf(ms) : null,
         checks.All(check => check.Deep), checks.Length, checks.Sum(check => check.Compared), checks.Sum(check => check.Mended),
-        checks.Sum(check => check.Left));
+        checks.Sum(check => check.Left), checks.Sum(check => check.Extra));
 }

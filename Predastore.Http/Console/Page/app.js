@@ -9,6 +9,7 @@ import { objectsView } from './buckets/objects.js';
 import { versionsView } from './buckets/versions.js';
 import { eventsView } from './cluster/events.js';
 import { healthView } from './cluster/health.js';
+import { replicationView } from './cluster/replication.js';
 import { trafficView } from './cluster/traffic.js';
 import { usageView } from './cluster/usage.js';
 import { markMenu, showMenu } from './menu.js';
@@ -23,7 +24,7 @@ import { clearErrors, problem } from './ui/messages.js';
 const VIEWS = {
   buckets: bucketsView, objects: objectsView, versions: versionsView, settings: settingsView,
   users: usersView, user: userView, groups: groupsView, group: groupView, policies: policiesView, check: checkView, keys: ownKeysView,
-  health: healthView, traffic: trafficView, usage: usageView, events: eventsView,
+  health: healthView, traffic: trafficView, usage: usageView, events: eventsView, replication: replicationView,
 };
 const main = document.getElementById('view');
 let leaving = new AbortController();

@@ -1,4 +1,3 @@
-using Microsoft.Extensions.Time.Testing;
 using Predastore.Host.Commands.Admin.Moves;
 using Predastore.Host.Config;
 using Predastore.Host.Terminal;
@@ -51,11 +50,5 @@ public sealed class MoveWaitSpecs
                 ? Task.FromResult(new MoveStatus([.. words.Split(',').Select(word => States[word])], null, []))
                 : throw new StartupException("no node answered", ExitCode.Unreachable);
         }
-    }
-
-    private sealed class PauselessTime : FakeTimeProvider
-    {
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
-            => System.CreateTimer(callback, state, TimeSpan.Zero, period);
     }
 }

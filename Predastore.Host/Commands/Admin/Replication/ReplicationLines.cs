@@ -78,7 +78,7 @@ internal static class ReplicationLines
         if (one.Deleted > 0)
             yield return $"  Deleted here: {Count(one.Deleted, "bucket")}. The last deletions are still being sent.";
         yield return $"  Sent so far: {Count(one.Sent, "version")} with {StatusTable.Bytes(one.SentBytes)}."
-            + (one.Kept > 0 ? $" Locks there have stopped {Count(one.Kept, "deletion")}." : "");
+            + (one.Kept > 0 ? $" The destination has declined {Count(one.Kept, "deletion")}." : "");
         if (one.Comparing is { } running)
             yield return $"  A {KindOf(running, one)} runs since {Moment(running.Started)}: {Figures(running)}.";
         if (one.Compared is { Ended: { } ended } last)
@@ -101,5 +101,6 @@ internal static class ReplicationLines
         => $"{(check.Deep ? "deep " : "")}comparison{(of.Bucket is null ? $" of {Count(check.Buckets, "bucket")}" : "")}";
 
     private static string Figures(ReplicationComparison check)
-        => $"{Count(check.Versions, "version")} compared, {check.Mended:N0} sent again, {Count(check.Left, "difference")} left";
+        => $"{Count(check.Versions, "version")} compared, {check.Mended:N0} sent again, {Count(check.Left, "difference")} left"
+            + (check.Extra > 0 ? $", {check.Extra:N0} only there" : "");
 }

@@ -15,6 +15,10 @@ import { kindOf, preview } from './preview.js';
 const UNITS = [[60, 'minutes'], [3600, 'hours'], [86_400, 'days']];
 const LINK_SECONDS_MAX = 7 * 86_400;
 const META = 'x-amz-meta-';
+const REPLICATION = {
+  PENDING: 'PENDING: it waits to be sent', FAILED: 'FAILED: it was refused, and is tried again',
+  COMPLETED: 'COMPLETED: it has arrived', REPLICA: 'REPLICA: another cluster has sent it',
+};
 
 /** `actions` has `remove`, and `rename` if that can be done. Each takes the item. */
 export function objectButton(bucket, item, name, actions) {
@@ -59,6 +63,7 @@ async function objectDialog(bucket, item, actions) {
       ['Retention', header('x-amz-object-lock-mode')],
       ['Locked until', time(header('x-amz-object-lock-retain-until-date'))],
       ['Legal hold', header('x-amz-object-lock-legal-hold')],
+      ['Replication', REPLICATION[header('x-amz-replication-status')]],
       ['Expires', time(header('x-amz-expiration')?.split('"')[1])],
       ...headers().filter(([name]) => name.startsWith(META)).map(([name, value]) => [name.slice(META.length), value]),
     ]),

@@ -63,7 +63,7 @@ export const tags = {
 };
 
 // A filter with a second condition needs an And around both.
-function writePrefix(rule, [prefix = '']) {
+export function writePrefix(rule, [prefix = '']) {
   const old = rule.querySelector('Prefix');
   const lone = rule.querySelector('Filter > :not(And)');
   if (old) {

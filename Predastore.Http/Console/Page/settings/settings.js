@@ -11,6 +11,7 @@ import { cors, logging, notifications, website } from './connections.js';
 import { encryption, lifecycle, objectLock, tags, versioning } from './data.js';
 import { documentCard, settingCard } from './document.js';
 import { quotaCard, rateCard } from './limits.js';
+import { replication } from './replication.js';
 
 const EMPTYING = ['s3:ListBucketVersions', 's3:DeleteObjectVersion'];
 const OTHER_RIGHTS = ['s3:GetBucketPolicy', 's3:PutBucketPolicy', 's3:DeleteBucketPolicy', 's3:DeleteBucket', website.removalRight, ...EMPTYING];
@@ -18,7 +19,8 @@ const OTHER_RIGHTS = ['s3:GetBucketPolicy', 's3:PutBucketPolicy', 's3:DeleteBuck
 export async function settingsView(page, bucket) {
   const data = [versioning, lifecycle, objectLock, encryption, tags];
   const access = [publicAccess, ownership, grants];
-  const connections = [notifications(await targetArns()), cors, website, logging];
+  const [targets, destinations] = await Promise.all([targetArns(), destinationArns(bucket)]);
+  const connections = [replication(destinations), notifications(targets), cors, website, logging];
   const rights = [...data, ...access, ...connections].flatMap(({ right }) => [`s3:Get${right}`, `s3:Put${right}`]);
   const no = await refusals([...rights, ...OTHER_RIGHTS], s3Arn(bucket, ''), true);
   const documents = settings => settings.map(setting => documentCard(bucket, setting, no));
@@ -45,3 +47,6 @@ export async function settingsView(page, bucket) {
 
 // They are only suggestions, so the page does without them.
 const targetArns = () => (session.isAdmin ? admin('events/list').then(({ targets }) => targets.map(target => target.arn), () => []) : []);
+const destinationArns = bucket => (session.isAdmin
+  ? admin('remote/list').then(({ remotes }) => remotes.map(remote => `arn:aws:s3:::${remote.name}/${bucket}`), () => [])
+  : []);

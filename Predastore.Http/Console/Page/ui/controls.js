@@ -3,7 +3,10 @@ import { debounced, el, fill, newId } from './dom.js';
 import { icon } from './icons.js';
 import { fail, problem, say } from './messages.js';
 
-/** A button that works once at a time and shows its errors. With `refused` it is locked, keeps its place in the tab order, and says why. */
+/**
+ * A button that works once at a time and shows its errors. With `refused` it is locked, keeps its place in the tab order, and says why.
+ * @type {(label: unknown, work: () => unknown, options?: Record<string, unknown>) => HTMLElement}
+ */
 export function button(label, work, { kind = '', picture, refused, ...options } = {}) {
   const shown = refused && label ? 'lock' : picture;
   const made = el(`button.${kind}`, {
@@ -33,7 +36,10 @@ export function form(fields, buttons, work) {
   return made;
 }
 
-/** A control with its label. `choices` (texts, or pairs of value and label) make it a select; `suggestions` leave the text free. */
+/**
+ * A control with its label. `choices` (texts, or pairs of value and label) make it a select; `suggestions` leave the text free.
+ * @type {(label: string, name: string, options?: Record<string, unknown>) => HTMLElement}
+ */
 export function field(label, name, { hint, choices, suggestions, tag = 'input', ...options } = {}) {
   const id = newId();
   const common = { id, name, 'aria-describedby': hint && `${id}-hint`, ...options };

@@ -15,7 +15,10 @@ export function dialog(title, content, { kind = '', onclose } = {}) {
   return made;
 }
 
-/** A form that stays open until `work` succeeds. `done` then gets its result. */
+/**
+ * A form that stays open until `work` succeeds. `done` then gets its result.
+ * @type {(title: string, fields: unknown, options: Record<string, unknown>) => HTMLDialogElement}
+ */
 export function formDialog(title, fields, { action = 'Save', isDanger, kind, work, done }) {
   const buttons = [button('Cancel', () => made.close()), submit(action, isDanger ? 'danger' : 'main')];
   const made = dialog(title, form(fields, buttons, async values => {

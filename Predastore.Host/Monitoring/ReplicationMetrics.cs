@@ -1,0 +1,86 @@
+using System.Diagnostics.Metrics;
+using Predastore.Actors.Metadata;
+using Predastore.Http.Admin.Replication;
+
+namespace Predastore.Host.Monitoring;
+
+/// <summary>
+/// Metrics of replication. They come from rows, so only the leader shows them. Their labels name remotes and keys, which only
+/// administrators make, and never buckets.
+/// </summary>
+/// <param name="ask">Answers null unless this node leads.</param>
+/// <param name="time">The clock.</param>
+internal sealed class ReplicationMetrics(Func<Query, QueryResult?> ask, TimeProvider time)
+{
+    // One scrape asks for several numbers of the same rows.
+    private static readonly TimeSpan Fresh = TimeSpan.FromSeconds(1);
+
+    private readonly Lock _lock = new();
+    private (long At, Figures? Figures) _last;
+
+    public void AddTo(Meter meter)
+    {
+        Gauge("buckets", null, "Buckets that are replicated to a remote.", sum => sum.Buckets);
+        Gauge("paused_buckets", null, "Buckets whose replication is paused.", sum => sum.Paused);
+        Gauge("blocked_buckets", null, "Buckets that can send nothing now.", sum => sum.Blocked);
+        Gauge("lag", "s", "Age of the oldest change that has not arrived.", sum => sum.LagSeconds);
+        Gauge("pending_versions", null, "Versions that have not arrived.", sum => sum.Waiting);
+        Gauge("pending", "By", "Bytes that have not arrived.", sum => sum.WaitingBytes);
+        Gauge("failing_versions", null, "Versions whose last try failed.", sum => sum.Failed);
+        Gauge("mended_versions", null, "Versions that the last comparison has sent again.", sum => sum.Compared?.Mended ?? 0);
+        Gauge("differences", null, "Differences that the last comparison has left.", sum => sum.Compared?.Left ?? 0);
+        meter.CreateObservableCounter(
+            "predastore.replication.sent_versions", () => OfRemotes(sum => sum.Sent), null, "Versions and deletions that were sent.");
+        meter.CreateObservableCounter("predastore.replication.sent", () => OfRemotes(sum => sum.SentBytes), "By", "Bytes that were sent.");
+        meter.CreateObservableGauge(
+            "predastore.replication.incoming_lag", () => OfKeys(key => key.Lag), "s",
+            "Age of the time before which everything of a source is here.");
+        meter.CreateObservableGauge(
+            "predastore.replication.incoming_silence", () => OfKeys(key => key.Silence), "s", "Time since a source was last heard.");
+
+        void Gauge(string name, string? unit, string description, Func<OutgoingReplication, double> value)
+            => meter.CreateObservableGauge($"predastore.replication.{name}", () => OfRemotes(value), unit, description);
+    }
+
+    private static Figures FiguresOf(ReplicationRows rows)
+    {
+        ReplicationReport sums = ReplicationViews.Sums(rows);
+        IEnumerable<OutgoingReplication> unused = rows.Remotes.Except(sums.Outgoing.Select(sum => sum.Remote))
+            .Select(remote => new OutgoingReplication(null, remote, null, ""));
+
+        // A source that has promised nothing must not look current, so its numbers count from the making of its key.
+        IEnumerable<Source> sources =
+            from key in rows.Keys.Values
+            let sum = sums.Incoming.FirstOrDefault(one => one.Key == key.Name)
+            select new Source(
+                key.Name, sum?.LagSeconds ?? AgeOf(key.CreatedMs), AgeOf(sum?.Heard?.ToUnixTimeMilliseconds() ?? key.CreatedMs));
+        return new Figures([.. sums.Outgoing, .. unused], [.. sources.DistinctBy(source => source.Key)]);
+
+        double AgeOf(long ms) => Math.Max(0, rows.ReadMs - ms) / 1000.0;
+    }
+
+    private IEnumerable<Measurement<double>> OfRemotes(Func<OutgoingReplication, double> value)
+        => Read().Remotes.Select(sum => new Measurement<double>(value(sum), new KeyValuePair<string, object?>("remote", sum.Remote)));
+
+    private IEnumerable<Measurement<double>> OfKeys(Func<Source, double> value)
+        => Read().Sources.Select(one => new Measurement<double>(value(one), new KeyValuePair<string, object?>("source", one.Key)));
+
+    private Figures Read()
+    {
+        lock (_lock)
+        {
+            if (_last.Figures is { } known && time.GetElapsedTime(_last.At) < Fresh)
+                return known;
+            var rows = new ReplicationRows(time.GetUtcNow().ToUnixTimeMilliseconds(), new ReplicationChoice());
+            while (rows.Next is { } query && ask(query) is { } answer)
+                rows.Take(answer);
+            Figures figures = rows.Next is null ? FiguresOf(rows) : new Figures([], []);
+            _last = (time.GetTimestamp(), figures);
+            return figures;
+        }
+    }
+
+    private sealed record Figures(OutgoingReplication[] Remotes, Source[] Sources);
+
+    private sealed record Source(string Key, double Lag, double Silence);
+}

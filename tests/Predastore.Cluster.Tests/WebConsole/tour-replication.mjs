@@ -1,0 +1,71 @@
+// Replication rules, and the page that shows how far they are. The cluster is its own remote, by its plain S3 API.
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { answer, click, dialog, escape, look, page, role, s3, see, visit } from './browser.mjs';
+
+const { AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, LAST_NODE_URL, NODE_EXTRA_CA_CERTS } = process.env;
+const TITLE = 'letters to dr/copies';
+const card = role('region', TITLE);
+
+const addRemote = remote => page.evaluate(async asked => {
+  const { admin, session } = await import('/_/console/api/client.js');
+  await admin('remote/set', { ...asked, region: session.region, allow: [{ account: session.account, pattern: 'copies' }] });
+}, remote);
+
+export default {
+  async 'add a replication rule, and see an existing object arrive'() {
+    const ca = readFileSync(NODE_EXTRA_CA_CERTS, 'utf8');
+    await addRemote({ name: 'dr', address: LAST_NODE_URL, keyId: AWS_ACCESS_KEY_ID, secret: AWS_SECRET_ACCESS_KEY, ca });
+    await s3('PUT', '/letters');
+    await s3('PUT', '/copies');
+    await s3('PUT', '/letters/old.txt', { body: 'old' });
+    await visit('replication');
+    await see('Nothing is replicated');
+    await visit('settings/letters');
+    await click('Add rule', role('region', 'Replication'));
+    await look('new-replication-rule');
+    await answer('Save', { Destination: 'arn:aws:s3:::dr/copies' });
+    await see('arn:aws:s3:::dr/copies', role('region', 'Replication'));
+    await visit('replication');
+    await see('current', card);
+    assert.equal(await s3('GET', '/copies/old.txt'), 'old');
+  },
+
+  async 'pause and resume, and see the state of an object'() {
+    await click(`Pause: ${TITLE}`);
+    await see('is paused for 1 bucket');
+    await s3('PUT', '/letters/new.txt', { body: 'new' });
+    await see(/Waiting\s*1 version, 3 B/, card);
+    await visit('objects/letters');
+    await click('new.txt');
+    await see('PENDING', dialog);
+    await escape();
+    await visit('replication');
+    await click(`Resume: ${TITLE}`);
+    await see(/Waiting\s*Nothing/, card);
+    assert.equal(await s3('GET', '/copies/new.txt'), 'new');
+  },
+
+  async 'verify, and see findings and failures'() {
+    await s3('PUT', '/copies/<b>stray.txt', { body: 'stray' });
+    await click(`Verify: ${TITLE}`);
+    await answer('Verify');
+    await see('1 only there', card);
+    await click(`Findings: ${TITLE}`);
+    await see('<b>stray.txt', dialog);
+    await look('replication-findings');
+    await escape();
+    await page.evaluate(async () => (await import('/_/console/api/client.js')).admin('quota/set', { bucket: 'copies', bytes: 20 }));
+    await s3('PUT', '/letters/large.txt', { body: 'x'.repeat(100) });
+    await see('letters/large.txt', card);
+    await look('replication');
+  },
+
+  async 'remove the replication rule'() {
+    await visit('settings/letters');
+    await click('Remove rule 1', role('region', 'Replication'));
+    await answer('Remove');
+    await visit('replication');
+    await see('Nothing is replicated');
+  },
+};

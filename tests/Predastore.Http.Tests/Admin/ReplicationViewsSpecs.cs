@@ -1,0 +1,75 @@
+using Predastore.Actors.Metadata;
+using Predastore.Http.Admin.Replication;
+
+namespace Predastore.Http.Tests.Admin;
+
+/// <summary>A sum must promise no more than its slowest bucket, and warn of each thing that is wrong.</summary>
+public sealed class ReplicationViewsSpecs
+{
+    private const long NowMs = 1_800_000_000_000;
+
+    private static readonly Dictionary<string, LinkRow> Links = new()
+    {
+        ["current"] = new() { Checked = new LinkCheck { StartedMs = 1, EndedMs = 2, Mended = 4, Extra = 5 } },
+        ["sending"] = new() { Due = 2, WaitingSinceMs = NowMs - 300_000 },
+        ["late"] = new() { Due = 2, WaitingSinceMs = NowMs - 301_000 },
+        ["listing"] = new() { Walking = true, Due = 1, WaitingSinceMs = NowMs - 7_000 },
+        ["failing"] = new() { Due = 1, Failing = 1, FailingSinceMs = NowMs - 9_000 },
+        ["blocked"] = new() { Error = LinkError.Of(LinkFault.NoBucket, "It has no bucket b."), ErrorSinceMs = NowMs },
+        ["paused"] = new() { Paused = true, CreatedMs = NowMs },
+        ["restored"] = new() { Paused = true, CreatedMs = NowMs - 2000 },
+        ["differs"] = new() { Checked = new LinkCheck { StartedMs = 1, EndedMs = 2, Left = 3 } },
+    };
+
+    [Theory]
+    [InlineData("current", "current", 0, 0, null)]
+    [InlineData("current sending", "sending", 300, 300, null)]
+    [InlineData("late current", "sending", 301, 301, "is 5 minutes behind, with 2 versions still to send")]
+    [InlineData("current listing", "listing", null, 7, null)]
+    [InlineData("failing current", "failing", 9, 9, "fails for 1 version.")]
+    [InlineData("current blocked", "blocked", 0, 0, "The reason is no bucket: It has no bucket b. Create the bucket there.")]
+    [InlineData("current paused", "paused", 0, 0, "is paused for 1 bucket. 's3d admin replication resume --remote dr'")]
+    [InlineData("restored", "paused", 0, 0, "A restore pauses all replication")]
+    [InlineData("current differs", "current", 0, 0, "has left 3 differences")]
+    public void Sum_should_show_its_worst_bucket(string links, string state, int? ageOfPromise, double lag, string? warning)
+    {
+        var rows = new ReplicationRows(NowMs, new ReplicationChoice());
+        rows.Take(new QueryResult
+        {
+            Cluster = new ClusterRow { RestoredMs = NowMs - 1000 },
+            Links = new LinkPage { Links = { links.Split(' ').Select(name => new LinkRow(Links[name]) { Remote = "dr" }) } },
+        });
+
+        ReplicationReport sums = ReplicationViews.Sums(rows);
+
+        OutgoingReplication sum = Assert.Single(sums.Outgoing);
+        Assert.Equal((state, NowMs - (ageOfPromise * 1000), lag), (sum.State, sum.CompleteUntil?.ToUnixTimeMilliseconds(), sum.LagSeconds));
+        Assert.Equal(warning is null ? 0 : 1, sums.Warnings.Count);
+        Assert.All(sums.Warnings, text => Assert.Contains(warning!, text, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void Source_should_have_no_time_while_one_of_its_buckets_has_none()
+    {
+        var rows = new ReplicationRows(NowMs, new ReplicationChoice());
+        rows.Take(new QueryResult());
+        rows.Take(new QueryResult
+        {
+            Links = new LinkPage
+            {
+                Keys = { new LinkKeyRow { Id = "1", Name = "paris" } },
+                Inlets = { new InletRow { KeyId = "1", UntilMs = NowMs }, new InletRow { KeyId = "1" } },
+            },
+        });
+
+        Assert.Equal([new IncomingReplication(null, "paris", null, false, 2, null, null, null)], ReplicationViews.Sums(rows).Incoming);
+    }
+
+    [Fact]
+    public void Every_fault_should_have_a_class_of_its_own()
+    {
+        string[] classes = [.. Enum.GetValues<LinkFault>().Skip(1).Select(fault => ReplicationFaults.Of(LinkError.Of(fault, ""))!.Class)];
+
+        Assert.Equal(classes, classes.Except(["other"]));
+    }
+}
