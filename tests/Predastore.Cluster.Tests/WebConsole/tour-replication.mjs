@@ -1,24 +1,30 @@
-// Replication rules, and the page that shows how far they are. The cluster is its own remote, by its plain S3 API.
+// Replication rules, and the page that shows how far they are. The cluster is its own remote.
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { answer, click, dialog, escape, look, page, role, s3, see, visit } from './browser.mjs';
 
-const { AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, LAST_NODE_URL, NODE_EXTRA_CA_CERTS } = process.env;
+const { LAST_NODE_URL, NODE_EXTRA_CA_CERTS } = process.env;
 const TITLE = 'letters to dr/copies';
+const OLD = encodeURIComponent('<b>old.txt');
 const card = role('region', TITLE);
 
-const addRemote = remote => page.evaluate(async asked => {
-  const { admin, session } = await import('/_/console/api/client.js');
-  await admin('remote/set', { ...asked, region: session.region, allow: [{ account: session.account, pattern: 'copies' }] });
-}, remote);
+const admin = (...call) => page.evaluate(async asked => (await import('/_/console/api/client.js')).admin(...asked), call);
+
+async function addRemote() {
+  const { region, account } = await page.evaluate(async () => ({ ...(await import('/_/console/api/client.js')).session, keys: null }));
+  const { key, secret } = await admin('remote/accept', { name: 'self', buckets: ['copies'], deletes: true });
+  await admin('remote/set', {
+    name: 'dr', address: LAST_NODE_URL, keyId: key.keyId, secret, region, ca: readFileSync(NODE_EXTRA_CA_CERTS, 'utf8'),
+    allow: [{ account, pattern: 'copies' }],
+  });
+}
 
 export default {
   async 'add a replication rule, and see an existing object arrive'() {
-    const ca = readFileSync(NODE_EXTRA_CA_CERTS, 'utf8');
-    await addRemote({ name: 'dr', address: LAST_NODE_URL, keyId: AWS_ACCESS_KEY_ID, secret: AWS_SECRET_ACCESS_KEY, ca });
+    await addRemote();
     await s3('PUT', '/letters');
     await s3('PUT', '/copies');
-    await s3('PUT', '/letters/old.txt', { body: 'old' });
+    await s3('PUT', `/letters/${OLD}`, { body: 'old' });
     await visit('replication');
     await see('Nothing is replicated');
     await visit('settings/letters');
@@ -28,7 +34,8 @@ export default {
     await see('arn:aws:s3:::dr/copies', role('region', 'Replication'));
     await visit('replication');
     await see('current', card);
-    assert.equal(await s3('GET', '/copies/old.txt'), 'old');
+    await see('self/letters', role('region', 'From other clusters'));
+    assert.equal(await s3('GET', `/copies/${OLD}`), 'old');
   },
 
   async 'pause and resume, and see the state of an object'() {
@@ -47,15 +54,15 @@ export default {
   },
 
   async 'verify, and see findings and failures'() {
-    await s3('PUT', '/copies/<b>stray.txt', { body: 'stray' });
+    await s3('DELETE', `/copies/${OLD}`);
     await click(`Verify: ${TITLE}`);
     await answer('Verify');
-    await see('1 only there', card);
+    await see('1 sent again', card);
     await click(`Findings: ${TITLE}`);
-    await see('<b>stray.txt', dialog);
+    await see('<b>old.txt', dialog);
     await look('replication-findings');
     await escape();
-    await page.evaluate(async () => (await import('/_/console/api/client.js')).admin('quota/set', { bucket: 'copies', bytes: 20 }));
+    await admin('quota/set', { bucket: 'copies', bytes: 20 });
     await s3('PUT', '/letters/large.txt', { body: 'x'.repeat(100) });
     await see('letters/large.txt', card);
     await look('replication');
@@ -65,6 +72,7 @@ export default {
     await visit('settings/letters');
     await click('Remove rule 1', role('region', 'Replication'));
     await answer('Remove');
+    await admin('remote/revoke', { name: 'self' });
     await visit('replication');
     await see('Nothing is replicated');
   },

@@ -89,8 +89,12 @@ public sealed class ReplicationAdminSpecs : IAsyncLifetime
     [Fact]
     public async Task Remove_should_keep_a_rule_that_the_owner_adds_meanwhile()
     {
-        int commands = 0;
-        _door.Store.BeforeCommand = () => ++commands == 2 ? ReplicateAsync("one", "far/other") : Task.CompletedTask;
+        // The second command is the one that writes the document.
+        _door.Store.BeforeCommand = () =>
+        {
+            _door.Store.BeforeCommand = () => ReplicateAsync("one", "far/other");
+            return Task.CompletedTask;
+        };
 
         await Admin.AskAsync(Remove, OneToDr);
 

@@ -33,7 +33,7 @@ export const replication = destinations => ({
     { label: 'State', path: 'Status', choices: [['Enabled', 'On'], ['Disabled', 'Off']] },
     {
       label: 'Destination', path: 'Destination/Bucket', required: true, suggestions: destinations,
-      placeholder: 'arn:aws:s3:::REMOTE/BUCKET', hint: 'An administrator enters the remote, and allows your account to use it.',
+      placeholder: 'arn:aws:s3:::REMOTE/BUCKET', hint: 'An administrator must allow your account this destination.',
     },
     {
       label: 'Prefix', hint: 'Without a prefix the rule applies to the whole bucket.',
@@ -50,7 +50,7 @@ export const replication = destinations => ({
     },
     {
       label: 'Deletions for ever', path: 'DeleteReplication/Status', hint: 'They go only if the administrators of both ends allow it.',
-      choices: [['', 'As delete markers'], ['Enabled', 'Are replicated'], ['Disabled', 'Stay here']],
+      choices: [['', 'The same choice as for delete markers'], ['Enabled', 'Are replicated'], ['Disabled', 'Stay here']],
     },
     { label: 'Priority', path: 'Priority', type: 'number', hint: 'If several rules of a destination fit, the highest number decides.' },
   ],
