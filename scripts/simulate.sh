@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
-# Runs simulations of Raft groups and of whole clusters from many seeds, and names each seed that fails. -s runs and shrinks one.
-#   scripts/simulate.sh [-r | -c] [FROM TO]        seeds FROM to TO (default 1 10000) of Raft groups (-r), of clusters (-c), or of both
-#   scripts/simulate.sh -s SEED                    one cluster seed; PREDA_BUG, PREDA_TROUBLES and PREDA_UNTIL change the run
-#   scripts/simulate.sh --planted [FROM TO]        count the seeds (default 1 200) that find each planted bug
+# Runs simulations from many seeds, and names each seed that fails. -s runs and shrinks one.
+# -r: Raft groups. -c: whole clusters. -l: two clusters with links between them. Without one of these, all three run.
+#   scripts/simulate.sh [-r | -c | -l] [FROM TO]   seeds FROM to TO (default 1 10000)
+#   scripts/simulate.sh [-l] -s SEED               one seed; PREDA_BUG, PREDA_TROUBLES and PREDA_UNTIL change the run
+#   scripts/simulate.sh [-l] --planted [FROM TO]   count the seeds (default 1 200) that find each planted bug
 #   scripts/simulate.sh --crash [WORKLOADS]        cut the power at every I/O step of this many workloads (default 200)
 #   scripts/simulate.sh --flips [COUNT]            flip this many bits, in every kind of file (default 1000000)
 # SIMULATE_SECONDS (a day): no new seed starts after this time. PREDA_THREADS (2): threads. Every hundredth seed runs twice.
@@ -21,7 +22,15 @@ run() {
 }
 
 require_dotnet
-what=both
+what=all
+one=ClusterSimulationSpecs.Cluster_should
+planted=PlantedBugSpecs
+if [[ ${1:-} == -l ]]; then
+  what=links
+  one=LinkSimulationSpecs.Two_clusters_should
+  planted=PlantedBugSpecs.Planted_bug_of_links
+  shift
+fi
 case ${1:-} in
   -r) what=raft; shift ;;
   -c) what=cluster; shift ;;
@@ -29,13 +38,13 @@ case ${1:-} in
   --planted) what=planted; shift ;;
   --crash) what=crash; shift ;;
   --flips) what=flips; shift ;;
-  -*) sed -n '2,8p' "${BASH_SOURCE[0]}" | cut -c3-; exit 2 ;;
+  -*) sed -n '2,9p' "${BASH_SOURCE[0]}" | cut -c3-; exit 2 ;;
 esac
 
 compile build "$SIMULATION" -c Release -v quiet -nologo
 case $what in
-  one) PREDA_SEED=${1:?a seed} run "$SIMULATION" ClusterSimulationSpecs.Cluster_should ;;
-  planted) PREDA_SEEDS=${1:-1}-${2:-200} PREDA_HUNT=1 run "$SIMULATION" PlantedBugSpecs ;;
+  one) PREDA_SEED=${1:?a seed} run "$SIMULATION" "$one" ;;
+  planted) PREDA_SEEDS=${1:-1}-${2:-200} PREDA_HUNT=1 run "$SIMULATION" "$planted" ;;
   crash)
     compile build "$SHARDS" -c Release -v quiet -nologo
     PREDA_WORKLOADS=${1:-200} run "$SHARDS" Every_crash_point
@@ -44,8 +53,9 @@ case $what in
   *)
     export PREDA_SEEDS=${1:-1}-${2:-10000}
     code=0
-    if [[ $what != cluster ]]; then run "$SIMULATION" RaftSimulationSpecs.Group_should || code=1; fi
-    if [[ $what != raft ]]; then run "$SIMULATION" ClusterSimulationSpecs.Cluster_should || code=1; fi
+    if [[ $what == all || $what == raft ]]; then run "$SIMULATION" RaftSimulationSpecs.Group_should || code=1; fi
+    if [[ $what == all || $what == cluster ]]; then run "$SIMULATION" ClusterSimulationSpecs.Cluster_should || code=1; fi
+    if [[ $what == all || $what == links ]]; then run "$SIMULATION" LinkSimulationSpecs.Two_clusters_should || code=1; fi
     exit "$code"
     ;;
 esac

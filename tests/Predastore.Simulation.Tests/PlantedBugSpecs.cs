@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Predastore.Actors.Raft.Core;
 using Predastore.Shards;
+using Predastore.Simulation.Tests.Links;
 using Predastore.Simulation.Tests.Raft;
 using Predastore.Simulation.Tests.Store;
 using Xunit;
@@ -35,30 +36,70 @@ public sealed class PlantedBugSpecs(ITestOutputHelper output)
         [nameof(PlantedBug.HealedUnseen)] = 66,
     };
 
-    public static TheoryData<string> Bugs
-        => [.. Enum.GetNames<RaftFault>().Concat(Enum.GetNames<PlantedBug>()).Where(name => name != nameof(PlantedBug.None))];
+    private static readonly Dictionary<string, ulong> LinkHints = new()
+    {
+        [nameof(PlantedBug.NewTargetNotWalked)] = 7,
+        [nameof(PlantedBug.ReplacedNullForgotten)] = 19,
+        [nameof(PlantedBug.LinkIgnoresLock)] = 10,
+        [nameof(PlantedBug.TombstoneWithoutLocks)] = 6,
+        [nameof(PlantedBug.LinkedMarkerExpiredEarly)] = 3,
+        [nameof(PlantedBug.ForbiddenDeletionTaken)] = 4,
+    };
+
+    public static TheoryData<string> Bugs => [.. Names.Where(name => !IsOfLinks(name))];
+
+    /// <summary>The floor hides these bugs from nearly all seeds of two clusters. The laws have no floor.</summary>
+    private static readonly string[] OfLaws = [nameof(PlantedBug.NoGrave), nameof(PlantedBug.RetentionByLastWrite)];
+
+    public static TheoryData<string> BugsOfLaws => [.. OfLaws];
+
+    public static TheoryData<string> BugsOfLinks
+        => [.. Names.Where(IsOfLinks).Except([.. OfLaws, nameof(PlantedBug.SwitchNotDrained)]), nameof(PlantedBug.ClockNotRaised)];
+
+    private static IEnumerable<string> Names
+        => Enum.GetNames<RaftFault>().Concat(Enum.GetNames<PlantedBug>()).Where(name => name != nameof(PlantedBug.None));
 
     [Theory]
     [MemberData(nameof(Bugs))]
-    public void Planted_bug_should_be_found(string bug)
+    public void Planted_bug_should_be_found(string bug) => Hunt(bug, Hints.GetValueOrDefault(bug, 1UL), (seed, planted) =>
+    {
+        if (Enum.TryParse(bug, out RaftFault fault))
+            new RaftSimulation(SimSettings.Draw(seed, fault) with { Fault = planted ? fault : RaftFault.None }).Run();
+        else
+            Seeds.Run(ClusterSettings.Draw(seed, bug) with { Bug = planted ? bug : "" }).Dispose();
+    });
+
+    [Theory]
+    [MemberData(nameof(BugsOfLinks))]
+    public void Planted_bug_of_links_should_be_found(string bug) => Hunt(
+        bug, LinkHints.GetValueOrDefault(bug, 2UL),
+        (seed, planted) => TwoClusters.Run(LinkSettings.Draw(seed, Enum.Parse<PlantedBug>(bug), planted)));
+
+    [Theory]
+    [MemberData(nameof(BugsOfLaws))]
+    public void Planted_bug_of_links_should_break_the_laws_of_merge(string bug) => Hunt(
+        bug, 1, (seed, planted) => MergeLaws.Check(LinkSettings.Draw(seed, Enum.Parse<PlantedBug>(bug), planted), 30, []));
+
+    private static bool IsOfLinks(string bug) => Enum.TryParse(bug, out PlantedBug planted) && planted >= PlantedBug.CompleteNotDue;
+
+    private void Hunt(string bug, ulong hint, Action<ulong, bool> run)
     {
         if (SeedRunner.Number("PREDA_HUNT") is null)
-            SeedRunner.Run(() => Search(bug));
+            SeedRunner.Run(() => Search(bug, hint, run));
         else
-            Count(bug);
+            Count(bug, run);
     }
 
-    private void Search(string bug)
+    private void Search(string bug, ulong hint, Action<ulong, bool> run)
     {
-        ulong hint = Hints.GetValueOrDefault(bug, 1UL);
         ulong end = hint + (Enum.TryParse(bug, out RaftFault _) ? RaftSeedsMax : ClusterSeedsMax);
         for (ulong seed = hint; seed < end; seed++)
         {
-            if (Find(bug, seed) is not { } what)
+            if (Find(run, seed) is not { } what)
                 continue;
 
             // A long search could meet another fault and take it for this bug.
-            if (seed != hint && Find(bug, seed, planted: false) is { } other)
+            if (seed != hint && Find(run, seed, planted: false) is { } other)
                 Assert.Fail($"Seed {seed} fails without a planted bug too. Run it with PREDA_LEAN={bug}: {other}");
             output.WriteLine($"{bug} is found by seed {seed}: {what}");
             return;
@@ -67,14 +108,14 @@ public sealed class PlantedBugSpecs(ITestOutputHelper output)
         Assert.Fail($"No seed from {hint} to {end - 1} finds {bug}. A check is gone, or the simulation no longer gets there.");
     }
 
-    private void Count(string bug)
+    private void Count(string bug, Action<ulong, bool> run)
     {
         SeedRange range = SeedRange.Choose(100, 100);
         var finding = new ConcurrentBag<ulong>();
         TimeSpan before = Environment.CpuUsage.TotalTime;
         int seeds = SeedRunner.RunAll(range.First, range.Last, SeedRunner.Threads, seed =>
         {
-            if (Find(bug, seed) is not null)
+            if (Find(run, seed) is not null)
                 finding.Add(seed);
         }, SeedRunner.Until);
         output.WriteLine(
@@ -84,14 +125,11 @@ public sealed class PlantedBugSpecs(ITestOutputHelper output)
     }
 
     /// <summary>What the seed finds of a bug, or null; without the bug, what it finds in spite of that.</summary>
-    private static string? Find(string bug, ulong seed, bool planted = true)
+    private static string? Find(Action<ulong, bool> run, ulong seed, bool planted = true)
     {
         try
         {
-            if (Enum.TryParse(bug, out RaftFault fault))
-                new RaftSimulation(SimSettings.Draw(seed, fault) with { Fault = planted ? fault : RaftFault.None }).Run();
-            else
-                Seeds.Run(ClusterSettings.Draw(seed, bug) with { Bug = planted ? bug : "" }).Dispose();
+            run(seed, planted);
             return null;
         }
         catch (InvariantException violation)

@@ -1,4 +1,5 @@
 using Predastore.Actors.Objects;
+using Predastore.Simulation.Tests.Links;
 using Predastore.Simulation.Tests.Raft;
 using Predastore.Simulation.Tests.Store;
 using Xunit;
@@ -15,6 +16,10 @@ public sealed class RepeatSpecs
         using ClusterSimulation simulation = Seeds.Run(ClusterSettings.Draw(seed));
         return simulation.Digest.Value;
     });
+
+    [Fact]
+    public void Seeds_of_two_clusters_should_run_the_same_way_twice()
+        => AssertRepeats(3, seed => TwoClusters.Run(LinkSettings.Draw(seed)).Digest);
 
     [Fact]
     public void Raft_seeds_should_run_the_same_way_twice() => AssertRepeats(20, seed =>

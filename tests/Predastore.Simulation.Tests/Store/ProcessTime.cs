@@ -17,38 +17,9 @@ internal sealed class ProcessTime(SimProcess process, VirtualClock clock) : Time
     /// <inheritdoc/>
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
     {
-        var timer = new Timer(process, callback, state);
+        var timer = new VirtualTimer(
+            (due, action) => process.After(due * 1000 / process.Host.ClockPerMille, action), () => callback(state));
         timer.Change(dueTime, period);
         return timer;
-    }
-
-    private sealed class Timer(SimProcess process, TimerCallback callback, object? state) : ITimer
-    {
-        private int _version;
-
-        public bool Change(TimeSpan dueTime, TimeSpan period)
-        {
-            int version = ++_version;
-            if (dueTime == Timeout.InfiniteTimeSpan)
-                return true;
-            long due = Math.Max(0, (long)dueTime.TotalMilliseconds) * 1000 / process.Host.ClockPerMille;
-            process.After(due, () =>
-            {
-                if (version != _version)
-                    return;
-                if (period != Timeout.InfiniteTimeSpan)
-                    Change(period, period);
-                callback(state);
-            });
-            return true;
-        }
-
-        public void Dispose() => _version++;
-
-        public ValueTask DisposeAsync()
-        {
-            Dispose();
-            return ValueTask.CompletedTask;
-        }
     }
 }

@@ -1,0 +1,172 @@
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Replication;
+using Predastore.Simulation.Tests.Raft;
+
+namespace Predastore.Simulation.Tests.Links;
+
+/// <summary>
+/// Two clusters on one virtual clock. Clients work during trouble of the kinds that the seed drew, and every command is judged.
+/// Then all is repaired, and the clusters must agree.
+/// </summary>
+internal abstract class TwoClusters : IDisposable
+{
+    private const int RepairRoundsMax = 200;
+
+    private readonly SimLine _fromEast;
+    private readonly SimLine _fromWest;
+
+    protected TwoClusters(LinkSettings settings)
+    {
+        World = new LinkWorld(settings);
+        (East, West) = (new SimCluster(World, "east"), new SimCluster(World, "west"));
+        (_fromEast, _fromWest) = (new SimLine(World), new SimLine(World));
+    }
+
+    public LinkWorld World { get; }
+
+    public SimCluster East { get; }
+
+    public SimCluster West { get; }
+
+    protected SimCluster AnyCluster => World.Random.Chance(500) ? East : West;
+
+    /// <summary>Runs a seed to its end.</summary>
+    /// <returns>Its digest, and how many changes of versions a link has brought.</returns>
+    /// <exception cref="InvariantException">Something did not hold.</exception>
+    public static (ulong Digest, int Brought) Run(LinkSettings settings)
+    {
+        using TwoClusters pair = new BucketLinkSimulation(settings);
+        try
+        {
+            pair.Run();
+            return (pair.World.Digest.Value, pair.East.Ledger.Ever.Concat(pair.West.Ledger.Ever).Count(c => c.After.Cause == Cause.Link));
+        }
+        catch (Exception error)
+        {
+            throw new InvariantException(
+                $"{error.Message} at {pair.World.Clock.Now} ms; {settings}\n{pair.World.Describe()}{(error is InvariantException ? "" : error)}");
+        }
+    }
+
+    public SimCluster Other(SimCluster cluster) => cluster == East ? West : East;
+
+    public SimLine LineFrom(SimCluster cluster) => cluster == East ? _fromEast : _fromWest;
+
+    /// <summary>What a gate does with a request whose signature is right.</summary>
+    public virtual Task<LinkAnswer> AnswerAsync(SimNode gate, LinkKeyRow key, LinkRequest request, Stream body)
+        => new LinkReceiver(gate.Store, gate.Cluster.Bytes).AnswerAsync(key, request, body, CancellationToken.None);
+
+    public void Dispose()
+    {
+        East.Dispose();
+        West.Dispose();
+        World.Dispose();
+    }
+
+    protected static LinkPage LinksOf(SimCluster cluster) => cluster.Answer(new Query { ListLinks = new ListLinks() }).Links;
+
+    protected LinkSender SenderOf(SimNode node)
+        => new(node.Store, remote => new PeerTarget(node.Store, new SimPeer(this, node, remote.KeyId), node.Cluster.Bytes), node);
+
+    /// <summary>Sets the clusters up, and starts the clients and the troubles of this kind of simulation.</summary>
+    protected abstract void Start();
+
+    /// <summary>Does what an administrator would do after the trouble, and checks the end.</summary>
+    protected abstract void Finish();
+
+    /// <summary>A cluster has just gone back to a backup.</summary>
+    protected abstract void Restored(SimCluster cluster);
+
+    protected void Every(LinkTrouble trouble, int meanMs, Action action)
+    {
+        if (World.Settings.Has(trouble))
+            World.Repeat(meanMs, action);
+    }
+
+    /// <summary>Runs until nothing is lacking. Time leaps meanwhile, so that long pauses between tries end.</summary>
+    protected void Await(Func<string?> lacking)
+    {
+        for (int round = 0; lacking() is { } what; round++)
+        {
+            InvariantException.Check(round < RepairRoundsMax, $"After the repair {what}");
+            World.Run(1_000);
+            World.Leap(LinkWorld.MinuteMs);
+        }
+    }
+
+    private void Run()
+    {
+        World.Calm = false;
+        Start();
+        Disturb();
+        World.Run(World.Settings.TroubledMs);
+        World.Calm = true;
+        World.Note("repair");
+        foreach (SimCluster cluster in (SimCluster[])[East, West])
+        {
+            (cluster.OffsetMs, cluster.Nodes[0].OffsetMs, cluster.Nodes[1].OffsetMs) = (0, 0, 0);
+            cluster.Bytes.KeyringIsAway = false;
+        }
+
+        // Stamps and retentions of wrong clocks lie in the past afterwards.
+        World.Leap(LinkWorld.DayMs);
+        Finish();
+        World.Run(0);
+    }
+
+    private void Disturb()
+    {
+        Every(LinkTrouble.Cuts, 8_000, () => At(AnyCluster, "reaches nobody", cluster => LineFrom(cluster).Cut(World.Random.Next(8_000))));
+        Every(LinkTrouble.Month, 40_000, () => At(AnyCluster, "is away for a month", GoAway));
+        Every(LinkTrouble.Clocks, 8_000, () => At(AnyCluster, "gets a wrong clock", SetClock));
+        Every(LinkTrouble.Crashes, 4_000, () => At(AnyCluster, "loses a node", cluster => cluster.Crash(World.Random.Next(2))));
+        Every(LinkTrouble.Leaders, 4_000, () => At(AnyCluster, "gets another leader", cluster =>
+        {
+            Array.Reverse(cluster.Nodes);
+            cluster.Lead(overlapMs: World.Random.Next(8_000));
+        }));
+        Every(LinkTrouble.Keys, 20_000, () => At(AnyCluster, "disables its keyring", cluster =>
+        {
+            cluster.Bytes.KeyringIsAway = true;
+            World.Clock.After(World.Random.Next(5_000), () => cluster.Bytes.KeyringIsAway = false);
+        }));
+        Every(LinkTrouble.Restores, 25_000, () => At(AnyCluster, "takes a backup", Restore));
+    }
+
+    private void At(SimCluster cluster, string what, Action<SimCluster> action)
+    {
+        World.Note($"{cluster.Name} {what}");
+        action(cluster);
+    }
+
+    private void GoAway(SimCluster cluster)
+    {
+        LineFrom(cluster).Cut(10_000);
+        LineFrom(Other(cluster)).Cut(10_000);
+        for (int step = 1; step <= 30; step++)
+            World.Clock.After(step * 300, () => World.Leap(LinkWorld.DayMs));
+    }
+
+    private void SetClock(SimCluster cluster)
+    {
+        int range = World.Random.Pick([1, 5_000, 5_000, 10 * 60_000, 120 * 60_000]);
+        if (World.Random.Chance(500))
+            cluster.OffsetMs = World.Random.Next(2 * range) - range;
+        else
+            cluster.AnyNode.OffsetMs = World.Random.Next(10_000) - 5_000;
+        World.Note($"{cluster.Name} is {cluster.OffsetMs} ms ahead");
+    }
+
+    private void Restore(SimCluster cluster)
+    {
+        (Action restore, int restores) = (cluster.Backup(), cluster.Restores);
+        World.Clock.After(World.Random.Next(10_000), () =>
+        {
+            if (World.Calm || cluster.Restores != restores)
+                return;
+            World.Note($"{cluster.Name} is restored");
+            restore();
+            Restored(cluster);
+        });
+    }
+}
