@@ -20,6 +20,10 @@
 #   scripts/chaos.sh hosts                   stop and replace hosts that have two disks each, and read everything without another host
 #   scripts/chaos.sh growth                  wipe each pair of four disks of one machine, and grow from one disk to five hosts
 #   scripts/chaos.sh move [VERSIONS KILLS]   move in from MinIO through kills (default 100000 20), under load, with troubles, and from Garage
+#   scripts/chaos.sh sites [TEST]            replicate between two clusters of three nodes that are 50 ms apart. TEST is one of these, with its sizes:
+#     lag, away (SITES_SECONDS=45)   overwrites (SITES_WRITES=1000000 SITES_KEYS=1000)   kills (SITES_KILLS=200)
+#     verify (SITES_VERSIONS=20000 SITES_PLANTED=100)   revoked (SITES_BACKLOG=1000000)   switches (SITES_SWITCHES=20)
+#     promotion, rejoin (SITES_CHANGES=5000). SITES_DELAY_MS=50 is the time in each direction.
 # The results go to the terminal and are added to $CHAOS_REPORT (default artifacts/chaos.txt). CHAOS_SEED repeats the random choices of a run.
 # CHAOS_NODES=5 uses five nodes and RS(3,2) for kill, power and restart. CHAOS_WRITERS (4) sets the load. CHAOS_ORPHAN_SECONDS (900) is how long
 # leftovers may stay. CHAOS_PRECOMPILED=1 compiles s3d ahead of time: that takes a minute, and nodes then start in two thirds of the time.
@@ -87,6 +91,18 @@ case $what in
     filter=Tests.Moving verbosity=detailed
     export MOVE_VERSIONS=${2:-100000} MOVE_KILLS=${3:-20} MOVE_MINUTES=${MOVE_MINUTES:-60}
     CLIENT_RETRY=1 "$ROOT/scripts/clients.sh" minio minio-mc garage restic
+    ;;
+  sites)
+    case ${2:-} in
+      '') filter=Tests.Sites. ;;
+      away) filter='Tests.Sites.&FullyQualifiedName~.Puts_' ;;
+      lag | overwrites | kills | verify | revoked | switches | promotion | rejoin) filter="Tests.Sites.&FullyQualifiedName~.${2^}_" ;;
+      *) usage ;;
+    esac
+    verbosity=detailed
+    export SITES_SECONDS=${SITES_SECONDS:-45} SITES_WRITES=${SITES_WRITES:-1000000} SITES_KILLS=${SITES_KILLS:-200}
+    export SITES_VERSIONS=${SITES_VERSIONS:-20000} SITES_BACKLOG=${SITES_BACKLOG:-1000000} SITES_SWITCHES=${SITES_SWITCHES:-20}
+    export SITES_CHANGES=${SITES_CHANGES:-5000} SITES_MINUTES=${SITES_MINUTES:-10}
     ;;
   hosts) filter=SeveralDisksSpecs ;;
   recovery) filter='Lifecycle.RecoverySpecs|FullyQualifiedName~Lifecycle.BackupSpecs' ;;

@@ -1,0 +1,101 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Amazon.S3;
+using Amazon.S3.Model;
+using Predastore.Cluster.Tests.Harness;
+using Predastore.Cluster.Tests.Moving;
+using Predastore.Http.Admin.Replication;
+
+namespace Predastore.Cluster.Tests.Sites;
+
+/// <summary>One of two clusters, with its clients, its administrator, and the line that leads to it.</summary>
+internal sealed class Site(S3Cluster cluster, TimeSpan delay) : IAsyncDisposable
+{
+    /// <summary>SITES_MINUTES: the longest wait.</summary>
+    public static readonly TimeSpan Limit = TimeSpan.FromMinutes(TestVariables.Number("SITES_MINUTES", 3));
+
+    private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(200);
+
+    private readonly Administrator _admin = new(cluster);
+
+    public S3Cluster Cluster => cluster;
+
+    public AmazonS3Client S3 { get; } = cluster.Client();
+
+    public LeanClient Lean { get; } = new(cluster);
+
+    public FarLine Line { get; } = new(cluster, delay);
+
+    /// <summary>Runs <c>s3d admin</c> with words that have no spaces of their own. It has to succeed.</summary>
+    public Task<string> AdminAsync(string words, params string[] more) => _admin.AdminAsync([.. words.Split(' '), .. more]);
+
+    public Task<CommandResult> TryAsync(string words, params string[] more)
+        => _admin.TryAsync(["admin", .. words.Split(' '), .. more, .. _admin.Target]);
+
+    public async Task<JsonNode> JsonAsync(string words) => JsonNode.Parse(await AdminAsync(words, "--json"))!;
+
+    public async Task BucketAsync(string name, bool versioned = true)
+    {
+        await S3.PutBucketAsync(name);
+        if (versioned)
+            await S3.VersioningAsync(name, VersionStatus.Enabled);
+    }
+
+    /// <summary>Makes a user with one statement that allows something, and returns his key.</summary>
+    public async Task<(string Id, string Secret)> UserAsync(string name, string actions, string resource)
+    {
+        await cluster.IdentityAsync("CreateUser", ("UserName", name));
+        string list = string.Join(", ", actions.Split(' ').Select(action => $"\"{action}\""));
+        await cluster.IdentityAsync(
+            "PutUserPolicy", ("UserName", name), ("PolicyName", "only"),
+            ("PolicyDocument", $$"""
+                {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": [{{list}}], "Resource": "{{resource}}"}]}
+                """));
+        JsonNode key = (await cluster.IdentityAsync("CreateAccessKey", ("UserName", name)))["AccessKey"]!;
+        return ((string)key["AccessKeyId"]!, (string)key["SecretAccessKey"]!);
+    }
+
+    public async Task<IReadOnlyList<OutgoingReplication>> OutgoingAsync()
+        => JsonSerializer.Deserialize(await AdminAsync("replication status --json"), ReplicationActions.Status.Answer)!.Outgoing;
+
+    /// <summary>Waits until the status says that all has arrived that was acknowledged until now.</summary>
+    public Task DrainAsync()
+    {
+        DateTimeOffset now = DateTimeOffset.UtcNow;
+        return WaitAsync("replication status", json => json["outgoing"]!.AsArray() is { Count: > 0 } all
+            && all.All(one => (long)one!["waiting"]! == 0 && (DateTimeOffset?)one["completeUntil"] >= now));
+    }
+
+    /// <summary>Waits until the answer of a command is as wanted, also while nodes are away.</summary>
+    public async Task<JsonNode> WaitAsync(string words, Func<JsonNode, bool> wanted)
+    {
+        for (DateTime end = DateTime.UtcNow + Limit; ; await Task.Delay(Poll))
+        {
+            CommandResult last = await TryAsync(words, "--json");
+            if (last.ExitCode == 0 && JsonNode.Parse(last.Output) is { } json && wanted(json))
+                return json;
+            Assert.True(DateTime.UtcNow < end, $"'{words}' is not as wanted after {Limit}:\n{last}");
+        }
+    }
+
+    public Task KillAsync() => cluster.KillAsync([.. cluster.Nodes]);
+
+    /// <summary>Starts the nodes that do not run, and waits until all are ready.</summary>
+    public Task StartAsync()
+    {
+        foreach (int node in cluster.Nodes.Where(node => !cluster.IsRunning(node)))
+            cluster.StartNode(node);
+        return cluster.WaitReadyAsync();
+    }
+
+    /// <summary>The versions and markers of a bucket, as <c>key id</c>.</summary>
+    public async Task<Dictionary<string, S3ObjectVersion>> VersionsAsync(string bucket)
+        => (await StoreComparison.ListAsync(S3, bucket)).ToDictionary(one => $"{one.Key} {one.VersionId}");
+
+    public ValueTask DisposeAsync()
+    {
+        Line.Dispose();
+        Lean.Dispose();
+        return cluster.DisposeAsync();
+    }
+}

@@ -1,0 +1,112 @@
+using System.Diagnostics;
+using System.Runtime.CompilerServices;
+using System.Text.Json.Nodes;
+using Amazon.S3;
+using Amazon.S3.Model;
+using Predastore.Cluster.Tests.Chaos;
+using Predastore.Cluster.Tests.Harness;
+using Xunit.Abstractions;
+
+namespace Predastore.Cluster.Tests.Sites;
+
+/// <summary>
+/// Two real clusters, each with its own CA and master key. <see cref="Here"/> knows the other as the remote "dr".
+/// </summary>
+internal sealed class TwoSites(Site here, Site there, ITestOutputHelper output)
+{
+    public const string Account = "123456789012";
+
+    /// <summary>SITES_DELAY_MS: what a byte takes from one site to the other, in the long tests.</summary>
+    public static readonly int DelayMs = TestVariables.Number("SITES_DELAY_MS", 50);
+
+    public Site Here => here;
+
+    public Site There => there;
+
+    /// <summary>A long test, between two clusters of three nodes.</summary>
+    public static Task RunAsync(ITestOutputHelper output, Func<TwoSites, Task> test, [CallerMemberName] string name = "")
+    {
+        ChaosOptions.RequireLong();
+        return RunAsync(ClusterShape.Three, TimeSpan.FromMilliseconds(DelayMs), output, async sites =>
+        {
+            long started = Stopwatch.GetTimestamp();
+            await test(sites);
+            sites.Say($"{name} took {Stopwatch.GetElapsedTime(started).TotalSeconds:0} s, with {DelayMs} ms in each direction");
+        });
+    }
+
+    public static async Task RunAsync(ClusterShape shape, TimeSpan delay, ITestOutputHelper output, Func<TwoSites, Task> test)
+    {
+        Task<S3Cluster>[] starts = [S3Cluster.StartAsync(shape, output), S3Cluster.StartAsync(shape, output)];
+        await ((Task)Task.WhenAll(starts)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await using Site? here = starts[0].IsCompletedSuccessfully ? new Site(await starts[0], delay) : null;
+        await using Site? there = starts[1].IsCompletedSuccessfully ? new Site(await starts[1], delay) : null;
+        await Task.WhenAll(starts);
+        await here!.Cluster.RunAsync(() => there!.Cluster.RunAsync(() => test(new TwoSites(here, there, output))));
+    }
+
+    /// <summary>Sends everything in a bucket to the one of the same name.</summary>
+    public static Task RuleAsync(AmazonS3Client s3, string bucket) => s3.PutBucketReplicationAsync(new PutBucketReplicationRequest
+    {
+        BucketName = bucket,
+        Configuration = new ReplicationConfiguration
+        {
+            Role = $"arn:aws:iam::{Account}:role/replication",
+            Rules =
+            [
+                new ReplicationRule
+                {
+                    Status = ReplicationRuleStatus.Enabled,
+                    Priority = 1,
+                    Filter = new ReplicationRuleFilter { Prefix = "" },
+                    DeleteMarkerReplication = new() { Status = DeleteMarkerReplicationStatus.Enabled },
+                    ExistingObjectReplication = new() { Status = ExistingObjectReplicationStatus.Enabled },
+                    Destination = new ReplicationDestination { BucketArn = $"arn:aws:s3:::dr/{bucket}" },
+                },
+            ],
+        },
+    });
+
+    public void Say(string line)
+    {
+        output.WriteLine(line);
+        if (new ChaosOptions().Report is { Length: > 0 } report)
+            File.AppendAllText(report, $"{DateTime.UtcNow:HH:mm:ss} {line}\n");
+    }
+
+    /// <summary>Issues a key there, and enters it here.</summary>
+    public async Task ConnectAsync(string accept, params string[] more)
+    {
+        JsonNode issued = await there.JsonAsync($"remote accept --name main {accept}");
+        string file = here.Cluster.Files["dr.secret"];
+        await File.WriteAllTextAsync(file, (string)issued["secret"]!);
+        await here.AdminAsync(
+            $"remote set --name dr --address {there.Line.Url} --key-id {issued["key"]!["keyId"]}",
+            ["--secret-file", file, "--ca", there.Cluster.Files.CaFile, .. more]);
+    }
+
+    /// <summary>Makes a bucket at both sites, which replicates with all its deletions.</summary>
+    public async Task LinkAsync(string bucket, bool versioned = true)
+    {
+        await ConnectAsync($"--bucket {bucket} --deletes", "--allow", $"{Account}:{bucket}", "--deletes");
+        await Task.WhenAll(here.BucketAsync(bucket, versioned), there.BucketAsync(bucket, versioned));
+        await RuleAsync(here.S3, bucket);
+        await here.DrainAsync();
+    }
+
+    /// <summary>Makes the other site the standby of this one.</summary>
+    public async Task JoinAsync()
+    {
+        await ConnectAsync("--site");
+        await here.AdminAsync($"site join --remote dr --address {here.Line.Url}");
+        await CaughtUpAsync(there);
+    }
+
+    /// <summary>Waits until a standby knows that it has all that was acknowledged until now.</summary>
+    public static Task CaughtUpAsync(Site standby)
+    {
+        DateTimeOffset now = DateTimeOffset.UtcNow;
+        return standby.WaitAsync(
+            "site status", json => (string?)json["role"] == "standby" && (DateTimeOffset?)json["completeUntil"] >= now);
+    }
+}
