@@ -1,6 +1,8 @@
+using Predastore.Actors.Foreign;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
 using Predastore.Actors.Replication;
+using Predastore.Http.Moving;
 using Predastore.Http.Requests;
 
 namespace Predastore.Http.Links;
@@ -8,11 +10,12 @@ namespace Predastore.Http.Links;
 /// <summary>A node's two ends of replication, joined to its keyring and to HTTP.</summary>
 public sealed class LinkEnds
 {
+    private readonly Gate _gate;
     private readonly ILinkStore _store;
 
     internal LinkEnds(Gate gate, ILinkStore store)
     {
-        _store = store;
+        (_gate, _store) = (gate, store);
         Keys = new LinkKeys(gate.Keyring, gate.Masters);
         Peers = new LinkPeers(gate.Masters, gate.Time);
         Receiver = new LinkReceiver(store, Keys);
@@ -29,5 +32,5 @@ public sealed class LinkEnds
 
     private ILinkTarget Open(RemoteRow remote) => remote.Merges
         ? new PeerTarget(_store, Peers.Of(remote), Keys)
-        : throw new LinkException(LinkFault.Unsupported, $"The remote {remote.Name} has no key from 's3d admin remote accept'.");
+        : new ForeignTarget(_store, ForeignStore.Open(remote, _gate.Masters, _gate.Time), Keys, _gate.Time);
 }

@@ -2,7 +2,9 @@ using Predastore.Http.Protocol;
 
 namespace Predastore.Http.Moving;
 
-/// <summary>A request to another store. It is a GET or a HEAD, so nothing can be written there.</summary>
+/// <summary>
+/// A request to another store. <see cref="RemoteLine"/> sends it as a GET or a HEAD, so a move cannot write there.
+/// </summary>
 /// <param name="Path">Encoded already. It is sent as it is, with its dots and double slashes.</param>
 internal sealed record RemoteCall(string Path)
 {

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Net;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Moving;
@@ -6,18 +5,16 @@ using Predastore.Http.Auth;
 
 namespace Predastore.Http.Moving;
 
-/// <summary>Signs requests to another store, sends them, and repeats those that meet a passing fault. Thread-safe.</summary>
+/// <summary>Sends requests that read another store, and repeats those that meet a passing fault. Thread-safe.</summary>
 internal sealed class RemoteLine(RemoteRow row, string secret, TimeProvider time, Func<IPAddress, bool> isRefused) : IDisposable
 {
     /// <summary>Of one request, and of one piece of a body.</summary>
     public const int TriesMax = 3;
 
     private const int ErrorBytesMax = 64 << 10;
-    private static readonly UriCreationOptions Unchanged = new() { DangerousDisablePathAndQueryCanonicalization = true };
 
     private readonly HttpMessageInvoker _http = new(RemoteSockets.HandlerOf(row, isRefused));
-    private readonly string _host = HostOf(new Uri(row.Address));
-    private volatile Tuple<string, byte[]> _keyOfDay = new("", []);
+    private readonly RemoteSigner _signer = new(row, secret, time);
 
     /// <summary>For an answer, and for each read of a body that is left to the caller.</summary>
     public TimeSpan Patience { get; init; } = TimeSpan.FromSeconds(30);
@@ -84,12 +81,8 @@ internal sealed class RemoteLine(RemoteRow row, string secret, TimeProvider time
         _ => $"does not {what}: {answer.Words}",
     });
 
-    public void Dispose() => _http.Dispose();
-
-    private static string HostOf(Uri url)
-        => (url.HostNameType == UriHostNameType.IPv6 ? url.Host : url.IdnHost) + (url.IsDefaultPort ? "" : $":{url.Port}");
-
-    private static async Task<byte[]?> ReadAsync(HttpContent content, int bytesMax, CancellationToken cancel)
+    /// <summary>A whole body; null if it is too long.</summary>
+    public static async Task<byte[]?> ReadAsync(HttpContent content, int bytesMax, CancellationToken cancel)
     {
         try
         {
@@ -102,9 +95,12 @@ internal sealed class RemoteLine(RemoteRow row, string secret, TimeProvider time
         }
     }
 
+    public void Dispose() => _http.Dispose();
+
     private async Task<RemoteAnswer> TryAsync(RemoteCall call, CancellationToken cancel)
     {
-        using HttpRequestMessage request = Sign(call);
+        using HttpRequestMessage request = _signer.Sign(
+            call.IsHead ? HttpMethod.Head : HttpMethod.Get, call.Path, call.QueryText, call.Headers, SigV4.EmptySha256);
         HttpResponseMessage response = await _http.SendAsync(request, cancel);
         if (response.IsSuccessStatusCode && call is { BytesMax: 0, IsHead: false })
             return new RemoteAnswer(response, null);
@@ -113,33 +109,5 @@ internal sealed class RemoteLine(RemoteRow row, string secret, TimeProvider time
             int bytesMax = response.IsSuccessStatusCode ? call.BytesMax : ErrorBytesMax;
             return new RemoteAnswer(response, call.IsHead ? [] : await ReadAsync(response.Content, bytesMax, cancel));
         }
-    }
-
-    private HttpRequestMessage Sign(RemoteCall call)
-    {
-        string now = time.GetUtcNow().UtcDateTime.ToString(SigV4.TimeFormat, CultureInfo.InvariantCulture), day = now[..8];
-        string query = call.QueryText, scope = $"{day}/{row.Region}/{SigV4.Service}/{SigV4.Terminator}";
-        (string Name, string Value)[] headers =
-        [
-            .. call.Headers.Concat([("host", _host), ("x-amz-content-sha256", SigV4.EmptySha256), ("x-amz-date", now)])
-                .OrderBy(header => header.Item1, StringComparer.Ordinal),
-        ];
-        HttpMethod method = call.IsHead ? HttpMethod.Head : HttpMethod.Get;
-        string names = string.Join(';', headers.Select(header => header.Name));
-        string lines = string.Concat(headers.Select(header => $"{header.Name}:{header.Value}\n"));
-        string hash = SigV4.Sha256Hex($"{method.Method}\n{call.Path}\n{query}\n{lines}\n{names}\n{SigV4.EmptySha256}");
-        Tuple<string, byte[]> key = _keyOfDay;
-        if (key.Item1 != day)
-            _keyOfDay = key = new(day, SigV4.SigningKey(secret, day, row.Region, SigV4.Service));
-        string signature = SigV4.Sign(key.Item2, SigV4.StringToSign(now, scope, hash));
-
-        var url = new Uri($"{row.Address}{call.Path}{(query.Length > 0 ? "?" : "")}{query}", Unchanged);
-        var request = new HttpRequestMessage(method, url);
-        foreach ((string name, string value) in headers)
-            request.Headers.TryAddWithoutValidation(name, value);
-        request.Headers.TryAddWithoutValidation("User-Agent", "predastore");
-        request.Headers.TryAddWithoutValidation(
-            "Authorization", $"{SigV4.Algorithm} Credential={row.KeyId}/{scope}, SignedHeaders={names}, Signature={signature}");
-        return request;
     }
 }

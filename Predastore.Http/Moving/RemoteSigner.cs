@@ -1,4 +1,6 @@
 using System.Globalization;
+using System.Security.Cryptography;
+using System.Text;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Auth;
 
@@ -30,8 +32,11 @@ public sealed class RemoteSigner(RemoteRow row, string secret, TimeProvider time
                 .OrderBy(header => header.Item1, StringComparer.Ordinal),
         ];
         string names = string.Join(';', headers.Select(header => header.Name));
-        string lines = string.Concat(headers.Select(header => $"{header.Name}:{header.Value}\n"));
-        string hash = SigV4.Sha256Hex($"{method.Method}\n{path}\n{query}\n{lines}\n{names}\n{payload}");
+        string lines = string.Concat(headers.Select(header => $"{header.Name}:{Trimmed(header.Value)}\n"));
+
+        // Each character of a header is one byte on the wire.
+        string hash = Convert.ToHexStringLower(
+            SHA256.HashData(Encoding.Latin1.GetBytes($"{method.Method}\n{path}\n{query}\n{lines}\n{names}\n{payload}")));
         Tuple<string, byte[]> key = _keyOfDay;
         if (key.Item1 != day)
             _keyOfDay = key = new(day, SigV4.SigningKey(secret, day, row.Region, SigV4.Service));
@@ -50,6 +55,9 @@ public sealed class RemoteSigner(RemoteRow row, string secret, TimeProvider time
             "Authorization", $"{SigV4.Algorithm} Credential={row.KeyId}/{scope}, SignedHeaders={names}, Signature={signature}");
         return request;
     }
+
+    private static string Trimmed(string value)
+        => string.Join(' ', value.Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries));
 
     private static string HostOf(Uri url)
         => (url.HostNameType == UriHostNameType.IPv6 ? url.Host : url.IdnHost) + (url.IsDefaultPort ? "" : $":{url.Port}");

@@ -97,7 +97,7 @@ public sealed partial class RemoteStore : IOldStore, IDisposable
     /// <inheritdoc/>
     public void Dispose() => Line.Dispose();
 
-    private static bool IsBadName(RemoteAnswer answer)
+    internal static bool IsBadName(RemoteAnswer answer)
         => answer.Code is "XMinioInvalidObjectName" or "XMinioInvalidResourceName" or "KeyTooLongError";
 
     // The length of the text before the first name between slashes that is empty, "." or "..".

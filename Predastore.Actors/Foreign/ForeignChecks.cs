@@ -1,0 +1,102 @@
+using System.Collections.Concurrent;
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Replication;
+
+namespace Predastore.Actors.Foreign;
+
+/// <summary>Finds out what the buckets of a foreign store can hold, and remembers it for a while. Thread-safe.</summary>
+internal sealed class ForeignChecks(IForeignStore other, TimeProvider time)
+{
+    private const string ProbeKey = "predastore-probe", DefaultKmsKey = "aws/s3";
+    private const int KnownMax = 10_000;
+    private static readonly TimeSpan Lasts = TimeSpan.FromSeconds(10);
+
+    private readonly ConcurrentDictionary<string, (long At, ForeignBucket State)> _buckets = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<(string Bucket, string KmsKey), long> _encrypts = [];
+
+    /// <summary>The kinds of checksums that the store has refused, for whole objects or for parts.</summary>
+    public ConcurrentDictionary<(ChecksumAlgorithm, ChecksumType, bool InParts), bool> RefusedChecksums { get; } = [];
+
+    /// <summary>The seal that names the KMS key of a copy. Without a name the store takes its default key.</summary>
+    public static InnerSeal SealOf(InnerSeal seal, LinkRule? rule) => new()
+    {
+        Kind = InnerSealKind.InnerSealKms,
+        KeyId = rule is { KmsKey.Length: > 0 } ? rule.KmsKey : seal.KeyId == DefaultKmsKey ? "" : seal.KeyId,
+        Context = seal.Context,
+    };
+
+    /// <exception cref="LinkException">The bucket cannot take the link.</exception>
+    public async Task<ForeignBucket> RequireAsync(LinkView view, CancellationToken cancel)
+    {
+        string target = view.Link.Target, named = $"The bucket {target} of the remote {view.Remote.Name}";
+        if (view.Link.Site)
+            throw new LinkException(LinkFault.Role, $"The remote {view.Remote.Name} has no link key, so it cannot be a standby.");
+        if (!_buckets.TryGetValue(target, out (long At, ForeignBucket State) known) || time.GetElapsedTime(known.At) >= Lasts)
+            Keep(_buckets, target, known = (time.GetTimestamp(), await other.BucketAsync(target, cancel).ConfigureAwait(false)));
+
+        return known.State switch
+        {
+            // Delete markers carry no label, so only this keeps them from going round.
+            { MaySendOn: true } => throw new LinkException(
+                LinkFault.TwoWay,
+                $"{named} is in a Predastore, and replicates too or denies s3:GetReplicationConfiguration. Objects could go "
+                + "back and forth for ever. Give the remote a key from 's3d admin remote accept' there."),
+            { HasLocks: false } when view.Head.ObjectLock => throw new LinkException(
+                LinkFault.BucketState,
+                $"{named} has no Object Lock, and {view.Link.Bucket} has. Choose a bucket with Object Lock."),
+            { HasVersions: false } when !view.Remote.Deletes => throw new LinkException(
+                LinkFault.BucketState,
+                $"{named} has no versioning, so each overwrite and deletion erases an object there. Enable versioning there, "
+                + "or allow this with --deletes of 's3d admin remote set'."),
+            var state => state,
+        };
+    }
+
+    /// <summary>Also tries the rights, and the storage classes and KMS keys of the rules.</summary>
+    public async Task TestAsync(LinkView view, CancellationToken cancel)
+    {
+        _buckets.TryRemove(view.Link.Target, out _);
+        await RequireAsync(view, cancel).ConfigureAwait(false);
+        IEnumerable<LinkRule> rules = view.Bucket?.Links.FirstOrDefault(link => link.Id == view.Link.Id)?.Rules ?? [];
+        try
+        {
+            foreach (LinkRule rule in rules.DistinctBy(rule => (rule.StorageClass, rule.KmsKey)))
+            {
+                var name = new ForeignName(view.Link.Target, rule.Prefix + ProbeKey);
+                var row = new VersionRow { Attributes = new Attributes { StorageClass = rule.StorageClass } };
+                await other.HeadAsync(name, cancel).ConfigureAwait(false);
+                await other.TryWriteAsync(name, row, cancel).ConfigureAwait(false);
+                if (rule.KmsKey.Length > 0)
+                    await RequireKmsAsync(name, SealOf(new InnerSeal(), rule), cancel).ConfigureAwait(false);
+            }
+        }
+        catch (ForeignRefusalException refusal)
+        {
+            throw new LinkException(refusal.Error);
+        }
+    }
+
+    /// <summary>Some stores ignore the headers of SSE-KMS, and would keep the bytes in the clear.</summary>
+    public async Task RequireKmsAsync(ForeignName name, InnerSeal seal, CancellationToken cancel)
+    {
+        if (_encrypts.TryGetValue((name.Bucket, seal.KeyId), out long at) && time.GetElapsedTime(at) < Lasts)
+            return;
+        if (!await other.TryWriteAsync(name, new VersionRow { InnerSeal = seal }, cancel).ConfigureAwait(false))
+        {
+            throw new ForeignRefusalException(
+                LinkFault.Unsupported,
+                $"The store of the bucket {name.Bucket} does not encrypt with KMS keys, so objects with SSE-KMS are not sent "
+                + "there. Set up its KMS, or leave such objects out of the rule.");
+        }
+
+        Keep(_encrypts, (name.Bucket, seal.KeyId), time.GetTimestamp());
+    }
+
+    private static void Keep<TKey, TValue>(ConcurrentDictionary<TKey, TValue> known, TKey key, TValue value)
+        where TKey : notnull
+    {
+        if (known.Count >= KnownMax)
+            known.Clear();
+        known[key] = value;
+    }
+}

@@ -1,0 +1,69 @@
+using Google.Protobuf;
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Metadata.Storage;
+using Predastore.Actors.Moving;
+
+namespace Predastore.Actors.Foreign;
+
+/// <summary>Reads the versions of one key, here and in the foreign store.</summary>
+internal sealed record ForeignKey(ForeignLink Link, string Key)
+{
+    /// <summary>Of one key, so that a very long history cannot hold up a link.</summary>
+    public const int VersionsMax = 100_000;
+
+    private const uint FirstPageRows = 4, PageRows = 256;
+
+    /// <summary>The place behind all versions of the key.</summary>
+    public ByteString End => ByteString.CopyFrom(KeySchema.PlaceOf(new VersionRow { Key = Key, Position = new Position() }));
+
+    /// <summary>The key of a place; empty for none.</summary>
+    public static string KeyAt(ByteString place) => place.IsEmpty ? "" : KeySchema.KeyAt(place.Span);
+
+    /// <param name="id">Null for the current version. A bucket without versioning has no other, and may refuse ids.</param>
+    public ForeignName Name(string? id = null) => new(Link.View.Link.Target, Key, Link.State.HasVersions ? id : null);
+
+    public Task<VersionRow?> HeadAsync(string? id = null) => Link.Other.HeadAsync(Name(id), Link.Cancel);
+
+    /// <summary>The due rows, lowest position first, each with the link as it was read.</summary>
+    public async IAsyncEnumerable<(DueVersion Row, LinkRow Link)> DueAsync()
+    {
+        for (var page = new QueryResult { Truncated = true }; page.Truncated;)
+        {
+            var list = new ListDue { Link = Link.View.Link.Id, Key = Key, After = page.NextCursor, Limit = PageRows };
+            page = await Link.QueryAsync(new Query { ListDue = list }).ConfigureAwait(false);
+            foreach (DueVersion row in page.Links.Versions)
+                yield return (row, page.Links.Links[0]);
+        }
+    }
+
+    /// <summary>The versions that the link covers, newest first, each with the link as it was read.</summary>
+    public async IAsyncEnumerable<(DueVersion Row, LinkRow Link)> CoveredAsync()
+    {
+        ByteString after = ByteString.CopyFrom(KeySchema.PlaceBefore(Key));
+        for (uint read = 0, limit = FirstPageRows; read < VersionsMax
+            && Link.View.Bucket is not null; read += limit, limit = PageRows)
+        {
+            var list = new ListLinked { Link = Link.View.Link.Id, After = after, Until = End, Limit = limit };
+            QueryResult page = await Link.QueryAsync(new Query { ListLinked = list }).ConfigureAwait(false);
+            foreach (DueVersion row in page.Links.Versions)
+                yield return (row, page.Links.Links[0]);
+            if (!page.Truncated)
+                break;
+            after = page.NextCursor;
+        }
+    }
+
+    /// <summary>The versions and markers of the foreign store, newest first.</summary>
+    public async Task<List<ListedVersion>> ListedAsync()
+    {
+        List<ListedVersion> lines = [];
+        OldPage? page = null;
+        do
+        {
+            page = await Link.Other.ListAsync(Link.View.Link.Target, Key, "", page?.Next, Link.Cancel).ConfigureAwait(false);
+            lines.AddRange(page.Versions.Where(line => line.Key == Key));
+        }
+        while (page.Next is not null && page.Versions.All(line => line.Key == Key) && lines.Count < VersionsMax);
+        return lines;
+    }
+}

@@ -1,0 +1,37 @@
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Objects;
+using Predastore.Actors.Replication;
+
+namespace Predastore.Actors.Foreign;
+
+/// <summary>Both ends of a link, for one delivery or comparison.</summary>
+internal sealed record ForeignLink(
+    ILinkStore Store, IForeignStore Other, ILinkKeys Keys, TimeProvider Time, ForeignChecks Checks, LinkView View,
+    ForeignBucket State, CancellationToken Cancel)
+{
+    /// <summary>The name of the sending bucket in labels.</summary>
+    public string Source { get; } = CopyLabel.SourceOf(View.Head);
+
+    public long NowMs => Time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    /// <summary>Null for what another has written, and for delete markers.</summary>
+    public CopyLabel? LabelOf(VersionRow? copy) => CopyLabel.Of(copy, Source);
+
+    public async Task StoreAsync(IEnumerable<SettledRow> rows)
+    {
+        foreach (List<SettledRow> some in LinkRows.Chunks(rows, row => row))
+        {
+            var command = new Command { ChangeLink = new ChangeLink { Link = View.Link.Id, Settled = { some } } };
+            CommandResult result = await Store.ExecuteAsync(command, Cancel).ConfigureAwait(false);
+            if (result.Code != ResultCode.ResultOk)
+                throw Ended();
+        }
+    }
+
+    public async Task<QueryResult> QueryAsync(Query query)
+        => await Store.QueryAsync(query, Cancel).ConfigureAwait(false) is { Code: ResultCode.ResultOk } page
+            ? page
+            : throw Ended();
+
+    private LinkException Ended() => new(LinkFault.NotAllowed, $"The replication of the bucket {View.Link.Bucket} was removed.");
+}

@@ -1,0 +1,186 @@
+using Predastore.Actors.Metadata;
+
+namespace Predastore.Actors.Foreign;
+
+/// <summary>
+/// To a bucket with versioning. The versions go oldest first. If an older one lands last, the current one goes again before any
+/// row of the key is settled.
+/// </summary>
+internal sealed class HistoryDelivery(ForeignKey key) : KeyDelivery(key)
+{
+    private const int DoublesMax = 16;
+
+    private readonly CopySearch _search = new(key);
+
+    protected override async Task SendAsync()
+    {
+        await AddUnwalkedAsync().ConfigureAwait(false);
+        Slots.Sort(
+            (left, right) => (left.Position.Index, left.Position.Place).CompareTo((right.Position.Index, right.Position.Place)));
+        if (Link.LabelOf(Top) is { } label
+            && Slots.Find(slot => label.IsNull ? slot.Name is null : label.Stamp.Equals(slot.Name)) is { } own)
+            TakeTop(own, label);
+        if (Top is { DeleteMarker: true })
+            await TakeRepeatedMarkerAsync(Top.ForeignId).ConfigureAwait(false);
+
+        Slot? below = null, failed = null;
+        foreach (Slot slot in Slots.Where(slot => !slot.IsLeft))
+        {
+            try
+            {
+                if (failed is not null && slot is { Version: not null, HasCopy: false })
+                    throw Waits(failed);
+                await SendAsync(slot, below).ConfigureAwait(false);
+            }
+            catch (ForeignRefusalException refusal)
+            {
+                Fail(slot, refusal);
+                bool mayHeal = !refusal.IsStale && refusal.Error.Fault != LinkFault.Unsupported;
+                if (mayHeal && slot is { Version: not null, HasCopy: false } && (slot.Row.Due?.Tries ?? 0) < TriesInOrder)
+                    failed ??= slot;
+            }
+
+            below = slot.HasCopy ? slot : below;
+        }
+
+        if (!HasMore)
+            await RestoreCurrentAsync().ConfigureAwait(false);
+    }
+
+    private static ForeignRefusalException Waits(Slot failed)
+        => new(failed.Error!.Fault, $"It waits for the older version {VersionId.Format(failed.Version!)}. {failed.Error.Text}");
+
+    // A kill may have come between the write of the current version there and the note of it here.
+    private void TakeTop(Slot slot, CopyLabel label)
+    {
+        if (!slot.Ids.Contains(Top!.ForeignId) && (slot.Copy.Position is not { } known || !Stamp.IsBelow(label.Stamp, known)))
+            slot.Take(label.Stamp, new ForeignWritten(Top.ForeignId, Top.Etag), Erases(slot));
+    }
+
+    // Likewise for a marker that went again as the current version. If nobody knew it, it would outlast its deletion here.
+    private async Task TakeRepeatedMarkerAsync(string id)
+    {
+        Slot[] markers = [.. Slots.Where(slot => (slot.Version ?? slot.Removed)?.DeleteMarker == true)];
+        if (Array.Exists(markers, slot => !slot.Position.Equals(slot.Copy.Position))
+            || await IsKnownAsync(id).ConfigureAwait(false))
+            return;
+        Slot? newest = await NewestCopiedAsync().ConfigureAwait(false);
+        if (markers is [.., var last] && (newest is null || Stamp.IsBelow(newest.Position, last.Position)))
+            newest = last;
+        if ((newest?.Version ?? newest?.Removed)?.DeleteMarker != true)
+            return;
+        Add(newest!);
+        newest!.Take(newest.Position, new ForeignWritten(id, ""), erases: false);
+    }
+
+    private ValueTask<Slot?> NewestCopiedAsync()
+        => Key.CoveredAsync().Select(one => SlotOf(one.Row)).FirstOrDefaultAsync(slot => slot.HasCopy, Link.Cancel);
+
+    // The walk makes versions due newest first, and a new write does not wait for it.
+    private async Task AddUnwalkedAsync()
+    {
+        if (Link.View.Link is not { Walking: true } link || link.Walked.Span.SequenceCompareTo(Key.End.Span) >= 0)
+            return;
+        var oldest = new Queue<Slot>();
+        Position newest = Slots.MaxBy(slot => slot.Position.Index)!.Position;
+        await foreach ((DueVersion row, _) in Key.CoveredAsync().ConfigureAwait(false))
+        {
+            if (row.Due is null && new Slot(row) is { HasCopy: false } slot && Stamp.IsBelow(slot.Position, newest)
+                && VersionUpload.CanSend(row.Version))
+                oldest.Enqueue(slot);
+            if (oldest.Count > SlotsMax)
+                (_, HasMore, newest) = (oldest.Dequeue(), true, oldest.Peek().Position);
+        }
+
+        Slots.RemoveAll(slot => Stamp.IsBelow(newest, slot.Position));
+        Slots.AddRange(oldest);
+    }
+
+    private async Task SendAsync(Slot slot, Slot? below)
+    {
+        if (!slot.Position.Equals(slot.Copy.Position) && (slot.Version ?? slot.Removed) is { } row)
+            await LookForAsync(slot, row, below).ConfigureAwait(false);
+
+        var fields = new CopyFields(Key, slot);
+        if (slot.Version is not null && !(slot.HasCopy && await fields.TryUpdateAsync(Top).ConfigureAwait(false)))
+            await PutAsync(slot).ConfigureAwait(false);
+        await VersionUpload.AbortAsync(Key, slot).ConfigureAwait(false);
+
+        List<string> ids = [.. slot.Copy.Replaced];
+        if (slot.Removed is { } gone && slot.Copy.Position is { } copied && !Stamp.IsBelow(gone.Position, copied))
+            ids.AddRange(slot.Ids);
+
+        // A request that came very late may have left a double that no row names.
+        for (int round = 0; ids.Count > 0 && round < DoublesMax; round++)
+        {
+            try
+            {
+                foreach (string id in ids)
+                    await fields.EraseAsync(id).ConfigureAwait(false);
+            }
+            finally
+            {
+                Top = await Key.HeadAsync().ConfigureAwait(false);
+            }
+
+            bool isDouble = !slot.IsKept && slot.Removed is not null && slot.Removed.Position.Equals(Link.LabelOf(Top)?.Stamp);
+            ids = isDouble ? [Top!.ForeignId] : [];
+        }
+
+        slot.Copy.Replaced.Clear();
+    }
+
+    private async Task LookForAsync(Slot slot, VersionRow row, Slot? below)
+    {
+        // An earlier link to this bucket may have sent what existed before this one.
+        bool mayLieBelow = slot.Row.Due is not { Born: true } && (Top is { DeleteMarker: true }
+            || (Link.LabelOf(Top) is { } label && Stamp.IsBelow(row.Position, label.Stamp)));
+        ForeignWritten? found = null;
+        if (!row.DeleteMarker)
+        {
+            found = mayLieBelow ? await _search.ObjectAsync(row.Position, slot.Version?.Size).ConfigureAwait(false) : null;
+        }
+        else
+        {
+            // A marker has no label. One that no version here accounts for is taken for it.
+            string? id = mayLieBelow && slot.Version is not null
+                ? await _search.MarkerAboveAsync(below?.Copy.Id).ConfigureAwait(false)
+                : null;
+            id ??= Top is { DeleteMarker: true } ? Top.ForeignId : null;
+            if (id is not null && !await IsKnownAsync(id).ConfigureAwait(false))
+                found = new ForeignWritten(id, "");
+        }
+
+        if (found is not null)
+            slot.Take(row.Position, found, Erases(slot));
+
+        // A marker may have gone there just before a kill, and a null version may have replaced it here since.
+        if (slot is { Name: null, Row.Due: { } due } && due.First != due.Last && Erases(slot) && Top is { DeleteMarker: true }
+            && !await IsKnownAsync(Top.ForeignId).ConfigureAwait(false))
+            slot.Copy.Replaced.Add(Top.ForeignId);
+    }
+
+    private async Task<bool> IsKnownAsync(string id) => Slots.Exists(slot => slot.Ids.Concat(slot.Copy.Replaced).Contains(id))
+        || await Key.CoveredAsync().AnyAsync(one => new Slot(one.Row).Ids.Contains(id), Link.Cancel).ConfigureAwait(false);
+
+    private async Task RestoreCurrentAsync()
+    {
+        if (Slots.Exists(slot => slot.Row.IsLatest && slot.HasCopy && slot.Copy.Id == Top?.ForeignId))
+            return;
+        Slot? newest = await NewestCopiedAsync().ConfigureAwait(false);
+        if (newest is null || (Top is null ? newest.Version!.DeleteMarker : newest.Ids.Contains(Top.ForeignId)))
+            return;
+
+        // What somebody else has written there stays on top, and so does a newer version whose deletion did not go there.
+        CopyLabel? label = Link.LabelOf(Top);
+        bool isBehind = Top is null || (label is not null && Stamp.IsBelow(label.Stamp, newest.Position))
+            || (Top.DeleteMarker
+                && !Slots.Exists(slot => Stamp.IsBelow(newest.Position, slot.Position) && slot.Ids.Contains(Top.ForeignId))
+                && await IsKnownAsync(Top.ForeignId).ConfigureAwait(false));
+        Add(newest);
+        if (isBehind)
+            await PutAsync(newest).ConfigureAwait(false);
+        else if (newest.Position.Equals(label?.Stamp))
+            TakeTop(newest, label);
+    }
+}

@@ -1,0 +1,131 @@
+using Predastore.Actors.Metadata;
+
+namespace Predastore.Actors.Foreign;
+
+/// <summary>
+/// Sends what is due of one key. The cluster stores each copy before the next version is written. So after a kill only the
+/// current version of the store can be unknown here, and its label tells what it is. Not thread-safe.
+/// </summary>
+internal abstract class KeyDelivery(ForeignKey key)
+{
+    /// <summary>A version that has failed fewer times holds the newer ones of its key back.</summary>
+    protected const int TriesInOrder = 3;
+
+    /// <summary>Of one delivery. The other rows of the key stay due.</summary>
+    protected const int SlotsMax = 256;
+
+    protected ForeignKey Key => key;
+
+    protected ForeignLink Link => key.Link;
+
+    /// <summary>Oldest first.</summary>
+    protected List<Slot> Slots { get; } = [];
+
+    /// <summary>True if newer rows wait for the next delivery.</summary>
+    protected bool HasMore { get; set; }
+
+    /// <summary>The current version or marker of the store.</summary>
+    protected VersionRow? Top { get; set; }
+
+    /// <param name="asked">The rows that the sender has read. The key may have more.</param>
+    public async Task<IReadOnlyList<SettledRow>> RunAsync(IEnumerable<DueVersion> asked)
+    {
+        await ReadAsync([.. asked.Select(row => row.Due.First)]).ConfigureAwait(false);
+        try
+        {
+            if (Slots.Count > 0)
+            {
+                Top = await key.HeadAsync().ConfigureAwait(false);
+                await SendAsync().ConfigureAwait(false);
+            }
+        }
+        catch (ForeignRefusalException refusal)
+        {
+            // The current object is wrong there, so no row of the key has arrived.
+            foreach (Slot slot in Slots.Where(slot => slot.Error is null))
+                Fail(slot, refusal);
+        }
+
+        return Reports(settles: true);
+    }
+
+    protected static void Fail(Slot slot, ForeignRefusalException refusal)
+        => (slot.Error, slot.IsLeft) = (refusal.Error, slot.IsLeft || refusal.IsStale);
+
+    /// <summary>Such a version leaves no row if it is deleted, so its copy would stay for ever.</summary>
+    protected static bool IsTooNew(DueVersion row, LinkRow link) => row.Due is { Born: true } due && due.First > link.Taken;
+
+    protected abstract Task SendAsync();
+
+    /// <summary>The slot of a version that the link covers. It is one of <see cref="Slots"/> if it is due.</summary>
+    protected Slot SlotOf(DueVersion row)
+        => Slots.Find(slot => row.Version.Position.Equals(slot.Version?.Position)) ?? new Slot(row) { IsLeft = true };
+
+    protected void Add(Slot slot)
+    {
+        if (!Slots.Contains(slot))
+            Slots.Add(slot);
+    }
+
+    /// <summary>True if the copy of an earlier null version goes when this slot has a new one.</summary>
+    protected bool Erases(Slot slot) => Link.State.HasVersions
+        && (slot.Removed is not null
+            || (Link.View.Remote.Deletes && slot.Version is { } row && Link.View.RuleOf(row)?.Deletes == true));
+
+    /// <summary>Writes the version of a slot on top.</summary>
+    protected async Task PutAsync(Slot slot)
+    {
+        VersionRow version = slot.Version!;
+        await StoreCopiesAsync().ConfigureAwait(false);
+        if (version.DeleteMarker)
+        {
+            string id = await Link.Other.DeleteAsync(key.Name(), bypasses: false, Link.Cancel).ConfigureAwait(false);
+            slot.Take(version.Position, new ForeignWritten(id, ""), Erases(slot));
+            Top = id.Length > 0
+                ? new VersionRow { DeleteMarker = true, ForeignId = id }
+                : await key.HeadAsync().ConfigureAwait(false);
+            return;
+        }
+
+        var upload = new VersionUpload(key, slot, StoreCopiesAsync);
+        slot.Take(version.Position, await upload.RunAsync().ConfigureAwait(false), Erases(slot));
+        Top = new VersionRow { ForeignId = slot.Copy.Id, Attributes = CopyLabel.Labelled(version, Link.Source) };
+        if (upload.WasResumed)
+        {
+            // The upload has the tags and locks of its beginning, and AWS orders it by that time too.
+            await new CopyFields(key, slot).TryUpdateAsync(null).ConfigureAwait(false);
+            Top = await key.HeadAsync().ConfigureAwait(false);
+        }
+
+        slot.TakeFields();
+    }
+
+    private Task StoreCopiesAsync() => Link.StoreAsync(Reports(settles: false));
+
+    private List<SettledRow> Reports(bool settles)
+        => [.. Slots.Select(slot => slot.Report(Link.View, key.Key, settles)).OfType<SettledRow>()];
+
+    private async Task ReadAsync(HashSet<ulong> asked)
+    {
+        int taken = 0;
+        await foreach ((DueVersion row, LinkRow link) in key.DueAsync().ConfigureAwait(false))
+        {
+            bool isAsked = asked.Contains(row.Due.First);
+            if (!isAsked && IsTooNew(row, link))
+                continue;
+            if (HasMore = taken == SlotsMax || Slots.Count == ForeignKey.VersionsMax)
+                break;
+
+            bool rests = !isAsked && row.Due.Tries >= TriesInOrder && row.Due.NextMs > Link.NowMs;
+            if (rests)
+                row.Version?.ClearData();
+            else
+                taken++;
+            Slots.Add(new Slot(row) { IsLeft = rests });
+        }
+
+        // The row of the null version comes first, whatever its position is.
+        if (HasMore && Slots is [{ Name: null } first, .., var last] && Stamp.IsBelow(last.Position, first.Position))
+            Slots.RemoveAt(0);
+    }
+}

@@ -1,0 +1,84 @@
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Replication;
+
+namespace Predastore.Actors.Foreign;
+
+/// <summary>A version of a key, or its deletion, while it is delivered. Not thread-safe.</summary>
+internal sealed class Slot(DueVersion row)
+{
+    private const int IdsMax = 16;
+
+    private ForeignCopy _stored = row.Copy ?? new ForeignCopy();
+
+    public DueVersion Row => row;
+
+    public VersionRow? Version => row.Version;
+
+    /// <summary>The tombstone of a deletion that is to be sent.</summary>
+    public VersionRow? Removed => row.Due?.Removed is { } gone && !gone.Position.Equals(Version?.Position) ? gone : null;
+
+    /// <summary>Null for the slot of the null version.</summary>
+    public Position? Name => row.Due is { } due ? due.Slot : Version!.Slot;
+
+    public Position Position => Version?.Position ?? Removed?.Position ?? Name ?? new Position();
+
+    public ForeignCopy Copy { get; private set; } = row.Copy?.Clone() ?? new ForeignCopy();
+
+    /// <summary>
+    /// True if the store has once confirmed the version. The copy of a null version may be that of an earlier one.
+    /// </summary>
+    public bool HasCopy => Copy.Id.Length > 0 && Copy.Position.Equals(Version?.Position);
+
+    /// <summary>Of the copy and its doubles.</summary>
+    public IEnumerable<string> Ids => Copy.Doubles.Prepend(Copy.Id).Where(id => id.Length > 0);
+
+    /// <summary>True while the cluster has not stored the copy.</summary>
+    public bool IsChanged => !Copy.Equals(_stored);
+
+    /// <summary>True if the row stays as it is.</summary>
+    public bool IsLeft { get; set; }
+
+    /// <summary>True if a lock of the store keeps the version that was deleted.</summary>
+    public bool IsKept { get; set; }
+
+    public LinkError? Error { get; set; }
+
+    /// <summary>Notes that the store has a version of this slot.</summary>
+    /// <param name="stamp">Of the version.</param>
+    /// <param name="written">What the store calls it.</param>
+    /// <param name="erases">True if the copy of an earlier null version is to be deleted.</param>
+    public void Take(Position stamp, ForeignWritten written, bool erases)
+    {
+        bool isSame = stamp.Equals(Copy.Position);
+        Copy = new ForeignCopy
+        {
+            Position = stamp,
+            Id = written.Id,
+            Etag = written.Etag,
+            Retention = isSame ? Copy.Retention : null,
+            Stamps = isSame ? Copy.Stamps : null,
+            Upload = Copy.Upload,
+            Doubles = { Others(isSame ? Ids.Reverse() : []) },
+            Replaced = { Others(Copy.Replaced.Concat(erases && !isSame ? Ids : [])) },
+        };
+
+        IEnumerable<string> Others(IEnumerable<string> ids) => ids.Where(id => id != written.Id).Distinct().TakeLast(IdsMax);
+    }
+
+    /// <summary>Notes that the store has the tags and locks of the version.</summary>
+    public void TakeFields() => (Copy.Stamps, Copy.Retention) = (Version!.Stamps ?? new FieldStamps(), Version.Retention);
+
+    /// <summary>What the cluster must store. The caller sees to that.</summary>
+    /// <param name="view">The link.</param>
+    /// <param name="key">The key of the version.</param>
+    /// <param name="settles">False for the copy alone.</param>
+    public SettledRow? Report(LinkView view, string key, bool settles)
+    {
+        settles &= row.Due is not null && !IsLeft;
+        if (!settles && !IsChanged)
+            return null;
+        SettledRow report = settles ? view.Settle(row, Error) : new SettledRow { Key = key, Slot = Name, CopyOnly = true };
+        (report.Kept, report.Copy) = (settles && IsKept && Error is null, IsChanged ? _stored = Copy.Clone() : null);
+        return report;
+    }
+}

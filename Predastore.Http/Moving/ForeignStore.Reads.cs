@@ -1,0 +1,101 @@
+using System.Globalization;
+using Predastore.Actors.Foreign;
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Moving;
+using Predastore.Http.Protocol;
+using Predastore.Shards;
+
+namespace Predastore.Http.Moving;
+
+// Reads versions and uploads.
+public sealed partial class ForeignStore
+{
+    private const int PartsMax = 10_000, PartsBytesMax = 1 << 20;
+
+    /// <inheritdoc/>
+    public async Task<VersionRow?> HeadAsync(ForeignName name, CancellationToken cancel)
+    {
+        RemoteAnswer answer = await AskAsync(ForeignRequests.CallOf(name) with { IsHead = true }, cancel);
+        if (answer.Status is 404 or 405 && answer["x-amz-delete-marker"] == "true")
+            return new VersionRow { Key = name.Key, DeleteMarker = true, ForeignId = name.Id ?? IdOf(answer) };
+
+        // A store that has taken the place of another may refuse the form of the old ids.
+        if (answer.Status == 404 || RemoteStore.IsBadName(answer) || (answer.Status == 400 && name.Id is not null))
+            return null;
+
+        // A store refuses the head of an object with SSE-C, so somebody else has written this one.
+        if (answer.Status == 400)
+            return new VersionRow { Key = name.Key, ForeignId = IdOf(answer) };
+        if (!answer.IsOk)
+            throw await FaultAsync(answer, name, "read an object", cancel);
+
+        VersionRow row = RemoteHeaders.Read(answer, NumberOf(answer["Content-Length"]) ?? 0).Headers;
+        (row.Key, row.ForeignId, row.Etag) = (name.Key, name.Id ?? IdOf(answer), EtagOf(answer["ETag"]));
+        row.LegalHold = string.Equals(answer["x-amz-object-lock-legal-hold"], "ON", StringComparison.OrdinalIgnoreCase);
+        if (LockModes.Parse(answer["x-amz-object-lock-mode"]?.ToUpperInvariant()) is { } mode
+            && HttpDate.TryParse(answer["x-amz-object-lock-retain-until-date"], out long untilMs))
+            row.Retention = new Retention { Mode = mode, UntilMs = untilMs };
+        return row;
+    }
+
+    /// <inheritdoc/>
+    public async Task<Stream> ReadAsync(string bucket, VersionRow head, CancellationToken cancel)
+    {
+        var version = new OldVersion(
+            bucket, new ListedVersion { Key = head.Key, Id = head.ForeignId, Size = head.Size, Etag = head.Etag }, false);
+        return new GuardedBody(await GuardAsync(_reader.ReadAsync(version, 0, (long)head.Size, cancel)));
+    }
+
+    /// <inheritdoc/>
+    public async Task<IReadOnlyList<Pair>> TagsAsync(ForeignName name, CancellationToken cancel)
+    {
+        RemoteAnswer answer = await AskAsync(ForeignRequests.CallOf(name).With("tagging"), cancel);
+        if (answer is not ({ IsOk: true, Document.Name: "Tagging" } or { Code: "NoSuchTagSet" }))
+            throw await FaultAsync(answer, name, "read the tags of an object", cancel);
+        return [.. (answer.Document?["TagSet"]?.All("Tag") ?? []).Select(
+            tag => new Pair { Name = tag.TextOf("Key") ?? "", Value = tag.TextOf("Value") ?? "" })];
+    }
+
+    /// <inheritdoc/>
+    public async Task<IReadOnlyList<PartRow>?> PartsAsync(ForeignName name, string upload, CancellationToken cancel)
+    {
+        List<PartRow> parts = [];
+        RemoteCall call = ForeignRequests.CallOf(name).With("uploadId", upload) with { BytesMax = PartsBytesMax };
+        for (uint after = 0; ; after = parts[^1].Number)
+        {
+            RemoteAnswer answer = await AskAsync(call.With("part-number-marker", after == 0 ? null : $"{after}"), cancel);
+            if (answer.Code is "NoSuchUpload" or "NoSuchKey" || answer.IsUnsupported)
+                return null;
+            if (answer is not { IsOk: true, Document: { Name: "ListPartsResult" } page })
+                throw await FaultAsync(answer, name, "list the parts of an upload", cancel);
+
+            // A part that cannot be read is sent again.
+            foreach (XmlNode part in page.All("Part"))
+            {
+                if (NumberOf(part.TextOf("PartNumber")) is { } number and <= PartsMax
+                    && number > (parts.LastOrDefault()?.Number ?? 0)
+                    && NumberOf(part.TextOf("Size")) is { } size && EtagOf(part.TextOf("ETag")) is { Length: > 0 } etag)
+                    parts.Add(new PartRow { Number = (uint)number, Size = size, Etag = etag });
+            }
+
+            if (page.TextOf("IsTruncated") != "true" || (parts.LastOrDefault()?.Number ?? 0) == after)
+                return parts;
+        }
+    }
+
+    private static ulong? NumberOf(string? text)
+        => ulong.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out ulong number) ? number : null;
+
+    private sealed class GuardedBody(Stream body) : ForwardStream
+    {
+        public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
+            => await GuardAsync(body.ReadAsync(buffer, cancellationToken).AsTask());
+
+        protected override void Dispose(bool disposing)
+        {
+            if (disposing)
+                body.Dispose();
+            base.Dispose(disposing);
+        }
+    }
+}

@@ -1,0 +1,163 @@
+using System.Globalization;
+using Predastore.Actors.Foreign;
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Replication;
+using Predastore.Http.Tests.Door;
+using Predastore.Testing;
+using Xunit.Abstractions;
+
+namespace Predastore.Http.Tests.Foreign;
+
+/// <summary>
+/// Clients write and the sender is killed between any two of its requests, also when the store has acted and the answer is lost.
+/// FOREIGN_SEEDS is the number of seeds of each case.
+/// </summary>
+public sealed class ForeignSeedSpecs(ITestOutputHelper output)
+{
+    private static readonly string[] Keys = ["a", "a/b", "c"];
+
+    [Theory]
+    [InlineData(true, true, false)]
+    [InlineData(true, true, true)]
+    [InlineData(true, false, false)]
+    [InlineData(false, true, true)]
+    public async Task Store_should_get_the_versions_through_kills(bool hasVersions, bool deletes, bool refuses)
+    {
+        int seeds = int.Parse(Environment.GetEnvironmentVariable("FOREIGN_SEEDS") ?? "20", CultureInfo.InvariantCulture),
+        kills = 0;
+        foreach (int seed in Enumerable.Range(Seeds.Next() % 1_000_000_000, seeds))
+        {
+            using var store = new ModelStore();
+            using var source = new ForeignSource(store);
+            var run = new Run(new Random(seed), source, new ModelForeignStore(source.Time));
+            try
+            {
+                await run.TroubleAsync(hasVersions, deletes, refuses);
+                await run.CheckAsync(deletes, refuses);
+                kills += run.Kills;
+            }
+            catch (Exception error)
+            {
+                throw new InvalidOperationException($"Seed {seed}: {error.Message}\n{string.Join(", ", run.Log)}", error);
+            }
+        }
+
+        output.WriteLine($"{seeds} seeds, {kills} kills");
+        Assert.True(kills > seeds);
+    }
+
+    private sealed class Run(Random random, ForeignSource source, ModelForeignStore other)
+    {
+        private bool _hasLocks, _isKilled;
+        private int _writes;
+
+        public int Kills { get; private set; }
+
+        public List<string> Log { get; } = [];
+
+        public async Task TroubleAsync(bool hasVersions, bool deletes, bool refuses)
+        {
+            _hasLocks = hasVersions && random.Next(3) == 0;
+            other.State = other.State with { HasVersions = hasVersions, HasLocks = _hasLocks };
+            await source.CreateAsync(_hasLocks || random.Next(2) == 0 ? Versioning.Enabled : Versioning.Off, _hasLocks);
+            for (int left = random.Next(12); left > 0; left--)
+                await WriteAsync();
+            await source.LinkAsync(deletes);
+            source.Connect(other);
+
+            (source.Sender.Step, other.Step) = (StepAsync, StepAsync);
+            other.Admit = _
+                => _ = refuses && random.Next(2) == 0 ? throw new ForeignRefusalException(LinkFault.Quota, "It is full.") : _;
+            for (int pass = 0; pass < 25; pass++)
+            {
+                await WriteAsync();
+                source.Time.Advance(TimeSpan.FromSeconds(1));
+                try
+                {
+                    _isKilled = false;
+                    await source.PassAsync((uint)random.Next(1, 5));
+                }
+                catch (LinkException)
+                {
+                    Kills++;
+                }
+            }
+
+            (source.Sender.Step, other.Step, other.Admit) = (_ => Task.CompletedTask, _ => Task.CompletedTask, _ => { });
+            await source.DrainAsync(3);
+        }
+
+        public async Task CheckAsync(bool deletes, bool refuses)
+        {
+            foreach (string key in Keys)
+            {
+                string[] here = [.. (await source.VersionsAsync(key)).Select(LineOf)],
+                there = [.. other.Of(key).Select(one => LineOf(one.Row))];
+                string both = $"{key}: here {string.Join(" | ", here)}\nthere {string.Join(" | ", there)}";
+                bool holds = (other.State.HasVersions, deletes, refuses) switch
+                {
+                    (false, _, _) => there.SequenceEqual(here.TakeLast(1).Where(line => line != "marker")),
+                    (_, true, false) => there.SequenceEqual(here),
+                    (_, true, _) => there.LastOrDefault() == here.LastOrDefault() && there.ToHashSet().SetEquals(here),
+                    _
+                        => there.Where(here.Contains).Where(line => line != "marker")
+                            .SequenceEqual(here.Where(line => line != "marker")),
+                };
+                Assert.True(holds, both);
+            }
+
+            // A refused version that lands late changes the order. After a kill it may also double a marker, which has no label.
+            Assert.DoesNotContain(await source.CompareAsync(isDeep: true), one => one.Kind switch
+            {
+                FindingKind.FindingExtra => deletes && !(refuses && one.Text.Contains("marker", StringComparison.Ordinal)),
+                FindingKind.FindingChanged => !refuses,
+                _ => true,
+            });
+        }
+
+        private static string LineOf(VersionRow row) => row.DeleteMarker
+            ? "marker"
+            : $"{row.Etag[..4]}{row.Etag[32..]} {row.Tags.FirstOrDefault()?.Value} {(row.LegalHold ? "held" : "")}";
+
+        private async Task StepAsync(string step)
+        {
+            if (!_isKilled && random.Next(25) == 0)
+                await WriteAsync();
+            if (!_isKilled && (_isKilled = random.Next(25) == 0))
+                Log.Add($"KILL {step}");
+            if (_isKilled)
+                throw new LinkException(LinkFault.Unreachable, "The sender is dead.");
+            if (step is "after put" or "after delete" or "after complete")
+                Log.Add(step[6..].ToUpperInvariant());
+        }
+
+        private async Task WriteAsync()
+        {
+            string key = Keys[random.Next(Keys.Length)], text = $"{++_writes}";
+            List<VersionRow> rows = await source.VersionsAsync(key);
+            VersionRow? row = rows.Count == 0 ? null : rows[Math.Min(random.Next(rows.Count + 1), rows.Count - 1)];
+            string id = row is null ? "" : VersionId.Format(row);
+            var lockedRow = new VersionRow
+            {
+                Retention = new Retention { Mode = LockMode.LockGovernance, UntilMs = source.NowMs + 86_400_000 },
+            };
+            (string what, Task work) = random.Next(12) switch
+            {
+                0 or 1 => ("mark", source.DeleteAsync(key)),
+                2 or 3 when row is not null => ($"erase #{rows.IndexOf(row)}", source.DeleteAsync(key, id)),
+                4 when row is { DeleteMarker: false }
+                    => ("tag", source.UpdateAsync(
+                        key, id, new() { SetTags = true, Tags = { new Pair { Name = "n", Value = text } } })),
+                5 or 6 when row is { DeleteMarker: false } && _hasLocks
+                    => ("hold", source.UpdateAsync(key, id, new() { LegalHold = !row.LegalHold })),
+                5 when !_hasLocks
+                    => ("switch", source.VersioningAsync(random.Next(2) == 0 ? Versioning.Enabled : Versioning.Suspended)),
+                7 => ("parts", source.PutAsync(key, [text, "second", "third"])),
+                8 when _hasLocks => ("locked", source.PutAsync(key, [text], lockedRow)),
+                _ => ("put", (Task)source.PutAsync(key, [text])),
+            };
+            Log.Add($"{what} {key}");
+            await work;
+        }
+    }
+}
