@@ -32,6 +32,12 @@ internal sealed partial class LifecycleWork(MaintenanceParts parts, LifecycleClo
     public async Task RunAsync(JobRound round)
     {
         CancellationToken cancel = round.Cancel;
+
+        // A standby gets the deletions of its primary.
+        if (parts.Cluster.Current?.FeatureLevel >= Feature.Sites
+            && await parts.QueryAsync(new Query { GetSite = new GetSite() }, cancel).ConfigureAwait(false) is { Site.Row.TakesWrites: false })
+            return;
+
         (string fromBucket, string fromKey) = round.Cursor.Split('/', 2) is [var name, var key] ? (name, key) : ("", "");
         string after = "";
         QueryResult page;

@@ -3,6 +3,7 @@ using Predastore.Actors.Metadata;
 using Predastore.Http.Auth;
 using Predastore.Http.Identity;
 using Predastore.Http.Policies;
+using Predastore.Shards.Crypto;
 
 namespace Predastore.Http.Iam;
 
@@ -56,7 +57,9 @@ internal static class SessionMaker
         session = call.Gate.Store.FeatureLevel >= Feature.SessionFacts
             ? await GroundAsync(call, session)
             : session with { IsBarredFromIam = false, Provider = null, Claims = null };
-        session = SessionTokens.Seal(call.Gate.Masters, session);
+        using (KeyWrap? ofSites = await SessionKeys.ForSealingAsync(call.Gate.Store, call.Gate.Masters, call.Cancel))
+            session = SessionTokens.Seal(call.Gate.Masters, session, ofSites);
+
         return session.Token.Length <= TokenCharactersMax ? session : throw new IamError(
             "PackedPolicyTooLarge", 400,
             $"The token would have {session.Token.Length} characters, and {TokenCharactersMax} are allowed. "

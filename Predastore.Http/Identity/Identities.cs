@@ -138,12 +138,15 @@ public sealed class Identities(FixedAccounts file, IObjectStore store, MasterKey
         => headers["x-amz-security-token"].ToString() is { Length: > 0 } token ? token
             : target["X-Amz-Security-Token"] ?? target["x-amz-security-token"];
 
-    private Task<AccessKey?> ReadSessionAsync(string token, string id, CancellationToken cancel)
+    private async Task<AccessKey?> ReadSessionAsync(string token, string id, CancellationToken cancel)
     {
-        Session session = SessionTokens.Open(masters, token) ?? throw new S3Exception(S3Error.InvalidToken);
-        if (session.Id != id)
+        Session? session = SessionTokens.Open(masters, token);
+        using (KeyWrap? ofSites = session is null ? await SessionKeys.ForOpeningAsync(store, masters, cancel) : null)
+            session = ofSites is null ? session : SessionTokens.Open(masters, token, ofSites);
+
+        if (session is null || session.Id != id)
             throw new S3Exception(S3Error.InvalidToken);
-        return IsOver(session.ExpiresMs) ? throw new S3Exception(S3Error.ExpiredToken) : ReadAsync(session, cancel);
+        return IsOver(session.ExpiresMs) ? throw new S3Exception(S3Error.ExpiredToken) : await ReadAsync(session, cancel);
     }
 
     private async Task<AccessKey?> ReadAsync(Session session, CancellationToken cancel)

@@ -20,13 +20,13 @@ internal static class SessionTokens
     /// <summary>Of sessions with grounds. A program that would pass over their members refuses the token.</summary>
     private const byte GroundedVersion = 2;
 
-    /// <summary>The session with its token.</summary>
-    public static Session Seal(MasterKeys masters, Session session)
+    /// <summary>The session with its token. The key of a pair of sites takes the place of the master key.</summary>
+    public static Session Seal(MasterKeys masters, Session session, KeyWrap? ofSites = null)
     {
         using var packed = new MemoryStream();
         using (var deflate = new DeflateStream(packed, CompressionLevel.SmallestSize, leaveOpen: true))
             JsonSerializer.Serialize(deflate, session, SessionJson.Default.Session);
-        byte[] plain = packed.ToArray(), key = RandomNumberGenerator.GetBytes(KeyBytes), wrapped = masters.WrapSecret(key);
+        byte[] plain = packed.ToArray(), key = RandomNumberGenerator.GetBytes(KeyBytes), wrapped = ofSites?.Wrap(key) ?? masters.WrapSecret(key);
         byte[] token = new byte[2 + wrapped.Length + NonceBytes + TagBytes + plain.Length];
         (token[0], token[1]) = (VersionOf(session), (byte)wrapped.Length);
         wrapped.CopyTo(token, 2);
@@ -39,7 +39,7 @@ internal static class SessionTokens
     }
 
     /// <summary>The session of a token; null for anything that is no token of this cluster.</summary>
-    public static Session? Open(MasterKeys masters, string text)
+    public static Session? Open(MasterKeys masters, string text, KeyWrap? ofSites = null)
     {
         byte[] token = new byte[text.Length];
         if (!Convert.TryFromBase64String(text, token, out int length) || length < 2
@@ -49,7 +49,8 @@ internal static class SessionTokens
         byte[] plain = new byte[rest.Length - NonceBytes - TagBytes];
         try
         {
-            byte[] key = masters.UnwrapSecret(token.AsSpan(2, token[1]));
+            byte[] key = ofSites is null ? masters.UnwrapSecret(token.AsSpan(2, token[1])) : new byte[KeyBytes];
+            ofSites?.Unwrap(token.AsSpan(2, token[1]), key);
             using var cipher = new AesGcm(key, TagBytes);
             cipher.Decrypt(rest[..NonceBytes], rest[(NonceBytes + TagBytes)..], rest.Slice(NonceBytes, TagBytes), plain);
             CryptographicOperations.ZeroMemory(key);

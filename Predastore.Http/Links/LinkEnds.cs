@@ -12,10 +12,11 @@ public sealed class LinkEnds
 {
     private readonly Gate _gate;
     private readonly ILinkStore _store;
+    private readonly Func<ILinkTarget, ILinkTarget> _ofSite;
 
-    internal LinkEnds(Gate gate, ILinkStore store)
+    internal LinkEnds(Gate gate, ILinkStore store, Func<ILinkTarget, ILinkTarget>? ofSite = null)
     {
-        (_gate, _store) = (gate, store);
+        (_gate, _store, _ofSite) = (gate, store, ofSite ?? (target => target));
         Keys = new LinkKeys(gate.Keyring, gate.Masters);
         Peers = new LinkPeers(gate.Masters, gate.Time);
         Receiver = new LinkReceiver(store, Keys);
@@ -31,6 +32,6 @@ public sealed class LinkEnds
     public LinkSender Sender { get; }
 
     private ILinkTarget Open(RemoteRow remote) => remote.Merges
-        ? new PeerTarget(_store, Peers.Of(remote), Keys)
+        ? _ofSite(new PeerTarget(_store, Peers.Of(remote), Keys))
         : new ForeignTarget(_store, ForeignStore.Open(remote, _gate.Masters, _gate.Time), Keys, _gate.Time);
 }

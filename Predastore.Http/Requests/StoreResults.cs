@@ -6,6 +6,8 @@ namespace Predastore.Http.Requests;
 /// <summary>What the metadata group or the store refuses, as S3 says it.</summary>
 internal static class StoreResults
 {
+    private static readonly S3Error ReadOnly = new("ServiceUnavailable", 503, "This site is read-only. Write to the primary site.");
+
     /// <summary>Throws unless the code is OK.</summary>
     public static void Require(ResultCode code, string message = "")
     {
@@ -16,6 +18,10 @@ internal static class StoreResults
     /// <summary>The S3 error of a refusal.</summary>
     public static S3Exception ErrorOf(ResultCode code, string message = "")
     {
+        // Clients repeat a 503, so they get through a switch of sites.
+        if (code == ResultCode.ResultReadOnly)
+            return ReadOnly.Because(message.Length > 0 ? message : ReadOnly.Message);
+
         S3Error error = code switch
         {
             ResultCode.ResultNoSuchBucket => S3Error.NoSuchBucket,

@@ -3,7 +3,28 @@ namespace Predastore.Actors.Metadata.Storage;
 /// <summary>What the role of a site allows.</summary>
 internal static class SiteGuard
 {
+    public static LinkError NoDeletions => LinkError.Of(LinkFault.Role, "The target is the primary, and takes no deletions.");
+
     /// <summary>Why the role rules out a request of a link; null if it does not.</summary>
-    public static LinkError? Refusal(MetadataReader rows, LinkHead head, BucketRow? bucket)
-        => head.Site ? LinkError.Of(LinkFault.Role, "The target is no standby.") : null;
+    public static LinkError? Refusal(MetadataReader rows, LinkHead head)
+    {
+        SiteRow site = rows.Site() ?? new SiteRow();
+        if (!head.Site)
+            return site.TakesWrites ? null : LinkError.Of(LinkFault.Role, WhyReadOnly(rows, site));
+
+        // A primary takes the writes of the other site only while its administrator lets that rejoin.
+        bool takes = site.Follows || site is { Role: SiteRole.SitePrimary, Rejoin: RejoinPhase.RejoinOpen };
+        return takes && head.Era == site.Era && head.ClusterId == site.PeerCluster
+            ? null
+            : LinkError.Of(LinkFault.Role, "The target is not the standby of this site, or is in another era.");
+    }
+
+    /// <summary>What a client is told.</summary>
+    public static string WhyReadOnly(MetadataReader rows, SiteRow site)
+    {
+        string other = rows.Remote(site.Remote)?.Address ?? site.Remote;
+        return site.Role is SiteRole.SiteDraining or SiteRole.SiteHandingOver
+            ? $"This site is handing over to the site at {other}, which takes writes in a moment."
+            : $"This site is read-only. The primary site at {other} takes writes.";
+    }
 }

@@ -1,0 +1,90 @@
+using Predastore.Actors.Metadata.Storage;
+
+namespace Predastore.Actors.Metadata.Apply;
+
+/// <content>The steps of a rejoin, at the primary and at the former one.</content>
+internal sealed partial class CommandApplier
+{
+    private const int NoteKinds = (int)SiteNoteKind.SiteNoteGivenUp + 1;
+
+    private CommandResult? Open(SiteRow site, OpenRejoin open)
+    {
+        if (site.Role != SiteRole.SitePrimary)
+            return Unfit("This site is not the primary. Run the rejoin there, because it lets this site write into the primary.");
+        if (site.Rejoin == RejoinPhase.RejoinNone)
+            return site.Noted.Count > 0 ? null : Unfit("The other site is the standby already, so it has nothing to bring.");
+
+        if (site.Noted.Count == 0)
+        {
+            _rows.Clear(KeySchema.SiteNoteTable);
+            site.Noted.AddRange(new long[NoteKinds]);
+        }
+
+        (site.Rejoin, site.GivesUp) = (RejoinPhase.RejoinOpen, open.GivesUp);
+        return null;
+    }
+
+    private CommandResult? Take(SiteRow site, TakeNotes notes)
+    {
+        if (site.Rejoin != RejoinPhase.RejoinOpen || notes.Items.Any(note => (uint)note.Kind >= NoteKinds))
+            return Unfit("No rejoin is under way.");
+
+        // A clock that is far ahead must not pull this one along. Its versions wait, as those of any link do.
+        Counters counters = _rows.Counters();
+        counters.Stamp = Math.Max(counters.Stamp, Math.Min(notes.Stamp, Stamp.TicksOf(TimeMs + VersionMerge.AheadMaxMs)));
+        foreach (string name in notes.Walks)
+            SiteLinkOf(_rows.Bucket(name))?.WalkAgain();
+
+        foreach (SiteNote note in notes.Items)
+        {
+            if (note.Again && BucketOf(note) is { } bucket && _rows.InSlot(bucket.Id, note.Key, note.Slot) is { } row)
+                OweAgain(SiteLinkOf(bucket)!, row);
+
+            // A pass that broke off tells of a change twice. The last word counts.
+            byte[] key = KeySchema.Of(note);
+            if (_rows.View.Get(key) is { } before)
+                site.Noted[(int)SiteNote.Parser.ParseFrom(before).Kind]--;
+
+            site.Noted[(int)note.Kind]++;
+            _rows.Put(key, note);
+        }
+
+        return null;
+    }
+
+    private CommandResult? Settle(SiteRow site, SettleRejoin settle)
+    {
+        if (site.Role != SiteRole.SiteFormer || _rows.Link(settle.Link) is not { Site: true, State: LinkState.LinkActive })
+            return Unfit("This site is no former primary.");
+
+        LinkRow link = LinkOf(settle.Link);
+        foreach (SiteNote note in settle.Items)
+        {
+            if (_rows.Due(link.Id, note.Key, note.Slot) is not { } due)
+                continue;
+
+            // A bucket that the primary lacks is dropped later, under the rule for locked versions.
+            if (note.Again && BucketOf(note) is { } bucket && _rows.InSlot(bucket.Id, note.Key, note.Slot) is { } row)
+                EraseVersion(bucket, row);
+
+            SetDue(link, due, null);
+        }
+
+        return null;
+    }
+
+    private CommandResult? Rejoined(SiteRow site, SiteState primary)
+    {
+        if (site is not { Role: SiteRole.SiteFormer, HasUnconfirmed: false } || _rows.SiteProgress() is not { Due: 0, Walking: 0, Moving: 0 }
+            || !site.Knows(primary) || primary.Role != SiteRole.SitePrimary || primary.Era <= site.Era)
+            return Unfit("This site has not brought all its changes yet.");
+
+        BecomeStandby(site, SiteRole.SiteStandby, primary.Era);
+        (site.Settings, site.PeerOrigin) = (null, primary.Origin);
+        return null;
+    }
+
+    private BucketRow? BucketOf(SiteNote note) => _rows.Bucket(note.Bucket) is { Uid: not null } row && row.Uid.Equals(note.Uid) ? row : null;
+
+    private LinkRow? SiteLinkOf(BucketRow? bucket) => bucket?.Links.FirstOrDefault(link => link.Site) is { } link ? LinkOf(link.Id) : null;
+}

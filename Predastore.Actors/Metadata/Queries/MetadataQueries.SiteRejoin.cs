@@ -1,0 +1,95 @@
+namespace Predastore.Actors.Metadata.Queries;
+
+/// <content>What a primary makes of the changes of a former one.</content>
+public sealed partial class MetadataQueries
+{
+    private void Judge(JudgeWrites judge, SitePage page)
+    {
+        BucketRow? bucket = _rows.Bucket(judge.Bucket.Name) is { Uid: not null } row && row.Uid.Equals(judge.Bucket.Uid) ? row : null;
+        page.Bucket = bucket;
+        foreach (RejoinedWrite write in judge.Items.Take(RowsMax))
+        {
+            (SiteNoteKind kind, string text) = write.Position is null || write.DeleteMarker
+                ? JudgeDeletion(bucket, write)
+                : JudgeVersion(bucket, write);
+            page.Notes.Add(new SiteNote
+            {
+                Kind = kind,
+                Text = text,
+                Bucket = judge.Bucket.Name,
+                Key = write.Key,
+                Slot = write.Slot,
+                Uid = bucket?.Uid,
+                Again = kind is SiteNoteKind.SiteNoteLostAndFound or SiteNoteKind.SiteNoteUndone,
+            });
+        }
+    }
+
+    // Programs have used these objects since, so a deletion counts only if it had arrived.
+    private (SiteNoteKind, string) JudgeDeletion(BucketRow? bucket, RejoinedWrite write)
+    {
+        VersionRow? here = bucket is null ? null : _rows.InSlot(bucket.Id, write.Key, write.Slot);
+        if (write.Position is null)
+            return (here is null ? SiteNoteKind.SiteNoteArrived : SiteNoteKind.SiteNoteUndone, "It was deleted for ever.");
+
+        return (write.Position.Equals(here?.Position) ? SiteNoteKind.SiteNoteArrived : SiteNoteKind.SiteNoteUndone, "It is a delete marker.");
+    }
+
+    private (SiteNoteKind, string) JudgeVersion(BucketRow? bucket, RejoinedWrite write)
+    {
+        const SiteNoteKind Lost = SiteNoteKind.SiteNoteLostAndFound;
+        if (bucket is null)
+            return (Lost, "The primary does not have its bucket.");
+        if ((write.Slot is not null && bucket.Versioning == Versioning.Off) || (write.Locked && !bucket.ObjectLock))
+            return (Lost, "It needs versioning or Object Lock, which its bucket does not have at the primary.");
+
+        VersionRow? here = _rows.InSlot(bucket.Id, write.Key, write.Slot);
+        if (write.Position.Equals(here?.Position))
+            return (SiteNoteKind.SiteNoteArrived, "");
+
+        // Nothing has been sent since the promotion, so a due row says that a client here has changed the slot.
+        bool hasChanged = bucket.Links.Any(link => link.Site && _rows.Due(link.Id, write.Key, write.Slot) is not null);
+        if (write.Slot is not null)
+            return hasChanged ? (SiteNoteKind.SiteNoteDeletedSince, "") : (SiteNoteKind.SiteNoteMerged, "");
+
+        return hasChanged || (here is not null && Stamp.IsBelow(write.Position, here.Position))
+            ? (Lost, "Its key has been written or deleted at the primary since.")
+            : (SiteNoteKind.SiteNoteMerged, "");
+    }
+
+    private void Compare(Setting theirs, SitePage page)
+    {
+        Setting ours = _rows.Current(theirs);
+        if (ours.Equals(theirs) || (ours.Gone && theirs.Gone))
+            return;
+        if (ours is { Gone: false, Bucket: { } bucket } && !bucket.Uid.Equals(theirs.Bucket.Uid))
+            page.Walks.Add(bucket.Name);
+
+        IdentityRow? row = (ours.Gone ? theirs : ours).Identity;
+        bool isRevoked = ours is { Gone: false, Identity: { Kind: IdentityType.IdentityKey, Inactive: false } }
+            && (theirs.Gone || theirs.Identity.Inactive || theirs.Identity.Secret != ours.Identity.Secret);
+        page.Notes.Add(new SiteNote
+        {
+            Kind = isRevoked ? SiteNoteKind.SiteNoteRevokedKey : SiteNoteKind.SiteNoteSetting,
+            Bucket = theirs.Bucket?.Name ?? "",
+            Key = row is not null ? TitleOf(row) : theirs.Quota is { } quota ? $"quota of account {quota.Account}" : "",
+            Text = isRevoked ? "The former primary has revoked it, but it still works. Revoke it again."
+                : theirs.Gone ? "The former primary has deleted it, and the primary still has it."
+                : ours.Gone ? "Only the former primary has it."
+                : "The former primary has changed it, and the primary has it otherwise.",
+        });
+    }
+
+    private static string TitleOf(IdentityRow row)
+    {
+        string kind = row.Kind switch
+        {
+            IdentityType.IdentityKey => "access key",
+            IdentityType.IdentityEncryptionKey => "encryption key",
+            IdentityType.IdentitySiteKey => "key of",
+            _ => row.Kind.ToString()["Identity".Length..].ToLowerInvariant(),
+        };
+        string name = row.Name.Length > 0 && row.Name != row.Id ? $"{row.Name} ({row.Id})" : row.Id;
+        return row.Account.Length > 0 ? $"{kind} {name} of account {row.Account}" : $"{kind} {name}";
+    }
+}

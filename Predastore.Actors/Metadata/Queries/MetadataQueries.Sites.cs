@@ -1,0 +1,86 @@
+using Google.Protobuf;
+using Predastore.Actors.Metadata.Storage;
+
+namespace Predastore.Actors.Metadata.Queries;
+
+/// <content>The site, and the settings that its standby lacks.</content>
+public sealed partial class MetadataQueries
+{
+    private const int SettingsBytesMax = 1 << 20;
+    private const int NeedsMax = 20;
+
+    private QueryResult Answer(GetSite query)
+    {
+        var page = new SitePage { Row = _rows.Site(), Empty = query.Needs && _rows.IsEmptySite() };
+        var result = new QueryResult { Site = page, Cluster = _rows.Cluster(), Counters = _rows.Counters() };
+        if (page.Row is not { } site)
+            return result;
+
+        page.Remote = _rows.Remote(site.Remote);
+        page.Dropped = _rows.Page([KeySchema.DroppedTable], [], RowsMax).Select(row => DroppedRow.Parser.ParseFrom(row.Value))
+            .MinBy(row => row.NextMs);
+        page.Progress = query.Progress ? _rows.SiteProgress() : null;
+        if (query.SessionKey && _identities.Find(IdentityType.IdentitySiteKey, SiteRow.SessionKeyId) is { } key)
+            page.SessionKey = key.Secret;
+        if (query.Settings && site.Settings is not null)
+            page.Settings = ChangedSettings(site, query);
+        if (query.Needs)
+            page.Needs.AddRange(_rows.NamedBuckets().SelectMany(bucket => NeedsOf(site, bucket)).Take(NeedsMax));
+        if (query.Notes && site.Noted.Count > 0)
+        {
+            page.Notes.AddRange(
+                PageOf(result, [KeySchema.SiteNoteTable], query.NotesAfter, RowsMax).Select(row => SiteNote.Parser.ParseFrom(row.Value)));
+        }
+
+        if (query.Judge is { Bucket: not null } judge)
+            Judge(judge, page);
+
+        foreach (Setting theirs in query.Compare)
+            Compare(theirs, page);
+
+        return result;
+    }
+
+    // A setting that changes again moves behind the others. So with the last page the standby has this view, however many views
+    // the pages before came from.
+    private SettingsPage ChangedSettings(SiteRow site, GetSite query)
+    {
+        ulong after = query.HasAfter ? query.After : site.Confirmed;
+        var page = new SettingsPage { Series = site.Settings.Series, After = after, Whole = site.Whole && !query.HasAfter };
+        List<(byte[] Key, byte[] Value)> changes = after >= site.Settings.Number
+            ? []
+            : _rows.Page([KeySchema.SettingChangeTable], KeySchema.SettingChange(after + 1), RowsMax + 1);
+        int bytes = 0;
+        foreach ((byte[] key, byte[] name) in changes)
+        {
+            if (page.Items.Count == RowsMax || bytes > SettingsBytesMax)
+                return page;
+
+            page.Items.Add(_rows.Current(Setting.Parser.ParseFrom(name)));
+            page.Until = System.Buffers.Binary.BinaryPrimitives.ReadUInt64BigEndian(key.AsSpan(1));
+            bytes += page.Items[^1].CalculateSize();
+        }
+
+        (page.Until, page.Last) = (site.Settings.Number, true);
+        return page;
+    }
+
+    // Targets and remotes are addresses, so each site has its own. The rules that name them are the same at both.
+    private IEnumerable<string> NeedsOf(SiteRow site, BucketRow bucket)
+    {
+        foreach (string name in bucket.Notifications?.Rules.Select(rule => rule.Target).Distinct() ?? [])
+        {
+            if (site.Role != SiteRole.SiteNone
+                && !(_rows.Target(name) is { } target && (target.Accounts.Count == 0 || target.Accounts.Contains(bucket.Owner))))
+                yield return $"The bucket {bucket.Name} sends events to {name}, but this site has no such target for its owner. "
+                    + "Enter it with 's3d admin events set'.";
+        }
+
+        foreach (BucketLink link in _rows.WaitingLinks(bucket.Id).Items)
+        {
+            if (_rows.Remote(link.Remote) is not { } remote || !remote.Permits(bucket.Owner, link.Target))
+                yield return $"The bucket {bucket.Name} replicates to {link.Remote}/{link.Target}, but this site does not allow its "
+                    + "owner that remote. Enter it with 's3d admin remote set --allow'.";
+        }
+    }
+}

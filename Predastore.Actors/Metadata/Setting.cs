@@ -1,0 +1,45 @@
+namespace Predastore.Actors.Metadata;
+
+/// <content>What of a bucket, an identity or a quota is the same at both sites.</content>
+public sealed partial class Setting
+{
+    /// <summary>False for what no primary sends.</summary>
+    internal bool IsWellFormed => WhatCase switch
+    {
+        WhatOneofCase.Bucket => Bucket.Name.Length > 0 && !Bucket.Name.Contains('/', StringComparison.Ordinal)
+            && (Gone || Bucket is { Uid: not null, Keys.Count: 1 }),
+        WhatOneofCase.Identity => Identity is { Id.Length: > 0, Kind: > IdentityType.IdentityNone and <= (IdentityType)byte.MaxValue },
+        WhatOneofCase.Quota => true,
+        _ => false,
+    };
+
+    internal static Setting OfBucket(string name) => new() { Bucket = new BucketRow { Name = name }, Gone = true };
+
+    internal static Setting OfQuota(string account) => new() { Quota = new UsageRow { Account = account }, Gone = true };
+
+    internal static Setting Of(IdentityRow row) => new() { Identity = new IdentityRow(row) { UsedMs = 0, Changed = 0 } };
+
+    // It clears what is local, so that a later field of buckets travels unless somebody decides otherwise.
+    internal static Setting Of(BucketRow row, BucketLinks waiting)
+    {
+        var bucket = new BucketRow(row) { Id = 0, Generation = 0, Move = null, HasAliases = false, HasInlets = false };
+        bucket.Keys.Clear();
+        bucket.Links.Clear();
+        bucket.Links.AddRange(row.Links.Concat(waiting.Items).Where(link => !link.Site)
+            .Select(link => new BucketLink(link) { Id = 0 })
+            .OrderBy(link => link.Remote, StringComparer.Ordinal).ThenBy(link => link.Target, StringComparer.Ordinal));
+        return new Setting { Bucket = bucket };
+    }
+
+    /// <summary>Only its names: as it is sent when it is gone.</summary>
+    internal Setting Name() => WhatCase switch
+    {
+        WhatOneofCase.Bucket => OfBucket(Bucket.Name),
+        WhatOneofCase.Identity => new Setting
+        {
+            Identity = new IdentityRow { Kind = Identity.Kind, Id = Identity.Id, Account = Identity.Account, Name = Identity.Name },
+            Gone = true,
+        },
+        _ => OfQuota(Quota?.Account ?? ""),
+    };
+}

@@ -1,0 +1,142 @@
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Replication;
+
+namespace Predastore.Actors.Sites;
+
+/// <summary>Brings some due rows of one bucket from a former primary to where the primary wants them.</summary>
+internal sealed class RejoinBatch(SiteParts parts, SiteView view, SiteState primary, QueryResult page, CancellationToken cancel)
+{
+    private readonly List<SiteNote> _notes = [];
+
+    /// <summary>Why a version was not brought; empty if nothing failed.</summary>
+    public string Problem { get; private set; } = "";
+
+    /// <returns>A note for each row that is done.</returns>
+    public async Task<IReadOnlyList<SiteNote>> BringAsync()
+    {
+        (SiteAnswer answer, List<Write> writes) = await JudgeAsync(page.Links.Versions).ConfigureAwait(false);
+        ILookup<SiteNoteKind, Write> kinds = writes.ToLookup(write => write.Note.Kind);
+        _notes.AddRange(writes.Where(write => write.Note.Kind is SiteNoteKind.SiteNoteUndone or SiteNoteKind.SiteNoteDeletedSince
+            || write is { Note.Kind: SiteNoteKind.SiteNoteArrived, IsDeletion: true }).Select(write => write.Note));
+
+        // A version that has arrived is offered too, because its tags or locks may be newer here.
+        Write[] merging = [.. kinds[SiteNoteKind.SiteNoteMerged], .. kinds[SiteNoteKind.SiteNoteArrived].Where(one => !one.IsDeletion)];
+        List<Write> merged = await SendAsync(merging, answer.Bucket, isLost: false).ConfigureAwait(false);
+
+        // A client of the primary may have taken a null slot meanwhile. Then the next pass copies the version to lost and found.
+        (_, List<Write> slots) = await JudgeAsync([.. merged.Select(write => write.Row).Where(row => row.Due.Slot is null)]).ConfigureAwait(false);
+        foreach (Write write in merged)
+        {
+            if (!slots.Exists(slot => slot.Row == write.Row && slot.Note.Kind != SiteNoteKind.SiteNoteArrived))
+                _notes.Add(new SiteNote(write.Note) { Kind = SiteNoteKind.SiteNoteMerged });
+        }
+
+        foreach (Write write in await SendAsync([.. kinds[SiteNoteKind.SiteNoteLostAndFound]], answer.LostAndFound, isLost: true).ConfigureAwait(false))
+            _notes.Add(new SiteNote(write.Note) { Text = $"{write.Note.Text} It is in the bucket {answer.LostAndFound.Name}." });
+
+        return _notes;
+    }
+
+    private async Task<(SiteAnswer, List<Write>)> JudgeAsync(IReadOnlyList<DueVersion> rows)
+    {
+        if (rows.Count == 0)
+            return (new SiteAnswer(), []);
+
+        var judge = new JudgeWrites { Bucket = RejoinWork.Outline(page.Bucket) };
+        judge.Items.AddRange(rows.Select(row => new RejoinedWrite
+        {
+            Key = row.Due.Key,
+            Slot = row.Due.Slot,
+            Position = row.Version?.Position,
+            DeleteMarker = row.Version is { DeleteMarker: true },
+            Locked = row.Version is { LegalHold: true } or { Retention: not null },
+        }));
+        SiteAnswer answer = await parts.CallAsync(view, new SiteCall { Judge = judge }, cancel).ConfigureAwait(false);
+        return (answer, [.. rows.Zip(answer.Verdicts, (row, verdict) => new Write(row, new SiteNote(verdict)
+        {
+            VersionId = (row.Version ?? row.Due.Removed) is { } version ? VersionId.Format(version) : "",
+            TimeMs = row.Due.SinceMs,
+        }))]);
+    }
+
+    // Returns those that have arrived.
+    private async Task<List<Write>> SendAsync(Write[] writes, BucketRow? target, bool isLost)
+    {
+        if (writes.Length == 0 || target is null)
+            return [];
+
+        LinkView link = LinkView.Of(page, page.Links.Links[0], page.Bucket, view.ReadMs);
+        (link.Head.Target, link.Head.Uid, link.Head.Era) = (target.Name, target.Uid, primary.Era);
+        (link.Head.Versioned, link.Head.ObjectLock) = (target.Versioning != Versioning.Off, target.ObjectLock);
+        (link.Head.UntilMs, link.Head.Peer) = (0, null);
+
+        List<DueVersion> rows = [];
+        foreach (Write write in writes)
+        {
+            DueVersion row = Offered(write.Row, isLost ? target.Owner : null);
+            if (await ResealAsync(row.Version, write.Note).ConfigureAwait(false))
+                rows.Add(row);
+        }
+
+        Delivered sent = await new PeerTarget(parts.Store, parts.Open(link.Remote), parts.Keys).DeliverAsync(link, rows, cancel).ConfigureAwait(false);
+        List<Write> arrived = [];
+        foreach (Write write in writes)
+        {
+            DueRow due = write.Row.Due;
+            SettledRow? outcome = sent.Rows.FirstOrDefault(row => row.Key == due.Key && Equals(row.Slot, due.Slot));
+            if (outcome is { Error: null })
+                arrived.Add(write);
+            else if (outcome is not null)
+                Fail(write.Note, outcome.Error);
+        }
+
+        return arrived;
+    }
+
+    // The keyrings may differ by now. If the seals then differ, the copy here must make way for that of the primary.
+    private async Task<bool> ResealAsync(VersionRow row, SiteNote note)
+    {
+        if (row.InnerSeal is not { Kind: InnerSealKind.InnerSealKms } seal)
+            return true;
+
+        try
+        {
+            var call = new SiteCall { Seal = await parts.Keys.ExportAsync(seal.Clone(), view.Page.Remote, cancel).ConfigureAwait(false) };
+            row.InnerSeal = (await parts.CallAsync(view, call, cancel).ConfigureAwait(false)).Seal;
+            note.Again |= !seal.Equals(row.InnerSeal);
+            return true;
+        }
+        catch (LinkException error) when (error.Error.Fault == LinkFault.Key)
+        {
+            Fail(note, error.Error);
+            return false;
+        }
+    }
+
+    private static DueVersion Offered(DueVersion row, string? owner)
+    {
+        DueVersion offered = row.Clone();
+        offered.Due.Removed = null;
+        if (owner is null)
+            return offered;
+
+        offered.Version.Owner = owner;
+        if (offered.Version.Attributes is { } attributes)
+            (attributes.Acl, attributes.Grants) = ("", null);
+
+        return offered;
+    }
+
+    private void Fail(SiteNote note, LinkError error)
+    {
+        if (primary.GivesUp)
+            _notes.Add(new SiteNote(note) { Kind = SiteNoteKind.SiteNoteGivenUp, Text = error.Text, Again = true });
+        else
+            Problem = LinkError.Of(error.Fault, $"The rejoin cannot bring {note.Bucket}/{note.Key}. {error.Text}").Text;
+    }
+
+    private sealed record Write(DueVersion Row, SiteNote Note)
+    {
+        public bool IsDeletion => Row.Version is null or { DeleteMarker: true };
+    }
+}

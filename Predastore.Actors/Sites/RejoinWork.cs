@@ -1,0 +1,107 @@
+using Google.Protobuf;
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Replication;
+
+namespace Predastore.Actors.Sites;
+
+/// <summary>
+/// One pass of a former primary over all that never arrived. It forgets a change only after the primary has noted it, so a pass
+/// may break off anywhere. When nothing is left, the site becomes the standby.
+/// </summary>
+internal sealed class RejoinWork(SiteParts parts, CancellationToken cancel)
+{
+    /// <summary>So many notes with the longest keys and ids fit into one entry of the log.</summary>
+    public const int NotesMax = 64;
+
+    private string _problem = "";
+    private bool _isLeft;
+
+    /// <summary>What the other site must know of a bucket to merge into it.</summary>
+    public static BucketRow Outline(BucketRow row)
+        => new() { Name = row.Name, Uid = row.Uid, Owner = row.Owner, Versioning = row.Versioning, ObjectLock = row.ObjectLock };
+
+    /// <returns>Why a version cannot be brought; empty if nothing hinders.</returns>
+    /// <exception cref="LinkException">The primary does not answer.</exception>
+    public async Task<string> RunAsync(SiteView view)
+    {
+        SiteState primary = (await parts.CallAsync(view, new SiteCall(), cancel).ConfigureAwait(false)).State;
+        if (primary is not { Role: SiteRole.SitePrimary, Rejoin: RejoinPhase.RejoinOpen } || primary.Era <= view.Row.Era)
+            return "";
+
+        await parts.CallAsync(view, new SiteCall { Notes = new TakeNotes { Stamp = view.Result.Counters.Stamp } }, cancel).ConfigureAwait(false);
+        await ListSettingsAsync().ConfigureAwait(false);
+        var query = new ListLinks();
+        QueryResult page;
+        do
+        {
+            page = await parts.Store.QueryAsync(new Query { ListLinks = query.Clone() }, cancel).ConfigureAwait(false);
+            foreach (LinkRow link in page.Links.Links.Where(link => link is { Site: true, State: LinkState.LinkActive }))
+                await BringAsync(view, primary, link).ConfigureAwait(false);
+
+            query.After = page.NextCursor;
+        }
+        while (page.Truncated);
+
+        if (!_isLeft)
+            await parts.ChangeAsync(view, new ChangeSite { Rejoined = primary }, cancel).ConfigureAwait(false);
+
+        return _problem;
+    }
+
+    private async Task ListSettingsAsync()
+    {
+        while (await parts.ReadAsync(new GetSite { Settings = true }, cancel).ConfigureAwait(false)
+            is { Row: { Role: SiteRole.SiteFormer, HasUnconfirmed: true } } view)
+        {
+            SettingsPage page = view.Page.Settings;
+            using (var secrets = new SiteSecrets(parts.Masters, view.Page.Remote.Secret))
+                secrets.Export(page.Items);
+
+            await parts.CallAsync(view, new SiteCall { Changed = new SettingList { Items = { page.Items } } }, cancel).ConfigureAwait(false);
+            var confirm = new ConfirmSettings { Mark = new SettingsMark { Series = page.Series, Number = page.Until } };
+            await parts.ChangeAsync(view, new ChangeSite { Confirm = confirm }, cancel).ConfigureAwait(false);
+        }
+    }
+
+    private async Task BringAsync(SiteView view, SiteState primary, LinkRow link)
+    {
+        // Versions that the first walk has not reached are not due yet.
+        while (link.Walking)
+        {
+            var walk = new ChangeLink { Link = link.Id, Walk = 1000 };
+            ByteString before = link.Walked;
+            link = (await parts.RunAsync(new Command { ChangeLink = walk }, cancel).ConfigureAwait(false)).Links.Links[0];
+            if (link.Walking && link.Walked == before)
+            {
+                (_isLeft, _problem) = (true, $"It is moving the bucket {link.Bucket} in. Finish or cancel that move there.");
+                return;
+            }
+        }
+
+        if (link.Due == 0)
+            return;
+
+        await BringAsync(view, primary, new ListDue { Link = link.Id, Limit = NotesMax }).ConfigureAwait(false);
+        await BringAsync(view, primary, new ListDue { Link = link.Id, Limit = NotesMax, Failing = true }).ConfigureAwait(false);
+    }
+
+    private async Task BringAsync(SiteView view, SiteState primary, ListDue query)
+    {
+        for (ByteString? after = ByteString.Empty; after is not null;)
+        {
+            query.After = after;
+            QueryResult page = await parts.Store.QueryAsync(new Query { ListDue = query.Clone() }, cancel).ConfigureAwait(false);
+            after = page.Truncated ? page.NextCursor : null;
+            if (page.Links is not { Versions.Count: > 0 })
+                return;
+
+            var batch = new RejoinBatch(parts, view, primary, page, cancel);
+            IReadOnlyList<SiteNote> notes = await batch.BringAsync().ConfigureAwait(false);
+            _isLeft |= notes.Count < page.Links.Versions.Count;
+            _problem = _problem.Length > 0 ? _problem : batch.Problem;
+            await parts.CallAsync(view, new SiteCall { Notes = new TakeNotes { Items = { notes } } }, cancel).ConfigureAwait(false);
+            var settle = new SettleRejoin { Link = query.Link, Items = { notes } };
+            await parts.ChangeAsync(view, new ChangeSite { Settle = settle }, cancel).ConfigureAwait(false);
+        }
+    }
+}

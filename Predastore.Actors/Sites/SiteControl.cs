@@ -1,0 +1,97 @@
+using Google.Protobuf;
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Replication;
+
+namespace Predastore.Actors.Sites;
+
+/// <summary>How a switch is begun.</summary>
+/// <param name="Force">Also if multipart uploads are open, or the standby lacks targets of events or remotes.</param>
+/// <param name="Seconds">Writes are refused for at most this long. Then the switch is given up.</param>
+public sealed record SiteSwitch(bool Force = false, uint Seconds = 60);
+
+/// <summary>
+/// What administrators do to a site. Each member writes a row, and <see cref="SiteSender"/> does the rest. Members may be run again,
+/// and throw <see cref="SiteException"/> if they refuse. Thread-safe.
+/// </summary>
+public sealed partial class SiteControl(SiteParts parts)
+{
+    /// <summary>The site with its progress and its needs.</summary>
+    public Task<SiteView> ReadAsync(CancellationToken cancel) => parts.ReadAsync(new GetSite { Progress = true, Needs = true }, cancel);
+
+    /// <summary>Begins a switch at the primary.</summary>
+    public async Task SwitchAsync(SiteSwitch asked, CancellationToken cancel)
+    {
+        SiteView view = await parts.ReadAsync(new GetSite { Progress = true }, cancel).ConfigureAwait(false);
+        if (view.Row.Role is SiteRole.SiteDraining or SiteRole.SiteHandingOver)
+            return;
+        if (view.Row.Role == SiteRole.SitePrimary && await HindranceAsync(view, asked, cancel).ConfigureAwait(false) is { } hindrance)
+            throw new SiteException(hindrance);
+
+        await parts.ChangeAsync(view, new ChangeSite { DrainSeconds = asked.Seconds }, cancel).ConfigureAwait(false);
+    }
+
+    /// <summary>Lets a primary that has not stepped down yet take writes again.</summary>
+    public Task CancelSwitchAsync(CancellationToken cancel)
+        => ChangeAsync(new ChangeSite { GiveUp = "An administrator has cancelled it." }, cancel);
+
+    /// <summary>Makes this site the primary. It needs no answer of the other one.</summary>
+    public Task PromoteAsync(CancellationToken cancel) => ChangeAsync(new ChangeSite { Promote = true }, cancel);
+
+    /// <summary>Lets the former primary bring its writes to this one, and become its standby.</summary>
+    /// <param name="givesUp">True to leave out versions that cannot be brought.</param>
+    /// <param name="cancel">Ends the wait.</param>
+    public Task RejoinAsync(bool givesUp, CancellationToken cancel)
+        => ChangeAsync(new ChangeSite { OpenRejoin = new OpenRejoin { GivesUp = givesUp } }, cancel);
+
+    /// <summary>A page of the account of the last rejoin: revoked keys, other settings, and then writes.</summary>
+    public Task<SiteView> NotesAsync(ByteString after, CancellationToken cancel)
+        => parts.ReadAsync(new GetSite { Notes = true, NotesAfter = after }, cancel);
+
+    /// <summary>Lets a restored primary send again. The standby then gets its older settings.</summary>
+    public async Task ResumeAsync(CancellationToken cancel)
+    {
+        SiteView view = await parts.ReadAsync(new GetSite(), cancel).ConfigureAwait(false);
+        if (!view.IsRestored)
+            throw new SiteException("This site is no primary that was restored from a backup, so there is nothing to resume.");
+
+        SiteState peer = (await AskAsync(() => parts.CallAsync(view, new SiteCall(), cancel)).ConfigureAwait(false)).State;
+        await parts.ChangeAsync(view, new ChangeSite { Resend = new ResendSite { Peer = peer, Resume = true } }, cancel).ConfigureAwait(false);
+    }
+
+    /// <summary>Makes this site a cluster of its own, which takes writes. It needs no answer of the other one.</summary>
+    public Task LeaveAsync(CancellationToken cancel) => ChangeAsync(new ChangeSite { Leave = true }, cancel);
+
+    private static async Task<SiteAnswer> AskAsync(Func<Task<SiteAnswer>> call)
+    {
+        try
+        {
+            return await call().ConfigureAwait(false);
+        }
+        catch (LinkException error)
+        {
+            throw new SiteException(error.Error.Fault == LinkFault.Role ? error.Message : $"The other site cannot be asked. {error.Message}");
+        }
+    }
+
+    private async Task ChangeAsync(ChangeSite change, CancellationToken cancel)
+        => await parts.ChangeAsync(await parts.ReadAsync(new GetSite(), cancel).ConfigureAwait(false), change, cancel).ConfigureAwait(false);
+
+    // Writes must not stop for a switch that cannot end.
+    private async Task<string?> HindranceAsync(SiteView view, SiteSwitch asked, CancellationToken cancel)
+    {
+        if (view.IsRestored || view.Row.Rejoin != RejoinPhase.RejoinNone || view.Progress is { Failing: > 0 } or { Paused: > 0 })
+            return $"The standby is not complete. {string.Join(' ', view.Warnings)}".TrimEnd();
+        if (view.Progress.Moving > 0)
+            return "Buckets are being moved in. Finish the move first.";
+
+        SiteAnswer answer = await AskAsync(() => parts.CallAsync(view, new SiteCall { Needs = true }, cancel)).ConfigureAwait(false);
+        if (view.UntilMs is not { } until || view.ReadMs - until > asked.Seconds * 1000L)
+            return "The standby is too far behind. Wait until 's3d admin site status' shows that it has caught up.";
+        if (asked.Force)
+            return null;
+        if (view.Progress.Uploads > 0)
+            return $"{view.Progress.Uploads} multipart uploads are open, and must begin anew after a switch. Wait, or add --force.";
+
+        return answer.Needs.Count > 0 ? $"The standby lacks something. Mend that there, or add --force. {answer.Needs[0]}" : null;
+    }
+}

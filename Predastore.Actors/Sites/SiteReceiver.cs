@@ -1,0 +1,108 @@
+using Google.Protobuf;
+using Predastore.Actors.Client;
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Replication;
+using Predastore.Shards;
+
+namespace Predastore.Actors.Sites;
+
+/// <summary>Answers the calls of the other site. The state machine checks role and era again with each step. Thread-safe.</summary>
+public sealed partial class SiteReceiver(SiteParts parts)
+{
+    private const int PieceBytesMax = 192 << 10;
+
+    /// <summary>Answers a call whose signature was checked. A refusal is in the answer.</summary>
+    /// <exception cref="StoreException">This cluster does not answer.</exception>
+    public async Task<LinkAnswer> AnswerAsync(LinkKeyRow key, SiteCall call, CancellationToken cancel)
+    {
+        if (!key.Site || call.From is null)
+        {
+            const string Why = "The key is not that of a site. Issue one with 's3d admin remote accept --site'.";
+            return new LinkAnswer { Error = LinkError.Of(LinkFault.Denied, Why) };
+        }
+
+        try
+        {
+            SiteView view = await parts.ReadAsync(new GetSite(), cancel).ConfigureAwait(false);
+            if (await parts.MeetAsync(view, call.From, cancel).ConfigureAwait(false))
+                view = await parts.ReadAsync(new GetSite(), cancel).ConfigureAwait(false);
+
+            var answer = new SiteAnswer();
+            await RunAsync(view, key, call, answer, cancel).ConfigureAwait(false);
+            answer.State = (await parts.ReadAsync(new GetSite(), cancel).ConfigureAwait(false)).State;
+            return new LinkAnswer { Site = answer };
+        }
+        catch (LinkException error)
+        {
+            return new LinkAnswer { Error = error.Error };
+        }
+        catch (SiteException error)
+        {
+            return new LinkAnswer { Error = LinkError.Of(LinkFault.Role, error.Message) };
+        }
+    }
+
+    private async Task RunAsync(SiteView view, LinkKeyRow key, SiteCall call, SiteAnswer answer, CancellationToken cancel)
+    {
+        using var secrets = new SiteSecrets(parts.Masters, key.Secret);
+        if (call.Join is { } offer)
+        {
+            await JoinAsync(call.From, offer, secrets, cancel).ConfigureAwait(false);
+            return;
+        }
+
+        // Anybody else learns from the state that he is wrong here.
+        if (!view.Row.Knows(call.From))
+            return;
+
+        if (call.Settings is { } page)
+            await TakeAsync(view, call.From, page, secrets, cancel).ConfigureAwait(false);
+        else if (call.Needs)
+            answer.Needs.AddRange((await parts.ReadAsync(new GetSite { Needs = true }, cancel).ConfigureAwait(false)).Page.Needs);
+        else if (call.HandOver && view.Row.Era < call.From.Era)
+            await parts.ChangeAsync(view, new ChangeSite { TakeOver = call.From }, cancel).ConfigureAwait(false);
+        else if (call is { Judge: not null } or { Notes: not null } or { Changed: not null } or { Seal: not null })
+            await RejoinAsync(view, key, call, secrets, answer, cancel).ConfigureAwait(false);
+    }
+
+    private async Task TakeAsync(SiteView view, SiteState from, SettingsPage page, SiteSecrets secrets, CancellationToken cancel)
+    {
+        if (view.Row.Role != SiteRole.SiteStandby || from.Era != view.Row.Era || !view.Row.Takes(page))
+            return;
+
+        RequireLevel(view, from);
+        secrets.Import(page.Items);
+        using (var keys = new KeyCache(parts.Masters))
+        {
+            // Each site has bucket keys of its own. This one counts only if the bucket is new here.
+            foreach (BucketRow bucket in page.Items.Select(item => item.Bucket).OfType<BucketRow>())
+            {
+                bucket.Keys.Clear();
+                bucket.Keys.Add(keys.NewBucketKey(1));
+            }
+        }
+
+        byte[] bytes = new SettingList { Items = { page.Items } }.ToByteArray();
+        page.Items.Clear();
+        ulong nonce = Entropy.NextUInt64();
+        for (int number = 0, at = 0; number == 0 || at < bytes.Length; number++, at += PieceBytesMax)
+        {
+            var piece = new SettingsPiece
+            {
+                Page = page,
+                Nonce = nonce,
+                Number = (uint)number,
+                Part = ByteString.CopyFrom(bytes, at, Math.Min(PieceBytesMax, bytes.Length - at)),
+                Ends = at + PieceBytesMax >= bytes.Length,
+            };
+            await parts.ChangeAsync(view, new ChangeSite { Piece = piece }, cancel).ConfigureAwait(false);
+        }
+    }
+
+    // Settings of a higher level may say things that the programs here would pass over.
+    private static void RequireLevel(SiteView view, SiteState from)
+    {
+        if (from.Level > view.State.Level)
+            throw new SiteException($"The standby has feature level {view.State.Level}, and the primary {from.Level}. Upgrade it.");
+    }
+}

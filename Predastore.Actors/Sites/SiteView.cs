@@ -1,0 +1,105 @@
+using System.Globalization;
+using Predastore.Actors.Metadata;
+
+namespace Predastore.Actors.Sites;
+
+/// <summary>The site as one answer to <see cref="GetSite"/> shows it.</summary>
+/// <param name="Result">The answer.</param>
+/// <param name="ReadMs">A time before the query.</param>
+public sealed record SiteView(QueryResult Result, long ReadMs)
+{
+    private const long SilentMsMax = 30_000;
+
+    /// <summary>Its role is none if the cluster has no second site.</summary>
+    public SiteRow Row { get; } = Result.Site?.Row ?? new SiteRow();
+
+    /// <summary>All zero unless the query has asked for it.</summary>
+    public SiteProgress Progress => Page.Progress ?? new SiteProgress();
+
+    /// <summary>Of the other site; empty without one.</summary>
+    public string Address => Page.Remote?.Address ?? "";
+
+    /// <summary>The role as people and programs read it.</summary>
+    public string RoleName => NameOf(Row.Role);
+
+    /// <summary>True for a primary that comes from a backup, and sends nothing until an administrator says so.</summary>
+    public bool IsRestored => Row.Leads && Row.Origin != Result.Counters.Origin;
+
+    /// <summary>
+    /// All that the primary acknowledged before this time is at the standby; null if that is not known. A primary needs
+    /// <see cref="GetSite.Progress"/> for it.
+    /// </summary>
+    public long? UntilMs => Row switch
+    {
+        { Follows: true, UntilMs: > 0 } => Row.UntilMs,
+        { Leads: true, Whole: false, Rejoin: RejoinPhase.RejoinNone } when !IsRestored && ObjectsUntilMs is { } objects
+            => Row.HasUnconfirmed ? Math.Min(objects, Row.ChangedSinceMs) : objects,
+        _ => null,
+    };
+
+    /// <summary>What an administrator must know, in sentences.</summary>
+    public IEnumerable<string> Warnings
+    {
+        get
+        {
+            if (Row.Role == SiteRole.SiteFormer)
+                yield return "The other site has become the primary, so this one takes no writes. Run 's3d admin site rejoin' there.";
+            if (IsRestored)
+                yield return "This primary was restored from a backup, and sends nothing. The standby may be newer: promote it, "
+                    + "or overwrite it with 's3d admin site resume'.";
+            if (Row is { Leads: true, Rejoin: RejoinPhase.RejoinAwaited })
+                yield return "This site has no standby now. When the other site is back, run 's3d admin site rejoin' here.";
+            if (Row.Problem.Length > 0)
+                yield return $"The other site {Row.Remote} has a problem since {TextOf(Row.ProblemSinceMs)}: {Row.Problem}";
+            if (Row.Follows && ReadMs - Row.HeardMs > SilentMsMax)
+                yield return $"This standby has heard nothing from the primary since {TextOf(Row.HeardMs)}.";
+            if (Row.Leads && Progress.Failing > 0)
+                yield return $"The standby does not get {Progress.Failing} versions. {Progress.Error}".TrimEnd();
+            if (Row.Leads && Progress.Paused > 0)
+                yield return $"The replication of {Progress.Paused} buckets to the standby is paused.";
+            foreach (string need in Page.Needs)
+                yield return need;
+        }
+    }
+
+    internal SitePage Page { get; } = Result.Site ?? new SitePage();
+
+    internal long? ObjectsUntilMs => Page.Progress switch
+    {
+        null or { Walking: > 0 } or { Moving: > 0 } => null,
+        { Due: > 0 } due => Math.Min(ReadMs, due.OldestMs),
+        _ => ReadMs,
+    };
+
+    /// <summary>What the other site learns with each call and each answer.</summary>
+    internal SiteState State => new()
+    {
+        ClusterId = Result.Cluster.ClusterId,
+        Origin = Result.Counters.Origin,
+        Level = Result.Cluster.FeatureLevel,
+        Role = Row.Role,
+        Era = Row.Era,
+        Settings = Row.Settings,
+        Staged = Row.Inbox?.Staged,
+        Rejoin = Row.Rejoin,
+        GivesUp = Row.GivesUp,
+        Problem = Row.Role == SiteRole.SiteFormer ? Row.Problem : "",
+        PeerOrigin = Row.PeerOrigin,
+    };
+
+    /// <summary>The view of an answer.</summary>
+    public static SiteView Of(QueryResult result, long readMs) => new(result, readMs);
+
+    internal static string TextOf(long ms)
+        => DateTimeOffset.FromUnixTimeMilliseconds(ms).ToString("yyyy-MM-dd HH:mm:ss 'UTC'", CultureInfo.InvariantCulture);
+
+    internal static string NameOf(SiteRole role) => role switch
+    {
+        SiteRole.SitePrimary => "primary",
+        SiteRole.SiteDraining => "draining",
+        SiteRole.SiteHandingOver => "handing-over",
+        SiteRole.SiteStandby => "standby",
+        SiteRole.SiteFormer => "former",
+        _ => "none",
+    };
+}

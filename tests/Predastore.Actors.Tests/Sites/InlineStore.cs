@@ -1,0 +1,55 @@
+using Google.Protobuf;
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Objects;
+using Predastore.Actors.Replication;
+using Predastore.Actors.Tests.Metadata;
+using Predastore.Shards.Crypto;
+
+namespace Predastore.Actors.Tests.Sites;
+
+/// <summary>A store whose bytes all stand in rows, unsealed. An inner key "wrapped" by its keyring is the text of that key.</summary>
+internal sealed class InlineStore(Bench bench, TimeProvider time) : ILinkStore, ILinkKeys
+{
+    public uint FeatureLevel => FeatureLevels.Max;
+
+    /// <summary>The one key of the keyring; null if it has none.</summary>
+    public string? Keyring { get; set; } = "same";
+
+    public static InlineData Of(ReadOnlySpan<byte> body) => new() { Size = (ulong)body.Length, Sealed = ByteString.CopyFrom(body) };
+
+    public CommandResult Run(Command command)
+    {
+        (command.TimeMs, command.FeatureLevel) = (time.GetUtcNow().ToUnixTimeMilliseconds(), CommandLevel.Of(command));
+        Assert.InRange(command.CalculateSize(), 0, 256 << 10);
+        return bench.Execute(command);
+    }
+
+    public Task<QueryResult> QueryAsync(Query query, CancellationToken cancel) => Task.FromResult(bench.Ask(query));
+
+    public Task<CommandResult> ExecuteAsync(Command command, CancellationToken cancel) => Task.FromResult(Run(command));
+
+    public byte[] Open(BucketRow bucket, InlineData inline) => inline.Sealed.ToByteArray();
+
+    public InlineData? TrySeal(BucketRow bucket, ReadOnlySpan<byte> body) => Of(body);
+
+    public Task<InnerSeal> ExportAsync(InnerSeal seal, RemoteRow remote, CancellationToken cancel) => Task.FromResult(seal);
+
+    public Task<InnerSeal> ImportAsync(InnerSeal seal, LinkKeyRow key, CancellationToken cancel) => Task.FromResult(
+        new InnerSeal(seal) { Key = ByteString.CopyFromUtf8(Keyring ?? throw new LinkException(LinkFault.Key, "There is no such key.")) });
+
+    public Task<InnerKey> OpenAsync(InnerSeal seal, CancellationToken cancel) => throw new NotSupportedException();
+
+    public Task<IObjectReader> OpenStoredAsync(GetVersion query, CancellationToken cancel) => throw new NotSupportedException();
+
+    public Task<IObjectReader> OpenAsync(GetVersion query, CancellationToken cancel) => throw new NotSupportedException();
+
+    public Task<IStagedObject> StageAsync(BucketRow bucket, Stream body, long sizeHint, CancellationToken cancel)
+        => throw new NotSupportedException();
+
+    public Task<CommandResult> PutAsync(IStagedObject staged, PutVersion put, CancellationToken cancel) => throw new NotSupportedException();
+
+    public Task<CommandResult> PutPartAsync(IStagedObject staged, PutPart put, CancellationToken cancel) => throw new NotSupportedException();
+
+    public Task<CommandResult> CopyAsync(IObjectReader source, BucketRow target, PutVersion put, CancellationToken cancel)
+        => throw new NotSupportedException();
+}

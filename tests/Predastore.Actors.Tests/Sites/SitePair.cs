@@ -1,0 +1,86 @@
+using Google.Protobuf;
+using Microsoft.Extensions.Time.Testing;
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Replication;
+using Predastore.Actors.Tests.Metadata;
+
+namespace Predastore.Actors.Tests.Sites;
+
+/// <summary>Two clusters on one clock. East has a remote for west, with a key of a site.</summary>
+internal sealed class SitePair : IDisposable
+{
+    public SitePair()
+    {
+        const string KeyId = "LINK-SITE0000000000000001";
+        (East, West) = (new TestSite(this, "east", 1), new TestSite(this, "west", 2));
+        West.Must(new Command { PutLinkKey = new() { Id = KeyId, Name = "east", Site = true, Deletes = true, Secret = West.Wrap("s") } });
+        East.Must(new Command { PutRemote = new() { Name = "dr", Address = West.Name, KeyId = KeyId, Secret = East.Wrap("s") } });
+    }
+
+    public FakeTimeProvider Time { get; } = new(DateTimeOffset.FromUnixTimeMilliseconds(Bench.Start));
+
+    public long NowMs => Time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    public TestSite East { get; }
+
+    public TestSite West { get; }
+
+    /// <summary>False loses a request.</summary>
+    public Func<LinkRequest, bool> Carries { get; set; } = _ => true;
+
+    /// <summary>False loses the answer to a request.</summary>
+    public Func<LinkRequest, bool> Answers { get; set; } = _ => true;
+
+    public Task BeginJoinAsync(bool allowsDifferences = false)
+        => East.Control.JoinAsync("dr", new RemoteRow { Name = "back", Address = East.Name }, allowsDifferences, default);
+
+    public async Task JoinAsync()
+    {
+        await BeginJoinAsync();
+        await RunAsync();
+    }
+
+    /// <summary>Lets both sites work. A round is a second.</summary>
+    public async Task RunAsync(int rounds = 5, bool withObjects = true)
+    {
+        for (int round = 0; round < rounds; round++)
+        {
+            Time.Advance(TimeSpan.FromSeconds(1));
+            foreach (TestSite site in (TestSite[])[East, West])
+            {
+                await site.RoundAsync();
+                if (withObjects)
+                    await site.SendObjectsAsync();
+            }
+        }
+    }
+
+    public void Cut(bool isCut = true) => Carries = _ => !isCut;
+
+    public async Task<IList<SiteNote>> RejoinAsync(bool givesUp = false)
+    {
+        await West.Control.RejoinAsync(givesUp, default);
+        await RunAsync(8);
+        return (await West.Control.NotesAsync(ByteString.Empty, default)).Result.Site.Notes;
+    }
+
+    public void AssertEqual()
+    {
+        Assert.Equal(East.Buckets, West.Buckets);
+        foreach (string bucket in East.Buckets)
+        {
+            Assert.Equal(East.Bucket(bucket)!.Uid, West.Bucket(bucket)!.Uid);
+            Assert.Equal(VersionsOf(East, bucket), VersionsOf(West, bucket));
+        }
+    }
+
+    public void Dispose()
+    {
+        East.Dispose();
+        West.Dispose();
+    }
+
+    private static IEnumerable<VersionRow> VersionsOf(TestSite site, string bucket)
+        => site.Bench.Ask(new Query { ListVersions = new ListVersions { Bucket = bucket, AllVersions = true } }).Entries
+            .Select(entry => new VersionRow(entry.Version) { BucketId = 0 });
+}

@@ -1,0 +1,150 @@
+using Google.Protobuf;
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Replication;
+using Predastore.Actors.Tests.Golden;
+using Predastore.Actors.Tests.Metadata;
+
+namespace Predastore.Actors.Tests.Sites;
+
+public sealed class SiteRejoinSpecs : IDisposable
+{
+    private readonly SitePair _pair = new();
+
+    private TestSite East => _pair.East;
+
+    private TestSite West => _pair.West;
+
+    public void Dispose() => _pair.Dispose();
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(2)]
+    [InlineData(4)]
+    [InlineData(5)]
+    [InlineData(6)]
+    [InlineData(9)]
+    public async Task Rejoin_should_account_for_every_write_whichever_answer_is_lost(int lost)
+    {
+        await DivergeAsync(_pair);
+        int calls = 0;
+        _pair.Answers = request => request.Site is { CallCase: SiteCall.CallOneofCase.None } || ++calls != lost;
+
+        IList<SiteNote> notes = await _pair.RejoinAsync();
+
+        Assert.Equal(
+            [
+                "RevokedKey /access key AKIA1 of account me", "Setting gone/", "Setting late/", "LostAndFound late/k",
+                "LostAndFound plain/both", "Undone plain/deleted", "Merged plain/east", "Undone versions/erased",
+                "Undone versions/marked", "Merged versions/new",
+            ],
+            notes.Select(note => $"{note.Kind.ToString()["SiteNote".Length..]} {note.Bucket}/{note.Key}"));
+        Assert.Equal([1, 2, 2, 0, 2, 3, 0, 0], West.View.Row.Noted);
+        Assert.Equal((SiteRole.SiteStandby, RejoinPhase.RejoinNone), (East.Role, West.View.Row.Rejoin));
+        _pair.AssertEqual();
+        string found = Assert.Single(East.Buckets, name => name.StartsWith("lost-found-plain-", StringComparison.Ordinal));
+        Assert.Equal(("west", "east", "root"), (East.Text("plain", "both"), East.Text(found, "both"), East.Bucket(found)!.Owner));
+        Assert.Equal(("east", "east", "secret"), (West.Text("plain", "east"), West.Text("versions", "new"), East.SecretOf("AKIA1")));
+        string?[] back = [East.Text("plain", "deleted"), East.Text("versions", "erased"), East.Text("versions", "marked"), East.Text("gone", "k")];
+        Assert.All(back, text => Assert.Equal("old", text));
+    }
+
+    [Fact]
+    public async Task Site_key_should_write_into_a_primary_only_during_a_rejoin_and_never_delete()
+    {
+        await DivergeAsync(_pair);
+        VersionRow row = West.Bench.Get("plain", "deleted").Version;
+        var head = new LinkHead { Target = "plain", Source = "plain", Site = true, Era = 2, ClusterId = Bench.Bytes("east"), Origin = 1 };
+        var deletion = new LinkOffer { Head = head, Items = { new OfferedVersion { Key = row.Key, Removed = row.Name() } } };
+
+        Assert.Equal(LinkFault.Role, (await West.CallAsync(new LinkRequest { Test = head }, null, default)).Error?.Fault);
+        await West.Control.RejoinAsync(false, default);
+        Assert.Null((await West.CallAsync(new LinkRequest { Test = head }, null, default)).Error);
+        await West.CallAsync(new LinkRequest { Offer = deletion }, null, default);
+        Assert.Equal("old", West.Text("plain", "deleted"));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Version_under_a_key_that_the_primary_lacks_should_wait_for_a_key_or_be_given_up(bool givesUp)
+    {
+        East.Make("b");
+        await _pair.JoinAsync();
+        _pair.Cut();
+        var seal = new InnerSeal { Kind = InnerSealKind.InnerSealKms, Key = ByteString.CopyFromUtf8("east's"), KeyId = "k" };
+        East.Put("b", "k", new string('x', 40), row => row.InnerSeal = seal);
+        await West.Control.PromoteAsync(default);
+        West.Store.Keyring = null;
+        _pair.Cut(false);
+
+        Assert.Empty(await _pair.RejoinAsync());
+        Assert.Contains("b/k", West.View.Row.Problem, StringComparison.Ordinal);
+
+        West.Store.Keyring = givesUp ? null : "west's";
+        Assert.Equal(givesUp ? SiteNoteKind.SiteNoteGivenUp : SiteNoteKind.SiteNoteMerged, Assert.Single(await _pair.RejoinAsync(givesUp)).Kind);
+        Assert.Equal(West.Store.Keyring, East.Bench.Get("b", "k").Version?.InnerSeal.Key.ToStringUtf8());
+        _pair.AssertEqual();
+    }
+
+    /// <summary>With GOLDEN_LOGS=FOLDER it writes the golden logs of both sites.</summary>
+    [Fact]
+    public async Task Every_step_should_give_the_same_rows_however_the_log_is_cut_into_batches()
+    {
+        East.Must(new Command { SetAccountQuota = new() { Account = "me", Quota = new Quota { Bytes = 9999 } } });
+        _pair.Cut();
+        await Assert.ThrowsAnyAsync<Exception>(() => _pair.BeginJoinAsync());
+        _pair.Cut(false);
+        await DivergeAsync(_pair);
+        await _pair.RejoinAsync();
+        await West.Control.SwitchAsync(new(), default);
+        await West.Control.CancelSwitchAsync(default);
+        await West.Control.SwitchAsync(new(), default);
+        await _pair.RunAsync();
+        await West.Control.LeaveAsync(default);
+        East.SetKey("AKIA2", "waits");
+        await _pair.RunAsync();
+
+        Assert.Empty(Enum.GetValues<ChangeSite.StepOneofCase>().Except(
+            East.Bench.Log.Concat(West.Bench.Log).Select(entry => Command.Parser.ParseFrom(entry.Data.Span).ChangeSite?.StepCase ?? 0)));
+        foreach (TestSite site in (TestSite[])[East, West])
+        {
+            using var replay = new Bench(initialise: false);
+            replay.Store.Apply(site.Bench.Log);
+            Assert.Equal(GoldenLog.HashOf(site.Bench.Store), GoldenLog.HashOf(replay.Store));
+            if (Environment.GetEnvironmentVariable("GOLDEN_LOGS") is { } folder)
+                new GoldenLog(GoldenLog.HashOf(replay.Store), site.Bench.Log).Write(Path.Combine(folder, $"level-3-{site.Name}.log.gz"));
+        }
+    }
+
+    // West is promoted behind a cut line, and clients write at both sites.
+    private static async Task DivergeAsync(SitePair pair)
+    {
+        (TestSite east, TestSite west) = (pair.East, pair.West);
+        east.Make("plain");
+        east.Make("gone");
+        east.Make("versions", isLocked: true);
+        east.SetKey("AKIA1", "secret");
+        string erased = east.Put("versions", "erased", "old");
+        foreach ((string bucket, string key) in new[] { ("plain", "both"), ("plain", "deleted"), ("versions", "marked"), ("gone", "k") })
+            east.Put(bucket, key, "old");
+
+        await pair.JoinAsync();
+        pair.Cut();
+        await west.Control.PromoteAsync(default);
+        west.Put("plain", "both", "west");
+        await pair.RunAsync(1);
+
+        foreach ((string bucket, string key) in new[] { ("plain", "both"), ("plain", "east"), ("versions", "new"), (east.Make("late").Name, "k") })
+            east.Put(bucket, key, "east");
+
+        east.Delete("plain", "deleted");
+        east.Delete("versions", "marked");
+        east.Delete("versions", "erased", erased);
+        east.Delete("gone", "k");
+        east.Must(new Command { DeleteBucket = new() { Name = "gone" } });
+        east.SetKey("AKIA1", null);
+        pair.Cut(false);
+        await pair.RunAsync(2);
+        Assert.Equal((SiteRole.SiteFormer, null), (east.Role, west.Text("plain", "east")));
+    }
+}

@@ -1,0 +1,180 @@
+using Google.Protobuf;
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Sites;
+
+namespace Predastore.Actors.Tests.Sites;
+
+public sealed class SiteSettingsSpecs : IDisposable
+{
+    private readonly SitePair _pair = new();
+
+    private TestSite East => _pair.East;
+
+    private TestSite West => _pair.West;
+
+    public void Dispose() => _pair.Dispose();
+
+    [Fact]
+    public async Task Join_should_bring_what_was_there_under_the_keys_of_the_standby()
+    {
+        East.Make("a", isLocked: true);
+        East.Make("b");
+        string id = East.Put("a", "k", "old");
+        East.SetKey("AKIA1", "secret");
+        East.Must(new Command { SetAccountQuota = new() { Account = "me", Quota = new Quota { Bytes = 99 } } });
+        West.Make("of-the-file");
+
+        await _pair.JoinAsync();
+
+        _pair.AssertEqual();
+        Assert.Equal(("old", "secret"), (West.Text("a", "k", id), West.SecretOf("AKIA1")));
+        Assert.NotEqual(West.Bucket("a")!.Id, West.Bucket("b")!.Id);
+        West.Masters.UnwrapBucketKey(West.Bucket("a")!.Keys.Single().Blob.Span, 1).Dispose();
+        Assert.Equal(99, West.Bench.Ask(new Query { ListUsage = new() { Account = "me" } }).Usage.Accounts[0].Quota.Bytes);
+        Assert.Equal(_pair.NowMs, West.View.UntilMs);
+    }
+
+    [Theory]
+    [InlineData("objects", false, "must be empty")]
+    [InlineData("identities", false, "must be empty")]
+    [InlineData("region", false, "differ in: region")]
+    [InlineData("account root", true, "[[auth]]")]
+    public async Task Join_should_refuse_a_standby_that_does_not_fit(string what, bool allowsDifferences, string expected)
+    {
+        if (what == "objects")
+            West.Put(West.Make("b").Name, "k", "text");
+        else if (what == "identities")
+            West.SetKey("AKIA1", "secret");
+        else
+            West.Facts[what] = "other";
+
+        SiteException error = await Assert.ThrowsAsync<SiteException>(() => _pair.BeginJoinAsync(allowsDifferences));
+
+        Assert.Contains(expected, error.Message, StringComparison.Ordinal);
+        Assert.Equal((SiteRole.SiteNone, SiteRole.SiteNone), (East.Role, West.Role));
+    }
+
+    [Fact]
+    public async Task Join_should_be_run_again_after_a_lost_answer()
+    {
+        _pair.Answers = request => request.Site.Join is null;
+        await Assert.ThrowsAsync<SiteException>(() => _pair.BeginJoinAsync());
+        _pair.Answers = _ => true;
+
+        await _pair.JoinAsync();
+
+        Assert.Equal((SiteRole.SitePrimary, SiteRole.SiteStandby), (East.Role, West.Role));
+    }
+
+    [Fact]
+    public async Task Standby_should_refuse_writes_and_name_the_primary_but_note_the_use_of_keys()
+    {
+        East.Make("b");
+        East.SetKey("AKIA1", "secret");
+        await _pair.JoinAsync();
+
+        CommandResult[] refused =
+        [
+            West.TryPut("b", "k", "text"),
+            .. new Command[]
+            {
+                new() { CreateBucket = new() { Name = "c" } }, new() { UpdateBucket = new() { Name = "b", SetTags = true } },
+                new() { DeleteBucket = new() { Name = "b" } }, new() { DeleteVersions = new() { Bucket = "b" } },
+                new() { UpdateVersion = new() { Bucket = "b" } }, new() { CreateUpload = new() { Bucket = "b" } },
+                new() { PutPart = new() { Bucket = "b" } }, new() { CompleteUpload = new() { Bucket = "b" } },
+                new() { SetAccountQuota = new() { Account = "me" } }, new() { ChangeMove = new() { Bucket = "b", Start = "back" } },
+                West.KeyCommand("AKIA1", null), West.KeyCommand("AKIA2", "new"),
+            }.Select(West.Store.Run),
+        ];
+
+        Assert.All(refused, result => Assert.Equal((ResultCode.ResultReadOnly, true), (result.Code, result.Message.Contains("at east"))));
+        West.SetKey("AKIA1", "secret", row => row.UsedMs = 5);
+    }
+
+    [Fact]
+    public async Task Revoked_key_should_pass_objects_that_wait_while_they_hold_the_time_back()
+    {
+        East.Make("b");
+        East.SetKey("AKIA1", "secret");
+        await _pair.JoinAsync();
+        long writtenMs = _pair.NowMs;
+        East.Put("b", "k", "text");
+        East.SetKey("AKIA1", null);
+
+        await _pair.RunAsync(2, withObjects: false);
+
+        Assert.Null(West.SecretOf("AKIA1"));
+        Assert.Equal((writtenMs, writtenMs), (East.View.UntilMs, West.View.UntilMs));
+    }
+
+    [Fact]
+    public async Task Object_should_not_pass_the_settings_before_it()
+    {
+        East.Make("b");
+        await _pair.JoinAsync();
+        East.Must(new Command { UpdateBucket = new() { Name = "b", Acl = "private" } });
+        East.Put("b", "k", "text");
+
+        _pair.Carries = request => request.Site is null;
+        await East.SendObjectsAsync();
+        Assert.Null(West.Text("b", "k"));
+
+        _pair.Cut(false);
+        await East.SendObjectsAsync();
+        Assert.Equal(("text", "private"), (West.Text("b", "k"), West.Bucket("b")!.Acl));
+    }
+
+    [Fact]
+    public async Task Settings_of_many_pages_should_come_in_force_together_as_one_view_had_them()
+    {
+        await _pair.JoinAsync();
+        ByteString large = ByteString.CopyFrom(new byte[200 << 10]);
+        for (int key = 0; key < 14; key++)
+            East.SetKey($"AKIA{key}", "first", row => row.Document = large);
+
+        int pages = 0;
+        _pair.Answers = request =>
+        {
+            // A key of the first page changes while the later ones are sent, and the answer to the second page is lost.
+            Assert.Equal(request.Site.Settings.Last, West.SecretOf("AKIA1") is not null);
+            if (++pages == 1)
+                East.SetKey("AKIA0", "second");
+
+            return pages != 2;
+        };
+        await East.RoundAsync();
+        Assert.Null(West.SecretOf("AKIA0"));
+        await East.RoundAsync();
+
+        Assert.Equal(("second", "first"), (West.SecretOf("AKIA0"), West.SecretOf("AKIA13")));
+        Assert.False(East.View.Row.HasUnconfirmed);
+    }
+
+    [Fact]
+    public async Task Bucket_made_anew_should_push_the_old_one_aside_until_its_retention_ends()
+    {
+        East.Make("b", isLocked: true);
+        East.Put("b", "free", "text");
+        var retention = new Retention { Mode = LockMode.LockCompliance, UntilMs = _pair.NowMs + 100_000 };
+        East.Put("b", "held", "text", row => row.Retention = retention);
+        await _pair.JoinAsync();
+
+        // By the clock of the primary the retention is over.
+        foreach (VersionRow row in East.Bench.Ask(new Query { ListVersions = new() { Bucket = "b", AllVersions = true } }).Entries.Select(one => one.Version))
+        {
+            var item = new DeleteItem { Key = row.Key, VersionId = VersionId.Format(row) };
+            East.Bench.Execute(new Command { TimeMs = retention.UntilMs, DeleteVersions = new() { Bucket = "b", Items = { item } } });
+        }
+
+        East.Must(new Command { DeleteBucket = new() { Name = "b" } });
+        East.Make("b");
+        await _pair.RunAsync();
+
+        _pair.AssertEqual();
+        Assert.Equal((2UL, 1UL), (West.Bench.Counters().Buckets, West.Bench.Counters().Versions));
+        Assert.Equal(["b"], West.Bench.Ask(new Query { ListUsage = new() }).Usage.Buckets.Select(row => row.Bucket));
+        _pair.Time.Advance(TimeSpan.FromHours(1));
+        await _pair.RunAsync();
+        Assert.Equal((1UL, 0UL), (West.Bench.Counters().Buckets, West.Bench.Counters().Versions));
+    }
+}

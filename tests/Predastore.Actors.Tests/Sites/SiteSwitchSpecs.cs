@@ -1,0 +1,149 @@
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Sites;
+
+namespace Predastore.Actors.Tests.Sites;
+
+public sealed class SiteSwitchSpecs : IAsyncLifetime, IDisposable
+{
+    private readonly SitePair _pair = new();
+
+    private TestSite East => _pair.East;
+
+    private TestSite West => _pair.West;
+
+    public Task InitializeAsync()
+    {
+        East.Make("b");
+        return _pair.JoinAsync();
+    }
+
+    public Task DisposeAsync() => Task.CompletedTask;
+
+    public void Dispose() => _pair.Dispose();
+
+    [Fact]
+    public async Task Switch_should_wait_for_the_last_object_and_then_work_the_other_way()
+    {
+        East.Put("b", "k", "last");
+        await East.Control.SwitchAsync(new SiteSwitch(), default);
+        await _pair.RunAsync(withObjects: false);
+        Assert.Equal((SiteRole.SiteDraining, ResultCode.ResultReadOnly), (East.Role, East.TryPut("b", "k", "late").Code));
+
+        await _pair.RunAsync();
+        Assert.Equal((SiteRole.SiteStandby, SiteRole.SitePrimary, 2UL), (East.Role, West.Role, West.View.Row.Era));
+        Assert.Equal("last", West.Text("b", "k"));
+
+        West.Put(West.Make("new").Name, "k", "west");
+        West.Delete("b", "k");
+        await West.Control.SwitchAsync(new SiteSwitch(), default);
+        await _pair.RunAsync();
+        Assert.Equal((SiteRole.SitePrimary, 3UL, "west"), (East.Role, East.View.Row.Era, East.Text("new", "k")));
+        _pair.AssertEqual();
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Switch_should_go_on_when_its_last_call_or_answer_was_lost(bool losesCall)
+    {
+        _pair.Carries = request => !losesCall || request.Site is not { HandOver: true };
+        _pair.Answers = request => request.Site is not { HandOver: true };
+        await East.Control.SwitchAsync(new SiteSwitch(), default);
+        await East.RoundAsync();
+        await East.RoundAsync();
+        Assert.Equal((SiteRole.SiteHandingOver, losesCall), (East.Role, West.Role == SiteRole.SiteStandby));
+
+        (_pair.Carries, _pair.Answers) = (_ => true, _ => true);
+        await East.Control.SwitchAsync(new SiteSwitch(), default);
+        await _pair.RunAsync();
+        Assert.Equal((SiteRole.SiteStandby, SiteRole.SitePrimary), (East.Role, West.Role));
+    }
+
+    [Fact]
+    public async Task Switch_should_be_given_up_when_the_standby_goes_away()
+    {
+        await East.Control.SwitchAsync(new SiteSwitch(Seconds: 3), default);
+        _pair.Cut();
+        await _pair.RunAsync();
+
+        Assert.Equal(ResultCode.ResultOk, East.TryPut("b", "k", "text").Code);
+        Assert.Contains("No answer", East.View.Row.GivenUp, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Switch_should_count_open_uploads_first()
+    {
+        East.Must(new Command { CreateUpload = new() { Bucket = "b", Upload = new UploadRow { Key = "k" } } });
+
+        SiteException error = await Assert.ThrowsAsync<SiteException>(() => East.Control.SwitchAsync(new SiteSwitch(), default));
+
+        Assert.StartsWith("1 multipart uploads", error.Message, StringComparison.Ordinal);
+        Assert.Equal(SiteRole.SitePrimary, East.Role);
+    }
+
+    [Fact]
+    public async Task Rules_of_a_bucket_should_run_at_the_new_primary_once_it_has_their_remote()
+    {
+        var third = new RemoteRow
+        {
+            Name = "third", KeyId = "LINK-THIRD000000000000001", Allows = { new RemoteAllowance { Account = "me", Pattern = "*" } },
+        };
+        East.Must(new Command { PutRemote = third });
+        var link = new BucketLink { Remote = "third", Target = "copy", Rules = { new LinkRule() } };
+        East.Must(new Command { UpdateBucket = new() { Name = "b", Links = new BucketLinks { Items = { link } } } });
+        await _pair.RunAsync();
+
+        SiteException error = await Assert.ThrowsAsync<SiteException>(() => East.Control.SwitchAsync(new SiteSwitch(), default));
+        Assert.Contains("third/copy", error.Message, StringComparison.Ordinal);
+        await East.Control.SwitchAsync(new SiteSwitch(Force: true), default);
+        await _pair.RunAsync();
+        Assert.Empty(East.Links());
+        Assert.Single(West.View.Warnings);
+
+        West.Must(new Command { PutRemote = third });
+        Assert.Contains(West.Links(), one => one is { Remote: "third", Walking: true, Paused: false });
+        Assert.Empty(West.View.Warnings);
+    }
+
+    [Fact]
+    public async Task Starting_primary_should_learn_of_a_promotion_before_it_takes_writes()
+    {
+        _pair.Cut();
+        await West.Control.PromoteAsync(default);
+        var start = new SiteStart(East.Parts);
+        Task asking = start.AskAsync(default);
+        Assert.False(start.HasAsked);
+
+        _pair.Cut(false);
+        await _pair.Time.UntilAsync(asking, TimeSpan.FromMilliseconds(100));
+        Assert.Equal((SiteRole.SiteFormer, ResultCode.ResultReadOnly), (East.Role, East.TryPut("b", "k", "text").Code));
+    }
+
+    [Fact]
+    public async Task Starting_primary_should_not_wait_for_ever()
+    {
+        _pair.Cut();
+        long beganMs = _pair.NowMs;
+
+        await _pair.Time.UntilAsync(new SiteStart(East.Parts).AskAsync(default), TimeSpan.FromSeconds(5));
+
+        Assert.True(_pair.NowMs - beganMs >= SiteStart.Patience.TotalMilliseconds);
+    }
+
+    [Fact]
+    public async Task Leave_should_need_no_peer_and_let_nothing_cross_afterwards()
+    {
+        _pair.Cut();
+        await West.Control.LeaveAsync(default);
+        West.Put("b", "k", "west");
+        _pair.Cut(false);
+        East.Put("b", "k", "east");
+        East.Make("other");
+        await _pair.RunAsync();
+
+        Assert.Equal(("west", 1), (West.Text("b", "k"), West.Buckets.Length));
+        Assert.Contains("site leave", East.View.Row.Problem, StringComparison.Ordinal);
+        await East.Control.LeaveAsync(default);
+        Assert.Empty(East.Links());
+    }
+}

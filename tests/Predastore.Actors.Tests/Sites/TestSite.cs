@@ -1,0 +1,170 @@
+using System.Text;
+using Google.Protobuf;
+using Predastore.Actors.Hosting;
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Replication;
+using Predastore.Actors.Sites;
+using Predastore.Actors.Tests.Metadata;
+using Predastore.Shards.Crypto;
+
+namespace Predastore.Actors.Tests.Sites;
+
+/// <summary>One site: a real state machine with a master key of its own. Nothing happens unless a test asks for it.</summary>
+internal sealed class TestSite : ILinkPeer, IDisposable
+{
+    private readonly SitePair _pair;
+
+    public TestSite(SitePair pair, string name, byte seed)
+    {
+        (_pair, Name, Masters) = (pair, name, new MasterKeys(new MasterKey(Enumerable.Repeat(seed, 32).ToArray())));
+        Store = new InlineStore(Bench, pair.Time);
+        Command init = Bench.Init();
+        (init.InitCluster.ClusterId, init.InitCluster.Region) = (Bench.Bytes(name), "r");
+        Must(init);
+        Must(new Command { RaiseLevel = new RaiseLevel { Level = 2 } });
+        Must(new Command { RaiseLevel = new RaiseLevel { Level = 3, Origin = seed } });
+        Parts = new SiteParts(Store, Masters, Store, remote => new Line(pair, remote), pair.Time)
+        {
+            Administrator = "root",
+            Facts = () => Facts,
+        };
+        (Sender, Control) = (new SiteSender(Parts), new SiteControl(Parts));
+    }
+
+    public string Name { get; }
+
+    public Bench Bench { get; } = new(initialise: false);
+
+    public MasterKeys Masters { get; }
+
+    public InlineStore Store { get; }
+
+    public SiteParts Parts { get; }
+
+    public SiteSender Sender { get; }
+
+    public SiteControl Control { get; }
+
+    public Dictionary<string, string> Facts { get; } = new() { ["region"] = "r", ["account root"] = "canonical" };
+
+    public SiteView View => SiteView.Of(Bench.Ask(new Query { GetSite = new GetSite { Progress = true, Needs = true } }), _pair.NowMs);
+
+    public SiteRole Role => View.Row.Role;
+
+    public string[] Buckets => [.. Bench.Ask(new Query { ListBuckets = new ListBuckets() }).Buckets.Select(row => row.Name)];
+
+    public CommandResult Must(Command command)
+    {
+        CommandResult result = Store.Run(command);
+        Assert.True(result.Code == ResultCode.ResultOk, $"{command.OpCase}: {result.Code} {result.Message}");
+        return result;
+    }
+
+    public BucketRow Make(string bucket, bool isLocked = false)
+        => Must(new Command { CreateBucket = new CreateBucket { Name = bucket, Owner = "me", ObjectLock = isLocked } }).Bucket;
+
+    public BucketRow? Bucket(string name) => Bench.Ask(new Query { GetBucket = new GetBucket { Name = name } }).Bucket;
+
+    public CommandResult TryPut(string bucket, string key, string text, Action<VersionRow>? change = null)
+    {
+        var row = new VersionRow { Key = key, Etag = "e", Owner = "me", Inline = InlineStore.Of(Encoding.UTF8.GetBytes(text)) };
+        change?.Invoke(row);
+        return Store.Run(new Command { PutVersion = new PutVersion { Bucket = bucket, Version = row } });
+    }
+
+    public string Put(string bucket, string key, string text, Action<VersionRow>? change = null)
+        => VersionId.Format(TryPut(bucket, key, text, change).Version);
+
+    public void Delete(string bucket, string key, string id = "")
+        => Must(new Command { DeleteVersions = new() { Bucket = bucket, Items = { new DeleteItem { Key = key, VersionId = id } } } });
+
+    public string? Text(string bucket, string key, string id = "")
+        => Bench.Get(bucket, key, id, data: true).Version?.Inline?.Sealed.ToStringUtf8();
+
+    public Command KeyCommand(string id, string? secret, Action<IdentityRow>? change = null)
+    {
+        ulong expected = Bench.Ask(new Query { FindIdentities = new FindIdentities { Account = "me" } }).IdentitiesChanged;
+        var identities = new ChangeIdentities { Account = "me", Expected = expected };
+        var row = new IdentityRow { Kind = IdentityType.IdentityKey, Id = id, Folded = id, Secret = Wrap(secret ?? "none") };
+        change?.Invoke(row);
+        if (secret is null)
+            identities.Deletes.Add(new IdentityName { Kind = row.Kind, Id = id });
+        else
+            identities.Puts.Add(row);
+
+        return new Command { ChangeIdentities = identities };
+    }
+
+    /// <summary>Without a secret it deletes the key.</summary>
+    public void SetKey(string id, string? secret, Action<IdentityRow>? change = null) => Must(KeyCommand(id, secret, change));
+
+    public string? SecretOf(string id)
+    {
+        var find = new FindIdentities { Names = { new IdentityName { Kind = IdentityType.IdentityKey, Id = id } } };
+        IdentityRow row = Bench.Ask(new Query { FindIdentities = find }).Identities[0];
+        return row.Id.Length == 0 ? null : Encoding.UTF8.GetString(Masters.UnwrapSecret(row.Secret.Span));
+    }
+
+    public ByteString Wrap(string secret) => ByteString.CopyFrom(Masters.WrapSecret(Encoding.UTF8.GetBytes(secret)));
+
+    /// <summary>One round of the site's job.</summary>
+    public async Task RoundAsync()
+    {
+        try
+        {
+            await Sender.Job.Round(new JobRound(CancellationToken.None));
+        }
+        catch (Exception error) when (Sender.Job.Tolerates(error))
+        {
+            // The next round tries again.
+        }
+    }
+
+    /// <summary>Does what the sender of links does, once, for the links of the site.</summary>
+    public async Task SendObjectsAsync()
+    {
+        foreach (LinkRow link in Links().Where(one => one is { Site: true, Paused: false } and ({ Due: > 0 } or { Walking: true })))
+        {
+            Must(new Command { ChangeLink = new ChangeLink { Link = link.Id, Take = true, Walk = 1000 } });
+            QueryResult page = Bench.Ask(new Query { ListDue = new ListDue { Link = link.Id, Limit = LinkLimits.ItemsMax } });
+            LinkView view = LinkView.Of(page, page.Links.Links[0], page.Bucket, _pair.NowMs);
+            try
+            {
+                Delivered sent = await Sender.Ahead(new PeerTarget(Store, Parts.Open(view.Remote), Store))
+                    .DeliverAsync(view, page.Links.Versions, CancellationToken.None);
+                Must(new Command { ChangeLink = new ChangeLink { Link = link.Id, Settled = { sent.Rows }, Peer = sent.Peer } });
+            }
+            catch (LinkException)
+            {
+                // The rows stay due.
+            }
+        }
+    }
+
+    public IList<LinkRow> Links() => Bench.Ask(new Query { ListLinks = new ListLinks() }).Links.Links;
+
+    /// <summary>What the door does, with the key of the site.</summary>
+    public Task<LinkAnswer> CallAsync(LinkRequest request, Stream? body, CancellationToken cancel)
+    {
+        LinkKeyRow key = Bench.Ask(new Query { ListLinkKeys = new ListLinkKeys() }).Links.Keys.Single();
+        return request.Site is { } call
+            ? new SiteReceiver(Parts).AnswerAsync(key, call, cancel)
+            : new LinkReceiver(Store, Store).AnswerAsync(key, request, body ?? Stream.Null, cancel);
+    }
+
+    public void Dispose()
+    {
+        Bench.Dispose();
+        Masters.Dispose();
+    }
+
+    private sealed class Line(SitePair pair, RemoteRow remote) : ILinkPeer
+    {
+        public async Task<LinkAnswer> CallAsync(LinkRequest request, Stream? body, CancellationToken cancel)
+        {
+            TestSite to = remote.Address == pair.East.Name ? pair.East : pair.West;
+            LinkAnswer? answer = pair.Carries(request) ? await to.CallAsync(request.Clone(), body, cancel) : null;
+            return answer is not null && pair.Answers(request) ? answer.Clone() : throw new LinkException(LinkFault.Unreachable, "No answer.");
+        }
+    }
+}
