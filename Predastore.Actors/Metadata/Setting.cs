@@ -8,7 +8,8 @@ public sealed partial class Setting
     {
         WhatOneofCase.Bucket => Bucket.Name.Length > 0 && !Bucket.Name.Contains('/', StringComparison.Ordinal)
             && (Gone || Bucket is { Uid: not null, Keys.Count: 1 }),
-        WhatOneofCase.Identity => Identity is { Id.Length: > 0, Kind: > IdentityType.IdentityNone and <= (IdentityType)byte.MaxValue },
+        WhatOneofCase.Identity
+            => Identity is { Id.Length: > 0, Kind: > IdentityType.IdentityNone and <= (IdentityType)byte.MaxValue },
         WhatOneofCase.Quota => true,
         _ => false,
     };
@@ -37,7 +38,8 @@ public sealed partial class Setting
         WhatOneofCase.Bucket => OfBucket(Bucket.Name),
         WhatOneofCase.Identity => new Setting
         {
-            Identity = new IdentityRow { Kind = Identity.Kind, Id = Identity.Id, Account = Identity.Account, Name = Identity.Name },
+            Identity =
+                new IdentityRow { Kind = Identity.Kind, Id = Identity.Id, Account = Identity.Account, Name = Identity.Name },
             Gone = true,
         },
         _ => OfQuota(Quota?.Account ?? ""),

@@ -45,5 +45,6 @@ public sealed partial class SiteRow
             ? "The standby belongs to a pair of sites already. Run 's3d admin site leave' there."
             : isEmpty ? null : "The standby has objects, uploads or identities. A standby must be empty: set up a new cluster.";
 
-    internal bool Continues(SettingsPage page) => Equals(Inbox?.Staged?.Series, page.Series) && Inbox!.Staged.Number == page.After;
+    internal bool Continues(SettingsPage page)
+        => Equals(Inbox?.Staged?.Series, page.Series) && Inbox!.Staged.Number == page.After;
 }

@@ -20,18 +20,21 @@ internal sealed class RejoinBatch(SiteParts parts, SiteView view, SiteState prim
             || write is { Note.Kind: SiteNoteKind.SiteNoteArrived, IsDeletion: true }).Select(write => write.Note));
 
         // A version that has arrived is offered too, because its tags or locks may be newer here.
-        Write[] merging = [.. kinds[SiteNoteKind.SiteNoteMerged], .. kinds[SiteNoteKind.SiteNoteArrived].Where(one => !one.IsDeletion)];
+        Write[] merging =
+            [.. kinds[SiteNoteKind.SiteNoteMerged], .. kinds[SiteNoteKind.SiteNoteArrived].Where(one => !one.IsDeletion)];
         List<Write> merged = await SendAsync(merging, answer.Bucket, isLost: false).ConfigureAwait(false);
 
         // A client of the primary may have taken a null slot meanwhile. Then the next pass copies the version to lost and found.
-        (_, List<Write> slots) = await JudgeAsync([.. merged.Select(write => write.Row).Where(row => row.Due.Slot is null)]).ConfigureAwait(false);
+        (_, List<Write> slots) = await JudgeAsync([.. merged.Select(write => write.Row).Where(row => row.Due.Slot is null)])
+            .ConfigureAwait(false);
         foreach (Write write in merged)
         {
             if (!slots.Exists(slot => slot.Row == write.Row && slot.Note.Kind != SiteNoteKind.SiteNoteArrived))
                 _notes.Add(new SiteNote(write.Note) { Kind = SiteNoteKind.SiteNoteMerged });
         }
 
-        foreach (Write write in await SendAsync([.. kinds[SiteNoteKind.SiteNoteLostAndFound]], answer.LostAndFound, isLost: true).ConfigureAwait(false))
+        foreach (Write write in await SendAsync([.. kinds[SiteNoteKind.SiteNoteLostAndFound]], answer.LostAndFound, isLost: true)
+            .ConfigureAwait(false))
             _notes.Add(new SiteNote(write.Note) { Text = $"{write.Note.Text} It is in the bucket {answer.LostAndFound.Name}." });
 
         return _notes;
@@ -78,7 +81,8 @@ internal sealed class RejoinBatch(SiteParts parts, SiteView view, SiteState prim
                 rows.Add(row);
         }
 
-        Delivered sent = await new PeerTarget(parts.Store, parts.Open(link.Remote), parts.Keys).DeliverAsync(link, rows, cancel).ConfigureAwait(false);
+        Delivered sent = await new PeerTarget(parts.Store, parts.Open(link.Remote), parts.Keys).DeliverAsync(link, rows, cancel)
+            .ConfigureAwait(false);
         List<Write> arrived = [];
         foreach (Write write in writes)
         {
@@ -101,7 +105,8 @@ internal sealed class RejoinBatch(SiteParts parts, SiteView view, SiteState prim
 
         try
         {
-            var call = new SiteCall { Seal = await parts.Keys.ExportAsync(seal.Clone(), view.Page.Remote, cancel).ConfigureAwait(false) };
+            InnerSeal exported = await parts.Keys.ExportAsync(seal.Clone(), view.Page.Remote, cancel).ConfigureAwait(false);
+            var call = new SiteCall { Seal = exported };
             row.InnerSeal = (await parts.CallAsync(view, call, cancel).ConfigureAwait(false)).Seal;
             note.Again |= !seal.Equals(row.InnerSeal);
             return true;

@@ -28,7 +28,8 @@ internal sealed class RejoinWork(SiteParts parts, CancellationToken cancel)
         if (primary is not { Role: SiteRole.SitePrimary, Rejoin: RejoinPhase.RejoinOpen } || primary.Era <= view.Row.Era)
             return "";
 
-        await parts.CallAsync(view, new SiteCall { Notes = new TakeNotes { Stamp = view.Result.Counters.Stamp } }, cancel).ConfigureAwait(false);
+        await parts.CallAsync(view, new SiteCall { Notes = new TakeNotes { Stamp = view.Result.Counters.Stamp } }, cancel)
+            .ConfigureAwait(false);
         await ListSettingsAsync().ConfigureAwait(false);
         var query = new ListLinks();
         QueryResult page;
@@ -57,7 +58,8 @@ internal sealed class RejoinWork(SiteParts parts, CancellationToken cancel)
             using (var secrets = new SiteSecrets(parts.Masters, view.Page.Remote.Secret))
                 secrets.Export(page.Items);
 
-            await parts.CallAsync(view, new SiteCall { Changed = new SettingList { Items = { page.Items } } }, cancel).ConfigureAwait(false);
+            await parts.CallAsync(view, new SiteCall { Changed = new SettingList { Items = { page.Items } } }, cancel)
+                .ConfigureAwait(false);
             var confirm = new ConfirmSettings { Mark = new SettingsMark { Series = page.Series, Number = page.Until } };
             await parts.ChangeAsync(view, new ChangeSite { Confirm = confirm }, cancel).ConfigureAwait(false);
         }
@@ -99,7 +101,8 @@ internal sealed class RejoinWork(SiteParts parts, CancellationToken cancel)
             IReadOnlyList<SiteNote> notes = await batch.BringAsync().ConfigureAwait(false);
             _isLeft |= notes.Count < page.Links.Versions.Count;
             _problem = _problem.Length > 0 ? _problem : batch.Problem;
-            await parts.CallAsync(view, new SiteCall { Notes = new TakeNotes { Items = { notes } } }, cancel).ConfigureAwait(false);
+            await parts.CallAsync(view, new SiteCall { Notes = new TakeNotes { Items = { notes } } }, cancel)
+                .ConfigureAwait(false);
             var settle = new SettleRejoin { Link = query.Link, Items = { notes } };
             await parts.ChangeAsync(view, new ChangeSite { Settle = settle }, cancel).ConfigureAwait(false);
         }

@@ -38,7 +38,8 @@ public sealed partial class SiteControl
             offer.Facts.AddRange(parts.Facts().Select(fact => new Pair { Name = fact.Key, Value = secrets.MarkOf(fact.Value) }));
         }
 
-        SiteAnswer answer = await AskAsync(() => parts.CallAsync(view, standby, new SiteCall { Join = offer }, cancel)).ConfigureAwait(false);
+        SiteAnswer answer = await AskAsync(() => parts.CallAsync(view, standby, new SiteCall { Join = offer }, cancel))
+            .ConfigureAwait(false);
         var lead = new JoinSite { Remote = remote, Peer = answer.State, SessionKey = Wrapped(Random(32)) };
         await parts.ChangeAsync(view, new ChangeSite { Lead = lead }, cancel).ConfigureAwait(false);
     }
@@ -64,7 +65,8 @@ public sealed partial class SiteControl
     // The key of an earlier try is of no use any more.
     private async Task<LinkKeyRow> IssueKeyAsync(CancellationToken cancel)
     {
-        QueryResult all = await parts.Store.QueryAsync(new Query { ListLinkKeys = new ListLinkKeys() }, cancel).ConfigureAwait(false);
+        QueryResult all = await parts.Store.QueryAsync(new Query { ListLinkKeys = new ListLinkKeys() }, cancel)
+            .ConfigureAwait(false);
         foreach (LinkKeyRow old in all.Links.Keys.Where(key => key is { Site: true, Name: WayBack }))
             await parts.RunAsync(new Command { RemoveLinkKey = new RemoveLinkKey { Id = old.Id } }, cancel).ConfigureAwait(false);
 

@@ -10,13 +10,14 @@ namespace Predastore.Actors.Sites;
 public sealed record SiteSwitch(bool Force = false, uint Seconds = 60);
 
 /// <summary>
-/// What administrators do to a site. Each member writes a row, and <see cref="SiteSender"/> does the rest. Members may be run again,
-/// and throw <see cref="SiteException"/> if they refuse. Thread-safe.
+/// What administrators do to a site. Each member writes a row, and <see cref="SiteSender"/> does the rest. Members may be run
+/// again, and throw <see cref="SiteException"/> if they refuse. Thread-safe.
 /// </summary>
 public sealed partial class SiteControl(SiteParts parts)
 {
     /// <summary>The site with its progress and its needs.</summary>
-    public Task<SiteView> ReadAsync(CancellationToken cancel) => parts.ReadAsync(new GetSite { Progress = true, Needs = true }, cancel);
+    public Task<SiteView> ReadAsync(CancellationToken cancel)
+        => parts.ReadAsync(new GetSite { Progress = true, Needs = true }, cancel);
 
     /// <summary>Begins a switch at the primary.</summary>
     public async Task SwitchAsync(SiteSwitch asked, CancellationToken cancel)
@@ -24,7 +25,8 @@ public sealed partial class SiteControl(SiteParts parts)
         SiteView view = await parts.ReadAsync(new GetSite { Progress = true }, cancel).ConfigureAwait(false);
         if (view.Row.Role is SiteRole.SiteDraining or SiteRole.SiteHandingOver)
             return;
-        if (view.Row.Role == SiteRole.SitePrimary && await HindranceAsync(view, asked, cancel).ConfigureAwait(false) is { } hindrance)
+        if (view.Row.Role == SiteRole.SitePrimary
+            && await HindranceAsync(view, asked, cancel).ConfigureAwait(false) is { } hindrance)
             throw new SiteException(hindrance);
 
         await parts.ChangeAsync(view, new ChangeSite { DrainSeconds = asked.Seconds }, cancel).ConfigureAwait(false);
@@ -55,7 +57,8 @@ public sealed partial class SiteControl(SiteParts parts)
             throw new SiteException("This site is no primary that was restored from a backup, so there is nothing to resume.");
 
         SiteState peer = (await AskAsync(() => parts.CallAsync(view, new SiteCall(), cancel)).ConfigureAwait(false)).State;
-        await parts.ChangeAsync(view, new ChangeSite { Resend = new ResendSite { Peer = peer, Resume = true } }, cancel).ConfigureAwait(false);
+        await parts.ChangeAsync(view, new ChangeSite { Resend = new ResendSite { Peer = peer, Resume = true } }, cancel)
+            .ConfigureAwait(false);
     }
 
     /// <summary>Makes this site a cluster of its own, which takes writes. It needs no answer of the other one.</summary>
@@ -69,12 +72,14 @@ public sealed partial class SiteControl(SiteParts parts)
         }
         catch (LinkException error)
         {
-            throw new SiteException(error.Error.Fault == LinkFault.Role ? error.Message : $"The other site cannot be asked. {error.Message}");
+            throw new SiteException(
+                error.Error.Fault == LinkFault.Role ? error.Message : $"The other site cannot be asked. {error.Message}");
         }
     }
 
     private async Task ChangeAsync(ChangeSite change, CancellationToken cancel)
-        => await parts.ChangeAsync(await parts.ReadAsync(new GetSite(), cancel).ConfigureAwait(false), change, cancel).ConfigureAwait(false);
+        => await parts.ChangeAsync(await parts.ReadAsync(new GetSite(), cancel).ConfigureAwait(false), change, cancel)
+            .ConfigureAwait(false);
 
     // Writes must not stop for a switch that cannot end.
     private async Task<string?> HindranceAsync(SiteView view, SiteSwitch asked, CancellationToken cancel)
@@ -84,13 +89,14 @@ public sealed partial class SiteControl(SiteParts parts)
         if (view.Progress.Moving > 0)
             return "Buckets are being moved in. Finish the move first.";
 
-        SiteAnswer answer = await AskAsync(() => parts.CallAsync(view, new SiteCall { Needs = true }, cancel)).ConfigureAwait(false);
+        SiteAnswer answer = await AskAsync(() => parts.CallAsync(view, new SiteCall { Needs = true }, cancel))
+            .ConfigureAwait(false);
         if (view.UntilMs is not { } until || view.ReadMs - until > asked.Seconds * 1000L)
             return "The standby is too far behind. Wait until 's3d admin site status' shows that it has caught up.";
         if (asked.Force)
             return null;
         if (view.Progress.Uploads > 0)
-            return $"{view.Progress.Uploads} multipart uploads are open, and must begin anew after a switch. Wait, or add --force.";
+            return $"{view.Progress.Uploads} multipart uploads are open, and a switch ends them. Wait, or add --force.";
 
         return answer.Needs.Count > 0 ? $"The standby lacks something. Mend that there, or add --force. {answer.Needs[0]}" : null;
     }

@@ -3,7 +3,9 @@ using Predastore.Actors.Replication;
 
 namespace Predastore.Actors.Sites;
 
-/// <summary>Calls the other site. Each call and each answer tells role and era, so a deposed primary learns it from any.</summary>
+/// <summary>
+/// Calls the other site. Each call and each answer tells role and era, so a deposed primary learns it from any.
+/// </summary>
 internal static class SiteLine
 {
     private static readonly TimeSpan ShortCall = TimeSpan.FromSeconds(5), LongCall = TimeSpan.FromMinutes(2);
@@ -35,7 +37,8 @@ internal static class SiteLine
         LinkAnswer answer;
         try
         {
-            answer = await parts.Open(remote).CallAsync(new LinkRequest { Site = call }, null, either.Token).ConfigureAwait(false);
+            answer = await parts.Open(remote).CallAsync(new LinkRequest { Site = call }, null, either.Token)
+                .ConfigureAwait(false);
         }
         catch (OperationCanceledException error) when (!cancel.IsCancellationRequested)
         {

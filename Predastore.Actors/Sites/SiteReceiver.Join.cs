@@ -21,16 +21,19 @@ public sealed partial class SiteReceiver
         back.Secret = secrets.Import(back.Secret);
         try
         {
-            if ((await parts.CallAsync(view, back, new SiteCall(), cancel).ConfigureAwait(false)).State.ClusterId != from.ClusterId)
+            if ((await parts.CallAsync(view, back, new SiteCall(), cancel).ConfigureAwait(false))
+                .State.ClusterId != from.ClusterId)
                 throw new LinkException(LinkFault.Role, "Another cluster answers there.");
         }
         catch (LinkException error)
         {
-            throw new SiteException($"The standby cannot reach the primary at {back.Address}. Give --address and --ca. {error.Message}");
+            throw new SiteException(
+                $"The standby cannot reach the primary at {back.Address}. Give --address and --ca. {error.Message}");
         }
 
         await parts.RunAsync(new Command { PutRemote = back }, cancel).ConfigureAwait(false);
-        await parts.ChangeAsync(view, new ChangeSite { Follow = new JoinSite { Remote = back.Name, Peer = from } }, cancel).ConfigureAwait(false);
+        await parts.ChangeAsync(view, new ChangeSite { Follow = new JoinSite { Remote = back.Name, Peer = from } }, cancel)
+            .ConfigureAwait(false);
     }
 
     private void Compare(SiteOffer offer, SiteSecrets secrets)
@@ -43,6 +46,7 @@ public sealed partial class SiteReceiver
             return;
 
         string advice = ofAccounts ? "Give both the same [[auth]]." : "Make them the same, or add --allow-differences.";
-        throw new SiteException($"The cluster files of the two sites differ. {advice} They differ in: {string.Join(", ", names)}.");
+        throw new SiteException(
+            $"The cluster files of the two sites differ. {advice} They differ in: {string.Join(", ", names)}.");
     }
 }

@@ -12,8 +12,10 @@ public sealed partial class SiteReceiver
     private async Task RejoinAsync(
         SiteView view, LinkKeyRow key, SiteCall call, SiteSecrets secrets, SiteAnswer answer, CancellationToken cancel)
     {
-        if (view.Row is not { Role: SiteRole.SitePrimary, Rejoin: RejoinPhase.RejoinOpen } || call.From.Role != SiteRole.SiteFormer)
-            throw new SiteException("No rejoin is under way. An administrator begins one with 's3d admin site rejoin' at the primary.");
+        if (view.Row is not { Role: SiteRole.SitePrimary, Rejoin: RejoinPhase.RejoinOpen }
+            || call.From.Role != SiteRole.SiteFormer)
+            throw new SiteException(
+                "No rejoin is under way. An administrator begins one with 's3d admin site rejoin' at the primary.");
 
         if (call.Notes is { } notes)
         {
@@ -48,7 +50,8 @@ public sealed partial class SiteReceiver
     private async Task<BucketRow> LostAndFoundAsync(SiteView view, BucketRow theirs, CancellationToken cancel)
     {
         byte[] hash = SHA256.HashData(Encoding.UTF8.GetBytes($"{view.Row.Era} {theirs.Uid?.Index} {theirs.Uid?.Place}"));
-        string plain = string.Concat(theirs.Name.Select(one => char.IsAsciiLetterLower(one) || char.IsAsciiDigit(one) ? one : '-'));
+        string plain = string.Concat(
+            theirs.Name.Select(one => char.IsAsciiLetterLower(one) || char.IsAsciiDigit(one) ? one : '-'));
         string name = $"lost-found-{plain}", end = $"-{Convert.ToHexStringLower(hash, 0, 4)}";
         name = name[..Math.Min(name.Length, BucketNameCharsMax - end.Length)] + end;
 

@@ -6,7 +6,9 @@ using Predastore.Shards;
 
 namespace Predastore.Actors.Sites;
 
-/// <summary>Answers the calls of the other site. The state machine checks role and era again with each step. Thread-safe.</summary>
+/// <summary>
+/// Answers the calls of the other site. The state machine checks role and era again with each step. Thread-safe.
+/// </summary>
 public sealed partial class SiteReceiver(SiteParts parts)
 {
     private const int PieceBytesMax = 192 << 10;
@@ -103,6 +105,7 @@ public sealed partial class SiteReceiver(SiteParts parts)
     private static void RequireLevel(SiteView view, SiteState from)
     {
         if (from.Level > view.State.Level)
-            throw new SiteException($"The standby has feature level {view.State.Level}, and the primary {from.Level}. Upgrade it.");
+            throw new SiteException(
+                $"The standby has feature level {view.State.Level}, and the primary {from.Level}. Upgrade it.");
     }
 }

@@ -21,13 +21,15 @@ internal sealed class SiteSecrets : IDisposable
     public SiteSecrets(MasterKeys masters, ByteString linkSecret)
     {
         _masters = masters;
-        _wrap = With(() => masters.UnwrapSecret(linkSecret.Span), plain => new KeyWrap(SHA256.HashData(plain), "predastore/1/site"));
+        _wrap = With(
+            () => masters.UnwrapSecret(linkSecret.Span), plain => new KeyWrap(SHA256.HashData(plain), "predastore/1/site"));
     }
 
     public ByteString Export(ByteString stored)
         => With(() => _masters.UnwrapSecret(stored.Span), plain => ByteString.CopyFrom(_wrap.Wrap(plain)));
 
-    public ByteString Import(ByteString sent) => With(() => Unwrap(sent), plain => ByteString.CopyFrom(_masters.WrapSecret(plain)));
+    public ByteString Import(ByteString sent)
+        => With(() => Unwrap(sent), plain => ByteString.CopyFrom(_masters.WrapSecret(plain)));
 
     public void Export(IEnumerable<Setting> settings) => Change(settings, Export);
 

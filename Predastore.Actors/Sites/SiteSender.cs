@@ -75,7 +75,8 @@ public sealed class SiteSender(SiteParts parts)
         SiteState peer = (await parts.CallAsync(view, new SiteCall(), round.Cancel).ConfigureAwait(false)).State;
         if (!view.IsRestored && peer.Role == SiteRole.SiteStandby && peer.Era == view.Row.Era)
         {
-            await parts.ChangeAsync(view, new ChangeSite { Resend = new ResendSite { Peer = peer } }, round.Cancel).ConfigureAwait(false);
+            await parts.ChangeAsync(view, new ChangeSite { Resend = new ResendSite { Peer = peer } }, round.Cancel)
+                .ConfigureAwait(false);
             round.Pause = Hurry;
         }
 
@@ -89,7 +90,8 @@ public sealed class SiteSender(SiteParts parts)
         if (view.ReadMs >= view.Row.DrainUntilMs)
         {
             string why = view.Row.Problem.Length > 0 ? view.Row.Problem : $"{view.Progress.Due} versions were still to be sent.";
-            await parts.ChangeAsync(view, new ChangeSite { GiveUp = $"Its time was over. {why}" }, round.Cancel).ConfigureAwait(false);
+            await parts.ChangeAsync(view, new ChangeSite { GiveUp = $"Its time was over. {why}" }, round.Cancel)
+                .ConfigureAwait(false);
             return null;
         }
 

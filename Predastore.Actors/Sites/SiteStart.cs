@@ -26,7 +26,9 @@ public sealed class SiteStart(SiteParts parts)
     {
         Task asking;
         lock (_lock)
-            asking = _asking is { IsFaulted: false, IsCanceled: false } known ? known : _asking = RunAsync(CancellationToken.None);
+            asking = _asking is { IsFaulted: false, IsCanceled: false } known
+                ? known
+                : _asking = RunAsync(CancellationToken.None);
 
         return asking.WaitAsync(cancel);
     }

@@ -43,7 +43,7 @@ public sealed record SiteView(QueryResult Result, long ReadMs)
         get
         {
             if (Row.Role == SiteRole.SiteFormer)
-                yield return "The other site has become the primary, so this one takes no writes. Run 's3d admin site rejoin' there.";
+                yield return "The other site is the primary now, so this one takes no writes. Run 's3d admin site rejoin' there.";
             if (IsRestored)
                 yield return "This primary was restored from a backup, and sends nothing. The standby may be newer: promote it, "
                     + "or overwrite it with 's3d admin site resume'.";

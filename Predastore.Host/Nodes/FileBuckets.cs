@@ -46,7 +46,8 @@ internal sealed partial class FileBuckets(NodeOptions options, IObjectStore stor
                 create.Documents.Add(BucketRules.PolicyDocument, ByteString.CopyFromUtf8(policy));
             try
             {
-                if (await store.ExecuteAsync(new Command { CreateBucket = create }, round.Cancel) is { Code: ResultCode.ResultReadOnly })
+                if (await store.ExecuteAsync(
+                    new Command { CreateBucket = create }, round.Cancel) is { Code: ResultCode.ResultReadOnly })
                     LogLeftOut(log, bucket.Name);
             }
             catch (StoreException error)
@@ -59,7 +60,8 @@ internal sealed partial class FileBuckets(NodeOptions options, IObjectStore stor
         (_isDone, round.IsLast, round.Pause) = (true, options.FindBuckets is null, FindEvery);
     }
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "This site is not the primary, so it ignores bucket {Bucket} of the cluster file")]
+    [LoggerMessage(Level = LogLevel.Information,
+        Message = "This site is not the primary, so it ignores bucket {Bucket} of the cluster file")]
     private static partial void LogLeftOut(ILogger log, string bucket);
 
     [LoggerMessage(

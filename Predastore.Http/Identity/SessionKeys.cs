@@ -5,7 +5,9 @@ using Predastore.Shards.Crypto;
 
 namespace Predastore.Http.Identity;
 
-/// <summary>The key that wraps those of session tokens in a pair of sites. Their master keys differ, and both have this one.</summary>
+/// <summary>
+/// The key that wraps those of session tokens in a pair of sites. Their master keys differ, and both have this one.
+/// </summary>
 internal static class SessionKeys
 {
     /// <summary>For a new token; null if the cluster has no second site. The caller disposes it.</summary>
@@ -16,7 +18,8 @@ internal static class SessionKeys
     public static async Task<KeyWrap?> ForOpeningAsync(IObjectStore store, MasterKeys masters, CancellationToken cancel)
         => await ReadAsync(store, cancel) is { } site ? Of(site, masters) : null;
 
-    private static async Task<SitePage?> ReadAsync(IObjectStore store, CancellationToken cancel) => store.FeatureLevel < Feature.Sites
+    private static async Task<SitePage?> ReadAsync(IObjectStore store, CancellationToken cancel)
+        => store.FeatureLevel < Feature.Sites
         ? null
         : (await store.QueryAsync(new Query { GetSite = new GetSite { SessionKey = true } }, cancel)).Site;
 

@@ -47,7 +47,8 @@ public sealed class SiteAdmin(Gate gate, SiteOptions options)
         return SiteStatus.Of(await _control.ReadAsync(cancel));
     }
 
-    private Task<QueryResult> RequireLevelAsync(CancellationToken cancel) => _rows.QueryAsync(new Query { GetSite = new GetSite() }, cancel);
+    private Task<QueryResult> RequireLevelAsync(CancellationToken cancel)
+        => _rows.QueryAsync(new Query { GetSite = new GetSite() }, cancel);
 
     private Task JoinAsync(SiteJoin asked, CancellationToken cancel)
     {
@@ -62,7 +63,14 @@ public sealed class SiteAdmin(Gate gate, SiteOptions options)
             Region = gate.Region,
             PlainHttp = asked.PlainHttp,
         };
-        return _control.JoinAsync(remote, RemoteRows.Read(back, gate.Masters), asked.AllowDifferences, cancel);
+        try
+        {
+            return _control.JoinAsync(remote, RemoteRows.Read(back, gate.Masters), asked.AllowDifferences, cancel);
+        }
+        catch (AdminException wrong)
+        {
+            throw new AdminException(wrong.Fault, $"The standby needs a way back to this cluster (--address). {wrong.Message}");
+        }
     }
 
     private async Task<RejoinReport> ReportAsync(RejoinReportRequest asked, CancellationToken cancel)
@@ -75,6 +83,7 @@ public sealed class SiteAdmin(Gate gate, SiteOptions options)
         SiteView view = await _control.NotesAsync(ByteString.CopyFrom(after, 0, length), cancel);
         return view.Row.Noted.Count > 0
             ? RejoinReport.Of(view)
-            : throw new AdminException(AdminFault.NotFound, "This site has no report. The primary at which a rejoin was run keeps it.");
+            : throw new AdminException(
+                AdminFault.NotFound, "This site has no report. The primary at which a rejoin was run keeps it.");
     }
 }

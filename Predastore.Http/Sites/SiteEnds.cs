@@ -47,7 +47,8 @@ public sealed class SiteEnds
         {
             throw StoreResults.ErrorOf(
                 ResultCode.ResultReadOnly,
-                $"This node has just started. It asks the other site for up to {SiteStart.Patience.TotalSeconds} s before it takes writes.");
+                "This node has just started. It asks the other site "
+                + $"for up to {SiteStart.Patience.TotalSeconds} s before it takes writes.");
         }
     }
 
@@ -57,7 +58,8 @@ public sealed class SiteEnds
         try
         {
             return _start.HasAsked && (_parts.Store.FeatureLevel < Feature.Sites
-                || (await _parts.Store.QueryAsync(new Query { GetSite = new GetSite() }, cancel).WaitAsync(WaitMax, _parts.Time, cancel))
+                || (await _parts.Store.QueryAsync(new Query { GetSite = new GetSite() }, cancel)
+                    .WaitAsync(WaitMax, _parts.Time, cancel))
                     .Site?.Row is null or { TakesWrites: true });
         }
         catch (Exception error) when (error is StoreException or TimeoutException)

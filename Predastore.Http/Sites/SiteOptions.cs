@@ -18,7 +18,8 @@ public sealed record SiteOptions(ILinkStore Store, Func<IReadOnlyDictionary<stri
     public Func<string?> Authority { get; init; } = static () => null;
 
     internal SiteParts PartsOf(Gate gate)
-        => new(Store, gate.Masters, new LinkKeys(gate.Keyring, gate.Masters), new LinkPeers(gate.Masters, gate.Time).Of, gate.Time)
+        => new(Store, gate.Masters, new LinkKeys(gate.Keyring, gate.Masters), new LinkPeers(gate.Masters, gate.Time).Of,
+            gate.Time)
         {
             Facts = Facts,
             Administrator = Administrator,

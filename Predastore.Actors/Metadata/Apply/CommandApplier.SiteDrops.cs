@@ -3,7 +3,8 @@ using Predastore.Actors.Metadata.Storage;
 
 namespace Predastore.Actors.Metadata.Apply;
 
-/// <content>Buckets of a standby that the primary has deleted. Their names are free at once, and their versions go in steps.</content>
+/// <content>Buckets of a standby that the primary has deleted. Their names are free at once, and their versions go in
+/// steps.</content>
 internal sealed partial class CommandApplier
 {
     private const int DroppedVersionsMax = 500;
@@ -31,7 +32,8 @@ internal sealed partial class CommandApplier
             Generation = bucket.Generation + 1,
             Dropped = true,
         });
-        _rows.Put(KeySchema.OfBucket(KeySchema.DroppedTable, bucket.Id), new DroppedRow { BucketId = bucket.Id, Name = bucket.Name });
+        _rows.Put(
+            KeySchema.OfBucket(KeySchema.DroppedTable, bucket.Id), new DroppedRow { BucketId = bucket.Id, Name = bucket.Name });
     }
 
     private CommandResult? SweepDropped(ulong bucketId)
@@ -40,7 +42,8 @@ internal sealed partial class CommandApplier
             return Refuse(ResultCode.ResultNotFound, "The bucket is gone.");
 
         BucketRow bucket = _rows.Bucket(bucketId)!;
-        List<(byte[] Key, byte[] Value)> page = _rows.Page(KeySchema.Versions(bucketId), [.. dropped.Place.Span, 0], DroppedVersionsMax);
+        List<(byte[] Key, byte[] Value)> page = _rows.Page(
+            KeySchema.Versions(bucketId), [.. dropped.Place.Span, 0], DroppedVersionsMax);
         foreach (VersionRow row in page.Select(one => VersionRow.Parser.ParseFrom(one.Value)))
         {
             // Nobody can lift any other lock here, and the primary could have lifted it.

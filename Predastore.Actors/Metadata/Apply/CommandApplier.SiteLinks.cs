@@ -2,7 +2,8 @@ using Predastore.Actors.Metadata.Storage;
 
 namespace Predastore.Actors.Metadata.Apply;
 
-/// <content>What a change of the role does to links. Those of a bucket's own rules run only at the site that takes writes.</content>
+/// <content>What a change of the role does to links. Those of a bucket's own rules run only at the site that takes
+/// writes.</content>
 internal sealed partial class CommandApplier
 {
     private void BecomePrimary(SiteRow site, ulong era, bool walks)
@@ -19,7 +20,9 @@ internal sealed partial class CommandApplier
             ChangeBucket(bucket, () =>
             {
                 bucket.Uid ??= NextStamp();
-                LinkRow link = bucket.Links.FirstOrDefault(one => one.Site) is { } old ? LinkOf(old.Id) : AddSiteLink(site, bucket);
+                LinkRow link = bucket.Links.FirstOrDefault(one => one.Site) is { } old
+                    ? LinkOf(old.Id)
+                    : AddSiteLink(site, bucket);
                 link.Paused = false;
                 if (walks)
                     link.WalkAgain();
@@ -47,7 +50,8 @@ internal sealed partial class CommandApplier
         => AddLink(bucket, new BucketLink { Remote = site.Remote, Target = bucket.Name, Site = true }, walks: false);
 
     // The era refuses late requests from now on, so their graves are not needed.
-    private void ForgetSiteInlets() => _rows.Inlets().FindAll(inlet => _rows.LinkKey(inlet.KeyId) is { Site: true }).ForEach(ForgetInlet);
+    private void ForgetSiteInlets()
+        => _rows.Inlets().FindAll(inlet => _rows.LinkKey(inlet.KeyId) is { Site: true }).ForEach(ForgetInlet);
 
     private void SetWaitingLinks(ulong bucketId, IEnumerable<BucketLink> links)
     {

@@ -75,7 +75,8 @@ internal sealed partial class CommandApplier
 
     private CommandResult? Rejoined(SiteRow site, SiteState primary)
     {
-        if (site is not { Role: SiteRole.SiteFormer, HasUnconfirmed: false } || _rows.SiteProgress() is not { Due: 0, Walking: 0, Moving: 0 }
+        if (site is not { Role: SiteRole.SiteFormer, HasUnconfirmed: false }
+            || _rows.SiteProgress() is not { Due: 0, Walking: 0, Moving: 0 }
             || !site.Knows(primary) || primary.Role != SiteRole.SitePrimary || primary.Era <= site.Era)
             return Unfit("This site has not brought all its changes yet.");
 
@@ -84,7 +85,9 @@ internal sealed partial class CommandApplier
         return null;
     }
 
-    private BucketRow? BucketOf(SiteNote note) => _rows.Bucket(note.Bucket) is { Uid: not null } row && row.Uid.Equals(note.Uid) ? row : null;
+    private BucketRow? BucketOf(SiteNote note)
+        => _rows.Bucket(note.Bucket) is { Uid: not null } row && row.Uid.Equals(note.Uid) ? row : null;
 
-    private LinkRow? SiteLinkOf(BucketRow? bucket) => bucket?.Links.FirstOrDefault(link => link.Site) is { } link ? LinkOf(link.Id) : null;
+    private LinkRow? SiteLinkOf(BucketRow? bucket)
+        => bucket?.Links.FirstOrDefault(link => link.Site) is { } link ? LinkOf(link.Id) : null;
 }

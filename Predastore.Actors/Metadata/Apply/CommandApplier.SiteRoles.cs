@@ -5,8 +5,8 @@ using SiteStep = Predastore.Actors.Metadata.ChangeSite.StepOneofCase;
 namespace Predastore.Actors.Metadata.Apply;
 
 /// <content>
-/// The steps from one role to another. No era has two primaries, because one site takes only odd eras and the other only even ones.
-/// Each step returns null, or its refusal with nothing written.
+/// The steps from one role to another. No era has two primaries, because one site takes only odd eras and the other only even
+/// ones. Each step returns null, or its refusal with nothing written.
 /// </content>
 internal sealed partial class CommandApplier
 {
@@ -67,7 +67,8 @@ internal sealed partial class CommandApplier
             return refusal;
 
         // Sessions from the time of an earlier standby go on.
-        var key = new IdentityRow { Kind = IdentityType.IdentitySiteKey, Id = SiteRow.SessionKeyId, Folded = SiteRow.SessionKeyId };
+        var key =
+            new IdentityRow { Kind = IdentityType.IdentitySiteKey, Id = SiteRow.SessionKeyId, Folded = SiteRow.SessionKeyId };
         key.Secret = join.SessionKey;
         if (new IdentityTables(_rows.Now).Find(key.Kind, key.Id) is null)
             ReplaceIdentities([new Setting { Identity = key }]);
@@ -91,7 +92,8 @@ internal sealed partial class CommandApplier
     }
 
     private static void Pair(SiteRow site, JoinSite join, bool isFirst)
-        => (site.Remote, site.PeerCluster, site.PeerOrigin, site.Odd) = (join.Remote, join.Peer.ClusterId, join.Peer.Origin, isFirst);
+        => (site.Remote, site.PeerCluster, site.PeerOrigin, site.Odd) = (
+            join.Remote, join.Peer.ClusterId, join.Peer.Origin, isFirst);
 
     private CommandResult? Meet(SiteRow site, SiteState peer)
     {
@@ -119,18 +121,21 @@ internal sealed partial class CommandApplier
     private CommandResult? Drain(SiteRow site, uint seconds)
     {
         if (!site.Leads)
-            return Unfit("This site is not the primary. Run the switch at the primary, or 's3d admin site promote' if that is gone.");
+            return Unfit(
+                "This site is not the primary. Run the switch at the primary, or 's3d admin site promote' if that is gone.");
         if (seconds is 0 or > DrainSecondsMax)
             return Refuse(ResultCode.ResultInvalidArgument, $"A switch may take 1 to {DrainSecondsMax} seconds.");
 
-        (site.Role, site.SinceMs, site.DrainUntilMs, site.GivenUp) = (SiteRole.SiteDraining, TimeMs, TimeMs + (seconds * 1000L), "");
+        (site.Role, site.SinceMs, site.DrainUntilMs, site.GivenUp) = (
+            SiteRole.SiteDraining, TimeMs, TimeMs + (seconds * 1000L), "");
         return null;
     }
 
     private CommandResult? GiveUp(SiteRow site, string why)
     {
         if (!site.Leads)
-            return Unfit("This site has stepped down. Switch back at the other one, or run 's3d admin site promote' if that is gone.");
+            return Unfit(
+                "This site has stepped down. Switch back at the other one, or run 's3d admin site promote' if that is gone.");
         if (site.Role == SiteRole.SiteDraining)
             (site.Role, site.SinceMs, site.DrainUntilMs, site.GivenUp) = (SiteRole.SitePrimary, TimeMs, 0, why);
 
@@ -151,9 +156,11 @@ internal sealed partial class CommandApplier
 
     private CommandResult? TakeOver(SiteRow site, SiteState peer)
     {
-        if (site.Role != SiteRole.SiteStandby || !site.Knows(peer) || peer.Role != SiteRole.SiteHandingOver || peer.Era != site.Era + 1
+        if (site.Role != SiteRole.SiteStandby || !site.Knows(peer) || peer.Role != SiteRole.SiteHandingOver
+            || peer.Era != site.Era + 1
             || !Equals(peer.Settings, site.Settings) || peer.PeerOrigin != _rows.Counters().Origin)
-            return Unfit("The standby has changed during the switch, so no site takes writes. Promote the one that has stepped down.");
+            return Unfit(
+                "The standby has changed during the switch, so no site takes writes. Promote the one that has stepped down.");
 
         site.PeerOrigin = peer.Origin;
         BecomePrimary(site, peer.Era, walks: false);
@@ -165,7 +172,8 @@ internal sealed partial class CommandApplier
         if (site.Role == SiteRole.SitePrimary)
             return null;
         if (site.Leads)
-            return Unfit("This site is the primary, in a switch. Let it take writes again with 's3d admin site switch --cancel'.");
+            return Unfit(
+                "This site is the primary, in a switch. Let it take writes again with 's3d admin site switch --cancel'.");
 
         ulong era = Math.Max(site.Era, site.PeerEra) + 1;
         bool wasRestored = site.Role == SiteRole.SiteFormer && site.Origin != _rows.Counters().Origin;

@@ -56,7 +56,8 @@ internal sealed partial class CommandApplier
     {
         List<Setting>? settings = ReadStaged(site.Inbox);
         Unstage(site.Inbox, 0);
-        IEnumerable<ByteString?> secrets = (settings ?? []).Select(one => one.Identity?.Secret ?? one.Bucket?.Keys.FirstOrDefault()?.Blob);
+        IEnumerable<ByteString?> secrets = (settings ?? [])
+            .Select(one => one.Identity?.Secret ?? one.Bucket?.Keys.FirstOrDefault()?.Blob);
         bool isFit = settings is not null && HeedWrapping(secrets) is null;
         site.Inbox = new SiteInbox { Staged = (isFit ? site.Inbox.Staged : site.Settings)?.Clone() };
         if (!isFit)
@@ -141,7 +142,6 @@ internal sealed partial class CommandApplier
             return;
 
         // One command may make many buckets, so its log index cannot be their id. The clock of stamps lies far above any index.
-        StampClock.Meet(_rows.Counters(), row.Uid);
         row.Id = old?.Id ?? Stamp.TicksOf(NextStamp()!);
         (row.Generation, row.Move, row.Dropped) = ((old?.Generation ?? 0) + 1, null, false);
         (row.HasAliases, row.HasInlets) = (old is { HasAliases: true }, old is { HasInlets: true });

@@ -25,7 +25,8 @@ internal sealed partial class CommandApplier
     private CommandResult? SiteRefusal()
     {
         bool isOfClient = IsOfClient;
-        if (!(isOfClient || _command.OpCase is Op.RemoveRemote or Op.MergeOffer) || _rows.Site() is not { Role: not SiteRole.SiteNone } site)
+        if (!(isOfClient || _command.OpCase is Op.RemoveRemote or Op.MergeOffer)
+            || _rows.Site() is not { Role: not SiteRole.SiteNone } site)
             return null;
         if (_command.RemoveRemote?.Name == site.Remote)
             return Unfit($"The remote {site.Remote} is the other site. Run 's3d admin site leave' first.");

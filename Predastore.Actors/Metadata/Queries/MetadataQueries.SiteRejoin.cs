@@ -5,7 +5,9 @@ public sealed partial class MetadataQueries
 {
     private void Judge(JudgeWrites judge, SitePage page)
     {
-        BucketRow? bucket = _rows.Bucket(judge.Bucket.Name) is { Uid: not null } row && row.Uid.Equals(judge.Bucket.Uid) ? row : null;
+        BucketRow? bucket = _rows.Bucket(judge.Bucket.Name) is { Uid: not null } row && row.Uid.Equals(judge.Bucket.Uid)
+            ? row
+            : null;
         page.Bucket = bucket;
         foreach (RejoinedWrite write in judge.Items.Take(RowsMax))
         {
@@ -32,7 +34,9 @@ public sealed partial class MetadataQueries
         if (write.Position is null)
             return (here is null ? SiteNoteKind.SiteNoteArrived : SiteNoteKind.SiteNoteUndone, "It was deleted for ever.");
 
-        return (write.Position.Equals(here?.Position) ? SiteNoteKind.SiteNoteArrived : SiteNoteKind.SiteNoteUndone, "It is a delete marker.");
+        return (write.Position.Equals(here?.Position)
+            ? SiteNoteKind.SiteNoteArrived
+            : SiteNoteKind.SiteNoteUndone, "It is a delete marker.");
     }
 
     private (SiteNoteKind, string) JudgeVersion(BucketRow? bucket, RejoinedWrite write)
@@ -49,6 +53,8 @@ public sealed partial class MetadataQueries
 
         // Nothing has been sent since the promotion, so a due row says that a client here has changed the slot.
         bool hasChanged = bucket.Links.Any(link => link.Site && _rows.Due(link.Id, write.Key, write.Slot) is not null);
+        if (write.Slot is not null && hasChanged && write.Locked)
+            return (Lost, "It was locked there, and has been deleted at the primary since.");
         if (write.Slot is not null)
             return hasChanged ? (SiteNoteKind.SiteNoteDeletedSince, "") : (SiteNoteKind.SiteNoteMerged, "");
 
@@ -62,7 +68,7 @@ public sealed partial class MetadataQueries
         Setting ours = _rows.Current(theirs);
         if (ours.Equals(theirs) || (ours.Gone && theirs.Gone))
             return;
-        if (ours is { Gone: false, Bucket: { } bucket } && !bucket.Uid.Equals(theirs.Bucket.Uid))
+        if (ours is { Gone: false, Bucket: { } bucket } && !Equals(bucket.Uid, theirs.Bucket.Uid))
             page.Walks.Add(bucket.Name);
 
         IdentityRow? row = (ours.Gone ? theirs : ours).Identity;

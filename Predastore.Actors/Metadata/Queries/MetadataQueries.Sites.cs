@@ -29,7 +29,8 @@ public sealed partial class MetadataQueries
         if (query.Notes && site.Noted.Count > 0)
         {
             page.Notes.AddRange(
-                PageOf(result, [KeySchema.SiteNoteTable], query.NotesAfter, RowsMax).Select(row => SiteNote.Parser.ParseFrom(row.Value)));
+                PageOf(result, [KeySchema.SiteNoteTable], query.NotesAfter, RowsMax)
+                    .Select(row => SiteNote.Parser.ParseFrom(row.Value)));
         }
 
         if (query.Judge is { Bucket: not null } judge)
@@ -79,8 +80,8 @@ public sealed partial class MetadataQueries
         foreach (BucketLink link in _rows.WaitingLinks(bucket.Id).Items)
         {
             if (_rows.Remote(link.Remote) is not { } remote || !remote.Permits(bucket.Owner, link.Target))
-                yield return $"The bucket {bucket.Name} replicates to {link.Remote}/{link.Target}, but this site does not allow its "
-                    + "owner that remote. Enter it with 's3d admin remote set --allow'.";
+                yield return $"The bucket {bucket.Name} replicates to {link.Remote}/{link.Target}, but this site does not "
+                    + "allow its owner that remote. Enter it with 's3d admin remote set --allow'.";
         }
     }
 }

@@ -42,7 +42,8 @@ public static partial class KeySchema
     // Revoked keys come first, then other settings, then writes.
     internal static byte[] Of(SiteNote note) =>
     [
-        SiteNoteTable, (byte)Math.Min((int)note.Kind, (int)SiteNoteKind.SiteNoteMerged), .. Encoding.UTF8.GetBytes(note.Bucket), 0,
+        SiteNoteTable, (byte)Math.Min((int)note.Kind, (int)SiteNoteKind.SiteNoteMerged), .. Encoding.UTF8.GetBytes(note.Bucket),
+            0,
         .. Slot(0, 0, note.Key, note.Slot).AsSpan(BucketBytes),
     ];
 }

@@ -13,7 +13,9 @@ public partial class MetadataReader
 
     internal List<LinkRow> SiteLinks() => Links().FindAll(link => link is { Site: true, State: LinkState.LinkActive });
 
-    /// <summary>The replication rules of a bucket that do not run, because this site is a standby or lacks their remote.</summary>
+    /// <summary>
+    /// The replication rules of a bucket that do not run, because this site is a standby or lacks their remote.
+    /// </summary>
     internal BucketLinks WaitingLinks(ulong bucketId)
         => Row(KeySchema.OfBucket(KeySchema.WaitingLinksTable, bucketId), BucketLinks.Parser) ?? new BucketLinks();
 

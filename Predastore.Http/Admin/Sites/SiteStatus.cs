@@ -8,7 +8,9 @@ namespace Predastore.Http.Admin.Sites;
 /// <param name="Era">Grows with each change of the primary.</param>
 /// <param name="Remote">The other site.</param>
 /// <param name="Address">Where that is.</param>
-/// <param name="CompleteUntil">All that the primary acknowledged before this time is at the standby; null if that is not known.</param>
+/// <param name="CompleteUntil">
+/// All that the primary acknowledged before this time is at the standby; null if that is not known.
+/// </param>
 /// <param name="Due">Versions that the other site lacks.</param>
 /// <param name="DueBytes">Their size.</param>
 /// <param name="Failing">Those of them that have failed.</param>

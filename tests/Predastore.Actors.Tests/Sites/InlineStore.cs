@@ -7,7 +7,9 @@ using Predastore.Shards.Crypto;
 
 namespace Predastore.Actors.Tests.Sites;
 
-/// <summary>A store whose bytes all stand in rows, unsealed. An inner key "wrapped" by its keyring is the text of that key.</summary>
+/// <summary>
+/// A store whose bytes all stand in rows, unsealed. An inner key "wrapped" by its keyring is the text of that key.
+/// </summary>
 internal sealed class InlineStore(Bench bench, TimeProvider time) : ILinkStore, ILinkKeys
 {
     public uint FeatureLevel => FeatureLevels.Max;
@@ -15,7 +17,8 @@ internal sealed class InlineStore(Bench bench, TimeProvider time) : ILinkStore, 
     /// <summary>The one key of the keyring; null if it has none.</summary>
     public string? Keyring { get; set; } = "same";
 
-    public static InlineData Of(ReadOnlySpan<byte> body) => new() { Size = (ulong)body.Length, Sealed = ByteString.CopyFrom(body) };
+    public static InlineData Of(ReadOnlySpan<byte> body)
+        => new() { Size = (ulong)body.Length, Sealed = ByteString.CopyFrom(body) };
 
     public CommandResult Run(Command command)
     {
@@ -35,7 +38,10 @@ internal sealed class InlineStore(Bench bench, TimeProvider time) : ILinkStore, 
     public Task<InnerSeal> ExportAsync(InnerSeal seal, RemoteRow remote, CancellationToken cancel) => Task.FromResult(seal);
 
     public Task<InnerSeal> ImportAsync(InnerSeal seal, LinkKeyRow key, CancellationToken cancel) => Task.FromResult(
-        new InnerSeal(seal) { Key = ByteString.CopyFromUtf8(Keyring ?? throw new LinkException(LinkFault.Key, "There is no such key.")) });
+        new InnerSeal(seal)
+        {
+            Key = ByteString.CopyFromUtf8(Keyring ?? throw new LinkException(LinkFault.Key, "There is no such key.")),
+        });
 
     public Task<InnerKey> OpenAsync(InnerSeal seal, CancellationToken cancel) => throw new NotSupportedException();
 
@@ -46,9 +52,11 @@ internal sealed class InlineStore(Bench bench, TimeProvider time) : ILinkStore, 
     public Task<IStagedObject> StageAsync(BucketRow bucket, Stream body, long sizeHint, CancellationToken cancel)
         => throw new NotSupportedException();
 
-    public Task<CommandResult> PutAsync(IStagedObject staged, PutVersion put, CancellationToken cancel) => throw new NotSupportedException();
+    public Task<CommandResult> PutAsync(IStagedObject staged, PutVersion put, CancellationToken cancel)
+        => throw new NotSupportedException();
 
-    public Task<CommandResult> PutPartAsync(IStagedObject staged, PutPart put, CancellationToken cancel) => throw new NotSupportedException();
+    public Task<CommandResult> PutPartAsync(IStagedObject staged, PutPart put, CancellationToken cancel)
+        => throw new NotSupportedException();
 
     public Task<CommandResult> CopyAsync(IObjectReader source, BucketRow target, PutVersion put, CancellationToken cancel)
         => throw new NotSupportedException();

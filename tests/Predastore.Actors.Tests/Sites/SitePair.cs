@@ -13,7 +13,17 @@ internal sealed class SitePair : IDisposable
     {
         const string KeyId = "LINK-SITE0000000000000001";
         (East, West) = (new TestSite(this, "east", 1), new TestSite(this, "west", 2));
-        West.Must(new Command { PutLinkKey = new() { Id = KeyId, Name = "east", Site = true, Deletes = true, Secret = West.Wrap("s") } });
+        West.Must(new Command
+        {
+            PutLinkKey = new()
+            {
+                Id = KeyId,
+                Name = "east",
+                Site = true,
+                Deletes = true,
+                Secret = West.Wrap("s")
+            }
+        });
         East.Must(new Command { PutRemote = new() { Name = "dr", Address = West.Name, KeyId = KeyId, Secret = East.Wrap("s") } });
     }
 
@@ -81,6 +91,7 @@ internal sealed class SitePair : IDisposable
     }
 
     private static IEnumerable<VersionRow> VersionsOf(TestSite site, string bucket)
-        => site.Bench.Ask(new Query { ListVersions = new ListVersions { Bucket = bucket, AllVersions = true } }).Entries
+        => site.Bench.Ask(new Query { ListVersions = new ListVersions { Bucket = bucket, AllVersions = true, Limit = 99 } })
+            .Entries
             .Select(entry => new VersionRow(entry.Version) { BucketId = 0 });
 }

@@ -43,8 +43,10 @@ public sealed class SiteRejoinSpecs : IDisposable
         _pair.AssertEqual();
         string found = Assert.Single(East.Buckets, name => name.StartsWith("lost-found-plain-", StringComparison.Ordinal));
         Assert.Equal(("west", "east", "root"), (East.Text("plain", "both"), East.Text(found, "both"), East.Bucket(found)!.Owner));
-        Assert.Equal(("east", "east", "secret"), (West.Text("plain", "east"), West.Text("versions", "new"), East.SecretOf("AKIA1")));
-        string?[] back = [East.Text("plain", "deleted"), East.Text("versions", "erased"), East.Text("versions", "marked"), East.Text("gone", "k")];
+        Assert.Equal(
+            ("east", "east", "secret"), (West.Text("plain", "east"), West.Text("versions", "new"), East.SecretOf("AKIA1")));
+        string?[] back = [East.Text("plain", "deleted"), East.Text("versions", "erased"), East.Text("versions", "marked"),
+            East.Text("gone", "k")];
         Assert.All(back, text => Assert.Equal("old", text));
     }
 
@@ -53,7 +55,15 @@ public sealed class SiteRejoinSpecs : IDisposable
     {
         await DivergeAsync(_pair);
         VersionRow row = West.Bench.Get("plain", "deleted").Version;
-        var head = new LinkHead { Target = "plain", Source = "plain", Site = true, Era = 2, ClusterId = Bench.Bytes("east"), Origin = 1 };
+        var head = new LinkHead
+        {
+            Target = "plain",
+            Source = "plain",
+            Site = true,
+            Era = 2,
+            ClusterId = Bench.Bytes("east"),
+            Origin = 1
+        };
         var deletion = new LinkOffer { Head = head, Items = { new OfferedVersion { Key = row.Key, Removed = row.Name() } } };
 
         Assert.Equal(LinkFault.Role, (await West.CallAsync(new LinkRequest { Test = head }, null, default)).Error?.Fault);
@@ -61,6 +71,20 @@ public sealed class SiteRejoinSpecs : IDisposable
         Assert.Null((await West.CallAsync(new LinkRequest { Test = head }, null, default)).Error);
         await West.CallAsync(new LinkRequest { Offer = deletion }, null, default);
         Assert.Equal("old", West.Text("plain", "deleted"));
+    }
+
+    [Fact]
+    public async Task Version_that_one_site_has_locked_and_the_other_deleted_should_go_to_lost_and_found()
+    {
+        string id = East.Put(East.Make("b", isLocked: true).Name, "k", "text");
+        await _pair.JoinAsync();
+        await West.Control.PromoteAsync(default);
+        West.Delete("b", "k", id);
+        East.Must(new Command { UpdateVersion = new() { Bucket = "b", Key = "k", LegalHold = true } });
+
+        Assert.Equal(SiteNoteKind.SiteNoteLostAndFound, Assert.Single(await _pair.RejoinAsync()).Kind);
+        Assert.True(West.Bench.Get(West.Buckets[^1], "k", id).Version.LegalHold);
+        _pair.AssertEqual();
     }
 
     [Theory]
@@ -81,7 +105,9 @@ public sealed class SiteRejoinSpecs : IDisposable
         Assert.Contains("b/k", West.View.Row.Problem, StringComparison.Ordinal);
 
         West.Store.Keyring = givesUp ? null : "west's";
-        Assert.Equal(givesUp ? SiteNoteKind.SiteNoteGivenUp : SiteNoteKind.SiteNoteMerged, Assert.Single(await _pair.RejoinAsync(givesUp)).Kind);
+        Assert.Equal(givesUp
+            ? SiteNoteKind.SiteNoteGivenUp
+            : SiteNoteKind.SiteNoteMerged, Assert.Single(await _pair.RejoinAsync(givesUp)).Kind);
         Assert.Equal(West.Store.Keyring, East.Bench.Get("b", "k").Version?.InnerSeal.Key.ToStringUtf8());
         _pair.AssertEqual();
     }
@@ -105,14 +131,60 @@ public sealed class SiteRejoinSpecs : IDisposable
         await _pair.RunAsync();
 
         Assert.Empty(Enum.GetValues<ChangeSite.StepOneofCase>().Except(
-            East.Bench.Log.Concat(West.Bench.Log).Select(entry => Command.Parser.ParseFrom(entry.Data.Span).ChangeSite?.StepCase ?? 0)));
+            East.Bench.Log.Concat(West.Bench.Log)
+                .Select(entry => Command.Parser.ParseFrom(entry.Data.Span).ChangeSite?.StepCase ?? 0)));
         foreach (TestSite site in (TestSite[])[East, West])
         {
             using var replay = new Bench(initialise: false);
             replay.Store.Apply(site.Bench.Log);
             Assert.Equal(GoldenLog.HashOf(site.Bench.Store), GoldenLog.HashOf(replay.Store));
             if (Environment.GetEnvironmentVariable("GOLDEN_LOGS") is { } folder)
-                new GoldenLog(GoldenLog.HashOf(replay.Store), site.Bench.Log).Write(Path.Combine(folder, $"level-3-{site.Name}.log.gz"));
+                new GoldenLog(GoldenLog.HashOf(replay.Store), site.Bench.Log)
+                    .Write(Path.Combine(folder, $"level-3-{site.Name}.log.gz"));
+        }
+    }
+
+    [Fact]
+    public async Task Steps_that_come_damaged_or_in_any_order_should_never_stop_a_replica()
+    {
+        await DivergeAsync(_pair);
+        await _pair.RejoinAsync();
+        await West.Control.SwitchAsync(new(), default);
+        await _pair.RunAsync();
+        ChangeSite[] steps =
+        [
+            .. East.Bench.Log.Concat(West.Bench.Log).Select(entry => Command.Parser.ParseFrom(entry.Data.Span).ChangeSite)
+                .OfType<ChangeSite>(),
+        ];
+
+        for (int seed = 0; seed < 100; seed++)
+        {
+            var random = new Random(seed);
+            List<MetadataEntry> log = (seed % 2 == 0 ? East : West).Bench.Log;
+            using var bench = new Bench(initialise: false);
+            bench.Store.Apply(log[..random.Next(4, log.Count)]);
+            for (int step = 0; step < 60; step++)
+            {
+                ChangeSite change = Damaged(steps[random.Next(steps.Length)], random);
+                change.Era = bench.Ask(new Query { GetSite = new() { Progress = true, Needs = true, Settings = true } })
+                    .Site.Row?.Era ?? 0;
+                Exception? thrown = Record.Exception(() => bench.Execute(new Command { FeatureLevel = 3, ChangeSite = change }));
+                Assert.True(thrown is null, $"seed {seed}, {change}: {thrown}");
+            }
+        }
+    }
+
+    private static ChangeSite Damaged(ChangeSite step, Random random)
+    {
+        byte[] bytes = step.ToByteArray();
+        bytes[random.Next(bytes.Length)] ^= (byte)(random.Next(2) << random.Next(8));
+        try
+        {
+            return ChangeSite.Parser.ParseFrom(bytes);
+        }
+        catch (InvalidProtocolBufferException)
+        {
+            return step.Clone();
         }
     }
 
@@ -125,7 +197,8 @@ public sealed class SiteRejoinSpecs : IDisposable
         east.Make("versions", isLocked: true);
         east.SetKey("AKIA1", "secret");
         string erased = east.Put("versions", "erased", "old");
-        foreach ((string bucket, string key) in new[] { ("plain", "both"), ("plain", "deleted"), ("versions", "marked"), ("gone", "k") })
+        foreach ((string bucket, string key) in new[] { ("plain", "both"), ("plain", "deleted"), ("versions", "marked"),
+            ("gone", "k") })
             east.Put(bucket, key, "old");
 
         await pair.JoinAsync();
@@ -134,7 +207,8 @@ public sealed class SiteRejoinSpecs : IDisposable
         west.Put("plain", "both", "west");
         await pair.RunAsync(1);
 
-        foreach ((string bucket, string key) in new[] { ("plain", "both"), ("plain", "east"), ("versions", "new"), (east.Make("late").Name, "k") })
+        foreach ((string bucket, string key) in new[] { ("plain", "both"), ("plain", "east"), ("versions", "new"),
+            (east.Make("late").Name, "k") })
             east.Put(bucket, key, "east");
 
         east.Delete("plain", "deleted");

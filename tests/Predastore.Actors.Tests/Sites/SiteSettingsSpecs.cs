@@ -82,12 +82,14 @@ public sealed class SiteSettingsSpecs : IDisposable
                 new() { DeleteBucket = new() { Name = "b" } }, new() { DeleteVersions = new() { Bucket = "b" } },
                 new() { UpdateVersion = new() { Bucket = "b" } }, new() { CreateUpload = new() { Bucket = "b" } },
                 new() { PutPart = new() { Bucket = "b" } }, new() { CompleteUpload = new() { Bucket = "b" } },
-                new() { SetAccountQuota = new() { Account = "me" } }, new() { ChangeMove = new() { Bucket = "b", Start = "back" } },
+                new() { SetAccountQuota = new() { Account = "me" } },
+                    new() { ChangeMove = new() { Bucket = "b", Start = "back" } },
                 West.KeyCommand("AKIA1", null), West.KeyCommand("AKIA2", "new"),
             }.Select(West.Store.Run),
         ];
 
-        Assert.All(refused, result => Assert.Equal((ResultCode.ResultReadOnly, true), (result.Code, result.Message.Contains("at east"))));
+        Assert.All(refused, result =>
+            Assert.Equal((ResultCode.ResultReadOnly, true), (result.Code, result.Message.Contains("at east"))));
         West.SetKey("AKIA1", "secret", row => row.UsedMs = 5);
     }
 
@@ -160,10 +162,13 @@ public sealed class SiteSettingsSpecs : IDisposable
         await _pair.JoinAsync();
 
         // By the clock of the primary the retention is over.
-        foreach (VersionRow row in East.Bench.Ask(new Query { ListVersions = new() { Bucket = "b", AllVersions = true } }).Entries.Select(one => one.Version))
+        foreach (
+            VersionRow row in East.Bench.Ask(new Query { ListVersions = new() { Bucket = "b", AllVersions = true, Limit = 99 } })
+            .Entries.Select(one => one.Version))
         {
             var item = new DeleteItem { Key = row.Key, VersionId = VersionId.Format(row) };
-            East.Bench.Execute(new Command { TimeMs = retention.UntilMs, DeleteVersions = new() { Bucket = "b", Items = { item } } });
+            East.Bench.Execute(
+                new Command { TimeMs = retention.UntilMs, DeleteVersions = new() { Bucket = "b", Items = { item } } });
         }
 
         East.Must(new Command { DeleteBucket = new() { Name = "b" } });

@@ -86,7 +86,9 @@ public sealed class SiteSwitchSpecs : IAsyncLifetime, IDisposable
     {
         var third = new RemoteRow
         {
-            Name = "third", KeyId = "LINK-THIRD000000000000001", Allows = { new RemoteAllowance { Account = "me", Pattern = "*" } },
+            Name = "third",
+            KeyId = "LINK-THIRD000000000000001",
+            Allows = { new RemoteAllowance { Account = "me", Pattern = "*" } },
         };
         East.Must(new Command { PutRemote = third });
         var link = new BucketLink { Remote = "third", Target = "copy", Rules = { new LinkRule() } };

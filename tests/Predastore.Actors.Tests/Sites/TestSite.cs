@@ -47,7 +47,8 @@ internal sealed class TestSite : ILinkPeer, IDisposable
 
     public Dictionary<string, string> Facts { get; } = new() { ["region"] = "r", ["account root"] = "canonical" };
 
-    public SiteView View => SiteView.Of(Bench.Ask(new Query { GetSite = new GetSite { Progress = true, Needs = true } }), _pair.NowMs);
+    public SiteView View
+        => SiteView.Of(Bench.Ask(new Query { GetSite = new GetSite { Progress = true, Needs = true } }), _pair.NowMs);
 
     public SiteRole Role => View.Row.Role;
 
@@ -76,7 +77,14 @@ internal sealed class TestSite : ILinkPeer, IDisposable
         => VersionId.Format(TryPut(bucket, key, text, change).Version);
 
     public void Delete(string bucket, string key, string id = "")
-        => Must(new Command { DeleteVersions = new() { Bucket = bucket, Items = { new DeleteItem { Key = key, VersionId = id } } } });
+        => Must(new Command
+        {
+            DeleteVersions = new()
+            {
+                Bucket = bucket,
+                Items = { new DeleteItem { Key = key, VersionId = id } }
+            }
+        });
 
     public string? Text(string bucket, string key, string id = "")
         => Bench.Get(bucket, key, id, data: true).Version?.Inline?.Sealed.ToStringUtf8();
@@ -123,7 +131,8 @@ internal sealed class TestSite : ILinkPeer, IDisposable
     /// <summary>Does what the sender of links does, once, for the links of the site.</summary>
     public async Task SendObjectsAsync()
     {
-        foreach (LinkRow link in Links().Where(one => one is { Site: true, Paused: false } and ({ Due: > 0 } or { Walking: true })))
+        foreach (
+            LinkRow link in Links().Where(one => one is { Site: true, Paused: false } and ({ Due: > 0 } or { Walking: true })))
         {
             Must(new Command { ChangeLink = new ChangeLink { Link = link.Id, Take = true, Walk = 1000 } });
             QueryResult page = Bench.Ask(new Query { ListDue = new ListDue { Link = link.Id, Limit = LinkLimits.ItemsMax } });
@@ -164,7 +173,9 @@ internal sealed class TestSite : ILinkPeer, IDisposable
         {
             TestSite to = remote.Address == pair.East.Name ? pair.East : pair.West;
             LinkAnswer? answer = pair.Carries(request) ? await to.CallAsync(request.Clone(), body, cancel) : null;
-            return answer is not null && pair.Answers(request) ? answer.Clone() : throw new LinkException(LinkFault.Unreachable, "No answer.");
+            return answer is not null && pair.Answers(request)
+                ? answer.Clone()
+                : throw new LinkException(LinkFault.Unreachable, "No answer.");
         }
     }
 }

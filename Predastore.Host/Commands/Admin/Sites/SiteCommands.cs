@@ -26,9 +26,11 @@ internal static class SiteCommands
 
     private static Command Join(CommandContext context)
     {
-        Option<string> remote = Flag("--remote", "NAME", "The standby, as 's3d admin remote set' has entered it.", required: true);
+        Option<string> remote = Flag(
+            "--remote", "NAME", "The standby, as 's3d admin remote set' has entered it.", required: true);
         Option<string> address = Flag(
-            "--address", "URL", "Where the standby reaches this cluster. The default is [s3] public_url, or the node that answers.");
+            "--address", "URL",
+            "Where the standby reaches this cluster. The default is [s3] public_url, or the node that answers.");
         Option<string> ca = Flag("--ca", "FILE", "The CA of the certificate there, in PEM. The default is that of this cluster.");
         Option<bool> plain = MoveFlags.Switch("--plain-http", "Allow an address with http://.");
         Option<bool> differences = MoveFlags.Switch(
@@ -36,7 +38,8 @@ internal static class SiteCommands
         return SiteTalk.Command(context, SiteActions.Join, [remote, address, ca, plain, differences], async (talk, flags) =>
         {
             var join = new SiteJoin(
-                flags.GetValue(remote), flags.GetValue(address), Content(flags, ca), flags.GetValue(plain), flags.GetValue(differences));
+                flags.GetValue(remote), flags.GetValue(address), Content(flags, ca), flags.GetValue(plain),
+                flags.GetValue(differences));
             talk.Print(await talk.AskAsync(SiteActions.Join, join));
         });
     }
@@ -56,7 +59,9 @@ internal static class SiteCommands
         {
             var asked = new SiteSwitchRequest(flags.GetValue(force), flags.GetValue(seconds), flags.GetValue(cancel));
             SiteStatus status = await talk.WaitAsync(
-                await talk.AskAsync(SiteActions.Switch, asked), now => now.Role is "draining" or "handing-over", asked.DrainSeconds + 30);
+                await talk.AskAsync(SiteActions.Switch, asked),
+                now => now.Role is "draining" or "handing-over",
+                asked.DrainSeconds + 30);
             talk.Print(status);
             if (!asked.Cancel && status.Role != "standby")
                 throw new StartupException(SiteLines.WhyNotSwitched(status), ExitCode.Refused);
@@ -68,7 +73,9 @@ internal static class SiteCommands
         Option<bool> giveUp = MoveFlags.Switch("--give-up", "Lose the versions that cannot be brought. The report names them.");
         Option<uint> timeout = new("--timeout")
         {
-            Description = "How long to wait. The rejoin goes on after that.", HelpName = "SECONDS", DefaultValueFactory = _ => 600,
+            Description = "How long to wait. The rejoin goes on after that.",
+            HelpName = "SECONDS",
+            DefaultValueFactory = _ => 600,
         };
         return SiteTalk.Command(context, SiteActions.Rejoin, [giveUp, timeout], async (talk, flags) =>
         {
@@ -76,12 +83,14 @@ internal static class SiteCommands
             status = await talk.WaitAsync(status, now => now.Rejoin == "running", flags.GetValue(timeout));
             await talk.ReportAsync();
             if (status.Rejoin is not null)
-                throw new StartupException($"the rejoin has not ended, and goes on. {status.Problem}".TrimEnd(), ExitCode.Refused);
+                throw new StartupException(
+                    $"the rejoin has not ended, and goes on. {status.Problem}".TrimEnd(), ExitCode.Refused);
         });
     }
 
     // A step that can lose data says so first, and asks.
-    private static Command Asking(CommandContext context, AdminContract<NoArguments, SiteStatus> action, Func<SiteStatus, string?> risk)
+    private static Command Asking(
+        CommandContext context, AdminContract<NoArguments, SiteStatus> action, Func<SiteStatus, string?> risk)
     {
         Option<bool> yes = MoveFlags.Switch("--yes", "Do not ask.");
         return SiteTalk.Command(context, action, [yes], async (talk, flags) =>

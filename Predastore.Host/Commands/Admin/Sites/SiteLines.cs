@@ -41,10 +41,12 @@ internal static class SiteLines
         [
             site.Role == "former" ? "This site lacks all that the other one has taken since it became the primary."
             : site.CompleteUntil is { } until
-                ? $"This site has all that the primary acknowledged before {TextOf(until)}. Later writes may be missing, in any order."
+                ? $"This site has all that the primary acknowledged before {TextOf(until)}. "
+                    + "Later writes may be missing, in any order."
                 : "This site was never complete. Any object may be missing.",
             .. site.Warnings.Select(warning => $"Warning: {Plain(warning)}"),
-            $"Go on only if clients can no longer write to {site.Address}. If it still runs, 's3d admin site switch' there loses nothing.",
+            $"Go on only if clients can no longer write to {site.Address}. "
+                + "If it still runs, 's3d admin site switch' there loses nothing.",
         ]);
 
     public static string? BeforeLeaving(SiteStatus site) => site.Role == "none"
@@ -65,7 +67,9 @@ internal static class SiteLines
     {
         foreach (RejoinNote note in notes)
         {
-            string what = note is { Bucket: null } ? $"{note.Key}" : note.Key is null ? $"bucket {note.Bucket}" : $"{note.Bucket}/{note.Key}";
+            string what = note is { Bucket: null }
+                ? $"{note.Key}"
+                : note.Key is null ? $"bucket {note.Bucket}" : $"{note.Bucket}/{note.Key}";
             string version = note.VersionId is null ? "" : $" (version {note.VersionId})";
             output.WriteLine(Plain($"{note.Kind,-15} {what}{version}  {note.Text}").TrimEnd());
         }
@@ -74,11 +78,14 @@ internal static class SiteLines
     public static string Sum(RejoinReport report) => string.Join(
         Environment.NewLine,
         $"Settings, none of them applied: {report.RevokedKeys:N0} revoked keys, {report.Settings:N0} others.",
-        $"Writes: {report.Merged:N0} merged, {report.LostAndFound:N0} in lost and found, {report.DeletedSince:N0} deleted here since, "
+        $"Writes: {report.Merged:N0} merged, {report.LostAndFound:N0} in lost and found, "
+            + $"{report.DeletedSince:N0} deleted here since, "
             + $"{report.GivenUp:N0} given up. Deletions: {report.Undone:N0} undone, {report.Arrived:N0} had arrived.",
-        report.Done ? "The other site is the standby now. 's3d admin site switch' makes it the primary again." : "The rejoin is running.");
+        report.Done ? "The other site is the standby now. 's3d admin site switch' makes it the primary again."
+            : "The rejoin is running.");
 
-    private static string TextOf(DateTimeOffset time) => time.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss 'UTC'", CultureInfo.InvariantCulture);
+    private static string TextOf(DateTimeOffset time)
+        => time.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss 'UTC'", CultureInfo.InvariantCulture);
 
     // Keys come from users, and must not steer the terminal.
     private static string Plain(string text) => string.Concat(text.Select(letter => char.IsControl(letter) ? '?' : letter));

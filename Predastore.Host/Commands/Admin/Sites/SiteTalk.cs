@@ -17,7 +17,8 @@ internal sealed class SiteTalk(CommandContext context, StatusTarget whom, bool i
 
     private readonly AdminClient _client = new(context.Time);
 
-    public static Command Command(CommandContext context, AdminContract action, Option[] options, Func<SiteTalk, ParseResult, Task> run)
+    public static Command Command(
+        CommandContext context, AdminContract action, Option[] options, Func<SiteTalk, ParseResult, Task> run)
     {
         Option<bool> json = new("--json") { Description = "Print the answer as JSON." };
         var command = new Command(action.Name.Split('/')[^1], action.Description);
@@ -70,7 +71,8 @@ internal sealed class SiteTalk(CommandContext context, StatusTarget whom, bool i
     {
         TextWriter people = isJson ? context.Error : context.Out;
         people.WriteLine(risk);
-        if (!isGiven && await new Questions(context.In, people).AskAsync("Type 'yes' to go on", "--yes", text => text.Trim(), cancel) != "yes")
+        if (!isGiven && await new Questions(context.In, people)
+            .AskAsync("Type 'yes' to go on", "--yes", text => text.Trim(), cancel) != "yes")
             throw new StartupException("nothing was changed", ExitCode.Refused);
     }
 
