@@ -20,6 +20,7 @@ using Predastore.Http.Identity.Vault;
 using Predastore.Http.Logs;
 using Predastore.Http.Moving;
 using Predastore.Http.Server;
+using Predastore.Http.Sites;
 using Predastore.Shards.Metrics;
 using Predastore.Shards.Transport;
 
@@ -134,8 +135,9 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
                     Hindrance = async cancel => (await new UpgradeAdmin(node).StatusAsync(cancel)).Message,
                     Store = running._mover.Store,
                     LinkStore = node.Store,
+                    Site = running.SiteOptions(),
                     Health = running,
-                    Admin = gate => NodeAdmin.Of(running._file, node, gate, traffic),
+                    Admin = gate => NodeAdmin.Of(running._file, node, gate, traffic, running.SiteOptions()),
                     Traffic = traffic,
                     Loggers = loggers,
                     Meters = meters,
@@ -172,11 +174,20 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
         foreach (Job job in NodeJobs.Of(Options, _node, _file, _trust, _mover, door.Links!, _loggers).Concat(_backups?.Jobs ?? []))
             yield return job;
         yield return _buckets.Job;
+        yield return door.Site!.StartJob(() => _node.IsReady);
+        if (_node.LeaderRows is not null)
+            yield return door.Site.Sender.Job;
         if (_certificate is not null)
             yield return _certificate.Watch(_log, Options.IsDevelopment).Job;
         if (Options.Nats is { } nats)
             yield return new NatsDoor(nats, door.Inner, LinkBase(), _loggers.CreateLogger<NatsDoor>()).Job;
     }
+
+    private SiteOptions SiteOptions() => new(_node.Store, () => SiteFacts.Of(_file.Now), _file.Now.Auths[0].AccountId)
+    {
+        Address = LinkBase,
+        Authority = () => Options is { Certificate: null, Tls.CaFile: var ca } ? PemText.Read(ca) : null,
+    };
 
     // Where the links in answers over NATS lead. Those clients send no host name that the node could take.
     private Uri LinkBase()

@@ -10,19 +10,21 @@ using Predastore.Http.Console;
 using Predastore.Http.Links;
 using Predastore.Http.Moving;
 using Predastore.Http.Requests;
+using Predastore.Http.Sites;
 
 namespace Predastore.Host.Operate;
 
 /// <summary>Every action that a node serves to its operator: one line for each area.</summary>
 internal static class NodeAdmin
 {
-    public static AdminActions Of(CurrentFile current, ClusterNode node, Gate gate, LiveTraffic traffic) => new(
+    public static AdminActions Of(CurrentFile current, ClusterNode node, Gate gate, LiveTraffic traffic, SiteOptions site) => new(
     [
         .. new IdentityAdmin(gate, current.Now.Auths[0].AccountId).Actions(),
         .. new QuotaAdmin(gate).Actions(),
         .. new EventAdmin(gate, TargetAccess.Opener(node.Masters.Keys)).Actions(),
         .. new RemoteAdmin(gate).Actions(),
         .. new ReplicationAdmin(gate).Actions(),
+        .. new SiteAdmin(gate, site).Actions(),
         .. new MoveAdmin(gate, current.Now.Auths[0].AccountId).Actions(),
         .. new MemberAdmin(current, node).Actions(),
         .. new ReplicaAdmin(current, node).Actions(),

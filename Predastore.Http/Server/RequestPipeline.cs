@@ -20,6 +20,7 @@ using Predastore.Http.Protocol;
 using Predastore.Http.Requests;
 using Predastore.Http.Requests.Rights;
 using Predastore.Http.Routing;
+using Predastore.Http.Sites;
 
 namespace Predastore.Http.Server;
 
@@ -50,10 +51,11 @@ internal sealed class RequestPipeline
     private readonly MinioPaths _minio;
     private readonly McDoor _mc;
     private readonly LinkDoor _links;
+    private readonly SiteEnds? _site;
 
-    public RequestPipeline(Gate gate, S3EndpointOptions options, RequestWatch watch, KeyUse keys, LinkDoor links)
+    public RequestPipeline(Gate gate, S3EndpointOptions options, RequestWatch watch, KeyUse keys, LinkDoor links, SiteEnds? site)
     {
-        (_gate, _options, _watch, _keys, _links) = (gate, options, watch, keys, links);
+        (_gate, _options, _watch, _keys, _links, _site) = (gate, options, watch, keys, links, site);
         _log = options.Loggers.CreateLogger<RequestPipeline>();
         _admin = new AdminDoor(options.Admin(gate), gate.Authenticator);
         _minio = new MinioPaths(gate, () => options.Health.IsReady);
@@ -97,6 +99,9 @@ internal sealed class RequestPipeline
             else if (IdentityDoor.IsFor(http.Request, target, name))
             {
                 record.Operation = "Iam";
+                if (_site is not null)
+                    await _site.RequireAskedAsync(http.RequestAborted);
+
                 await _identity.HandleAsync(http, target, id);
             }
             else
@@ -152,6 +157,9 @@ internal sealed class RequestPipeline
         S3Request request = Open(http, target, name, auth);
         record?.Operation = request.Route.Name;
         await RequireReadyAsync(http.RequestAborted);
+        if (_site is not null && !HttpMethods.IsGet(http.Request.Method) && !HttpMethods.IsHead(http.Request.Method))
+            await _site.RequireAskedAsync(http.RequestAborted);
+
         await OperationTable.RunAsync(request);
     }
 
@@ -210,6 +218,10 @@ internal sealed class RequestPipeline
                 return;
             case "/_/health/ready":
                 http.Response.StatusCode = _options.Health.TellReady() ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable;
+                return;
+            case "/_/health/primary":
+                bool isPrimary = _options.Health.TellReady() && (_site is null || await _site.TakesWritesAsync(http.RequestAborted));
+                http.Response.StatusCode = isPrimary ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable;
                 return;
             case "/_/health/stoppable":
                 http.Response.StatusCode = await _stopCheck.IsStoppableAsync() ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable;

@@ -19,6 +19,7 @@ using Predastore.Http.Links;
 using Predastore.Http.Logs;
 using Predastore.Http.Protocol;
 using Predastore.Http.Requests;
+using Predastore.Http.Sites;
 
 namespace Predastore.Http.Server;
 
@@ -50,6 +51,9 @@ public sealed class S3Endpoint : IAsyncDisposable
 
     /// <summary>Sends and takes replication; null without <see cref="S3EndpointOptions.LinkStore"/>.</summary>
     public LinkEnds? Links { get; private init; }
+
+    /// <summary>Its part in a pair of sites; null without <see cref="S3EndpointOptions.Site"/>.</summary>
+    public SiteEnds? Site { get; private init; }
 
     /// <summary>Where it listens, HTTPS first; with the port that was chosen where 0 was asked for.</summary>
     public IReadOnlyList<Uri> Addresses => [.. _app.Urls.Select(url => new Uri(url))];
@@ -99,16 +103,18 @@ public sealed class S3Endpoint : IAsyncDisposable
         var gate = new Gate(options, () => options.Health.ServingNodes, options.Loggers.CreateLogger<RequestPipeline>(),
             self => new Keyrings(new StoredKeyring(self), vaultKeys))
         { Closing = ending.Token };
-        LinkEnds? ends = options.LinkStore is { } linkStore ? new LinkEnds(gate, linkStore) : null;
+        SiteEnds? site = options.Site is { } ofSite ? new SiteEnds(ofSite.PartsOf(gate)) : null;
+        LinkEnds? ends = options.LinkStore is { } linkStore ? new LinkEnds(gate, linkStore, site is null ? null : site.Sender.Ahead) : null;
         gate.LinkTargets = ends is null ? null : ends.Sender.TargetOf;
-        var linkDoor = new LinkDoor(gate, ends is null ? null : ends.Receiver.AnswerAsync, options.SiteCalls?.Invoke(gate));
+        var linkDoor = new LinkDoor(
+            gate, ends is null ? null : ends.Receiver.AnswerAsync, site is null ? options.SiteCalls?.Invoke(gate) : site.AnswerAsync);
         var keys = new KeyUse(gate);
         WebApplication app = builder.Build();
         var logs = new BucketLogs(
             new LogDelivery(gate).WriteAsync, options.LogsDeliverAfter, options.Loggers.CreateLogger<BucketLogs>(), jobs);
         var metrics = new S3Metrics(options.Meters, options.AccessLog, logs);
         var pipeline = new RequestPipeline(
-            gate, options, new RequestWatch(metrics, options, new ServerLogs(logs, gate.Identities)), keys, linkDoor);
+            gate, options, new RequestWatch(metrics, options, new ServerLogs(logs, gate.Identities)), keys, linkDoor, site);
         var links = new ConsoleLinks(options.IsConsolePlain, options.PublicUrl, () => PortOf(s3), () => PortOf(consolePort));
         var console = new ConsoleDoor(pipeline.HandleAsync, gate, links, options.Authority, options.Loggers.CreateLogger<ConsoleDoor>());
         RequestDelegate serve = new TrustedProxies(options.TrustedProxies).Before(http
@@ -121,7 +127,7 @@ public sealed class S3Endpoint : IAsyncDisposable
         return new S3Endpoint(app, sockets, closing, metrics, logs, vaultKeys)
         {
             Gate = gate, Inner = new InnerDoor(gate, options.Health, pipeline.HandleAsync), Vault = watch, Jobs = running, Ending = ending,
-            Links = ends,
+            Links = ends, Site = site,
         };
 
         static int PortOf(ListenOptions? listener) => listener!.IPEndPoint!.Port;

@@ -11,6 +11,7 @@ using Predastore.Http.Identity.Vault;
 using Predastore.Http.Links;
 using Predastore.Http.Logs;
 using Predastore.Http.Requests;
+using Predastore.Http.Sites;
 using Predastore.Shards.Metrics;
 
 namespace Predastore.Http.Server;
@@ -65,7 +66,10 @@ public sealed record S3EndpointOptions : GateOptions
     /// <summary>The store for replication; null for a gate that neither sends nor takes any.</summary>
     public ILinkStore? LinkStore { get; init; }
 
-    /// <summary>Makes what answers the other site at the link door; null for nothing.</summary>
+    /// <summary>Null for a gate that knows no second site.</summary>
+    public SiteOptions? Site { get; init; }
+
+    /// <summary>Makes what answers the other site in a gate without <see cref="Site"/>; null for nothing.</summary>
     public Func<Gate, LinkHandler>? SiteCalls { get; init; }
 
     public required ILoggerFactory Loggers { get; init; }

@@ -88,6 +88,7 @@ internal sealed partial class CommandApplier
     {
         change();
         bucket.Generation++;
+        NoteSetting(Setting.OfBucket(bucket.Name));
         _rows.PutBucket(bucket);
     }
 

@@ -147,9 +147,10 @@ internal sealed partial class CommandApplier
             Command.OpOneofCase.RemoveLinkKey => Remove(_command.RemoveLinkKey),
             Command.OpOneofCase.ChangeLink => Change(_command.ChangeLink),
             Command.OpOneofCase.MergeOffer => Merge(_command.MergeOffer),
+            Command.OpOneofCase.ChangeSite => Change(_command.ChangeSite),
             _ => throw Unknown(_index, $"command {_command.OpCase} is unknown here"),
         };
-        if (result.Code == ResultCode.ResultOk) NoteForSite();
+        if (result.Code == ResultCode.ResultOk) NoteForSite(result);
         if (_links is not null && result.Code == ResultCode.ResultOk) StoreLinks();
         if (_move is not null && result.Code == ResultCode.ResultOk) _rows.Put(KeySchema.Move(_move.BucketId), _move);
         if (_command.Audit is not null && result.Code == ResultCode.ResultOk) NoteChange(new IdentityTables(_rows.Now).Newest().Index, _command.Audit);

@@ -64,6 +64,7 @@ public sealed partial class MetadataQueries(IKvView view)
             Query.OpOneofCase.ListLinked => Answer(query.ListLinked),
             Query.OpOneofCase.ListLinkKeys => Answer(query.ListLinkKeys),
             Query.OpOneofCase.ListFindings => Answer(query.ListFindings),
+            Query.OpOneofCase.GetSite => Answer(query.GetSite),
             _ => Refuse(ResultCode.ResultUnsupported, "this replica does not know the query"),
         };
         result.ReadIndex = _rows.Applied().Index;

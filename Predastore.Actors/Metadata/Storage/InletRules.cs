@@ -22,7 +22,7 @@ internal static class InletRules
                 LinkFault.Denied, $"The key is not for the bucket {head.Target}. Name it in 's3d admin remote accept' there.");
         }
 
-        if (SiteGuard.Refusal(rows, head, bucket) is { } role)
+        if (SiteGuard.Refusal(rows, head) is { } role)
             return role;
         if (bucket is null || bucket.Dropped || (head.Site && head.Uid is not null && !head.Uid.Equals(bucket.Uid)))
             return LinkError.Of(LinkFault.NoBucket, $"The target has no bucket {head.Target}. Make it there.");

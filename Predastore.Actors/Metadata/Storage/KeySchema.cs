@@ -15,6 +15,7 @@ namespace Predastore.Actors.Metadata.Storage;
 /// 00 04                                             cluster          -> ClusterRow
 /// 00 05                                             identities       -> log index of their last change 8, audit rows ever written 8
 /// 00 06 name                                        cursor of a job  -> text, UTF-8
+/// 00 07                                             site             -> SiteRow (A0 to A5: see KeySchema.Sites.cs)
 /// 10 name                                           bucket           -> BucketRow
 /// 11 bucket 8                                       bucket by id     -> name, UTF-8
 /// 12 bucket 8                                       bucket usage     -> UsageRow

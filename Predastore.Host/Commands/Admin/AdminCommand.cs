@@ -2,6 +2,7 @@ using System.CommandLine;
 using Predastore.Host.Commands.Admin.Identities;
 using Predastore.Host.Commands.Admin.Moves;
 using Predastore.Host.Commands.Admin.Replication;
+using Predastore.Host.Commands.Admin.Sites;
 using Predastore.Host.Terminal;
 
 namespace Predastore.Host.Commands.Admin;
@@ -25,6 +26,7 @@ internal static class AdminCommand
             RemoteCommands.Create(context),
             MoveCommands.Create(context),
             ReplicationCommands.Create(context),
+            SiteCommands.Create(context),
             ImportCommand.Create(context),
             EncryptionKeyCommands.Create(context),
             ProviderCommands.Create(context),
