@@ -8,7 +8,20 @@ namespace Predastore.Host.Client;
 internal static class ReplicationSummary
 {
     public static IEnumerable<string> Of(ReplicationReport? sums)
-        => sums is null ? [] : sums.Outgoing.SelectMany(Outgoing).Concat(sums.Incoming.SelectMany(Incoming)).Select(SafeText.Line);
+        => sums is null
+            ? []
+            : Site(sums.Site).Concat(sums.Outgoing.SelectMany(Outgoing)).Concat(sums.Incoming.SelectMany(Incoming))
+                .Select(SafeText.Line);
+
+    public static IEnumerable<string> Site(ReplicationSite? site)
+    {
+        if (site is null)
+            yield break;
+        yield return $"Role of this site: {site.Role}, in era {site.Era}. The other site is {site.Remote}.";
+        yield return site.CompleteUntil is { } until
+            ? $"  Everything that the primary acknowledged before {Moment(until)} is at the standby."
+            : "  No time can be promised for the standby now. 's3d admin site status' says more.";
+    }
 
     public static IEnumerable<string> Outgoing(OutgoingReplication one)
     {
@@ -16,9 +29,10 @@ internal static class ReplicationSummary
             ? $"Replication of {Count(one.Buckets, "bucket")} to {(one.Site ? "the standby site " : "")}{one.Remote}: {one.State}"
             : $"Replication of {one.Bucket} to {(one.Site ? $"the standby site {one.Remote}" : $"{one.Remote}/{one.Target}")}: "
                 + one.State;
-        yield return one.CompleteUntil is { } until
-            ? $"  Everything acknowledged before {Moment(until)} is there. The lag is {Length(one.LagSeconds)}."
-            : "  No time can be promised yet, because existing versions are still being listed or moved in.";
+        if (one.CompleteUntil is { } until)
+            yield return $"  Everything acknowledged before {Moment(until)} is there. The lag is {Length(one.LagSeconds)}.";
+        else if (one is not { Site: true, Bucket: null })
+            yield return "  No time can be promised yet, because existing versions are still being listed or moved in.";
         if (one.Waiting > 0)
         {
             yield return $"  Waiting: {Count(one.Waiting, "version")} with {StatusTable.Bytes(one.WaitingBytes)}."

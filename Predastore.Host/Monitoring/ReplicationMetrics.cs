@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Sites;
 using Predastore.Http.Admin.Replication;
 
 namespace Predastore.Host.Monitoring;
@@ -30,17 +31,23 @@ internal sealed class ReplicationMetrics(Func<Query, QueryResult?> ask, TimeProv
         Gauge("mended_versions", null, "Versions that the last comparison has sent again.", sum => sum.Compared?.Mended ?? 0);
         Gauge("differences", null, "Differences that the last comparison has left.", sum => sum.Compared?.Left ?? 0);
         meter.CreateObservableCounter(
-            "predastore.replication.sent_versions", () => OfRemotes(sum => sum.Sent), null, "Versions and deletions that were sent.");
-        meter.CreateObservableCounter("predastore.replication.sent", () => OfRemotes(sum => sum.SentBytes), "By", "Bytes that were sent.");
+            "predastore.replication.sent_versions", () => OfRemotes(sum => sum.Sent), null, "Versions that were sent.");
+        meter.CreateObservableCounter(
+            "predastore.replication.sent", () => OfRemotes(sum => sum.SentBytes), "By", "Bytes that were sent.");
         meter.CreateObservableGauge(
             "predastore.replication.incoming_lag", () => OfKeys(key => key.Lag), "s",
             "Age of the time before which everything of a source is here.");
         meter.CreateObservableGauge(
-            "predastore.replication.incoming_silence", () => OfKeys(key => key.Silence), "s", "Time since a source was last heard.");
+            "predastore.replication.incoming_silence", () => OfKeys(key => key.Silence), "s", "Time since a source was heard.");
+        meter.CreateObservableGauge("predastore.site.role", Roles, null, "1 for the role of this site.");
+        meter.CreateObservableGauge("predastore.site.era", Era, null, "It grows with each change of the primary site.");
 
         void Gauge(string name, string? unit, string description, Func<OutgoingReplication, double> value)
             => meter.CreateObservableGauge($"predastore.replication.{name}", () => OfRemotes(value), unit, description);
     }
+
+    private static string NameOf(SiteRole role)
+        => SiteView.Of(new QueryResult { Site = new SitePage { Row = new SiteRow { Role = role } } }, 0).RoleName;
 
     private static Figures FiguresOf(ReplicationRows rows)
     {
@@ -52,18 +59,28 @@ internal sealed class ReplicationMetrics(Func<Query, QueryResult?> ask, TimeProv
         IEnumerable<Source> sources =
             from key in rows.Keys.Values
             let sum = sums.Incoming.FirstOrDefault(one => one.Key == key.Name)
-            select new Source(
-                key.Name, sum?.LagSeconds ?? AgeOf(key.CreatedMs), AgeOf(sum?.Heard?.ToUnixTimeMilliseconds() ?? key.CreatedMs));
-        return new Figures([.. sums.Outgoing, .. unused], [.. sources.DistinctBy(source => source.Key)]);
+            let untilMs = key.Site ? rows.Site.UntilMs : sum?.CompleteUntil?.ToUnixTimeMilliseconds()
+            let heardMs = key.Site ? rows.Site.Row.HeardMs : sum?.Heard?.ToUnixTimeMilliseconds() ?? 0
+            select new Source(key.Name, AgeOf(untilMs ?? key.CreatedMs), AgeOf(Math.Max(heardMs, key.CreatedMs)));
+        return new Figures([.. sums.Outgoing, .. unused], [.. sources.DistinctBy(source => source.Key)], rows.Site);
 
         double AgeOf(long ms) => Math.Max(0, rows.ReadMs - ms) / 1000.0;
     }
 
     private IEnumerable<Measurement<double>> OfRemotes(Func<OutgoingReplication, double> value)
-        => Read().Remotes.Select(sum => new Measurement<double>(value(sum), new KeyValuePair<string, object?>("remote", sum.Remote)));
+        => Read().Remotes.Select(sum => new Measurement<double>(
+            value(sum), new KeyValuePair<string, object?>("remote", sum.Remote)));
 
     private IEnumerable<Measurement<double>> OfKeys(Func<Source, double> value)
-        => Read().Sources.Select(one => new Measurement<double>(value(one), new KeyValuePair<string, object?>("source", one.Key)));
+        => Read().Sources.Select(one => new Measurement<double>(
+            value(one), new KeyValuePair<string, object?>("source", one.Key)));
+
+    private IEnumerable<Measurement<double>> Roles() => Read().Site is { } site
+        ? Enum.GetValues<SiteRole>().Select(role => new Measurement<double>(
+            role == site.Row.Role ? 1 : 0, new KeyValuePair<string, object?>("role", NameOf(role))))
+        : [];
+
+    private IEnumerable<Measurement<double>> Era() => Read().Site is { } site ? [new(site.Row.Era)] : [];
 
     private Figures Read()
     {
@@ -74,13 +91,13 @@ internal sealed class ReplicationMetrics(Func<Query, QueryResult?> ask, TimeProv
             var rows = new ReplicationRows(time.GetUtcNow().ToUnixTimeMilliseconds(), new ReplicationChoice());
             while (rows.Next is { } query && ask(query) is { } answer)
                 rows.Take(answer);
-            Figures figures = rows.Next is null ? FiguresOf(rows) : new Figures([], []);
+            Figures figures = rows.Next is null ? FiguresOf(rows) : new Figures([], [], null);
             _last = (time.GetTimestamp(), figures);
             return figures;
         }
     }
 
-    private sealed record Figures(OutgoingReplication[] Remotes, Source[] Sources);
+    private sealed record Figures(OutgoingReplication[] Remotes, Source[] Sources, SiteView? Site);
 
     private sealed record Source(string Key, double Lag, double Silence);
 }

@@ -13,7 +13,7 @@ public sealed partial class ReplicationAdmin
     private async Task<ReplicationRemoved> RemoveAsync(ReplicationChoice asked, CancellationToken cancel)
     {
         if (asked == new ReplicationChoice())
-            throw new AdminException(AdminFault.Invalid, "Name a bucket, a remote, or both, so that no slip ends all replication.");
+            throw new AdminException(AdminFault.Invalid, "Name a bucket or a remote, so that no slip ends all replication.");
         ReplicationRows rows = await ChosenAsync(asked, cancel);
         LinkRow[] links = [.. rows.Links.Where(link => !link.Site)];
         if (links.Length == 0)
@@ -28,7 +28,7 @@ public sealed partial class ReplicationAdmin
             await RemoveRulesAsync(ofBucket.First(), cancel);
         }
 
-        return new ReplicationRemoved([.. links.Select(link => ReplicationViews.Outgoing([link], rows.ReadMs, sum: false))], unsent);
+        return new ReplicationRemoved([.. links.Select(link => ReplicationViews.Outgoing([link], rows, sum: false))], unsent);
     }
 
     // A rule without its link does nothing and is not shown. So a conflict with a change of the owner needs no second try.

@@ -4,7 +4,7 @@ using Predastore.Http.Requests;
 
 namespace Predastore.Http.Admin.Replication;
 
-/// <summary>The actions of the area <c>replication</c>. They change rows here, and the leader's job does what these ask for.</summary>
+/// <summary>The actions of the area <c>replication</c>. The leader's job does the work that they ask for.</summary>
 public sealed partial class ReplicationAdmin(Gate gate)
 {
     private const int FailuresMax = 100, FailuresOfLineMin = 5, FindingsMax = 1000, ChangesAtOnce = 32;
@@ -37,7 +37,7 @@ public sealed partial class ReplicationAdmin(Gate gate)
     private async Task<ReplicationRows> ReadAsync(ReplicationChoice asked, CancellationToken cancel)
     {
         if (asked.Bucket is "" || asked.Remote is "")
-            throw new AdminException(AdminFault.Invalid, "The name of a bucket or a remote is empty. Leave it out to choose all.");
+            throw new AdminException(AdminFault.Invalid, "The bucket or the remote is empty. Leave it out to choose all.");
         return await new ReplicationRows(gate.Time.GetUtcNow().ToUnixTimeMilliseconds(), asked)
             .ReadAsync(query => _rows.QueryAsync(query, cancel));
     }
@@ -52,28 +52,30 @@ public sealed partial class ReplicationAdmin(Gate gate)
             throw NoneFor(asked);
         bool sumsSite = asked.Bucket is null;
         LinkRow[][] lines = [.. ReplicationViews.Lines(rows, sumsSite)];
-        int share = Math.Max(FailuresOfLineMin, FailuresMax / Math.Max(1, lines.Count(line => line.Any(link => link.Failing > 0))));
+        int failingLines = lines.Count(line => line.Any(link => link.Failing > 0));
+        int share = Math.Max(FailuresOfLineMin, FailuresMax / Math.Max(1, failingLines));
         int room = FailuresMax;
         List<OutgoingReplication> outgoing = [];
         foreach (LinkRow[] line in lines)
         {
             List<UnsentVersion> failures = await UnsentAsync(line, failing: true, Math.Min(share, room), cancel);
             room -= failures.Count;
-            outgoing.Add(ReplicationViews.Outgoing(line, rows.ReadMs, sumsSite && line[0].Site) with { Failures = failures });
+            outgoing.Add(ReplicationViews.Outgoing(line, rows, sumsSite && line[0].Site) with { Failures = failures });
         }
 
-        return new ReplicationReport(
-            outgoing, ReplicationViews.Incoming(rows, key => sumsSite && key.Site), ReplicationViews.Warnings(rows));
+        return ReplicationViews.Report(rows, outgoing, key => sumsSite && key.Site);
     }
 
-    private async Task<List<UnsentVersion>> UnsentAsync(IEnumerable<LinkRow> links, bool failing, int max, CancellationToken cancel)
+    private async Task<List<UnsentVersion>> UnsentAsync(IEnumerable<LinkRow> links, bool failing, int max,
+    CancellationToken cancel)
     {
         List<UnsentVersion> found = [];
         foreach (LinkRow link in links.Where(link => (failing ? link.Failing : link.Due - link.Failing) > 0))
         {
             for (QueryResult page = new() { Truncated = true }; page.Truncated && found.Count < max;)
             {
-                var list = new ListDue { Link = link.Id, Failing = failing, After = page.NextCursor, Limit = (uint)(max - found.Count) };
+                uint limit = (uint)(max - found.Count);
+                var list = new ListDue { Link = link.Id, Failing = failing, After = page.NextCursor, Limit = limit };
                 page = await _rows.QueryAsync(new Query { ListDue = list }, cancel);
                 found.AddRange(page.Links?.Versions.Select(one => ReplicationViews.Unsent(link, one)) ?? []);
             }
@@ -83,7 +85,8 @@ public sealed partial class ReplicationAdmin(Gate gate)
     }
 
     private Task<ReplicationReport> VerifyAsync(ReplicationCheck asked, CancellationToken cancel) => ChangeAsync(
-        new ReplicationChoice(asked.Bucket, asked.Remote), IsActive, new ChangeLink { Check = new LinkCheck { Deep = asked.Deep } },
+        new ReplicationChoice(asked.Bucket, asked.Remote), IsActive,
+        new ChangeLink { Check = new LinkCheck { Deep = asked.Deep } },
         "VerifyReplication", cancel);
 
     private async Task<ReplicationReport> ChangeAsync(
@@ -134,6 +137,7 @@ public sealed partial class ReplicationAdmin(Gate gate)
 
         return new FindingList(found, counted, null);
 
-        static long CountOf(LinkRow link) => (link.Check ?? link.Checked) is { } check ? check.Mended + check.Left + check.Extra : 0;
+        static long CountOf(LinkRow link)
+            => (link.Check ?? link.Checked) is { } check ? check.Mended + check.Left + check.Extra : 0;
     }
 }

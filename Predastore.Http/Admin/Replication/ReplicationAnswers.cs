@@ -5,7 +5,20 @@ namespace Predastore.Http.Admin.Replication;
 /// <param name="Incoming">What other clusters send here.</param>
 /// <param name="Warnings">What an administrator should look at.</param>
 public sealed record ReplicationReport(
-    IReadOnlyList<OutgoingReplication> Outgoing, IReadOnlyList<IncomingReplication> Incoming, IReadOnlyList<string> Warnings);
+    IReadOnlyList<OutgoingReplication> Outgoing, IReadOnlyList<IncomingReplication> Incoming, IReadOnlyList<string> Warnings)
+{
+    /// <summary>Null if the cluster has no second site.</summary>
+    public ReplicationSite? Site { get; init; }
+}
+
+/// <summary>The place of this cluster in a pair of sites.</summary>
+/// <param name="Role"><c>primary</c>, <c>draining</c>, <c>handing-over</c>, <c>standby</c> or <c>former</c>.</param>
+/// <param name="Era">It grows with each change of the primary.</param>
+/// <param name="Remote">The other site.</param>
+/// <param name="CompleteUntil">
+/// Everything that the primary acknowledged before this time is at the standby, settings too; null if that is not known.
+/// </param>
+public sealed record ReplicationSite(string Role, ulong Era, string Remote, DateTimeOffset? CompleteUntil);
 
 /// <summary>A bucket and one destination, or the sum of several buckets that go to one remote.</summary>
 /// <param name="Bucket">Null in a sum.</param>
@@ -57,7 +70,7 @@ public sealed record OutgoingReplication(string? Bucket, string Remote, string? 
     /// <summary>Since when nothing can be sent.</summary>
     public DateTimeOffset? ErrorSince { get; init; }
 
-    /// <summary>Versions and deletions that were sent.</summary>
+    /// <summary>Versions that were sent.</summary>
     public long Sent { get; init; }
 
     /// <summary>The size of those.</summary>
@@ -106,7 +119,7 @@ public sealed record ReplicationComparison(
 /// <param name="Source">The bucket of the other cluster; null in a sum.</param>
 /// <param name="Site">True if the other site sends it.</param>
 /// <param name="Buckets">How many buckets it stands for.</param>
-/// <param name="CompleteUntil">Everything that the source acknowledged before this time is here; null until it has said so.</param>
+/// <param name="CompleteUntil">All that the source acknowledged before this time is here; null until it says so.</param>
 /// <param name="LagSeconds">The age of that time.</param>
 /// <param name="Heard">When the source was last heard.</param>
 public sealed record IncomingReplication(

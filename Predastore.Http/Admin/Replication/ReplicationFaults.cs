@@ -21,7 +21,7 @@ internal static class ReplicationFaults
             LinkFault.Locked => ("locked", "Wait until the retention has ended there, and compare the clocks."),
             LinkFault.Clock => ("clock", "Set the clocks of both ends right."),
             LinkFault.Key => ("key", "Create or enable the encryption key."),
-            LinkFault.Unreadable => ("unreadable", "Look at 's3d status' here. 's3d admin census' finds objects that lack shards."),
+            LinkFault.Unreadable => ("unreadable", "Look at 's3d status' here, and run 's3d admin census'."),
             LinkFault.Unsupported => ("unsupported", "Leave such objects out of the rules, or choose another destination."),
             LinkFault.Conflict => ("conflict", "Another version has this id there. Delete it there, or choose an empty bucket."),
             LinkFault.Role => ("role", "Look at 's3d admin site status' at both sites."),

@@ -1,13 +1,14 @@
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Sites;
 
 namespace Predastore.Http.Admin.Replication;
 
-/// <summary>The rows of replication at one time. It names the queries, so that callers with and without tasks can read it.</summary>
+/// <summary>The rows of replication. It names the queries, so that callers with and without tasks can read them.</summary>
 /// <param name="readMs">A time before the first query. What was acknowledged earlier is in the rows.</param>
 /// <param name="choice">Which rows it keeps.</param>
 public sealed class ReplicationRows(long readMs, ReplicationChoice choice)
 {
-    public long ReadMs => readMs;
+    public long ReadMs { get; } = readMs;
 
     /// <summary>What to ask now; null when all is read.</summary>
     public Query? Next { get; private set; } = new() { ListLinks = new ListLinks { Bucket = choice.Bucket ?? "" } };
@@ -23,6 +24,9 @@ public sealed class ReplicationRows(long readMs, ReplicationChoice choice)
 
     /// <summary>All keys that let others send, by id.</summary>
     public Dictionary<string, LinkKeyRow> Keys { get; } = [];
+
+    /// <summary>Its role is none if the cluster has no second site.</summary>
+    public SiteView Site { get; private set; } = SiteView.Of(new QueryResult(), readMs);
 
     /// <summary>When the cluster was restored; 0 if never.</summary>
     public long RestoredMs { get; private set; }
@@ -46,11 +50,18 @@ public sealed class ReplicationRows(long readMs, ReplicationChoice choice)
             RestoredMs = answer.Cluster?.RestoredMs ?? 0;
             Next = answer.Truncated
                 ? new Query { ListLinks = new ListLinks(asked) { After = answer.NextCursor } }
-                : new Query { ListLinkKeys = new ListLinkKeys() };
+                : new Query { GetSite = new GetSite { Progress = true } };
             return;
         }
 
-        foreach (LinkKeyRow key in page.Keys)
+        if (Next?.GetSite is not null)
+        {
+            (Site, Next) = (SiteView.Of(answer, ReadMs), new Query { ListLinkKeys = new ListLinkKeys() });
+            return;
+        }
+
+        // Both sites have a key for the other, but only the standby gets anything.
+        foreach (LinkKeyRow key in page.Keys.Where(key => !key.Site || Site.Row.Follows))
             Keys[key.Id] = key;
         Inlets.AddRange(
             from inlet in page.Inlets

@@ -1,4 +1,5 @@
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Sites;
 
 namespace Predastore.Http.Admin.Replication;
 
@@ -6,10 +7,24 @@ namespace Predastore.Http.Admin.Replication;
 public static class ReplicationViews
 {
     /// <summary>One sum for each remote and for each key, so that its size does not grow with the buckets.</summary>
-    public static ReplicationReport Sums(ReplicationRows rows) => new(
-        [.. ByRemote(rows).Select(links => Outgoing([.. links], rows.ReadMs, sum: true))],
-        Incoming(rows, _ => true),
-        Warnings(rows));
+    public static ReplicationReport Sums(ReplicationRows rows)
+        => Report(rows, [.. ByRemote(rows).Select(links => Outgoing([.. links], rows, sum: true))], _ => true);
+
+    /// <param name="rows">What was read.</param>
+    /// <param name="outgoing">The lines of what is sent.</param>
+    /// <param name="sums">True for a key whose buckets are shown as one.</param>
+    internal static ReplicationReport Report(
+        ReplicationRows rows, List<OutgoingReplication> outgoing, Func<LinkKeyRow, bool> sums)
+    {
+        SiteView site = rows.Site;
+        string[] warnings = [.. site.Warnings, .. ByRemote(rows).SelectMany(links => ReplicationWarnings.Of([.. links], rows))];
+        return new ReplicationReport(outgoing, Incoming(rows, sums), warnings)
+        {
+            Site = site.Row.Role == SiteRole.SiteNone
+                ? null
+                : new ReplicationSite(site.RoleName, site.Row.Era, site.Row.Remote, site.UntilMs is { } ms ? TimeOf(ms) : null),
+        };
+    }
 
     /// <summary>The links of each line of a status.</summary>
     internal static IEnumerable<LinkRow[]> Lines(ReplicationRows rows, bool sumsSite) =>
@@ -18,13 +33,15 @@ public static class ReplicationViews
         group link by (link.Remote, link.Site && sumsSite ? 0 : link.Id) into line
         select line.ToArray();
 
-    internal static IReadOnlyList<string> Warnings(ReplicationRows rows)
-        => [.. ByRemote(rows).SelectMany(links => ReplicationWarnings.Of([.. links], rows))];
-
-    internal static OutgoingReplication Outgoing(LinkRow[] links, long readMs, bool sum)
+    internal static OutgoingReplication Outgoing(LinkRow[] links, ReplicationRows rows, bool sum)
     {
         LinkRow[] blocked = [.. links.Where(IsBlocked).OrderBy(link => link.ErrorSinceMs)];
         LinkRow first = links[0];
+        long readMs = rows.ReadMs;
+
+        // The time of a whole site also waits for its settings.
+        long? limitMs = sum && first.Site ? rows.Site.UntilMs : readMs;
+        long oldestMs = Math.Min(limitMs ?? readMs, links.Min(link => OldestMs(link, readMs)));
         return new OutgoingReplication(sum ? null : first.Bucket, first.Remote, sum ? null : first.Target, StateOf(links))
         {
             Site = links.Any(link => link.Site),
@@ -32,10 +49,10 @@ public static class ReplicationViews
             Paused = links.Count(link => link.Paused),
             Blocked = blocked.Length,
             Deleted = links.Count(link => link.State == LinkState.LinkDraining),
-            CompleteUntil = links.All(link => link.CompleteUntilMs(readMs) is not null)
-                ? TimeOf(links.Min(link => link.CompleteUntilMs(readMs)!.Value))
+            CompleteUntil = limitMs is not null && links.All(link => link.CompleteUntilMs(readMs) is not null)
+                ? TimeOf(oldestMs)
                 : null,
-            LagSeconds = (readMs - links.Min(link => OldestMs(link, readMs))) / 1000.0,
+            LagSeconds = (readMs - oldestMs) / 1000.0,
             Waiting = links.Sum(link => link.Due),
             WaitingBytes = links.Sum(link => link.DueBytes),
             Failed = links.Sum(link => link.Failing),
@@ -48,20 +65,6 @@ public static class ReplicationViews
             Compared = Comparison([.. links.Select(link => link.Checked).OfType<LinkCheck>()]),
         };
     }
-
-    /// <param name="rows">What was read.</param>
-    /// <param name="sums">True for a key whose buckets are shown as one.</param>
-    internal static IncomingReplication[] Incoming(ReplicationRows rows, Func<LinkKeyRow, bool> sums) =>
-    [
-        .. from one in rows.Inlets
-           group one by (one.Key.Name, one.Key.Site, Id: sums(one.Key) ? 0 : one.Inlet.Id) into line
-           let alone = sums(line.First().Key) ? null : line.First().Inlet
-           let untilMs = line.Min(one => one.Inlet.UntilMs)
-           let heardMs = line.Max(one => one.Inlet.HeardMs)
-           select new IncomingReplication(
-               alone?.Bucket, line.Key.Name, alone?.Source, line.Key.Site, line.Count(), untilMs > 0 ? TimeOf(untilMs) : null,
-               untilMs > 0 ? Math.Max(0, rows.ReadMs - untilMs) / 1000.0 : null, heardMs > 0 ? TimeOf(heardMs) : null),
-    ];
 
     internal static UnsentVersion Unsent(LinkRow link, DueVersion one) => new(
         link.Bucket, one.Due.Key, (one.Version ?? one.Due.Removed) is { } row ? VersionId.Format(row) : IdOf(one.Due.Slot),
@@ -76,9 +79,23 @@ public static class ReplicationViews
             FindingKind.FindingExtra => "extra",
             _ => "damaged",
         },
-        link.Bucket, link.Remote, link.Target, found.Key, found.VersionId.Length > 0 ? found.VersionId : IdOf(found.Slot), found.Text);
+        link.Bucket, link.Remote, link.Target, found.Key,
+        found.VersionId.Length > 0 ? found.VersionId : IdOf(found.Slot), found.Text);
 
     internal static DateTimeOffset TimeOf(long ms) => DateTimeOffset.FromUnixTimeMilliseconds(ms);
+
+    // A site tells its time once for all buckets.
+    private static IncomingReplication[] Incoming(ReplicationRows rows, Func<LinkKeyRow, bool> sums) =>
+    [
+        .. from one in rows.Inlets
+           group one by (one.Key.Name, one.Key.Site, Id: sums(one.Key) ? 0 : one.Inlet.Id) into line
+           let alone = sums(line.First().Key) ? null : line.First().Inlet
+           let untilMs = line.Key.Site ? rows.Site.UntilMs ?? 0 : line.Min(one => one.Inlet.UntilMs)
+           let heardMs = line.Key.Site ? rows.Site.Row.HeardMs : line.Max(one => one.Inlet.HeardMs)
+           select new IncomingReplication(
+               alone?.Bucket, line.Key.Name, alone?.Source, line.Key.Site, line.Count(), untilMs > 0 ? TimeOf(untilMs) : null,
+               untilMs > 0 ? Math.Max(0, rows.ReadMs - untilMs) / 1000.0 : null, heardMs > 0 ? TimeOf(heardMs) : null),
+    ];
 
     private static IEnumerable<IGrouping<string, LinkRow>> ByRemote(ReplicationRows rows)
         => rows.Links.GroupBy(link => link.Remote).OrderBy(links => links.Key, StringComparer.Ordinal);

@@ -10,9 +10,11 @@ internal static class ReplicationWarnings
 
     public static IEnumerable<string> Of(LinkRow[] links, ReplicationRows rows)
     {
-        OutgoingReplication sum = ReplicationViews.Outgoing(links, rows.ReadMs, sum: true);
+        OutgoingReplication sum = ReplicationViews.Outgoing(links, rows, sum: true);
         string to = $"Replication to {sum.Remote}", flag = $"--remote {sum.Remote}";
-        if (sum.Paused > 0)
+
+        // A site has its own sentences for pauses and failures.
+        if (sum is { Paused: > 0, Site: false })
         {
             string restored = links.Any(link => link.Paused && link.CreatedMs <= rows.RestoredMs)
                 ? $" A restore pauses all replication, and the last was at {Moment(ReplicationViews.TimeOf(rows.RestoredMs))}."
@@ -27,7 +29,7 @@ internal static class ReplicationWarnings
                 + $"The reason is {Reason(error)} {error.Advice}";
         }
 
-        if (sum.Failed > 0)
+        if (sum is { Failed: > 0, Site: false })
             yield return $"{to} fails for {Count(sum.Failed, "version")}. 's3d admin replication status {flag}' says why.";
         if (sum.LagSeconds > LagSecondsMax)
             yield return $"{to} is {Length(sum.LagSeconds)} behind, with {Count(sum.Waiting, "version")} still to send.";

@@ -11,7 +11,7 @@ const card = role('region', TITLE);
 const admin = (...call) => page.evaluate(async asked => (await import('/_/console/api/client.js')).admin(...asked), call);
 
 async function addRemote() {
-  const { region, account } = await page.evaluate(async () => ({ ...(await import('/_/console/api/client.js')).session, keys: null }));
+  const { region, account } = await page.evaluate(async () => (await import('/_/console/api/client.js')).session);
   const { key, secret } = await admin('remote/accept', { name: 'self', buckets: ['copies'], deletes: true });
   await admin('remote/set', {
     name: 'dr', address: LAST_NODE_URL, keyId: key.keyId, secret, region, ca: readFileSync(NODE_EXTRA_CA_CERTS, 'utf8'),

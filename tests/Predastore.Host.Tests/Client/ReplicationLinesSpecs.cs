@@ -29,13 +29,15 @@ public sealed class ReplicationLinesSpecs
     {
         var to = new StringWriter { NewLine = "\n" };
         var site = new OutgoingReplication(null, "b", null, "listing") { Site = true, Buckets = 10_000 };
+        var incoming = new IncomingReplication("in", "paris", "out", false, 1, Noon, 7200, Noon);
 
-        ReplicationLines.Status(to, new([site, Photos], [new("in", "paris", "out", false, 1, Noon, 7200, Noon)], ["Look."]));
+        ReplicationLines.Status(to, new([site, Photos], [incoming], ["Look."]) { Site = new("primary", 3, "b", null) });
 
         Assert.Equal(
             """
+            Role of this site: primary, in era 3. The other site is b.
+              No time can be promised for the standby now. 's3d admin site status' says more.
             Replication of 10,000 buckets to the standby site b: listing
-              No time can be promised yet, because existing versions are still being listed or moved in.
               Sent so far: 0 versions with 0 B.
             Replication of photos to dr/copy: failing
               Everything acknowledged before 2027-01-05 12:00:00 UTC is there. The lag is 6 minutes.

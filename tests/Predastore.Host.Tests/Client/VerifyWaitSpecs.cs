@@ -41,7 +41,8 @@ public sealed class VerifyWaitSpecs
             Time = time,
         };
 
-        Exception? error = await Record.ExceptionAsync(() => VerifyCommand.WaitAsync(AskAsync, Of("on"), seconds, context, default));
+        Exception? error = await Record.ExceptionAsync(
+            () => VerifyCommand.WaitAsync(AskAsync, Of("on"), seconds, context, default));
 
         Assert.Empty(left);
         Assert.True(failure is null ? error is null : error?.Message.Contains(failure, StringComparison.Ordinal), error?.Message);

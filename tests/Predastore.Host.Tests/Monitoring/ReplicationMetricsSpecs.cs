@@ -20,6 +20,8 @@ public sealed class ReplicationMetricsSpecs
         Assert.Equal((0, 0), (shown["buckets unused"], shown["lag unused"]));
         Assert.Equal((40, 3), (shown["incoming_lag paris"], shown["incoming_silence paris"]));
         Assert.Equal((600, 600), (shown["incoming_lag silent"], shown["incoming_silence silent"]));
+        Assert.Equal((1, 0, 4), (shown["role standby"], shown["role primary"], shown["era "]));
+        Assert.Equal((8, 2), (shown["incoming_lag site"], shown["incoming_silence site"]));
     }
 
     [Fact]
@@ -30,16 +32,25 @@ public sealed class ReplicationMetricsSpecs
     {
         { ListLinks.After.IsEmpty: true } => new()
         {
-            Links = new() { Links = { Waiting(2, 10) }, Remotes = { new RemoteRow { Name = "dr" }, new RemoteRow { Name = "unused" } } },
+            Links = new() { Links = { Waiting(2, 10) }, Remotes = { new RemoteRow { Name = "unused" } } },
             Truncated = true,
             NextCursor = ByteString.CopyFrom(1),
         },
         { ListLinks: not null } => new() { Links = new() { Links = { Waiting(3, 90) } } },
+        { GetSite: not null } => new()
+        {
+            Site = new() { Row = new() { Role = SiteRole.SiteStandby, Era = 4, UntilMs = NowMs - 8000, HeardMs = NowMs - 2000 } },
+        },
         _ => new()
         {
             Links = new()
             {
-                Keys = { new LinkKeyRow { Id = "1", Name = "paris" }, new LinkKeyRow { Name = "silent", CreatedMs = NowMs - 600_000 } },
+                Keys =
+                {
+                    new LinkKeyRow { Id = "1", Name = "paris" },
+                    new LinkKeyRow { Id = "2", Name = "silent", CreatedMs = NowMs - 600_000 },
+                    new LinkKeyRow { Id = "3", Name = "site", Site = true },
+                },
                 Inlets =
                 {
                     new InletRow { KeyId = "1", UntilMs = NowMs - 40_000, HeardMs = NowMs - 30_000 },
@@ -49,7 +60,8 @@ public sealed class ReplicationMetricsSpecs
         },
     };
 
-    private static LinkRow Waiting(long due, long seconds) => new() { Remote = "dr", Due = due, WaitingSinceMs = NowMs - (seconds * 1000) };
+    private static LinkRow Waiting(long due, long seconds)
+        => new() { Remote = "dr", Due = due, WaitingSinceMs = NowMs - (seconds * 1000) };
 
     private static Dictionary<string, double> Scrape(Func<Query, QueryResult?> ask)
     {
@@ -63,7 +75,7 @@ public sealed class ReplicationMetricsSpecs
                 listener.EnableMeasurementEvents(instrument);
         };
         listener.SetMeasurementEventCallback<double>(
-            (instrument, value, tags, _) => shown.Add($"{instrument.Name.Split('.')[^1]} {tags[0].Value}", value));
+            (one, value, tags, _) => shown.Add($"{one.Name.Split('.')[^1]} {(tags.IsEmpty ? "" : tags[0].Value)}", value));
         listener.Start();
         listener.RecordObservableInstruments();
         return shown;

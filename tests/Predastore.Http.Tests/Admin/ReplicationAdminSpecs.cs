@@ -45,10 +45,14 @@ public sealed class ReplicationAdminSpecs : IAsyncLifetime
 
         IReadOnlyList<OutgoingReplication> all = (await Admin.AskAsync(Status, All)).Outgoing;
 
-        Assert.Equal(["one dr failing 103", "one far sending 103", "two dr current 0"], all.Select(one => $"{one.Bucket} {one.Remote} {one.State} {one.Waiting}"));
+        Assert.Equal(
+            ["one dr failing 103", "one far sending 103", "two dr current 0"],
+            all.Select(one => $"{one.Bucket} {one.Remote} {one.State} {one.Waiting}"));
         Assert.InRange(all[0].CompleteUntil!.Value.ToUnixTimeMilliseconds(), 0, firstMs);
         Assert.Equal((515, 102, 100), (all[0].WaitingBytes, all[0].Failed, all[0].Failures.Count));
-        Assert.All(all[0].Failures, one => Assert.Equal(("null", "quota", "It is full."), (one.VersionId, one.Error!.Class, one.Error.Text)));
+        Assert.All(
+            all[0].Failures,
+            one => Assert.Equal(("null", "quota", "It is full."), (one.VersionId, one.Error!.Class, one.Error.Text)));
     }
 
     [Fact]
@@ -79,7 +83,8 @@ public sealed class ReplicationAdminSpecs : IAsyncLifetime
         ReplicationRemoved removed = await Admin.AskAsync(Remove, OneToDr);
 
         Assert.Equal([("failed", "quota"), ("waits", null)], removed.Unsent.Select(one => (one.Key, one.Error?.Class)));
-        Assert.Equal([("far", 2L), ("dr", 0L)], (await Admin.AskAsync(Status, All)).Outgoing.Select(one => (one.Remote, one.Waiting)));
+        Assert.Equal(
+            [("far", 2L), ("dr", 0L)], (await Admin.AskAsync(Status, All)).Outgoing.Select(one => (one.Remote, one.Waiting)));
         Assert.Matches("^(?!.*dr/first).*far/first", (await DocumentAsync())!.ReplaceLineEndings(""));
         await Admin.AskAsync(Remove, new ReplicationChoice(Remote: "far"));
         Assert.Null(await DocumentAsync());
@@ -125,7 +130,8 @@ public sealed class ReplicationAdminSpecs : IAsyncLifetime
         foreach (LinkRow link in await LinksAsync())
         {
             var range = new ComparedRange { StartedMs = link.Check.StartedMs };
-            range.Findings.AddRange(Enumerable.Range(0, 400).Select(i => new Finding { Kind = FindingKind.FindingExtra, Key = $"{i}" }));
+            range.Findings.AddRange(
+                Enumerable.Range(0, 400).Select(i => new Finding { Kind = FindingKind.FindingExtra, Key = $"{i}" }));
             await RunAsync(new Command { ChangeLink = new ChangeLink { Link = link.Id, Compared = range } });
         }
 
@@ -149,7 +155,8 @@ public sealed class ReplicationAdminSpecs : IAsyncLifetime
         Assert.Equal(AdminFault.Refused, await RefusalAsync(Status, All));
     }
 
-    private RemoteRow Remote(string name) => new() { Name = name, Allows = { new RemoteAllowance { Account = _owner, Pattern = "*" } } };
+    private RemoteRow Remote(string name)
+        => new() { Name = name, Allows = { new RemoteAllowance { Account = _owner, Pattern = "*" } } };
 
     private async Task<AdminFault> RefusalAsync<T, TAnswer>(AdminContract<T, TAnswer> action, T request)
         => (await Assert.ThrowsAsync<AdminException>(() => Admin.AskAsync(action, request))).Fault;
@@ -160,10 +167,12 @@ public sealed class ReplicationAdminSpecs : IAsyncLifetime
         Assert.InRange((await call.SendAsync()).Status, 200, 204);
     }
 
-    private async Task RunAsync(Command command) => Assert.Equal(ResultCode.ResultOk, (await _door.Store.ExecuteAsync(command, default)).Code);
+    private async Task RunAsync(Command command)
+        => Assert.Equal(ResultCode.ResultOk, (await _door.Store.ExecuteAsync(command, default)).Code);
 
     private Task ReplicateAsync(string bucket, params string[] destinations) => SendAsync(
-        "PUT", $"/{bucket}", Documents.Of([.. destinations.Select(to => Documents.Rule(to: $"arn:aws:s3:::{to}"))]), "replication");
+        "PUT", $"/{bucket}", Documents.Of([.. destinations.Select(to => Documents.Rule(to: $"arn:aws:s3:::{to}"))]),
+        "replication");
 
     private async Task<IList<LinkRow>> LinksAsync()
         => (await _door.Store.QueryAsync(new Query { ListLinks = new ListLinks() }, default)).Links.Links;
@@ -171,13 +180,14 @@ public sealed class ReplicationAdminSpecs : IAsyncLifetime
     private async Task<BucketRow> BucketAsync()
         => (await _door.Store.QueryAsync(new Query { GetBucket = new GetBucket { Name = "one" } }, default)).Bucket;
 
-    private async Task<string?> DocumentAsync() => (await BucketAsync()).Documents.GetValueOrDefault("replication")?.ToStringUtf8();
+    private async Task<string?> DocumentAsync()
+        => (await BucketAsync()).Documents.GetValueOrDefault("replication")?.ToStringUtf8();
 
     // The oldest versions of the first link fail.
     private async Task FailAsync(uint count)
     {
         ulong link = (await LinksAsync())[0].Id;
-        QueryResult due = await _door.Store.QueryAsync(new Query { ListDue = new ListDue { Link = link, Limit = count } }, default);
+        QueryResult due = await _door.Store.QueryAsync(new Query { ListDue = new() { Link = link, Limit = count } }, default);
         IEnumerable<SettledRow> failed = due.Links.Versions.Select(one => new SettledRow
         {
             Key = one.Due.Key,

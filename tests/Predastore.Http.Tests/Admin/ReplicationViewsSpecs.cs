@@ -43,7 +43,9 @@ public sealed class ReplicationViewsSpecs
         ReplicationReport sums = ReplicationViews.Sums(rows);
 
         OutgoingReplication sum = Assert.Single(sums.Outgoing);
-        Assert.Equal((state, NowMs - (ageOfPromise * 1000), lag), (sum.State, sum.CompleteUntil?.ToUnixTimeMilliseconds(), sum.LagSeconds));
+        Assert.Equal(
+            (state, NowMs - (ageOfPromise * 1000), lag),
+            (sum.State, sum.CompleteUntil?.ToUnixTimeMilliseconds(), sum.LagSeconds));
         Assert.Equal(warning is null ? 0 : 1, sums.Warnings.Count);
         Assert.All(sums.Warnings, text => Assert.Contains(warning!, text, StringComparison.Ordinal));
     }
@@ -52,6 +54,7 @@ public sealed class ReplicationViewsSpecs
     public void Source_should_have_no_time_while_one_of_its_buckets_has_none()
     {
         var rows = new ReplicationRows(NowMs, new ReplicationChoice());
+        rows.Take(new QueryResult());
         rows.Take(new QueryResult());
         rows.Take(new QueryResult
         {
@@ -62,13 +65,37 @@ public sealed class ReplicationViewsSpecs
             },
         });
 
-        Assert.Equal([new IncomingReplication(null, "paris", null, false, 2, null, null, null)], ReplicationViews.Sums(rows).Incoming);
+        Assert.Equal(
+            [new IncomingReplication(null, "paris", null, false, 2, null, null, null)], ReplicationViews.Sums(rows).Incoming);
+    }
+
+    [Fact]
+    public void Primary_should_have_one_line_whose_time_waits_for_settings_and_nothing_incoming()
+    {
+        var rows = new ReplicationRows(NowMs, new ReplicationChoice());
+        var site = new SiteRow { Role = SiteRole.SitePrimary, Era = 2, Settings = new() { Number = 1 } };
+        site.ChangedSinceMs = NowMs - 5000;
+        var links = Enumerable.Range(1, 3).Select(id => new LinkRow { Id = (ulong)id, Remote = "b", Site = true });
+        rows.Take(new QueryResult { Links = new LinkPage { Links = { links } } });
+        rows.Take(new QueryResult { Counters = new Counters(), Site = new SitePage { Row = site, Progress = new() } });
+        rows.Take(new QueryResult
+        {
+            Links = new() { Keys = { new LinkKeyRow { Id = "1", Site = true } }, Inlets = { new InletRow { KeyId = "1" } } },
+        });
+
+        ReplicationReport sums = ReplicationViews.Sums(rows);
+
+        Assert.Equal(3, Assert.Single(ReplicationViews.Lines(rows, sumsSite: true)).Length);
+        Assert.Equal(new ReplicationSite("primary", 2, "", DateTimeOffset.FromUnixTimeMilliseconds(NowMs - 5000)), sums.Site);
+        Assert.Equal((sums.Site!.CompleteUntil, 5.0), (sums.Outgoing[0].CompleteUntil, sums.Outgoing[0].LagSeconds));
+        Assert.Empty(sums.Incoming);
     }
 
     [Fact]
     public void Every_fault_should_have_a_class_of_its_own()
     {
-        string[] classes = [.. Enum.GetValues<LinkFault>().Skip(1).Select(fault => ReplicationFaults.Of(LinkError.Of(fault, ""))!.Class)];
+        string[] classes = [.. Enum.GetValues<LinkFault>().Skip(1).Select(fault
+            => ReplicationFaults.Of(LinkError.Of(fault, ""))!.Class)];
 
         Assert.Equal(classes, classes.Except(["other"]));
     }

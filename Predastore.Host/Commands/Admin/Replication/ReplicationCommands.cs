@@ -28,7 +28,7 @@ internal static class ReplicationCommands
 
     public static Option<string> Bucket() => new("--bucket") { Description = "Only this bucket.", HelpName = "NAME" };
 
-    public static Option<string> Remote() => new("--remote") { Description = "Only what goes to this remote.", HelpName = "NAME" };
+    public static Option<string> Remote() => new("--remote") { Description = "Only this remote.", HelpName = "NAME" };
 
     private static Command Verb<TAnswer>(
         CommandContext context, AdminContract<ReplicationChoice, TAnswer> action, Action<TextWriter, TAnswer> show)

@@ -19,8 +19,9 @@ internal static class ReplicationLines
 
     public static void Status(TextWriter to, ReplicationReport report)
     {
-        if (report is { Outgoing: [], Incoming: [] })
+        if (report is { Outgoing: [], Incoming: [], Site: null })
             to.WriteLine("No bucket is replicated from or to this cluster.");
+        Write(to, ReplicationSummary.Site(report.Site));
         Write(to, report.Outgoing.SelectMany(Outgoing));
         Write(to, report.Incoming.SelectMany(ReplicationSummary.Incoming));
         Write(to, report.Warnings.Select(warning => $"! {warning}"));
@@ -71,7 +72,8 @@ internal static class ReplicationLines
             yield return line;
         foreach (string line in Versions(one.Failures, one.Failed, "    "))
             yield return line;
-        foreach (ReplicationFault fault in one.Failures.Select(failed => failed.Error).OfType<ReplicationFault>().DistinctBy(fault => fault.Class))
+        IEnumerable<ReplicationFault> faults = one.Failures.Select(failed => failed.Error).OfType<ReplicationFault>();
+        foreach (ReplicationFault fault in faults.DistinctBy(fault => fault.Class))
             yield return $"  What to do about '{fault.Class}': {fault.Advice}";
         if (one is { Error: { } error, ErrorSince: { } since })
             yield return $"  Nothing can be sent since {Moment(since)}. The reason is {Reason(error)}";

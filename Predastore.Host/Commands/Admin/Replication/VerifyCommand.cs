@@ -56,7 +56,8 @@ internal static class VerifyCommand
     /// <returns>The first report in which no comparison runs.</returns>
     /// <exception cref="StartupException">The comparison cannot end now.</exception>
     internal static async Task<ReplicationReport> WaitAsync(
-        Func<Task<ReplicationReport>> ask, ReplicationReport report, uint? seconds, CommandContext context, CancellationToken cancel)
+        Func<Task<ReplicationReport>> ask, ReplicationReport report, uint? seconds, CommandContext context,
+        CancellationToken cancel)
     {
         TimeProvider time = context.Time;
         DateTimeOffset began = time.GetUtcNow(), answered = began, usable = began, told = began;
@@ -67,7 +68,8 @@ internal static class VerifyCommand
                 throw Stopped("replication is paused. It goes on after 's3d admin replication resume'");
             if (open.Any(one => one.Paused + one.Blocked < one.Comparing!.Buckets))
                 usable = answered;
-            else if (answered - usable >= PatienceWithRemote && open.First(one => one.Blocked > 0) is { Error: { } error } blocked)
+            else if (answered - usable >= PatienceWithRemote
+                && open.First(one => one.Blocked > 0) is { Error: { } error } blocked)
                 throw Stopped($"{blocked.Remote} cannot be used ({Reason(error).TrimEnd('.')}). It goes on by itself after that");
 
             string progress = $"{Count(open.Sum(one => one.Comparing!.Versions), "version")} compared so far";

@@ -14,8 +14,8 @@ import { notice, say } from '../ui/messages.js';
  *   & { started: string, ended: ?string, deep: boolean }} Comparison
  */
 /** @typedef {{ kind: string, bucket: string, key: string, versionId: string, text: string }} Finding */
-/** @typedef {'buckets' | 'paused' | 'lagSeconds' | 'waiting' | 'waitingBytes' | 'failed' | 'sent' | 'sentBytes' | 'kept'} Figure */
 /**
+ * @typedef {'buckets' | 'paused' | 'lagSeconds' | 'waiting' | 'waitingBytes' | 'failed' | 'sent' | 'sentBytes' | 'kept'} Figure
  * @typedef {Record<Figure, number> & {
  *   bucket: ?string, remote: string, target: ?string, state: string, completeUntil: ?string, failures: Unsent[],
  *   error: ?Fault, errorSince: ?string, comparing: ?Comparison, compared: ?Comparison }} Outgoing
@@ -24,6 +24,7 @@ import { notice, say } from '../ui/messages.js';
  * @typedef {{ bucket: ?string, key: string, source: ?string, site: boolean, buckets: number, completeUntil: ?string,
  *   heard: ?string }} Incoming
  */
+/** @typedef {{ role: string, era: number, remote: string, completeUntil: ?string }} Site */
 
 const REFRESH_MS = 3000;
 const CARDS_SHOWN = 50;
@@ -35,17 +36,18 @@ const TONES = { paused: 'warn', blocked: 'bad', failing: 'bad', listing: 'warn' 
 /** @param {{ signal: AbortSignal, reload: () => void }} page */
 export async function replicationView(page) {
   const { content } = await live(page, REFRESH_MS, async () => {
-    /** @type {{ outgoing: Outgoing[], incoming: Incoming[], warnings: string[] }} */
-    const { outgoing, incoming, warnings } = await admin('replication/status', {}, page.signal);
+    /** @type {{ outgoing: Outgoing[], incoming: Incoming[], warnings: string[], site: ?Site }} */
+    const { outgoing, incoming, warnings, site } = await admin('replication/status', {}, page.signal);
     /** @param {Outgoing} one */
     const rank = one => (one.bucket === null ? -1 : STATES.indexOf(one.state));
     return [
       warnings.length > 0 && notice('warn', 'bad', warnings.map(warning => el('p', {}, warning))),
+      site && siteCard(site),
       outgoing.toSorted((a, b) => rank(a) - rank(b)).slice(0, CARDS_SHOWN).map(one => outgoingCard(one, page.reload)),
       rest(outgoing.length - CARDS_SHOWN, 'status'),
       incoming.length > 0 && card('From other clusters', null,
         table('Incoming replication', INCOMING, incoming.slice(0, ROWS_SHOWN)), rest(incoming.length - ROWS_SHOWN, 'status')),
-      outgoing.length + incoming.length === 0 && el('div.card', {}, empty('copy', 'Nothing is replicated',
+      !site && outgoing.length + incoming.length === 0 && el('div.card', {}, empty('copy', 'Nothing is replicated',
         'Enter a destination with s3d admin remote set. Then add a rule in the settings of a bucket.')),
     ];
   });
@@ -60,13 +62,24 @@ const rest = (more, verb) => more > 0
 const objectOf = ({ bucket, key, versionId }) => [`${bucket}/${key}`, el('p.hint', {}, `version ${versionId}`)];
 
 /** @param {Fault} fault */
-const reasonOf = fault => [el('p', {}, el('strong', {}, fault.class), fault.text && `: ${fault.text}`), el('p.hint', {}, fault.advice)];
+const reasonOf = fault => [
+  el('p', {}, el('strong', {}, fault.class), fault.text && `: ${fault.text}`), el('p.hint', {}, fault.advice),
+];
 
 /** @param {Comparison} check */
 const figuresOf = ({ deep, versions, mended, left, extra }) => [
   `${count(versions, 'version')} compared${deep ? ' with their bytes' : ''}`, `${number(mended)} sent again`,
   `${count(left, 'difference')} left`, extra > 0 && `${number(extra)} only there`,
 ].filter(Boolean).join(', ');
+
+/** @param {Site} site */
+const siteCard = ({ role, era, remote, completeUntil }) => card('This site', null, el('div.padded', {}, facts([
+  ['Role', badge(role, role === 'primary' || role === 'standby' ? 'good' : 'warn')],
+  ['Era', number(era)],
+  ['Other site', remote],
+  ['At the standby', completeUntil ? `Everything that the primary acknowledged before ${moment(completeUntil)}.`
+    : ['No time can be promised now. To see why, run ', el('code', {}, 's3d admin site status')]],
+])));
 
 /** @type {[string, (one: Incoming) => unknown, string?][]} */
 const INCOMING = [
@@ -105,7 +118,7 @@ function outgoingCard(one, reload) {
   /** @type {(label: string, work: () => unknown) => unknown} */
   const action = (label, work) => button(label, work, { ariaLabel: `${label}: ${title}` });
   const verify = () => formDialog(`Verify ${title}`,
-    field('Read the bytes too', 'deep', { type: 'checkbox', hint: 'Both ends then read every version, which takes much longer.' }), {
+    field('Read the bytes too', 'deep', { type: 'checkbox', hint: 'Both ends then read every version. That takes longer.' }), {
       action: 'Verify',
       work: (/** @type {{ deep?: string }} */ { deep }) => admin('replication/verify', { ...choice, deep: Boolean(deep) }),
       done: () => done('The comparison has begun.'),
@@ -122,7 +135,7 @@ function outgoingCard(one, reload) {
       ['State', badge(one.state, TONES[one.state] ?? 'good')],
       ['Buckets', !bucket && `${number(one.buckets)}${one.paused > 0 ? `, ${number(one.paused)} paused` : ''}`],
       ['Arrived', one.completeUntil ? `Everything acknowledged before ${moment(one.completeUntil)} is there.`
-        : 'No time can be promised yet, because existing versions are still being listed or moved in.'],
+        : bucket && 'No time can be promised yet, because existing versions are still being listed or moved in.'],
       ['Lag', one.waiting > 0 && span(one.lagSeconds)],
       ['Waiting', one.waiting > 0 ? `${count(one.waiting, 'version')}, ${size(one.waitingBytes)}` : 'Nothing'],
       ['Failed', one.failed > 0 && `${number(one.failed)} of these. They are tried again.`],

@@ -1,5 +1,5 @@
 // The rules that send a bucket to other clusters and stores. document.js explains the members.
-import { addChild, all, at, setAt } from '../api/xml.js';
+import { addChild, all, at, of, setAt } from '../api/xml.js';
 import { writePrefix } from './data.js';
 
 const MARKERS = 'DeleteMarkerReplication/Status';
@@ -42,16 +42,16 @@ export const replication = destinations => ({
     {
       label: 'Existing objects', path: 'ExistingObjectReplication/Status', initial: 'Enabled',
       choices: [['', 'Stay here'], ['Enabled', 'Are replicated']],
-      words: (/** @type {Element} */ rule) => at(rule, 'ExistingObjectReplication')[0]?.textContent?.includes('Disabled') && 'Stay here',
+      words: (/** @type {Element} */ rule) => of(rule, 'ExistingObjectReplication > Status') === 'Disabled' && 'Stay here',
     },
     {
       label: 'Delete markers', path: MARKERS, choices: [['Enabled', 'Are replicated'], ['Disabled', 'Stay here']],
       write: writeMarkers, words: (/** @type {Element} */ rule) => isFirstForm(rule) && 'Are replicated',
     },
     {
-      label: 'Deletions for ever', path: 'DeleteReplication/Status', hint: 'They go only if the administrators of both ends allow it.',
+      label: 'Deletions for ever', path: 'DeleteReplication/Status', hint: 'The administrators of both ends must allow them.',
       choices: [['', 'The same choice as for delete markers'], ['Enabled', 'Are replicated'], ['Disabled', 'Stay here']],
     },
-    { label: 'Priority', path: 'Priority', type: 'number', hint: 'If several rules of a destination fit, the highest number decides.' },
+    { label: 'Priority', path: 'Priority', type: 'number', hint: 'If several rules fit, the highest number decides.' },
   ],
 });
