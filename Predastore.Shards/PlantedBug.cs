@@ -158,6 +158,21 @@ internal enum PlantedBug
     /// <summary>Lifecycle removes a lone delete marker while a link may still bring older versions.</summary>
     LinkedMarkerExpiredEarly,
 
+    /// <summary>A version that came and went before its link took it leaves a due row.</summary>
+    UnsentVersionRemembered,
+
+    /// <summary>Lifecycle removes a version that a link has not sent.</summary>
+    PendingVersionExpired,
+
+    /// <summary>A link counts the bytes of due rows that are gone.</summary>
+    DueBytesOnlyGrow,
+
+    /// <summary>A target deletes for ever although the link key does not allow it.</summary>
+    ForbiddenDeletionTaken,
+
+    /// <summary>A target never forgets a deletion.</summary>
+    GravesKept,
+
     /// <summary>A primary steps down before its standby has everything.</summary>
     SwitchNotDrained,
 }

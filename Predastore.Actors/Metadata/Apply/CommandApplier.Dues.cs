@@ -64,7 +64,7 @@ internal sealed partial class CommandApplier
             LinkRow state = LinkOf(link.Id);
             DueRow? due = _rows.Due(link.Id, row.Key, row.Slot);
             bool wasNeverSent = due is { Born: true } && (due.First > state.Taken || Planted.Has(PlantedBug.TakenVersionForgotten));
-            if (wasNeverSent || !SendsDeletion(link, row))
+            if ((wasNeverSent && !Planted.Has(PlantedBug.UnsentVersionRemembered)) || !SendsDeletion(link, row))
                 Withdraw(state, row);
             else
                 Change(state, row, one => (one.Live, one.Size, one.Removed) = (false, 0, tombstone ??= TombstoneOf(row)));
@@ -157,7 +157,7 @@ internal sealed partial class CommandApplier
     private static void Count(LinkRow link, DueRow due, int sign)
     {
         link.Due += sign;
-        link.DueBytes += sign * (long)due.Size;
+        link.DueBytes += sign < 0 && Planted.Has(PlantedBug.DueBytesOnlyGrow) ? 0 : sign * (long)due.Size;
         link.Failing += due.Tries > 0 ? sign : 0;
         link.Again += due.Again > 0 ? sign : 0;
     }
@@ -176,7 +176,7 @@ internal sealed partial class CommandApplier
     {
         if (row is null || !IsOfLifecycle)
             return false;
-        if (bucket.Links.Any(link => !link.Site && IsPending(link)))
+        if (bucket.Links.Any(link => !link.Site && IsPending(link)) && !Planted.Has(PlantedBug.PendingVersionExpired))
             return true;
         return row is { DeleteMarker: true, Replica: true } && !Planted.Has(PlantedBug.LinkedMarkerExpiredEarly)
             && _rows.Inlets(bucket.Id).Exists(inlet => inlet.UntilMs <= row.ModifiedMs);

@@ -95,7 +95,7 @@ internal sealed partial class CommandApplier
 
     private void SweepGraves(InletRow inlet, ulong below, int limit)
     {
-        if (inlet.Graves == 0 || inlet.GravesFrom >= below)
+        if (inlet.Graves == 0 || inlet.GravesFrom >= below || Planted.Has(PlantedBug.GravesKept))
             return;
         const byte Table = KeySchema.GraveIndexTable;
         foreach ((byte[] key, byte[] grave) in _rows.Page(

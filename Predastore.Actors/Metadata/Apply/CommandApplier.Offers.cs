@@ -142,7 +142,7 @@ internal sealed partial class CommandApplier
         if (_rows.InSlot(bucket.Id, tombstone.Key, tombstone.Slot) is not { } holder || holder.IsNull != tombstone.IsNull
             || Stamp.IsBelow(tombstone.Position, holder.Position) || holder.Position.Equals(successor?.Position))
             return new MergeOutcome();
-        if (!key.Deletes && !key.Site)
+        if (!key.Deletes && !key.Site && !Planted.Has(PlantedBug.ForbiddenDeletionTaken))
             return new MergeOutcome { Merged = Merged.Kept };
         VersionRow known = holder.Clone();
         bool waits = holder.Position.Equals(tombstone.Position) && VersionMerge.TakeFields(known, tombstone, TimeMs, key.Site);
