@@ -96,7 +96,7 @@ public sealed partial class SiteControl(SiteParts parts)
         if (asked.Force)
             return null;
         if (view.Progress.Uploads > 0)
-            return $"{view.Progress.Uploads} multipart uploads are open, and a switch ends them. Wait, or add --force.";
+            return $"Open multipart uploads: {view.Progress.Uploads}. They must begin anew after a switch. Wait, or add --force.";
 
         return answer.Needs.Count > 0 ? $"The standby lacks something. Mend that there, or add --force. {answer.Needs[0]}" : null;
     }

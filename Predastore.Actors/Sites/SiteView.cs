@@ -54,9 +54,10 @@ public sealed record SiteView(QueryResult Result, long ReadMs)
             if (Row.Follows && ReadMs - Row.HeardMs > SilentMsMax)
                 yield return $"This standby has heard nothing from the primary since {TextOf(Row.HeardMs)}.";
             if (Row.Leads && Progress.Failing > 0)
-                yield return $"The standby does not get {Progress.Failing} versions. {Progress.Error}".TrimEnd();
+                yield return $"Versions that the standby does not get: {Progress.Failing}. {Progress.Error}".TrimEnd();
             if (Row.Leads && Progress.Paused > 0)
-                yield return $"The replication of {Progress.Paused} buckets to the standby is paused.";
+                yield return $"Buckets whose replication to the standby is paused: {Progress.Paused}. "
+                    + "'s3d admin replication resume' ends the pause.";
             foreach (string need in Page.Needs)
                 yield return need;
         }
@@ -93,7 +94,8 @@ public sealed record SiteView(QueryResult Result, long ReadMs)
     internal static string TextOf(long ms)
         => DateTimeOffset.FromUnixTimeMilliseconds(ms).ToString("yyyy-MM-dd HH:mm:ss 'UTC'", CultureInfo.InvariantCulture);
 
-    internal static string NameOf(SiteRole role) => role switch
+    /// <summary>A role as people and programs read it.</summary>
+    public static string NameOf(SiteRole role) => role switch
     {
         SiteRole.SitePrimary => "primary",
         SiteRole.SiteDraining => "draining",

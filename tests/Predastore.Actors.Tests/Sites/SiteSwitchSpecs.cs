@@ -77,7 +77,7 @@ public sealed class SiteSwitchSpecs : IAsyncLifetime, IDisposable
 
         SiteException error = await Assert.ThrowsAsync<SiteException>(() => East.Control.SwitchAsync(new SiteSwitch(), default));
 
-        Assert.StartsWith("1 multipart uploads", error.Message, StringComparison.Ordinal);
+        Assert.StartsWith("Open multipart uploads: 1.", error.Message, StringComparison.Ordinal);
         Assert.Equal(SiteRole.SitePrimary, East.Role);
     }
 

@@ -41,7 +41,7 @@ internal sealed class Acknowledged(string bucket, int seed)
     /// <param name="site">The site.</param>
     /// <param name="writesUntil">For writes.</param>
     /// <param name="deletionsUntil">For deletions.</param>
-    /// <returns>How many later writes it lacks, and how many versions it has that were deleted later.</returns>
+    /// <returns>How many later writes it lacks, and how many later deletions and delete markers.</returns>
     public async Task<(int Lacks, int Keeps)> RequireAsync(Site site, DateTimeOffset writesUntil, DateTimeOffset deletionsUntil)
     {
         Dictionary<string, S3ObjectVersion> there = await site.VersionsAsync(bucket);
@@ -49,9 +49,13 @@ internal sealed class Acknowledged(string bucket, int seed)
             || (version.IsDeleteMarker == true ? null : version.ETag) != one.Value.ETag).ToList();
         var kept = _deleted.Where(one => there.ContainsKey(one.Key)).ToList();
         Assert.NotEmpty(_written);
-        Assert.Empty(lacking.Where(one => one.Value.At < writesUntil).Select(one => $"lost: {one.Key}, of {one.Value.At:O}"));
+
+        // A delete marker counts as a deletion, because a rejoin undoes both.
+        int markers = lacking.Count(one => one.Value.ETag is null);
+        Assert.Empty(lacking.Where(one => one.Value.At < (one.Value.ETag is null ? deletionsUntil : writesUntil))
+            .Select(one => $"lost: {one.Key}, of {one.Value.At:O}"));
         Assert.Empty(kept.Where(one => one.Value < deletionsUntil).Select(one => $"back: {one.Key}, deleted {one.Value:O}"));
-        return (lacking.Count, kept.Count);
+        return (lacking.Count - markers, kept.Count + markers);
     }
 
     public Task RequireAllAsync(Site site) => RequireAsync(site, DateTimeOffset.MaxValue, DateTimeOffset.MaxValue);
