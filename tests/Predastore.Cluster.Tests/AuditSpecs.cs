@@ -43,7 +43,7 @@ public sealed class AuditSpecs(ITestOutputHelper output)
         // They need a destination. ReplicationAdminSpecs looks for their rows.
         "replication/verify", "replication/pause", "replication/resume", "replication/resend", "replication/remove",
 
-        // They need a second cluster. Their commands get their rows as those of every action do.
+        // They need a second cluster. FailoverSpecs looks for their rows, except that of a resume.
         "site/join", "site/switch", "site/promote", "site/rejoin", "site/resume", "site/leave",
     ];
 

@@ -77,6 +77,12 @@ public sealed class FailoverSpecs(ITestOutputHelper output)
 
         await now.AdminAsync("site switch");
         await old.S3.WriteAsync(Bucket, "home again", "taken");
+
+        await old.AdminAsync("site leave --yes");
+        string audit = await old.AdminAsync("audit --json") + await now.AdminAsync("audit --json");
+        Assert.All(
+            ["join", "promote", "rejoin", "switch", "leave"],
+            verb => Assert.Contains($"admin site/{verb}", audit, StringComparison.Ordinal));
     });
 
     // The line breaks first, so the primary acknowledges changes that never leave it.
