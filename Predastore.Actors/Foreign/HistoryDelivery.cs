@@ -73,8 +73,9 @@ internal sealed class HistoryDelivery(ForeignKey key) : KeyDelivery(key)
         newest!.Take(newest.Position, new ForeignWritten(id, ""), erases: false);
     }
 
-    private ValueTask<Slot?> NewestCopiedAsync()
-        => Key.CoveredAsync().Select(one => SlotOf(one.Row)).FirstOrDefaultAsync(slot => slot.HasCopy, Link.Cancel);
+    // A marker counts also if the store has made none for it, because the key was hidden there already.
+    private ValueTask<Slot?> NewestCopiedAsync() => Key.CoveredAsync().Select(one => SlotOf(one.Row))
+        .FirstOrDefaultAsync(slot => slot.Position.Equals(slot.Copy.Position), Link.Cancel);
 
     // The walk makes versions due newest first, and a new write does not wait for it.
     private async Task AddUnwalkedAsync()

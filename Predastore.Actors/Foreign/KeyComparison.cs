@@ -48,6 +48,10 @@ internal sealed class KeyComparison(ForeignKey key, List<DueVersion> rows, List<
             // MinIO keeps one version of a key that ends with a slash.
             if (slot.Copy.Id == VersionId.Null && slot.HasCopy && !slot.Row.IsLatest)
                 continue;
+
+            // MinIO makes no marker for a key that it does not have.
+            if (slot is { Version.DeleteMarker: true, Copy.Id: "" } && slot.Position.Equals(slot.Copy.Position))
+                continue;
             int[] places = slot.HasCopy ? [.. slot.Ids.SelectMany(id => _places[id]).Order()] : [];
             Finding? finding = await TryAsync(slot, one => OfCopyAsync(one, places.Length > 0 ? lines[places[0]] : null))
                 .ConfigureAwait(false);

@@ -64,8 +64,12 @@ internal sealed class ForeignSource(ModelStore store, string bucket = "source") 
         {
             var version = new VersionRow(
                 row
-                    ?? new VersionRow()) { Key = key, Etag = row is { Etag.Length: > 0 } ? row.Etag : ModelForeignStore.EtagOf(
-                        whole) };
+                    ?? new VersionRow())
+            {
+                Key = key,
+                Etag = row is { Etag.Length: > 0 } ? row.Etag : ModelForeignStore.EtagOf(
+                        whole)
+            };
             return IdOf(
                 await store.PutAsync(
                     await StageAsync(
@@ -91,13 +95,22 @@ internal sealed class ForeignSource(ModelStore store, string bucket = "source") 
 
     public Task DeleteAsync(string key, string id = "") => RunAsync(new Command
     {
-        DeleteVersions = new() { Bucket = bucket, BypassGovernance = true, Items = { new DeleteItem { Key = key, VersionId = id } } },
+        DeleteVersions = new()
+        {
+            Bucket = bucket,
+            BypassGovernance = true,
+            Items = { new DeleteItem { Key = key, VersionId = id } },
+        },
     });
 
     public Task UpdateAsync(string key, string id, UpdateVersion change)
         => RunAsync(
-            new Command { UpdateVersion = new UpdateVersion(
-                change) { Bucket = bucket, Key = key, VersionId = id, BypassGovernance = true } });
+            new Command
+            {
+                UpdateVersion = new UpdateVersion(
+                change)
+                { Bucket = bucket, Key = key, VersionId = id, BypassGovernance = true }
+            });
 
     /// <summary>Oldest first.</summary>
     public async Task<List<VersionRow>> VersionsAsync(string key)
@@ -186,7 +199,10 @@ internal sealed class ForeignSource(ModelStore store, string bucket = "source") 
         LinkRow link = page.Links.Links[0];
         var head = new LinkHead { Source = bucket, ClusterId = page.Cluster.ClusterId, ObjectLock = page.Bucket.ObjectLock };
         return (new LinkView(
-            link, page.Bucket, page.Links.Remotes[0], head, NowMs) { PaceAsync = (bytes, _) => Task.FromResult(
-                Paced += bytes) }, page);
+            link, page.Bucket, page.Links.Remotes[0], head, NowMs)
+        {
+            PaceAsync = (bytes, _) => Task.FromResult(
+                Paced += bytes)
+        }, page);
     }
 }

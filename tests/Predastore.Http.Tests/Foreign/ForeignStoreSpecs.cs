@@ -12,7 +12,7 @@ using ChecksumAlgorithm = Amazon.S3.ChecksumAlgorithm;
 namespace Predastore.Http.Tests.Foreign;
 
 /// <summary>A link over HTTP to a second gate, which it enters with an ordinary key.</summary>
-public sealed class ForeignStoreSpecs : IAsyncLifetime
+public sealed class ForeignStoreSpecs : IAsyncLifetime, IDisposable
 {
     private WireDoor _here = null!, _there = null!;
     private ForeignSource _source = null!;
@@ -28,9 +28,10 @@ public sealed class ForeignStoreSpecs : IAsyncLifetime
         Connect(WireDoor.Main);
     }
 
+    public void Dispose() => _source.Dispose();
+
     public async Task DisposeAsync()
     {
-        _source.Dispose();
         await _here.DisposeAsync();
         await _there.DisposeAsync();
     }
@@ -54,8 +55,14 @@ public sealed class ForeignStoreSpecs : IAsyncLifetime
             Key, ["1"], new VersionRow { Attributes = attributes, Retention = retention, LegalHold = true, Tags = { tag } });
         await _source.DeleteAsync(Key);
         await here.PutObjectAsync(
-            new() { BucketName = _bucket, Key = "sealed", ContentBody = new string(
-                'x', 100_000), ServerSideEncryptionMethod = ServerSideEncryptionMethod.AWSKMS });
+            new()
+            {
+                BucketName = _bucket,
+                Key = "sealed",
+                ContentBody = new string(
+                'x', 100_000),
+                ServerSideEncryptionMethod = ServerSideEncryptionMethod.AWSKMS
+            });
         string upload = (await here.InitiateMultipartUploadAsync(
             new() { BucketName = _bucket, Key = "parts", ChecksumAlgorithm = ChecksumAlgorithm.SHA256 })).UploadId;
         var complete = new CompleteMultipartUploadRequest { BucketName = _bucket, Key = "parts", UploadId = upload };
