@@ -14,7 +14,8 @@ internal static class VersionMerge
 
     public static bool IsWellFormed(VersionRow row)
         => row is { Position.Index: > 0, ModifiedMs: >= 0 and <= TimeMaxMs, Remote: null }
-            && row.Retention is null or { UntilMs: >= 0 and <= TimeMaxMs, Mode: LockMode.LockGovernance or LockMode.LockCompliance }
+            && row.Retention?.UntilMs is null or (>= 0 and <= TimeMaxMs)
+            && row.Retention?.Mode is null or LockMode.LockGovernance or LockMode.LockCompliance
             && (!row.DeleteMarker || row is { Size: 0, Inline: null })
             && row is { Size: <= 5UL << 40, Parts: <= 10_000 };
 
@@ -62,7 +63,8 @@ internal static class VersionMerge
         if (Order(came.Acl, had.Acl) > 0)
         {
             holder.Attributes ??= new Attributes();
-            (holder.Attributes.Acl, holder.Attributes.Grants, had.Acl) = (offered.Attributes?.Acl ?? "", offered.Attributes?.Grants, came.Acl);
+            (holder.Attributes.Acl, holder.Attributes.Grants, had.Acl) = (
+                offered.Attributes?.Acl ?? "", offered.Attributes?.Grants, came.Acl);
         }
 
         if (isSite && Order(came.StorageClass, had.StorageClass) > 0)
@@ -72,7 +74,8 @@ internal static class VersionMerge
         }
 
         if (Order(came.LegalHold, had.LegalHold) > 0)
-            (holder.LegalHold, holder.LegalHoldKnown, had.LegalHold) = (offered.LegalHold, offered.LegalHoldKnown, came.LegalHold);
+            (holder.LegalHold, holder.LegalHoldKnown, had.LegalHold) = (
+                offered.LegalHold, offered.LegalHoldKnown, came.LegalHold);
         bool waits = !TakeRetention(holder, had, offered.Retention, came.Retention, nowMs)
             && (isSite || holder.Retention.UntilMs <= nowMs + ClocksApartMaxMs);
         holder.Stamps = had.CalculateSize() > 0 ? had : null;

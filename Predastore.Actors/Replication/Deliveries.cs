@@ -26,7 +26,8 @@ internal sealed class Deliveries(LinkRows rows, LinkMemo memo, TimeProvider time
     /// <summary>The view with the lowest log index that something under way was read at.</summary>
     public LinkView WithFloor(LinkView view)
     {
-        view.Head.Floor = _running.Where(one => !one.Task.IsCompleted).Select(one => one.ReadIndex).Append(view.Head.ReadIndex).Min();
+        view.Head.Floor = _running.Where(one => !one.Task.IsCompleted).Select(one => one.ReadIndex).Append(view.Head.ReadIndex)
+            .Min();
         return view;
     }
 
@@ -34,7 +35,8 @@ internal sealed class Deliveries(LinkRows rows, LinkMemo memo, TimeProvider time
     public async Task StartAsync(LinkRead read, List<DueVersion> page)
     {
         WithFloor(read.View);
-        ILookup<bool, List<DueVersion>> keys = page.GroupBy(row => row.Due.Key, StringComparer.Ordinal).Select(key => key.ToList())
+        ILookup<bool, List<DueVersion>> keys = page.GroupBy(row => row.Due.Key, StringComparer.Ordinal)
+            .Select(key => key.ToList())
             .ToLookup(key => key.Exists(row => row.Version is { } version && PeerTarget.IsLarge(version)));
         (List<DueVersion> batch, ulong bytes) = ([], 0);
         foreach (List<DueVersion> key in keys[false])
@@ -43,16 +45,19 @@ internal sealed class Deliveries(LinkRows rows, LinkMemo memo, TimeProvider time
             key.ForEach(row => bytes += row.Due.Size);
             if (bytes < LinkLimits.BodiesBytesMax / 2)
                 continue;
-            await StartAsync(read, batch, (await TakeAsync(read.End.Batches, TimeSpan.MaxValue).ConfigureAwait(false))!).ConfigureAwait(false);
+            await StartAsync(read, batch, (await TakeAsync(read.End.Batches, TimeSpan.MaxValue).ConfigureAwait(false))!)
+                .ConfigureAwait(false);
             (batch, bytes) = ([], 0);
         }
 
         if (batch.Count > 0)
-            await StartAsync(read, batch, (await TakeAsync(read.End.Batches, TimeSpan.MaxValue).ConfigureAwait(false))!).ConfigureAwait(false);
+            await StartAsync(read, batch, (await TakeAsync(read.End.Batches, TimeSpan.MaxValue).ConfigureAwait(false))!)
+                .ConfigureAwait(false);
         foreach (List<DueVersion> key in keys[true])
         {
             // While all streams last long, the pass goes on without large versions.
-            IDisposable? permit = await TakeAsync(read.End.Streams, _hasSkipped ? TimeSpan.Zero : StreamWaitMax).ConfigureAwait(false);
+            IDisposable? permit = await TakeAsync(read.End.Streams, _hasSkipped ? TimeSpan.Zero : StreamWaitMax)
+                .ConfigureAwait(false);
             _hasSkipped |= permit is null;
             if (permit is not null)
                 await StartAsync(read, key, permit).ConfigureAwait(false);
@@ -112,7 +117,8 @@ internal sealed class Deliveries(LinkRows rows, LinkMemo memo, TimeProvider time
         {
             Delivered delivered = await read.End.Target.DeliverAsync(read.View, some, _ending.Token).ConfigureAwait(false);
             foreach (List<SettledRow> chunk in LinkRows.Chunks(delivered.Rows, row => row))
-                await rows.ChangeAsync(new ChangeLink { Peer = delivered.Peer, Settled = { chunk } }, _ending.Token).ConfigureAwait(false);
+                await rows.ChangeAsync(new ChangeLink { Peer = delivered.Peer, Settled = { chunk } }, _ending.Token)
+                    .ConfigureAwait(false);
             memo.Sent();
         }
     }

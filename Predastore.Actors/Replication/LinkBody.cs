@@ -55,7 +55,8 @@ internal sealed class CheckedLinkBody(Stream body, long size) : ForwardStream
             return read;
         byte[] trailer = new byte[LinkBody.TrailerBytes];
         bool isWhole = read > 0
-            && await body.ReadAtLeastAsync(trailer, trailer.Length, throwOnEndOfStream: false, cancellationToken).ConfigureAwait(false)
+            && await body.ReadAtLeastAsync(trailer, trailer.Length, throwOnEndOfStream: false, cancellationToken)
+                .ConfigureAwait(false)
                 == trailer.Length;
         return isWhole && BinaryPrimitives.ReadUInt64BigEndian(trailer) == _crc.Value ? read : throw Damaged();
     }

@@ -29,8 +29,8 @@ internal static class LinkComparison
             List<List<Finding>> chunks = [.. LinkRows.Chunks(findings, finding => finding).DefaultIfEmpty([])];
             foreach (List<Finding> chunk in chunks)
             {
-                var report = new ComparedRange { StartedMs = now.StartedMs, After = after, Findings = { chunk }, More = chunk != chunks[^1] };
-                (report.Until, report.Compared) = (compared.Until, (uint)versions.Count);
+                var report = new ComparedRange { StartedMs = now.StartedMs, After = after, Findings = { chunk } };
+                (report.Until, report.Compared, report.More) = (compared.Until, (uint)versions.Count, chunk != chunks[^1]);
                 await rows.ChangeAsync(new ChangeLink { Compared = report }, cancel).ConfigureAwait(false);
             }
 
@@ -38,7 +38,8 @@ internal static class LinkComparison
                 return;
 
             // A comparison is in no hurry, so it leaves half of the time to clients.
-            await time.PauseAsync(time.GetElapsedTime(begun) is var took && took < RestMax ? took : RestMax, cancel).ConfigureAwait(false);
+            await time.PauseAsync(time.GetElapsedTime(begun) is var took && took < RestMax ? took : RestMax, cancel)
+                .ConfigureAwait(false);
         }
     }
 

@@ -27,7 +27,8 @@ internal sealed class LinkIntake(
         IEnumerable<int> open = Enumerable.Range(0, outcomes.Length).Where(at => outcomes[at] is null);
         foreach (List<int> chunk in LinkRows.Chunks(open, at => offer.Items[at]).DefaultIfEmpty([]))
         {
-            var merge = new LinkOffer { Head = head, BucketId = bucket.Id, Items = { chunk.Select(at => offer.Items[at].Clone()) } };
+            var merge =
+                new LinkOffer { Head = head, BucketId = bucket.Id, Items = { chunk.Select(at => offer.Items[at].Clone()) } };
             CommandResult result = await store.ExecuteAsync(new Command { MergeOffer = merge }, cancel).ConfigureAwait(false);
             for (int at = 0; at < chunk.Count; at++)
                 outcomes[chunk[at]] = result.Code == ResultCode.ResultOk ? result.Links.Outcomes[at] : OutcomeOf(result);
@@ -48,7 +49,8 @@ internal sealed class LinkIntake(
 
         var answer = new LinkAnswer { Outcomes = { outcomes! } };
         if (outcomes is [{ UploadId.IsEmpty: false } one])
-            answer.Parts.AddRange((await PartsAsync(offer.Items[0].Key, one.UploadId).ConfigureAwait(false)).Select(part => part.Number));
+            answer.Parts.AddRange(
+                (await PartsAsync(offer.Items[0].Key, one.UploadId).ConfigureAwait(false)).Select(part => part.Number));
         return answer;
     }
 
@@ -57,7 +59,8 @@ internal sealed class LinkIntake(
         VersionRow row = bytes.Item?.Version ?? throw LinkReceiver.Malformed("it names no version");
         bool completes = bytes is { UploadId.IsEmpty: false, Part: null };
         long size = StoredBytes.CountOf(row, bytes.Part);
-        if (bodyBytes != (completes ? 0 : (ulong)size + LinkBody.TrailerBytes) || bytes.UploadId.IsEmpty != (row.Parts == 0) || size < 0)
+        if (bodyBytes != (completes ? 0 : (ulong)size + LinkBody.TrailerBytes) || bytes.UploadId.IsEmpty != (row.Parts == 0)
+            || size < 0)
             throw LinkReceiver.Malformed("its body does not fit its version");
         using var checkedBody = new CheckedLinkBody(body, size);
         MergeOutcome outcome = bytes is { UploadId.IsEmpty: false, Part: not null }
@@ -72,7 +75,8 @@ internal sealed class LinkIntake(
         if (!item.HasBody)
             return null;
         ByteString body = item.Body;
-        if (item.Version is not { Parts: 0, Size: > 0 and <= LinkLimits.SmallBytesMax } row || body.Length != StoredBytes.CountOf(row))
+        if (item.Version is not { Parts: 0, Size: > 0 and <= LinkLimits.SmallBytesMax } row
+            || body.Length != StoredBytes.CountOf(row))
             throw LinkReceiver.Malformed("a body does not fit its version");
         if (Checksums.Compute(CrcKind.Crc64Nvme, body.Span) != item.Crc)
             throw CheckedLinkBody.Damaged();
@@ -150,7 +154,9 @@ internal sealed class LinkIntake(
             var query = new ListParts { Bucket = bucket.Name, Key = name, UploadId = upload, Limit = 1000 };
             query.After = parts.Count == 0 ? 0 : parts[^1].Number;
             page = await store.QueryAsync(new Query { ListParts = query }, cancel).ConfigureAwait(false);
-            parts.AddRange(page.Upload?.Linked is null ? [] : page.Parts.Select(part => new CompletePart { Number = part.Row.Number, Etag = part.Row.Etag }));
+            parts.AddRange(page.Upload?.Linked is null
+                ? []
+                : page.Parts.Select(part => new CompletePart { Number = part.Row.Number, Etag = part.Row.Etag }));
         }
         while (page.Truncated);
         return parts;

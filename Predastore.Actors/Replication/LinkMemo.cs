@@ -26,7 +26,8 @@ internal sealed class LinkMemo(TimeProvider time)
 
     public bool MustYield => OthersWait && time.GetElapsedTime(BegunAt) > Slice;
 
-    public static bool IsCheckDue(LinkRow link, long nowMs) => link is { State: LinkState.LinkActive, Walking: false, Check: null }
+    public static bool IsCheckDue(LinkRow link, long nowMs)
+        => link is { State: LinkState.LinkActive, Walking: false, Check: null }
         && nowMs - (link.Checked?.EndedMs ?? link.CreatedMs) >= CheckEveryMs;
 
     public bool WantsTurn(LinkRow link, long nowMs) => Passed(_failedAt, _backoff)
@@ -56,7 +57,8 @@ internal sealed class LinkMemo(TimeProvider time)
 
     /// <summary>The link rests, each time for twice as long. A switch of sites waits for its links, so they rest less.</summary>
     public void Failed(bool isSite) => (_failedAt, _backoff) = (
-        time.GetTimestamp(), TimeSpan.FromTicks(Math.Clamp(_backoff.Ticks * 2, BackoffMin.Ticks, (isSite ? 2 * Soon : Heartbeat).Ticks)));
+        time.GetTimestamp(),
+            TimeSpan.FromTicks(Math.Clamp(_backoff.Ticks * 2, BackoffMin.Ticks, (isSite ? 2 * Soon : Heartbeat).Ticks)));
 
     private bool Passed(long? since, TimeSpan span) => since is null || time.GetElapsedTime(since.Value) >= span;
 }

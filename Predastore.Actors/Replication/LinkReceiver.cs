@@ -21,9 +21,11 @@ public sealed class LinkReceiver(ILinkStore store, ILinkKeys keys)
             LinkHead head = request.Test ?? request.Offer?.Head ?? request.Bytes?.Head ?? request.Compare?.Head
                 ?? throw Malformed("it has no call that this version knows");
             head.KeyId = key.Id;
-            if (Math.Max(request.Offer?.Items.Count ?? 0, request.Compare?.Items.Count + request.Compare?.Pieces.Count ?? 0) > LinkLimits.ItemsMax)
+            if (request.Offer?.Items.Count > LinkLimits.ItemsMax
+                || request.Compare?.Items.Count + request.Compare?.Pieces.Count > LinkLimits.ItemsMax)
                 throw Malformed("it has too many versions");
-            QueryResult target = await store.QueryAsync(new Query { ListLinked = new ListLinked { Head = head } }, cancel).ConfigureAwait(false);
+            QueryResult target = await store.QueryAsync(new Query { ListLinked = new ListLinked { Head = head } }, cancel)
+                .ConfigureAwait(false);
             if (target.Links.Error is not null || request.Test is not null)
                 return new LinkAnswer { Error = target.Links.Error, Peer = target.Links.Peer };
             BucketRow bucket = target.Bucket ?? throw Malformed("it names no bucket");
@@ -44,7 +46,8 @@ public sealed class LinkReceiver(ILinkStore store, ILinkKeys keys)
         catch (StoreException fault)
         {
             string why = fault.Failure == StoreFailure.Full ? "is full" : "cannot serve now";
-            return new LinkAnswer { Error = LinkError.Of(LinkFault.Unreachable, $"The target {why}. 's3d status' there says why.") };
+            LinkError error = LinkError.Of(LinkFault.Unreachable, $"The target {why}. 's3d status' there says why.");
+            return new LinkAnswer { Error = error };
         }
     }
 

@@ -58,7 +58,8 @@ public sealed class LinkSender(ILinkStore store, Func<RemoteRow, ILinkTarget> op
         try
         {
             while (await LookAsync(memos, round, ending.Token).ConfigureAwait(false) is var links and > 0)
-                await time.PauseAsync(TimeSpan.FromMilliseconds(Math.Max(LookMinMs, links / 10)), round.Cancel).ConfigureAwait(false);
+                await time.PauseAsync(TimeSpan.FromMilliseconds(Math.Max(LookMinMs, links / 10)), round.Cancel)
+                    .ConfigureAwait(false);
         }
         finally
         {
@@ -91,9 +92,11 @@ public sealed class LinkSender(ILinkStore store, Func<RemoteRow, ILinkTarget> op
         }
 
         foreach (IGrouping<string, LinkRow> ofRemote in links.GroupBy(link => link.Remote))
-            Start([.. ofRemote.Select(link => (link, memos.TryGetValue(link.Id, out LinkMemo? memo) ? memo : memos[link.Id] = new(time)))], cancel);
+            Start([.. ofRemote.Select(link => (link, MemoOf(link.Id)))], cancel);
         round.Progress = links.Count == 0 ? null : new JobProgress($"{links.Sum(link => link.Due)} versions wait");
         return links.Count;
+
+        LinkMemo MemoOf(ulong id) => memos.TryGetValue(id, out LinkMemo? memo) ? memo : memos[id] = new(time);
     }
 
     private void Start(List<(LinkRow Link, LinkMemo Memo)> links, CancellationToken cancel)

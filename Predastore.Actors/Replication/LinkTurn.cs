@@ -36,7 +36,8 @@ internal sealed class LinkTurn(LinkSender sender, ulong id, LinkMemo memo)
     private async Task SweepAsync(CancellationToken cancel)
     {
         while (!memo.MustYield
-            && (await _rows.ChangeAsync(new ChangeLink { Sweep = SweepRows }, cancel).ConfigureAwait(false)).Code == ResultCode.ResultOk)
+            && (await _rows.ChangeAsync(new ChangeLink { Sweep = SweepRows }, cancel).ConfigureAwait(false))
+                .Code == ResultCode.ResultOk)
             await sender.Time.PauseAsync(RestForPage, cancel).ConfigureAwait(false);
     }
 
@@ -65,7 +66,8 @@ internal sealed class LinkTurn(LinkSender sender, ulong id, LinkMemo memo)
     private async Task<TimeSpan?> PassAsync(Deliveries deliveries, CancellationToken cancel)
     {
         await deliveries.ReapAsync().ConfigureAwait(false);
-        if (await _rows.ReadAsync(new Query { ListDue = new ListDue { Link = id, Limit = 1 } }, cancel).ConfigureAwait(false) is not { } read)
+        if (await _rows.ReadAsync(new Query { ListDue = new ListDue { Link = id, Limit = 1 } }, cancel)
+            .ConfigureAwait(false) is not { } read)
         {
             memo.Failed(isSite: true);
             return null;

@@ -17,11 +17,13 @@ internal sealed class PeerDelivery(ILinkStore store, ILinkPeer peer, ILinkKeys k
     {
         List<Item> items = [];
         foreach (DueVersion row in rows)
-            await TryAsync(row, async () => items.Add(new Item(row, await OfferedAsync(row).ConfigureAwait(false)))).ConfigureAwait(false);
+            await TryAsync(row, async () => items.Add(new Item(row, await OfferedAsync(row).ConfigureAwait(false))))
+                .ConfigureAwait(false);
 
         // The target cannot have what was just written, so those bytes go with the first offer.
         List<Item> small = items.FindAll(item => item.Row.Version is not { } row || !PeerTarget.IsLarge(row));
-        List<Item> wanted = await OfferAsync(small, item => item.Row.Version?.Inline is not null || item.Row.Due is { Again: 0, Tries: 0 } && IsNew(item.Row))
+        List<Item> wanted = await OfferAsync(
+            small, item => item.Row.Version?.Inline is not null || item.Row.Due is { Again: 0, Tries: 0 } && IsNew(item.Row))
             .ConfigureAwait(false);
         await OfferAsync(wanted, _ => true).ConfigureAwait(false);
         foreach (Item item in items.Except(small))
@@ -57,7 +59,8 @@ internal sealed class PeerDelivery(ILinkStore store, ILinkPeer peer, ILinkKeys k
         (List<Item> wanted, List<Item> batch, long bytes) = ([], [], 0);
         foreach (Item[] some in items.Chunk(ReadsAtOnce))
         {
-            bool[] read = await Task.WhenAll(some.Select(item => TryAsync(item.Row, () => withBytes(item) ? AddBodyAsync(item) : Task.CompletedTask)))
+            bool[] read = await Task.WhenAll(
+                some.Select(item => TryAsync(item.Row, () => withBytes(item) ? AddBodyAsync(item) : Task.CompletedTask)))
                 .ConfigureAwait(false);
             batch.AddRange(some.Where((_, at) => read[at]));
             bytes += some.Sum(item => item.Offered.Body.Length);
@@ -84,7 +87,8 @@ internal sealed class PeerDelivery(ILinkStore store, ILinkPeer peer, ILinkKeys k
         if (item.Row.Version is not { Size: > 0 } row)
             return;
         byte[] body = await new StoredVersion(store, view.Bucket!, row).ReadAsync(cancel).ConfigureAwait(false);
-        (item.Offered.Body, item.Offered.Crc) = (UnsafeByteOperations.UnsafeWrap(body), Checksums.Compute(CrcKind.Crc64Nvme, body));
+        (item.Offered.Body, item.Offered.Crc) = (
+            UnsafeByteOperations.UnsafeWrap(body), Checksums.Compute(CrcKind.Crc64Nvme, body));
     }
 
     private async Task SendLargeAsync(Item item)
@@ -104,7 +108,8 @@ internal sealed class PeerDelivery(ILinkStore store, ILinkPeer peer, ILinkKeys k
         HashSet<uint> there = [.. wants.Parts];
         await foreach (PartRow part in stored.PartsAsync(cancel).ConfigureAwait(false))
         {
-            if (!there.Contains(part.Number) && await StreamAsync(stored, new LinkBytes(bytes) { Part = part }).ConfigureAwait(false) is { Merged: not Merged.WantsBytes } not)
+            if (!there.Contains(part.Number) && await StreamAsync(stored, new LinkBytes(bytes) { Part = part })
+                .ConfigureAwait(false) is { Merged: not Merged.WantsBytes } not)
             {
                 Settle(item, not);
                 return;

@@ -7,10 +7,12 @@ namespace Predastore.Actors.Replication;
 /// <summary>Another Predastore. It takes versions with their stamps, so order and repeats do not matter.</summary>
 public sealed class PeerTarget(ILinkStore store, ILinkPeer peer, ILinkKeys keys) : ILinkTarget
 {
-    public Task TestAsync(LinkView view, CancellationToken cancel) => CallAsync(peer, new LinkRequest { Test = view.Head }, null, cancel);
+    public Task TestAsync(LinkView view, CancellationToken cancel)
+        => CallAsync(peer, new LinkRequest { Test = view.Head }, null, cancel);
 
     public async Task<PeerMark?> GreetAsync(LinkView view, CancellationToken cancel)
-        => (await CallAsync(peer, new LinkRequest { Offer = new LinkOffer { Head = view.Head } }, null, cancel).ConfigureAwait(false)).Peer;
+        => (await CallAsync(peer, new LinkRequest { Offer = new LinkOffer { Head = view.Head } }, null, cancel)
+            .ConfigureAwait(false)).Peer;
 
     public Task<Delivered> DeliverAsync(LinkView view, IReadOnlyList<DueVersion> rows, CancellationToken cancel)
         => new PeerDelivery(store, peer, keys, view, cancel).RunAsync(rows);
@@ -18,12 +20,14 @@ public sealed class PeerTarget(ILinkStore store, ILinkPeer peer, ILinkKeys keys)
     public async Task<Compared> CompareAsync(LinkView view, LinkedRange range, CancellationToken cancel)
     {
         List<VersionRow> versions = [.. range.Versions.Select(one => one.Version)];
-        var compare = new LinkCompare { Head = view.Head, After = range.After, Until = range.Until, Hash = RangeComparer.HashOf(versions) };
+        var compare =
+            new LinkCompare { Head = view.Head, After = range.After, Until = range.Until, Hash = RangeComparer.HashOf(versions) };
         LinkAnswer answer = await CallAsync(peer, new LinkRequest { Compare = compare }, null, cancel).ConfigureAwait(false);
         if (!answer.Same)
         {
             compare = new LinkCompare(compare) { Hash = ByteString.Empty };
-            compare.Items.AddRange(versions.Select(row => new OfferedVersion { Version = new VersionRow(row) { InnerSeal = null } }));
+            compare.Items.AddRange(
+                versions.Select(row => new OfferedVersion { Version = new VersionRow(row) { InnerSeal = null } }));
             answer = await CallAsync(peer, new LinkRequest { Compare = compare }, null, cancel).ConfigureAwait(false);
         }
 
@@ -33,7 +37,8 @@ public sealed class PeerTarget(ILinkStore store, ILinkPeer peer, ILinkKeys keys)
         {
             HashSet<(string, Position?)> found = [.. findings.Select(one => (one.Key, one.Slot))];
             await CompareBytesAsync(
-                view, versions.Where(row => LinkComparison.IsWithin(row, until) && !found.Contains((row.Key, row.Slot))), findings, cancel)
+                view, versions.Where(row => LinkComparison.IsWithin(row, until) && !found.Contains((row.Key, row.Slot))),
+                    findings, cancel)
                 .ConfigureAwait(false);
         }
 
@@ -48,7 +53,8 @@ public sealed class PeerTarget(ILinkStore store, ILinkPeer peer, ILinkKeys keys)
             ? throw new LinkException(error)
             : answer;
 
-    private async Task CompareBytesAsync(LinkView view, IEnumerable<VersionRow> versions, List<Finding> findings, CancellationToken cancel)
+    private async Task CompareBytesAsync(
+        LinkView view, IEnumerable<VersionRow> versions, List<Finding> findings, CancellationToken cancel)
     {
         (List<LinkPiece> pieces, long bytes) = ([], 0);
         foreach (VersionRow row in versions.Where(one => one.Size > 0))

@@ -16,8 +16,17 @@ internal sealed class RangeComparer(ILinkStore store, BucketRow bucket, LinkComp
         using var sha = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         foreach (VersionRow row in versions)
         {
-            var shared = new VersionRow(row.Name()) { DeleteMarker = row.DeleteMarker, Size = row.Size, Etag = row.Etag, Tags = { row.Tags } };
-            (shared.ModifiedMs, shared.Retention, shared.LegalHold, shared.Stamps) = (row.ModifiedMs, row.Retention, row.LegalHold, row.Stamps);
+            var shared = new VersionRow(row.Name())
+            {
+                DeleteMarker = row.DeleteMarker,
+                Size = row.Size,
+                Etag = row.Etag,
+                ModifiedMs = row.ModifiedMs,
+                Tags = { row.Tags },
+                Retention = row.Retention,
+                LegalHold = row.LegalHold,
+                Stamps = row.Stamps,
+            };
             sha.AppendData(new ListEntry { Version = shared }.ToByteArray());
         }
 
@@ -29,11 +38,13 @@ internal sealed class RangeComparer(ILinkStore store, BucketRow bucket, LinkComp
 
     public async Task<LinkAnswer> RunAsync()
     {
-        if (compare.Items.Select(item => item.Version).Concat(compare.Pieces.Select(piece => piece.Version)).Any(row => row?.Position is null))
+        if (compare.Items.Select(item => item.Version).Concat(compare.Pieces.Select(piece => piece.Version))
+            .Any(row => row?.Position is null))
             throw LinkReceiver.Malformed("it names no version");
         if (compare.Pieces.Count > 0)
             return await ReadAsync().ConfigureAwait(false);
-        var query = new ListLinked { Head = compare.Head, After = compare.After, Until = compare.Until, Limit = 2 * LinkLimits.ItemsMax };
+        var query =
+            new ListLinked { Head = compare.Head, After = compare.After, Until = compare.Until, Limit = 2 * LinkLimits.ItemsMax };
         QueryResult page = await store.QueryAsync(new Query { ListLinked = query }, cancel).ConfigureAwait(false);
         if (page.Links.Error is { } error)
             throw new LinkException(error);
@@ -42,7 +53,8 @@ internal sealed class RangeComparer(ILinkStore store, BucketRow bucket, LinkComp
             return new LinkAnswer { Same = !page.Truncated && HashOf(own) == compare.Hash };
         var answer = new LinkAnswer { Reached = page.Truncated ? page.NextCursor : ByteString.Empty };
         Dictionary<(string, Position), VersionRow> holders = own.ToDictionary(row => (row.Key, row.Position));
-        foreach (VersionRow row in compare.Items.Select(item => item.Version).Where(row => LinkComparison.IsWithin(row, answer.Reached)))
+        foreach (VersionRow row in compare.Items.Select(item => item.Version)
+            .Where(row => LinkComparison.IsWithin(row, answer.Reached)))
         {
             if (!holders.Remove((row.Key, row.Position), out VersionRow? holder))
                 holder = await FindAsync(row).ConfigureAwait(false);
@@ -68,7 +80,8 @@ internal sealed class RangeComparer(ILinkStore store, BucketRow bucket, LinkComp
 
         // A target may lock for longer than the source.
         bool isWeaker = row.Retention is not null && !(holder.Retention?.UntilMs >= row.Retention.UntilMs);
-        return isWeaker || holder.LegalHold != row.LegalHold || !holder.Tags.Equals(row.Tags) || !Equals(holder.Stamps?.Acl, row.Stamps?.Acl)
+        return isWeaker || holder.LegalHold != row.LegalHold || !holder.Tags.Equals(row.Tags)
+            || !Equals(holder.Stamps?.Acl, row.Stamps?.Acl)
             ? FindingOf(FindingKind.FindingChanged, row, "Somebody has changed its tags, ACL or locks at the target.")
             : null;
     }
@@ -82,7 +95,8 @@ internal sealed class RangeComparer(ILinkStore store, BucketRow bucket, LinkComp
             try
             {
                 if (await FindAsync(piece.Version).ConfigureAwait(false) is { } row && (row.Replica || compare.Head.Site)
-                    && await new StoredVersion(store, bucket, piece.Version).CrcAsync(piece.Part, piece.Number, cancel).ConfigureAwait(false) != piece.Crc)
+                    && await new StoredVersion(store, bucket, piece.Version).CrcAsync(piece.Part, piece.Number, cancel)
+                        .ConfigureAwait(false) != piece.Crc)
                     fault = "Its bytes differ at the target.";
             }
             catch (StoreException error) when (error.Failure == StoreFailure.Damaged)
@@ -102,6 +116,7 @@ internal sealed class RangeComparer(ILinkStore store, BucketRow bucket, LinkComp
     }
 
     private async Task<VersionRow?> FindAsync(VersionRow row) => (await store.QueryAsync(
-        new Query { GetVersion = new GetVersion { Bucket = bucket.Name, Key = row.Key, VersionId = VersionId.Format(row) } }, cancel)
+        new Query { GetVersion = new GetVersion { Bucket = bucket.Name, Key = row.Key, VersionId = VersionId.Format(row) } },
+            cancel)
         .ConfigureAwait(false)).Version;
 }

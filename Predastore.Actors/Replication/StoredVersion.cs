@@ -6,8 +6,8 @@ using Predastore.Shards.Codec;
 namespace Predastore.Actors.Replication;
 
 /// <summary>
-/// Reads the stored bytes of one version. Each part has a read of its own, because an open read holds up the collection of garbage
-/// in the whole cluster. A member throws <see cref="VersionGoneException"/> if the bucket no longer has the version.
+/// Reads the stored bytes of one version. Each part has a read of its own, because an open read holds up the collection of
+/// garbage in the whole cluster. A member throws <see cref="VersionGoneException"/> if the bucket no longer has the version.
 /// </summary>
 internal sealed class StoredVersion(ILinkStore store, BucketRow bucket, VersionRow row)
 {
@@ -18,7 +18,8 @@ internal sealed class StoredVersion(ILinkStore store, BucketRow bucket, VersionR
 
     public async IAsyncEnumerable<PartRow> PartsAsync([EnumeratorCancellation] CancellationToken cancel)
     {
-        var query = new ListVersionParts { Bucket = bucket.Name, Key = row.Key, VersionId = VersionId.Format(row), Limit = PartsPage };
+        var query =
+            new ListVersionParts { Bucket = bucket.Name, Key = row.Key, VersionId = VersionId.Format(row), Limit = PartsPage };
         QueryResult page;
         do
         {

@@ -62,7 +62,9 @@ public sealed class Gate
 
     public TimeProvider Time => _options.Time;
 
-    /// <summary>The far end of the links to a remote; null in a gate that sends nothing. It is set before the gate opens.</summary>
+    /// <summary>
+    /// The far end of the links to a remote; null in a gate that sends nothing. It is set before the gate opens.
+    /// </summary>
     public Func<RemoteRow, ILinkTarget>? LinkTargets { get; internal set; }
 
     /// <summary>Checks signatures.</summary>

@@ -4,8 +4,8 @@ using Predastore.Shards;
 namespace Predastore.Actors.Metadata.Apply;
 
 /// <content>
-/// What links owe. A change of a version is marked in its own batch, so none is ever lost. A link has at most one due row for each
-/// slot, and each due row has one entry in the order of its first change.
+/// What links owe. A change of a version is marked in its own batch, so none is ever lost. A link has at most one due row for
+/// each slot, and each due row has one entry in the order of its first change.
 /// </content>
 internal sealed partial class CommandApplier
 {
@@ -29,7 +29,9 @@ internal sealed partial class CommandApplier
 
     // What a move imports is left to the walk that follows the move.
     private IEnumerable<BucketLink> LinksFor(BucketRow bucket, VersionRow row)
-        => bucket.Links.Count == 0 || (bucket.Move is not null && Stamp.IsImported(row.Position)) ? [] : bucket.Links.Where(Marks);
+        => bucket.Links.Count == 0 || (bucket.Move is not null && Stamp.IsImported(row.Position))
+            ? []
+            : bucket.Links.Where(Marks);
 
     private void MarkNew(BucketRow bucket, VersionRow row, bool replaces)
     {
@@ -63,7 +65,8 @@ internal sealed partial class CommandApplier
         {
             LinkRow state = LinkOf(link.Id);
             DueRow? due = _rows.Due(link.Id, row.Key, row.Slot);
-            bool wasNeverSent = due is { Born: true } && (due.First > state.Taken || Planted.Has(PlantedBug.TakenVersionForgotten));
+            bool wasNeverSent = due is { Born: true }
+                && (due.First > state.Taken || Planted.Has(PlantedBug.TakenVersionForgotten));
             if ((wasNeverSent && !Planted.Has(PlantedBug.UnsentVersionRemembered)) || !SendsDeletion(link, row))
                 Withdraw(state, row);
             else
@@ -104,7 +107,8 @@ internal sealed partial class CommandApplier
     private void Change(LinkRow link, VersionRow row, Action<DueRow> change)
     {
         DueRow? before = _rows.Due(link.Id, row.Key, row.Slot);
-        DueRow due = before?.Clone() ?? new DueRow { Key = row.Key, Slot = row.Slot, First = link.Changes + 1, SinceMs = long.MaxValue };
+        DueRow due = before?.Clone()
+            ?? new DueRow { Key = row.Key, Slot = row.Slot, First = link.Changes + 1, SinceMs = long.MaxValue };
         (due.Last, due.NextMs) = (++link.Changes, 0);
         due.SinceMs = Math.Max(0, Planted.Has(PlantedBug.DueRowMovedBack) ? TimeMs : Math.Min(due.SinceMs, TimeMs));
         change(due);

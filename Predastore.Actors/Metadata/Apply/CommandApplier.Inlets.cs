@@ -109,5 +109,6 @@ internal sealed partial class CommandApplier
         }
     }
 
-    private static byte[] GraveOf(InletRow inlet, VersionRow row) => KeySchema.Slot(KeySchema.GraveTable, inlet.Id, row.Key, row.Slot);
+    private static byte[] GraveOf(InletRow inlet, VersionRow row)
+        => KeySchema.Slot(KeySchema.GraveTable, inlet.Id, row.Key, row.Slot);
 }

@@ -16,9 +16,11 @@ internal sealed partial class CommandApplier
             return NoStamps();
         if (wanted.Items.Count > LinksOfBucketMax)
             return Refuse(ResultCode.ResultInvalidArgument, $"A bucket replicates to at most {LinksOfBucketMax} destinations.");
-        if (wanted.Items.Any(link => link.Site) || wanted.Items.CountBy(link => (link.Remote, link.Target)).Any(one => one.Value > 1))
+        if (wanted.Items.Any(link => link.Site)
+            || wanted.Items.CountBy(link => (link.Remote, link.Target)).Any(one => one.Value > 1))
             return Refuse(ResultCode.ResultInvalidArgument, "Each destination needs one link, and none is that of a site.");
-        return wanted.Items.FirstOrDefault(link => _rows.Remote(link.Remote)?.Permits(bucket.Owner, link.Target) != true) is { } not
+        return wanted.Items.FirstOrDefault(
+            link => _rows.Remote(link.Remote)?.Permits(bucket.Owner, link.Target) != true) is { } not
             ? Refuse(
                 ResultCode.ResultInvalidArgument,
                 $"The owner of the bucket may not replicate to {not.Remote}/{not.Target}. "

@@ -30,7 +30,8 @@ internal sealed partial class CommandApplier
 
     private CommandResult? Admit(BucketRow? bucket, LinkHead? head)
     {
-        if (head is not { Target.Length: > 0 } || head.Floor > head.ReadIndex || (bucket is not null && bucket.Name != head.Target))
+        if (head is not { Target.Length: > 0 } || head.Floor > head.ReadIndex
+            || (bucket is not null && bucket.Name != head.Target))
             return Refuse(ResultCode.ResultInvalidArgument, "the head of the link names no bucket, or lies below its floor");
         if (_rows.Counters().Origin == 0)
             return NoStamps();
@@ -76,7 +77,8 @@ internal sealed partial class CommandApplier
         LinkKeyRow key = _rows.LinkKey(head.KeyId)!;
         bool isStale = _rows.Inlet(bucket.Id, head) is not { } inlet || inlet.Origin != head.Origin || IsStale(inlet, head, row)
             || (row.Position is not null && _rows.Version(bucket.Id, name, row.Position) is not null);
-        return (Unfit(key, name, row) ?? (isStale ? new MergeOutcome { Merged = Merged.Stale } : Hindrance(bucket, key, row))) is { } not
+        return (Unfit(key, name, row)
+            ?? (isStale ? new MergeOutcome { Merged = Merged.Stale } : Hindrance(bucket, key, row))) is { } not
             ? new CommandResult { Code = ResultCode.ResultConflict, Links = new LinkPage { Outcomes = { not } } }
             : null;
     }
@@ -92,8 +94,8 @@ internal sealed partial class CommandApplier
             LinkFault.Clock,
             string.Create(
                 CultureInfo.InvariantCulture,
-                $"The version was written more than 15 minutes ahead of the target's clock. Set both clocks. It goes when its time "
-                + $"comes, or after 's3d admin remote accept --name {key.Name} --ahead-until "
+                $"The version was written more than 15 minutes ahead of the target's clock. Set both clocks. It goes when "
+                + $"its time comes, or after 's3d admin remote accept --name {key.Name} --ahead-until "
                 + $"{DateTimeOffset.FromUnixTimeMilliseconds(aheadMs).AddHours(1):s}Z' at the target."));
     }
 
@@ -124,7 +126,8 @@ internal sealed partial class CommandApplier
         if ((offered.LegalHold || offered.Retention is not null) && !bucket.ObjectLock)
             return Refused(LinkFault.BucketState, NoLock().Message);
         VersionRow before = holder.Clone();
-        bool waits = VersionMerge.TakeFields(holder, _head!.Site ? offered : VersionMerge.WithoutAccounts(offered), TimeMs, _head.Site);
+        bool waits = VersionMerge.TakeFields(
+            holder, _head!.Site ? offered : VersionMerge.WithoutAccounts(offered), TimeMs, _head.Site);
         if (!holder.Equals(before))
         {
             MeetStamps(holder);
@@ -208,5 +211,6 @@ internal sealed partial class CommandApplier
     private static MergeOutcome NotEnded()
         => Refused(LinkFault.Locked, "By the clock of the target, the retention has not ended yet. Check both clocks.");
 
-    private static MergeOutcome Refused(LinkFault fault, string why) => new() { Merged = Merged.Refused, Error = LinkError.Of(fault, why) };
+    private static MergeOutcome Refused(LinkFault fault, string why)
+        => new() { Merged = Merged.Refused, Error = LinkError.Of(fault, why) };
 }

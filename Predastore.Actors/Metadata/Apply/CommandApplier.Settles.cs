@@ -105,7 +105,8 @@ internal sealed partial class CommandApplier
     {
         long waitMs = Math.Min(RetryMinMs << (int)Math.Min(due.Tries, 16), RetryMaxMs);
         SetDue(link, due, new DueRow(due) { Tries = due.Tries + 1, NextMs = TimeMs + waitMs, Error = error });
-        if (due.Tries == 0 && !link.Site && bucket is not null && (_rows.InSlot(bucket.Id, due.Key, due.Slot) ?? due.Removed) is { } row)
+        if (due.Tries == 0 && !link.Site && bucket is not null
+            && (_rows.InSlot(bucket.Id, due.Key, due.Slot) ?? due.Removed) is { } row)
         {
             Tell(
                 bucket, row, new EventOrigin { Principal = ReplicationPrincipal }, null, EventNames.ReplicationFailed,

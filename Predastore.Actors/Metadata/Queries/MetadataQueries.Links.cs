@@ -16,7 +16,9 @@ public sealed partial class MetadataQueries
             : PageOf(result, [KeySchema.LinkTable], query.After, RowsMax).Select(one => LinkRow.Parser.ParseFrom(one.Value));
         result.Links.Links.AddRange(links.Where(link => query.Ended || link.State != LinkState.LinkRemoved));
         result.Bucket = query.Bucket.Length > 0 ? _rows.Bucket(query.Bucket) : null;
-        return query.Bucket.Length > 0 && result is { Bucket: null, Links.Links.Count: 0 } ? Refuse(ResultCode.ResultNoSuchBucket) : result;
+        return query.Bucket.Length > 0 && result is { Bucket: null, Links.Links.Count: 0 }
+            ? Refuse(ResultCode.ResultNoSuchBucket)
+            : result;
     }
 
     private QueryResult Answer(ListDue query)
@@ -27,7 +29,8 @@ public sealed partial class MetadataQueries
         IEnumerable<byte[]> rows;
         if (query.Key.Length > 0)
         {
-            rows = PageOf(result, KeySchema.Slots(KeySchema.DueTable, link.Id, query.Key), query.After, limit).Select(one => one.Value);
+            rows = PageOf(result, KeySchema.Slots(KeySchema.DueTable, link.Id, query.Key), query.After, limit)
+                .Select(one => one.Value);
         }
         else
         {
@@ -38,11 +41,14 @@ public sealed partial class MetadataQueries
             // Without the bounds, a seek would step over each settled row that is not compacted yet.
             byte[] first = KeySchema.Numbered(table, link.Id, (ulong)sinceMs);
             ByteString after = query.After.Span.SequenceCompareTo(first) > 0 ? query.After : ByteString.CopyFrom(first);
-            rows = count == 0 ? [] : PageOf(result, KeySchema.OfLink(table, link.Id), after, limit).Select(one => _view.Get(one.Value)!);
+            rows = count == 0
+                ? []
+                : PageOf(result, KeySchema.OfLink(table, link.Id), after, limit).Select(one => _view.Get(one.Value)!);
         }
 
         foreach (DueRow due in rows.Select(row => DueRow.Parser.ParseFrom(row)))
-            result.Links.Versions.Add(Describe(result, link, due, due.Live ? _rows.InSlot(link.BucketId, due.Key, due.Slot) : null));
+            result.Links.Versions.Add(
+                Describe(result, link, due, due.Live ? _rows.InSlot(link.BucketId, due.Key, due.Slot) : null));
         return result;
     }
 
@@ -65,7 +71,8 @@ public sealed partial class MetadataQueries
         return result;
     }
 
-    private void AddLinked(QueryResult result, ListLinked query, Func<VersionRow, bool> counts, Func<VersionRow, DueVersion> describe)
+    private void AddLinked(
+        QueryResult result, ListLinked query, Func<VersionRow, bool> counts, Func<VersionRow, DueVersion> describe)
     {
         byte[] prefix = KeySchema.Versions(result.Bucket.Id);
         byte[] end = query.Until.IsEmpty ? KeySchema.After(prefix) : [.. prefix, .. query.Until.Span, 0];
@@ -153,8 +160,12 @@ public sealed partial class MetadataQueries
         return status;
     }
 
-    private QueryResult WithRemotes()
-        => new() { Cluster = _rows.Cluster(), Counters = _rows.Counters(), Links = new LinkPage { Remotes = { _rows.Remotes() } } };
+    private QueryResult WithRemotes() => new()
+    {
+        Cluster = _rows.Cluster(),
+        Counters = _rows.Counters(),
+        Links = new LinkPage { Remotes = { _rows.Remotes() } },
+    };
 
     private QueryResult? WithLink(ulong id) => _rows.Link(id) is not { State: not LinkState.LinkRemoved } link ? null : new()
     {

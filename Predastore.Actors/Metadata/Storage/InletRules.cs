@@ -13,7 +13,8 @@ internal static class InletRules
     public static LinkError? Refusal(MetadataReader rows, LinkHead head, BucketRow? bucket)
     {
         if (rows.LinkKey(head.KeyId) is not { } key)
-            return LinkError.Of(LinkFault.Denied, "The target has revoked the key. Issue another with 's3d admin remote accept'.");
+            return LinkError.Of(
+                LinkFault.Denied, "The target has revoked the key. Issue another with 's3d admin remote accept'.");
         if (head.Target.Length == 0)
             return null;
         if (head.Site != key.Site || !key.IsFor(head.Target) || head.Source.Length > NameCharsMax)
@@ -56,7 +57,7 @@ internal static class InletRules
         {
             return !inlet.FormerOrigins.Contains(head.Origin) ? null : LinkError.Of(
                 LinkFault.Denied,
-                "A restored copy of the source has taken over this key. If that is a mistake, stop the copy and issue a new key.");
+                "A restored copy of the source has taken over this key. If that is a mistake, stop it and issue a new key.");
         }
 
         bool isSelf = head.Origin == rows.Counters().Origin && head.Source == bucket.Name;

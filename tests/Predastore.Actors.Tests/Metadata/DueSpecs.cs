@@ -28,7 +28,8 @@ public sealed class DueSpecs
         links.Source.Delete("b", "brief", Put(links.Source, "brief"));
         links.Source.Delete("b", "taken", taken);
 
-        Assert.Equal([("taken", false, taken)], links.Take().Rows.Select(row => (row.Due.Key, row.Due.Live, VersionId.Format(row.Due.Removed))));
+        Assert.Equal([("taken", false, taken)], links.Take()
+            .Rows.Select(row => (row.Due.Key, row.Due.Live, VersionId.Format(row.Due.Removed))));
     }
 
     [Fact]
@@ -122,7 +123,8 @@ public sealed class DueSpecs
         string id = Put(links.Source, "k");
         links.Send();
         links.Source.Delete("b", "k", id);
-        Assert.Equal(ResultCode.ResultOk, links.Source.Execute(new Command { DeleteBucket = new DeleteBucket { Name = "b" } }).Code);
+        Assert.Equal(
+            ResultCode.ResultOk, links.Source.Execute(new Command { DeleteBucket = new DeleteBucket { Name = "b" } }).Code);
         Command remove = new() { RemoveRemote = new RemoveRemote { Name = "dr" } };
         Assert.Equal(ResultCode.ResultInvalidState, links.Source.Execute(remove).Code);
 
@@ -142,7 +144,8 @@ public sealed class DueSpecs
         links.SetRules();
         ulong id = links.Link.Id;
         int steps = 0;
-        while (links.Source.Execute(new Command { ChangeLink = new ChangeLink { Link = id, Sweep = 3 } }).Code == ResultCode.ResultOk)
+        while (links.Source.Execute(new Command { ChangeLink = new ChangeLink { Link = id, Sweep = 3 } })
+            .Code == ResultCode.ResultOk)
             steps++;
 
         using Shards.Disk.IKvView view = links.Source.Store.View();
@@ -159,7 +162,8 @@ public sealed class DueSpecs
         using var links = new LinkBench();
         var wanted = new BucketLinks { Items = { new BucketLink { Remote = remote, Target = target } } };
 
-        CommandResult result = links.Source.Execute(new Command { UpdateBucket = new UpdateBucket { Name = "b", Links = wanted } });
+        CommandResult result = links.Source.Execute(
+            new Command { UpdateBucket = new UpdateBucket { Name = "b", Links = wanted } });
 
         Assert.Equal((ResultCode.ResultInvalidArgument, LinkState.LinkActive), (result.Code, links.Link.State));
     }

@@ -4,7 +4,9 @@ using Predastore.Actors.Replication;
 
 namespace Predastore.Actors.Tests.Metadata;
 
-/// <summary>Two state machines with a link from the bucket <c>b</c> of one to that of the other. The test plays the sender.</summary>
+/// <summary>
+/// Two state machines with a link from the bucket <c>b</c> of one to that of the other. The test plays the sender.
+/// </summary>
 internal sealed class LinkBench : IDisposable
 {
     public const string KeyId = "LINK-00000000000000000001";
@@ -15,7 +17,8 @@ internal sealed class LinkBench : IDisposable
         Raise(Target, 2);
         Bucket = Source.Bucket(versioning: versioning, objectLock: locks);
         Target.Bucket(versioning: versioning, objectLock: locks);
-        Target.Execute(new Command { PutLinkKey = new LinkKeyRow { Id = KeyId, Name = "a", Buckets = { "b*" }, Deletes = deletes } });
+        Target.Execute(
+            new Command { PutLinkKey = new LinkKeyRow { Id = KeyId, Name = "a", Buckets = { "b*" }, Deletes = deletes } });
         Source.Execute(new Command { PutRemote = Remote() });
         Assert.Equal(ResultCode.ResultOk, SetRules(rule ?? new LinkRule { Markers = true, Deletes = true }).Code);
     }
@@ -31,12 +34,24 @@ internal sealed class LinkBench : IDisposable
     public InletRow Inlet => Target.Ask(new Query { ListLinkKeys = new ListLinkKeys() }).Links.Inlets.Single();
 
     public static RemoteRow Remote()
-        => new() { Name = "dr", KeyId = KeyId, Deletes = true, Allows = { new RemoteAllowance { Account = "me", Pattern = "b*" } } };
+        => new()
+        {
+            Name = "dr",
+            KeyId = KeyId,
+            Deletes = true,
+            Allows = { new RemoteAllowance { Account = "me", Pattern = "b*" } }
+        };
 
     /// <summary>Writes a version whose bytes stand in its row.</summary>
     public static string Put(Bench bench, string key, Action<VersionRow>? change = null)
     {
-        var row = new VersionRow { Key = key, Etag = "e", Owner = "me", Inline = new InlineData { Size = 1, Sealed = ByteString.CopyFrom(1) } };
+        var row = new VersionRow
+        {
+            Key = key,
+            Etag = "e",
+            Owner = "me",
+            Inline = new InlineData { Size = 1, Sealed = ByteString.CopyFrom(1) }
+        };
         change?.Invoke(row);
         CommandResult put = bench.Execute(new Command { PutVersion = new PutVersion { Bucket = "b", Version = row } });
         Assert.Equal(ResultCode.ResultOk, put.Code);
@@ -63,7 +78,8 @@ internal sealed class LinkBench : IDisposable
         return Source.Execute(new Command { UpdateBucket = new UpdateBucket { Name = "b", Links = links } });
     }
 
-    public CommandResult Change(ChangeLink change) => Source.Execute(new Command { ChangeLink = new ChangeLink(change) { Link = Link.Id } });
+    public CommandResult Change(ChangeLink change)
+        => Source.Execute(new Command { ChangeLink = new ChangeLink(change) { Link = Link.Id } });
 
     /// <summary>Takes all due rows, and reads those that wait or those that fail.</summary>
     public Read Take(bool failing = false)
@@ -78,14 +94,16 @@ internal sealed class LinkBench : IDisposable
     public CommandResult Offer(Read read)
     {
         var offer = new LinkOffer { Head = read.View.Head };
-        offer.Items.AddRange(read.Rows.Select(row => new OfferedVersion { Key = row.Due.Key, Removed = row.Due.Removed, Version = row.Version }));
+        offer.Items.AddRange(
+            read.Rows.Select(row => new OfferedVersion { Key = row.Due.Key, Removed = row.Due.Removed, Version = row.Version }));
         return Target.Execute(new Command { MergeOffer = offer });
     }
 
     public void Settle(Read read, CommandResult answer)
     {
         PeerMark peer = Target.Ask(new Query { ListLinked = new ListLinked { Head = read.View.Head } }).Links.Peer;
-        IEnumerable<SettledRow> rows = read.Rows.Zip(answer.Links.Outcomes, (row, outcome) => read.View.Settle(row, outcome.Error));
+        IEnumerable<SettledRow> rows = read.Rows.Zip(
+            answer.Links.Outcomes, (row, outcome) => read.View.Settle(row, outcome.Error));
         Change(new ChangeLink { Peer = peer, Settled = { rows } });
     }
 

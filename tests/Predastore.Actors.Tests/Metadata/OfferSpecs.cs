@@ -39,8 +39,10 @@ public sealed class OfferSpecs
         links.Source.Delete("b", "k", id);
         Put(links.Source, "null", row => row.Etag = "other");
 
-        Assert.Equal([(Merged.Kept, null), (Merged.Refused, LinkFault.Denied)], links.Send().Select(one => (one.Merged, one.Error?.Fault)));
-        Assert.Equal((ResultCode.ResultOk, "e"), (links.Target.Get("b", "k", id).Code, links.Target.Get("b", "null").Version.Etag));
+        Assert.Equal([(Merged.Kept, null), (Merged.Refused, LinkFault.Denied)], links.Send()
+            .Select(one => (one.Merged, one.Error?.Fault)));
+        Assert.Equal(
+            (ResultCode.ResultOk, "e"), (links.Target.Get("b", "k", id).Code, links.Target.Get("b", "null").Version.Etag));
         links.Target.Versions("b", Versioning.Suspended);
         Assert.Equal(LinkFault.BucketState, links.Offer(links.Take()).Links.Error.Fault);
     }
@@ -67,7 +69,8 @@ public sealed class OfferSpecs
     public void Deletion_should_wait_until_the_retention_has_ended_by_the_clock_of_the_target()
     {
         using var links = new LinkBench(locks: true);
-        string id = Put(links.Source, "k", row => row.Retention = new() { Mode = LockMode.LockCompliance, UntilMs = Bench.Start + 1000 });
+        string id = Put(
+            links.Source, "k", row => row.Retention = new() { Mode = LockMode.LockCompliance, UntilMs = Bench.Start + 1000 });
         links.Send();
         links.Source.NowMs += 2000;
         links.Source.Delete("b", "k", id);
@@ -87,7 +90,8 @@ public sealed class OfferSpecs
         Read read = links.Take();
         links.Offer(read);
         VersionRow forged = read.Rows[0].Version;
-        (forged.Retention, forged.Stamps) = (null, new FieldStamps { Retention = new Position { Index = forged.Position.Index + 9 } });
+        (forged.Retention, forged.Stamps) = (
+            null, new FieldStamps { Retention = new Position { Index = forged.Position.Index + 9 } });
         links.Offer(read);
         (read.Rows[0].Due.Removed, read.Rows[0].Version) = (forged, null);
 
@@ -115,7 +119,14 @@ public sealed class OfferSpecs
         using var links = new LinkBench();
         Grant everybody = new() { Group = "AllUsers", Permission = "READ" };
         Put(links.Source, "k", row => (row.Owner, row.Attributes) = (
-            "stranger", new Attributes { Grants = new GrantList { Items = { new Grant { Account = "1", Permission = "READ" }, everybody } } }));
+            "stranger", new Attributes
+            {
+                Grants = new GrantList
+                {
+                    Items = { new Grant { Account = "1", Permission = "READ" },
+                everybody }
+                }
+            }));
         links.Send();
 
         VersionRow copy = links.Target.Get("b", "k").Version;
@@ -160,9 +171,18 @@ public sealed class OfferSpecs
         using var links = new LinkBench();
         links.Send();
         links.Source.Execute(new Command { PutLinkKey = new LinkKeyRow { Id = KeyId, Name = "back", Buckets = { "b" } } });
-        var head = new LinkHead { KeyId = KeyId, Source = "b", Target = "b", ClusterId = links.Link.Peer.ClusterId, Origin = 2, Versioned = true };
+        var head = new LinkHead
+        {
+            KeyId = KeyId,
+            Source = "b",
+            Target = "b",
+            ClusterId = links.Link.Peer.ClusterId,
+            Origin = 2,
+            Versioned = true
+        };
 
-        Assert.Equal(LinkFault.TwoWay, links.Source.Ask(new Query { ListLinked = new ListLinked { Head = head } }).Links.Error.Fault);
+        Assert.Equal(
+            LinkFault.TwoWay, links.Source.Ask(new Query { ListLinked = new ListLinked { Head = head } }).Links.Error.Fault);
     }
 
     [Fact]
@@ -178,6 +198,7 @@ public sealed class OfferSpecs
         Assert.Equal(wants, links.Offer(read).Links.Outcomes[0]);
         Assert.Empty(links.Target.Ask(new Query { ListUploads = new ListUploads { Bucket = "b", Limit = 9 } }).Entries);
         Assert.Equal(ResultCode.ResultNoSuchUpload, links.Target.Execute(new Command { PutPart = part }).Code);
-        Assert.Equal(ResultCode.ResultOk, links.Target.Execute(new Command { PutPart = new PutPart(part) { Link = read.View.Head } }).Code);
+        Assert.Equal(ResultCode.ResultOk,
+            links.Target.Execute(new Command { PutPart = new PutPart(part) { Link = read.View.Head } }).Code);
     }
 }
