@@ -38,12 +38,14 @@ public sealed class PlantedBugSpecs(ITestOutputHelper output)
 
     private static readonly Dictionary<string, ulong> LinkHints = new()
     {
-        [nameof(PlantedBug.NewTargetNotWalked)] = 7,
-        [nameof(PlantedBug.ReplacedNullForgotten)] = 19,
-        [nameof(PlantedBug.LinkIgnoresLock)] = 10,
-        [nameof(PlantedBug.TombstoneWithoutLocks)] = 6,
-        [nameof(PlantedBug.LinkedMarkerExpiredEarly)] = 3,
-        [nameof(PlantedBug.ForbiddenDeletionTaken)] = 4,
+        [nameof(PlantedBug.NewTargetNotWalked)] = 3,
+        [nameof(PlantedBug.LostWriteNotCopied)] = 3,
+        [nameof(PlantedBug.ReplacedNullForgotten)] = 13,
+        [nameof(PlantedBug.ClockNotRaised)] = 3,
+        [nameof(PlantedBug.SettingsNotAwaited)] = 11,
+        [nameof(PlantedBug.LinkIgnoresLock)] = 6,
+        [nameof(PlantedBug.LinkedMarkerExpiredEarly)] = 8,
+        [nameof(PlantedBug.PendingVersionExpired)] = 3,
     };
 
     public static TheoryData<string> Bugs => [.. Names.Where(name => !IsOfLinks(name))];
@@ -54,7 +56,7 @@ public sealed class PlantedBugSpecs(ITestOutputHelper output)
     public static TheoryData<string> BugsOfLaws => [.. OfLaws];
 
     public static TheoryData<string> BugsOfLinks
-        => [.. Names.Where(IsOfLinks).Except([.. OfLaws, nameof(PlantedBug.SwitchNotDrained)]), nameof(PlantedBug.ClockNotRaised)];
+        => [.. Names.Where(IsOfLinks).Except(OfLaws), nameof(PlantedBug.ClockNotRaised)];
 
     private static IEnumerable<string> Names
         => Enum.GetNames<RaftFault>().Concat(Enum.GetNames<PlantedBug>()).Where(name => name != nameof(PlantedBug.None));

@@ -1,4 +1,5 @@
 using Predastore.Actors.Metadata;
+using Predastore.Shards;
 using Predastore.Simulation.Tests.Raft;
 
 namespace Predastore.Simulation.Tests.Links;
@@ -19,14 +20,15 @@ internal sealed class BucketLinkSimulation : TwoClusters
         : base(settings)
     {
         (_east, _west) = (new SimClient(World, East), new SimClient(World, West));
-        _judge = new LinkJudge(East, West) { TargetTakesDeletes = World.Random.Chance(750) };
+        bool takesDeletes = World.Random.Chance(750) && settings.Lean != PlantedBug.ForbiddenDeletionTaken;
+        _judge = new LinkJudge(East, West) { TargetTakesDeletes = takesDeletes };
         _sendsDeletes = World.Random.Chance(_judge.TargetTakesDeletes ? 900 : 400);
         East.Observe = West.Observe = applied =>
         {
             OwnWrites.Check(applied);
             _judge.Observe(applied);
         };
-        East.Jobs = node => [SenderOf(node).Job];
+        East.Jobs = node => [SenderOf(node, target => target).Job];
     }
 
     private Plan AnyPlan => World.Random.Pick(_plans);
@@ -38,7 +40,8 @@ internal sealed class BucketLinkSimulation : TwoClusters
         IssueKey();
         for (int count = 1 + World.Random.Next(2); count > 0; count--)
         {
-            bool locks = World.Random.Chance(400);
+            bool locks = World.Random.Chance(400)
+                || World.Settings.Lean is PlantedBug.LinkIgnoresLock or PlantedBug.TombstoneWithoutLocks;
             Versioning versioning = locks || !_judge.TargetTakesDeletes ? Versioning.Enabled : (Versioning)World.Random.Next(3);
             var plan = new Plan($"photos{count}", $"copies{count}", versioning, locks);
             _plans.Add(plan);
@@ -67,7 +70,8 @@ internal sealed class BucketLinkSimulation : TwoClusters
     {
         _judge.ReadLinks();
         InvariantException.Check(
-            cluster == West || LinksOf(East).Links.All(link => link.Paused || link.State == LinkState.LinkRemoved), "A restored cluster sends");
+            cluster == West || LinksOf(East).Links.All(link => link.Paused || link.State == LinkState.LinkRemoved),
+            "A restored cluster sends");
         Soon(Mend);
     }
 
@@ -92,7 +96,8 @@ internal sealed class BucketLinkSimulation : TwoClusters
         Await(Unsent);
         foreach (LinkRow link in LinksOf(East).Links)
             Change(new ChangeLink { Link = link.Id, Check = new LinkCheck { Deep = World.Random.Chance(300) } });
-        Await(() => LinksOf(East).Links.FirstOrDefault(link => link.Check is not null) is { } link ? $"{Brief.Of(link)} compares" : Unsent());
+        Await(() => LinksOf(East).Links.FirstOrDefault(link => link.Check is not null) is { } link
+            ? $"{Brief.Of(link)} compares" : Unsent());
         _judge.CheckCompared();
         CheckFindings();
         Await(() => Unsent() ?? Graves());
@@ -108,13 +113,16 @@ internal sealed class BucketLinkSimulation : TwoClusters
 
     private void Change(ChangeLink change) => East.Apply(new Command { ChangeLink = change });
 
-    private string? Unsent() => LinksOf(East).Links.FirstOrDefault(link => link is not { Due: 0, Walking: false, State: LinkState.LinkActive }
-        || link.Peer?.Origin != West.Rows.Counters().Origin || link.Peer.BucketId != West.Rows.Bucket(link.Target)?.Id) is { } link
+    private string? Unsent()
+        => LinksOf(East).Links.FirstOrDefault(link => link is not { Due: 0, Walking: false, State: LinkState.LinkActive }
+        || link.Peer?.Origin != West.Rows.Counters().Origin
+        || link.Peer.BucketId != West.Rows.Bucket(link.Target)?.Id) is { } link
         ? $"a link is not done: {Brief.Of(link)} {Brief.Of(DueRows.Of(East, link.Id, link.Failing > 0).FirstOrDefault()?.Due)}"
         : null;
 
     private string? Graves() => West.Answer(new Query { ListLinkKeys = new ListLinkKeys() }).Links.Inlets
-        .FirstOrDefault(inlet => inlet.Graves > 0 && inlet.KeyId == KeyId) is { } inlet ? $"tombstones are left: {Brief.Of(inlet)}" : null;
+        .FirstOrDefault(inlet => inlet.Graves > 0 && inlet.KeyId == KeyId) is { } inlet
+            ? $"tombstones are left: {Brief.Of(inlet)}" : null;
 
     // A comparison raises no false alarm.
     private void CheckFindings()
@@ -138,12 +146,14 @@ internal sealed class BucketLinkSimulation : TwoClusters
     private void SetKey()
     {
         // A restore may have brought a revoked key back.
-        foreach (LinkKeyRow old in West.Answer(new Query { ListLinkKeys = new ListLinkKeys() }).Links.Keys.Where(key => key.Id != KeyId))
+        foreach (LinkKeyRow old in West.Answer(new Query { ListLinkKeys = new ListLinkKeys() })
+            .Links.Keys.Where(key => key.Id != KeyId))
             West.Must(new Command { RemoveLinkKey = new RemoveLinkKey { Id = old.Id } });
         var key = new LinkKeyRow { Id = KeyId, Name = "east", Buckets = { "copies*" }, Deletes = _judge.TargetTakesDeletes };
         West.Must(new Command { PutLinkKey = key });
         var allowed = new RemoteAllowance { Account = SimClient.Owner, Pattern = "*" };
-        East.Must(new Command { PutRemote = new RemoteRow { Name = Remote, KeyId = KeyId, Deletes = _sendsDeletes, Allows = { allowed } } });
+        var remote = new RemoteRow { Name = Remote, KeyId = KeyId, Deletes = _sendsDeletes, Allows = { allowed } };
+        East.Must(new Command { PutRemote = remote });
     }
 
     private void Link(Plan plan)
@@ -162,7 +172,8 @@ internal sealed class BucketLinkSimulation : TwoClusters
         }
 
         World.Note($"{plan.Source} gets {Brief.Of(link)}");
-        East.Apply(new Command { UpdateBucket = new UpdateBucket { Name = plan.Source, Links = new BucketLinks { Items = { link } } } });
+        East.Apply(
+            new Command { UpdateBucket = new UpdateBucket { Name = plan.Source, Links = new BucketLinks { Items = { link } } } });
     }
 
     // What an administrator does after a restore, and at the end.

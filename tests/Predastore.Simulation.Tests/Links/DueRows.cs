@@ -27,13 +27,16 @@ internal static class DueRows
         List<DueVersion> rows = [.. Of(cluster, link.Id, failing: false), .. failing];
         (long, long, long) counted = (rows.Count, failing.Count, rows.Sum(row => (long)row.Due.Size));
         InvariantException.Check(
-            counted == (link.Due, link.Failing, link.DueBytes), $"The due rows, failing rows and bytes are {counted} in {Brief.Of(link)}");
+            counted == (link.Due, link.Failing, link.DueBytes),
+            $"The due rows, failing rows and bytes are {counted} in {Brief.Of(link)}");
         InvariantException.Check(
-            rows.DistinctBy(row => (row.Due.Key, row.Due.Slot)).Count() == rows.Count, $"A version is due twice on link {link.Id}");
+            rows.DistinctBy(row => (row.Due.Key, row.Due.Slot)).Count() == rows.Count,
+            $"A version is due twice on link {link.Id}");
         foreach (DueVersion row in rows.Where(row => row.Version is null))
         {
             InvariantException.Check(
-                !row.Due.Born || row.Due.First <= link.Taken, $"A version that came and went unsent has left {Brief.Of(row.Due)}");
+                !row.Due.Born || row.Due.First <= link.Taken,
+                $"A version that came and went unsent has left {Brief.Of(row.Due)}");
         }
     }
 }

@@ -30,7 +30,9 @@ internal sealed record SlotState(VersionRow Row, string? Print, Cause Cause, lon
 
 internal sealed record SlotChange(Slot Slot, SlotState? Before, SlotState After);
 
-/// <summary>All that the versions of a cluster have been. It reads the batches of the database, and asks no code of links.</summary>
+/// <summary>
+/// All that the versions of a cluster have been. It reads the batches of the database, and asks no code of links.
+/// </summary>
 internal sealed class Ledger(SimCluster cluster)
 {
     /// <summary>The states of each slot, oldest first. A restore takes them back too.</summary>
@@ -53,12 +55,14 @@ internal sealed class Ledger(SimCluster cluster)
         MetadataReader rows = cluster.Rows;
 
         // Writes come first, because a null version that was replaced is no removal.
-        foreach ((byte[] key, byte[]? value) in batch.Operations.Where(op => op.Key[0] == KeySchema.VersionTable).OrderBy(op => op.Value is null))
+        foreach ((byte[] key, byte[]? value) in batch.Operations.Where(op => op.Key[0] == KeySchema.VersionTable)
+            .OrderBy(op => op.Value is null))
         {
             (Slot slot, VersionRow? row) = value is null ? Removed(key) : Written(rows, VersionRow.Parser.ParseFrom(value));
             if (row is null)
                 continue;
-            var state = new SlotState(row, value is null ? null : Print(rows, slot, row), cause, cluster.LatestMs, rows.Applied().Index);
+            var state = new SlotState(
+                row, value is null ? null : Print(rows, slot, row), cause, cluster.LatestMs, rows.Applied().Index);
             changes.Add(new SlotChange(slot, Last(slot), state));
             Slots[slot] = Slots.GetValueOrDefault(slot, []).Add(state);
         }
@@ -91,15 +95,18 @@ internal sealed class Ledger(SimCluster cluster)
     private string Print(MetadataReader rows, Slot slot, VersionRow row)
     {
         InvariantException.Check(
-            row.InnerSeal is null || row.InnerSeal.Key == cluster.Bytes.Key, $"{cluster.Name} cannot open the key of {slot}");
+            row.InnerSeal is null || row.InnerSeal.Key == cluster.Bytes.SealKey, $"{cluster.Name} cannot open the key of {slot}");
         IEnumerable<string> parts = row.UploadId.IsEmpty
             ? [$"{Crc32C.Of(cluster.Bytes.Of(row.Inline, row.DataId)):x}"]
-            : Enumerable.Range(1, SimClient.PartNumberMax).Select(number => rows.Part(row.UploadId, (uint)number)).OfType<PartRow>()
-                .Select(part => $"{part.Number}:{part.Size}:{part.Etag}:{part.Checksum?.Value.ToBase64()}:{part.InnerSalt.ToBase64()}:"
+            : Enumerable.Range(1, SimClient.PartNumberMax).Select(number => rows.Part(row.UploadId, (uint)number))
+                .OfType<PartRow>()
+                .Select(part
+                    => $"{part.Number}:{part.Size}:{part.Etag}:{part.Checksum?.Value.ToBase64()}:{part.InnerSalt.ToBase64()}:"
                     + $"{Crc32C.Of(cluster.Bytes.Of(part.Inline, part.DataId)):x}");
-        return $"{VersionId.Format(row.Position)} {(row.DeleteMarker ? "marker" : row.Etag)} at {row.ModifiedMs}, {row.Size} bytes "
-            + $"{string.Join(' ', parts)} {row.Checksum?.Value.ToBase64()} {row.InnerSeal?.Salt.ToBase64()} {row.Attributes?.ContentType}"
-            + $" | {row.Attributes?.Acl} {row.Attributes?.StorageClass} tags {string.Join(',', row.Tags.Select(tag => tag.Value))}"
-            + $" hold {row.LegalHold} {row.Retention?.Mode} {row.Retention?.UntilMs}";
+        return $"{VersionId.Format(row.Position)} {(row.DeleteMarker ? "marker" : row.Etag)} at {row.ModifiedMs}, "
+            + $"{row.Size} bytes {string.Join(' ', parts)} {row.Checksum?.Value.ToBase64()} {row.InnerSeal?.Salt.ToBase64()} "
+            + $"{row.Attributes?.ContentType} | {row.Attributes?.Acl} {row.Attributes?.StorageClass} "
+            + $"tags {string.Join(',', row.Tags.Select(tag => tag.Value))} hold {row.LegalHold} "
+            + $"{row.Retention?.Mode} {row.Retention?.UntilMs}";
     }
 }

@@ -14,7 +14,8 @@ internal sealed partial class LinkJudge
     {
         foreach (SlotChange change in applied.Changes)
         {
-            if (applied.Cause == Cause.Lifecycle && change is { After: { IsLive: false, Row: { DeleteMarker: true, Replica: true } } })
+            if (applied.Cause == Cause.Lifecycle
+                && change is { After: { IsLive: false, Row: { DeleteMarker: true, Replica: true } } })
                 CheckMarkerHidesNothing(change);
             if (applied.Cause != Cause.Link)
                 continue;
@@ -26,14 +27,16 @@ internal sealed partial class LinkJudge
     }
 
     private IEnumerable<SlotChange> Originals(Slot slot) => source.Ledger.Ever.Where(change => change.Slot.Id == slot.Id
-        && change.Slot.Key == slot.Key && _allTerms.Exists(terms => At(terms, change.Slot) == slot && terms.Link.Bucket == change.Slot.Bucket));
+        && change.Slot.Key == slot.Key
+        && _allTerms.Exists(terms => At(terms, change.Slot) == slot && terms.Link.Bucket == change.Slot.Bucket));
 
     private void CheckBrought(SlotChange change)
     {
         List<SlotChange> originals = [.. Originals(change.Slot).Where(original => original.After.Core == change.After.Core)];
         Check(originals.Count > 0, $"{change.Slot} has become {change.After}, which {source.Name} never had");
         Check(
-            originals.Exists(original => _allTerms.Exists(terms => terms.Link.Target == change.Slot.Bucket && terms.Fits(original.After.Row))),
+            originals.Exists(
+                original => _allTerms.Exists(terms => terms.Link.Target == change.Slot.Bucket && terms.Fits(original.After.Row))),
             $"{change.Slot} has arrived, though no rule ever fitted it");
     }
 
@@ -48,7 +51,8 @@ internal sealed partial class LinkJudge
         if (!isGone)
         {
             Check(
-                !(before.Retention?.UntilMs > (kept?.UntilMs ?? 0)) || before.Retention.UntilMs <= nowMs || kept?.Mode > before.Retention.Mode
+                !(before.Retention?.UntilMs > (kept?.UntilMs ?? 0)) || before.Retention.UntilMs <= nowMs
+                    || kept?.Mode > before.Retention.Mode
                     || IsNewer(change.After.Row.Stamps?.Retention, before.Stamps?.Retention),
                 $"Nobody has shortened the retention of {change.Slot}, but it was {change.Before} and is {change.After}");
             return;
@@ -62,7 +66,7 @@ internal sealed partial class LinkJudge
         }
 
         List<SlotState> deletions = [.. Originals(change.Slot).Select(original => original.After).Where(state => !state.IsLive
-            && !Stamp.IsBelow(state.Row.Position, before.Position) && (state.Cause != Cause.Lifecycle || _allTerms[0].Link.Site))];
+            && !Stamp.IsBelow(state.Row.Position, before.Position) && state.Cause != Cause.Lifecycle)];
         Check(deletions.Count > 0 || before.IsNull, $"A link has removed {change.Slot}, which no client has deleted");
 
         // The source must have lifted the lock, or bypassed it, after the target's was set.
@@ -71,11 +75,13 @@ internal sealed partial class LinkJudge
             $"A link has removed {change.Slot} under a legal hold");
         Check(
             !(before.Retention?.UntilMs > nowMs) || deletions.Exists(
-                one => one.Row.Retention is { Mode: LockMode.LockGovernance } || IsNewer(one.Row.Stamps?.Retention, before.Stamps?.Retention)),
+                one => one.Row.Retention is { Mode: LockMode.LockGovernance }
+                    || IsNewer(one.Row.Stamps?.Retention, before.Stamps?.Retention)),
             $"A link has removed {change.Slot} under a retention");
     }
 
-    private static bool IsNewer(Position? stamp, Position? than) => stamp is not null && (than is null || Stamp.IsBelow(than, stamp));
+    private static bool IsNewer(Position? stamp, Position? than)
+        => stamp is not null && (than is null || Stamp.IsBelow(than, stamp));
 
     // Without the marker, an older version that is still on its way would be the current one.
     private void CheckMarkerHidesNothing(SlotChange removal)
@@ -85,7 +91,8 @@ internal sealed partial class LinkJudge
         // A target that has revoked the key expects nothing any more.
         if (target.Rows.Newest(marker.BucketId, marker.Key) is not null || target.Rows.Inlets(marker.BucketId).Count == 0)
             return;
-        foreach (LinkTerms terms in _terms.Values.Where(terms => terms.Link.Target == removal.Slot.Bucket && KnowsTarget(terms.Link)))
+        foreach (LinkTerms terms in _terms.Values.Where(
+            terms => terms.Link.Target == removal.Slot.Bucket && KnowsTarget(terms.Link)))
         {
             foreach ((_, Slot slot, ImmutableArray<SlotState> states) in SlotsOf(terms))
             {

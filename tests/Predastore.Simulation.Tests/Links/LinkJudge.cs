@@ -5,7 +5,9 @@ using static Predastore.Simulation.Tests.Raft.InvariantException;
 
 namespace Predastore.Simulation.Tests.Links;
 
-/// <summary>Judges the links from one cluster to the other after each command: all that was acknowledged before T is there.</summary>
+/// <summary>
+/// Judges the links from one cluster to the other after each command: all that was acknowledged before T is there.
+/// </summary>
 internal sealed partial class LinkJudge(SimCluster source, SimCluster target)
 {
     private readonly SortedDictionary<ulong, LinkTerms> _terms = [];
@@ -33,7 +35,7 @@ internal sealed partial class LinkJudge(SimCluster source, SimCluster target)
             LinkRow link = terms.Link;
             long promised = KnowsTarget(link) ? link.CompleteUntilMs(long.MaxValue) ?? 0 : 0;
             long heard = inlets.Where(inlet => IsOf(inlet, terms)).Max(inlet => (long?)inlet.UntilMs) ?? 0;
-            CheckArrived(terms, Math.Max(promised, heard), promised >= heard ? "says" : "has heard");
+            CheckArrived(terms, Math.Max(promised, heard), promised >= heard ? source.Name : target.Name);
         }
     }
 
@@ -46,8 +48,10 @@ internal sealed partial class LinkJudge(SimCluster source, SimCluster target)
         foreach (LinkRow link in links)
         {
             LinkTerms? terms = _terms.GetValueOrDefault(link.Id);
-            if (rows.Bucket(link.BucketId)?.Links.FirstOrDefault(one => one.Id == link.Id) is { } wanted && !wanted.Equals(terms?.Wanted))
-                _allTerms.Add(terms = new LinkTerms(link, wanted, rows.Remote(link.Remote)!.Deletes, rows.Applied().Index, source.LatestMs));
+            if (rows.Bucket(link.BucketId)?.Links.FirstOrDefault(one => one.Id == link.Id) is { } wanted
+                && !wanted.Equals(terms?.Wanted))
+                _allTerms.Add(terms = new LinkTerms(
+                    link, wanted, rows.Remote(link.Remote)!.Deletes, rows.Applied().Index, source.LatestMs));
 
             if (!link.Equals(terms?.Link))
                 DueRows.Check(source, link);
@@ -56,7 +60,9 @@ internal sealed partial class LinkJudge(SimCluster source, SimCluster target)
         }
     }
 
-    /// <summary>After a comparison the target has each version that is owed, also if a restore or its own clients removed it.</summary>
+    /// <summary>
+    /// After a comparison the target has each version that is owed, also if a restore or its own clients removed it.
+    /// </summary>
     public void CheckCompared()
     {
         foreach ((LinkTerms terms, Slot slot, ImmutableArray<SlotState> states) in _terms.Values.SelectMany(SlotsOf))
@@ -79,13 +85,15 @@ internal sealed partial class LinkJudge(SimCluster source, SimCluster target)
     private bool KnowsTarget(LinkRow link)
     {
         MetadataReader rows = target.Rows;
-        return link.Peer is null || (link.Peer.Origin == rows.Counters().Origin && link.Peer.BucketId == rows.Bucket(link.Target)?.Id);
+        return link.Peer is null
+            || (link.Peer.Origin == rows.Counters().Origin && link.Peer.BucketId == rows.Bucket(link.Target)?.Id);
     }
 
     private bool IsOf(InletRow inlet, LinkTerms terms) => inlet.Source == terms.Link.Bucket && inlet.Bucket == terms.Link.Target
-        && inlet.UntilMs > terms.SinceMs && terms.Link.State == LinkState.LinkActive && inlet.Origin == source.Rows.Counters().Origin;
+        && inlet.UntilMs > terms.SinceMs && terms.Link.State == LinkState.LinkActive
+        && inlet.Origin == source.Rows.Counters().Origin;
 
-    private void CheckArrived(LinkTerms terms, long untilMs, string how)
+    private void CheckArrived(LinkTerms terms, long untilMs, string who)
     {
         foreach ((_, Slot slot, ImmutableArray<SlotState> states) in SlotsOf(terms))
         {
@@ -95,7 +103,7 @@ internal sealed partial class LinkJudge(SimCluster source, SimCluster target)
             SlotState? copy = target.Ledger.Last(At(terms, slot));
             Check(
                 last < 0 || IsThere(terms, slot, states, last, copy),
-                $"{(how == "says" ? source : target).Name} {how} that all before {untilMs} has arrived. But {slot} was {states[last]}, and {target.Name} has {copy}");
+                $"{who} says that all before {untilMs} has arrived. But {slot} was {states[last]}, and {target.Name} has {copy}");
         }
     }
 
@@ -115,7 +123,8 @@ internal sealed partial class LinkJudge(SimCluster source, SimCluster target)
 
     // A link promises nothing for what the target has changed itself.
     private bool IsTouched(Slot slot) => target.Rows.Bucket(slot.Bucket) is { } bucket
-        && target.Ledger.Slots.GetValueOrDefault(slot, []).Any(state => state.Cause != Cause.Link && state.Row.BucketId == bucket.Id);
+        && target.Ledger.Slots.GetValueOrDefault(slot, [])
+            .Any(state => state.Cause != Cause.Link && state.Row.BucketId == bucket.Id);
 
     private bool MayKeep(Slot slot, SlotState removal) => removal.Index <= _keptUntil || target.Ledger.Forked.Contains(slot);
 
@@ -136,7 +145,7 @@ internal sealed partial class LinkJudge(SimCluster source, SimCluster target)
         foreach (SlotChange change in applied.Changes.Where(change => applied.Cause == Cause.Lifecycle && !change.After.IsLive))
         {
             ImmutableArray<SlotState> states = source.Ledger.Slots[change.Slot];
-            foreach (LinkTerms terms in _terms.Values.Where(terms => terms.Link is { Site: false, Walking: false } && KnowsTarget(terms.Link)))
+            foreach (LinkTerms terms in _terms.Values.Where(terms => !terms.Link.Walking && KnowsTarget(terms.Link)))
             {
                 Check(
                     IsThere(terms, change.Slot, states[..^1], states.Length - 2, target.Ledger.Last(At(terms, change.Slot))),

@@ -52,12 +52,18 @@ internal enum LinkTrouble
     TargetClients,
 }
 
-/// <summary>What a seed of two clusters draws.</summary>
-internal sealed record LinkSettings(ulong Seed, bool Sites, IReadOnlyList<LinkTrouble> Troubles, int TroubledMs, int ClientMs, int Keys)
+/// <summary>What a seed of two clusters draws. Even seeds are sites, and odd ones have links between buckets.</summary>
+internal sealed record LinkSettings(
+    ulong Seed, bool Sites, IReadOnlyList<LinkTrouble> Troubles, int TroubledMs, int ClientMs, int Keys)
 {
     public PlantedBug Bug { get; init; }
 
-    /// <summary>The store cuts pages and walks at this length. The product's own limits would need thousands of versions.</summary>
+    /// <summary>The bug whose kind of bucket the run has.</summary>
+    public PlantedBug Lean { get; init; }
+
+    /// <summary>
+    /// The store cuts pages and walks at this length. The product's own limits would need thousands of versions.
+    /// </summary>
     public uint PageRows => Seed % 3 == 0 ? 3 : uint.MaxValue;
 
     public static LinkSettings Draw(ulong seed)
@@ -65,7 +71,7 @@ internal sealed record LinkSettings(ulong Seed, bool Sites, IReadOnlyList<LinkTr
         var random = new SimRandom(~seed);
         int share = random.Pick([250, 500, 800]);
         LinkTrouble[] troubles = [.. Enum.GetValues<LinkTrouble>().Where(_ => random.Chance(share))];
-        return new LinkSettings(seed, false, troubles, 40_000, random.Pick([60, 150, 300]), random.Pick([2, 4, 8]));
+        return new LinkSettings(seed, seed % 2 == 0, troubles, 40_000, random.Pick([60, 150, 300]), random.Pick([2, 4, 8]));
     }
 
     /// <summary>A seed with the troubles that a bug needs, and with the bug if it is planted.</summary>
@@ -74,14 +80,24 @@ internal sealed record LinkSettings(ulong Seed, bool Sites, IReadOnlyList<LinkTr
         LinkSettings drawn = Draw(seed);
         LinkTrouble[] needed = bug switch
         {
-            PlantedBug.NoFloor or PlantedBug.NoGrave => [LinkTrouble.Late, LinkTrouble.Doubles, LinkTrouble.Store],
+            PlantedBug.NoFloor or PlantedBug.NoGrave => [LinkTrouble.Late, LinkTrouble.Doubles],
             PlantedBug.ClockNotRaised => [LinkTrouble.Clocks, LinkTrouble.TargetClients],
             PlantedBug.NewTargetNotWalked => [LinkTrouble.Restores],
-            PlantedBug.LinkIgnoresLock or PlantedBug.RetentionByLastWrite => [LinkTrouble.TargetClients, LinkTrouble.Late],
-            PlantedBug.LinkedMarkerExpiredEarly => [LinkTrouble.Lifecycle, LinkTrouble.Loss, LinkTrouble.Store],
+            PlantedBug.LinkIgnoresLock or PlantedBug.RetentionByLastWrite => [LinkTrouble.TargetClients],
+            PlantedBug.LinkedMarkerExpiredEarly => [LinkTrouble.Lifecycle, LinkTrouble.Loss, LinkTrouble.Keys],
+            PlantedBug.PendingVersionExpired => [LinkTrouble.Lifecycle],
+            PlantedBug.ReplacedNullForgotten => [LinkTrouble.Cuts],
+            > PlantedBug.SwitchNotDrained => [LinkTrouble.Admin, LinkTrouble.Cuts],
             _ => [],
         };
-        return drawn with { Troubles = [.. drawn.Troubles.Union(needed)], Bug = planted ? bug : PlantedBug.None };
+        return bug == PlantedBug.None ? drawn : drawn with
+        {
+            Sites = bug >= PlantedBug.SwitchNotDrained,
+            Troubles = needed,
+            ClientMs = bug == PlantedBug.ReplacedNullForgotten ? 300 : 100,
+            Lean = bug,
+            Bug = planted ? bug : PlantedBug.None,
+        };
     }
 
     public bool Has(LinkTrouble trouble) => Troubles.Contains(trouble);
@@ -90,6 +106,7 @@ internal sealed record LinkSettings(ulong Seed, bool Sites, IReadOnlyList<LinkTr
     public IEnumerable<LinkSettings> Smaller() => Troubles.Select(one => this with { Troubles = [.. Troubles.Except([one])] })
         .Append(this with { TroubledMs = TroubledMs / 2 }).Where(smaller => smaller.TroubledMs >= 1_000);
 
-    public override string ToString() => $"seed {Seed} of {(Sites ? "sites" : "links")}, {TroubledMs} ms of {string.Join(',', Troubles)}"
+    public override string ToString()
+        => $"seed {Seed} of {(Sites ? "sites" : "links")}, {TroubledMs} ms of {string.Join(',', Troubles)}"
         + (Bug == PlantedBug.None ? "" : $", with {Bug}");
 }

@@ -30,20 +30,23 @@ public sealed class LinkSimulationSpecs(ITestOutputHelper output)
             Interlocked.Add(ref brought, run.Brought);
             return run.Digest;
         }, seed => $"-l -s {seed}", SeedRunner.Until);
-        output.WriteLine($"{seeds} seeds, digest {digest:x16}, {brought} changes arrived, CPU {Environment.CpuUsage.TotalTime - before}");
+        output.WriteLine(
+            $"{seeds} seeds, digest {digest:x16}, {brought} changes arrived, CPU {Environment.CpuUsage.TotalTime - before}");
         Assert.True(seeds < SeedsInTests || brought > seeds * 10, "the simulation hardly does anything");
     }
 
     private static LinkSettings Draw(ulong seed)
     {
         string? bug = Environment.GetEnvironmentVariable("PREDA_BUG"), lean = Environment.GetEnvironmentVariable("PREDA_LEAN");
-        LinkSettings settings = LinkSettings.Draw(seed, Enum.Parse<PlantedBug>(bug ?? lean ?? nameof(PlantedBug.None)), bug is not null);
+        LinkSettings settings = LinkSettings.Draw(
+            seed, Enum.Parse<PlantedBug>(bug ?? lean ?? nameof(PlantedBug.None)), bug is not null);
         if (Environment.GetEnvironmentVariable("PREDA_TROUBLES") is { } names)
-            settings = settings with { Troubles = [.. names.Split(',', StringSplitOptions.RemoveEmptyEntries).Select(Enum.Parse<LinkTrouble>)] };
+            settings = settings with { Troubles = [.. names.Split(',').Where(one => one != "").Select(Enum.Parse<LinkTrouble>)] };
         return settings with { TroubledMs = (int?)SeedRunner.Number("PREDA_UNTIL") ?? settings.TroubledMs };
     }
 
-    private static InvariantException? FaultOf(LinkSettings settings) => Record.Exception(() => TwoClusters.Run(settings)) as InvariantException;
+    private static InvariantException? FaultOf(LinkSettings settings)
+        => Record.Exception(() => TwoClusters.Run(settings)) as InvariantException;
 
     private void RunOne(LinkSettings settings)
     {

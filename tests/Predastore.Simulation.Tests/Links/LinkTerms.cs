@@ -3,10 +3,12 @@ using Predastore.Actors.Metadata;
 
 namespace Predastore.Simulation.Tests.Links;
 
-/// <summary>What a link was asked to send, and since when. It reads the rules anew, so that it shares no bug with the product.</summary>
+/// <summary>
+/// What a link was asked to send, and since when. It reads the rules anew, so that it shares no bug with the product.
+/// </summary>
 internal sealed record LinkTerms(LinkRow Link, BucketLink Wanted, bool RemoteDeletes, ulong Index, long SinceMs)
 {
-    public bool Fits(VersionRow row) => Wanted.Site || (!row.Expired && RuleOf(row) is { } rule && (rule.Markers || !row.DeleteMarker));
+    public bool Fits(VersionRow row) => !row.Expired && RuleOf(row) is { } rule && (rule.Markers || !row.DeleteMarker);
 
     /// <summary>True if the link must bring this state of a slot.</summary>
     public bool Owes(ImmutableArray<SlotState> states, int at)
@@ -14,8 +16,6 @@ internal sealed record LinkTerms(LinkRow Link, BucketLink Wanted, bool RemoteDel
         SlotState state = states[at];
         if (state.Row.BucketId != Link.BucketId || !Fits(state.Row))
             return false;
-        if (Wanted.Site)
-            return state.IsLive || state.Index > Index;
         LinkRule rule = RuleOf(state.Row)!;
         if (!state.IsLive)
             return state.Cause == Cause.Client && state.Index > Index && rule.Deletes && RemoteDeletes && Owes(states, at - 1);
@@ -23,7 +23,8 @@ internal sealed record LinkTerms(LinkRow Link, BucketLink Wanted, bool RemoteDel
         // A version counts if it was written or tagged after the rule began.
         for (int i = at; !rule.Existing && i >= 0 && states[i].Index > Index; i--)
         {
-            if (i == 0 || !states[i - 1].Row.Position.Equals(state.Row.Position) || !states[i - 1].Row.Tags.Equals(states[i].Row.Tags))
+            if (i == 0 || !states[i - 1].Row.Position.Equals(state.Row.Position)
+                || !states[i - 1].Row.Tags.Equals(states[i].Row.Tags))
                 return true;
         }
 

@@ -8,7 +8,9 @@ using Predastore.Simulation.Tests.Raft;
 
 namespace Predastore.Simulation.Tests.Links;
 
-/// <summary>The shards and the keyring of a cluster. A key is the name of the cluster, so one that was not wrapped anew shows.</summary>
+/// <summary>
+/// The shards and the keyring of a cluster. A key is the name of the cluster, so one that was not wrapped anew shows.
+/// </summary>
 internal sealed class MemoryBytes(string cluster) : ILinkKeys
 {
     public const int InlineBytesMax = 40;
@@ -19,6 +21,9 @@ internal sealed class MemoryBytes(string cluster) : ILinkKeys
     private readonly Dictionary<ByteString, byte[]> _bodies = [];
 
     public ByteString Key { get; } = ByteString.CopyFromUtf8(cluster);
+
+    /// <summary>Of the keyring. Two sites share it.</summary>
+    public ByteString SealKey { get; set; } = ByteString.CopyFromUtf8(cluster);
 
     public bool KeyringIsAway { get; set; }
 
@@ -56,9 +61,11 @@ internal sealed class MemoryBytes(string cluster) : ILinkKeys
         return new Command { PutPart = put };
     }
 
-    public Task<InnerSeal> ExportAsync(InnerSeal seal, RemoteRow remote, CancellationToken cancel) => Rewrap(seal, Key, Exported);
+    public Task<InnerSeal> ExportAsync(InnerSeal seal, RemoteRow remote, CancellationToken cancel)
+        => Rewrap(seal, SealKey, Exported);
 
-    public Task<InnerSeal> ImportAsync(InnerSeal seal, LinkKeyRow key, CancellationToken cancel) => Rewrap(seal, Exported, Key);
+    public Task<InnerSeal> ImportAsync(InnerSeal seal, LinkKeyRow key, CancellationToken cancel)
+        => Rewrap(seal, Exported, SealKey);
 
     public Task<InnerKey> OpenAsync(InnerSeal seal, CancellationToken cancel)
         => throw new InvariantException("a link between two Predastores has asked for an inner key");

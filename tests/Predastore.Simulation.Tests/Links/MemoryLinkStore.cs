@@ -2,10 +2,13 @@ using System.IO.Pipelines;
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
+using Predastore.Shards.Crypto;
 
 namespace Predastore.Simulation.Tests.Links;
 
-/// <summary>The store of a node: the real state machine, with bytes in memory. Each call takes time, and fails as a real one may.</summary>
+/// <summary>
+/// The store of a node: the real state machine, with bytes in memory. Each call takes time, and fails as a real one may.
+/// </summary>
 internal sealed class MemoryLinkStore(LinkWorld world, SimNode node) : ILinkStore
 {
     public uint FeatureLevel => FeatureLevels.Max;
@@ -24,6 +27,7 @@ internal sealed class MemoryLinkStore(LinkWorld world, SimNode node) : ILinkStor
 
     public async Task<CommandResult> ExecuteAsync(Command command, CancellationToken cancel)
     {
+        command.CreateBucket?.Key ??= new WrappedKey { KeyVersion = 1, Blob = Cluster.Bytes.Key };
         command.TimeMs = node.GetUtcNow().ToUnixTimeMilliseconds();
         command.ChangeLink?.Walk = Math.Min(command.ChangeLink.Walk, world.Settings.PageRows);
         command.ChangeLink?.Sweep = Math.Min(command.ChangeLink.Sweep, world.Settings.PageRows);
@@ -116,7 +120,7 @@ internal sealed class MemoryLinkStore(LinkWorld world, SimNode node) : ILinkStor
 
         public byte[] Body => body;
 
-        public Predastore.Shards.Crypto.InnerKey? Key { get; set; }
+        public InnerKey? Key { get; set; }
 
         public Task StartAsync(long offset, long length, CancellationToken cancel)
         {

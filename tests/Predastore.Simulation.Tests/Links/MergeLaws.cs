@@ -10,7 +10,9 @@ internal static class MergeLaws
     private const string Bucket = "photos";
     private const string KeyId = LinkKeyRow.IdPrefix + "00000000000000000001";
 
-    /// <summary>Clients make some requests. Their offers arrive in the given order, and then all of them in a random one.</summary>
+    /// <summary>
+    /// Clients make some requests. Their offers arrive in the given order, and then all of them in a random one.
+    /// </summary>
     /// <exception cref="InvariantException">The target has other rows than the source.</exception>
     public static void Check(LinkSettings settings, int requests, int[] order)
     {
@@ -20,7 +22,8 @@ internal static class MergeLaws
         var client = new SimClient(world, source);
         foreach (SimClient maker in (SimClient[])[client, new(world, target)])
             maker.Make(Bucket, (Versioning)(kind % 3), locks: kind == 3);
-        target.Must(new Command { PutLinkKey = new LinkKeyRow { Id = KeyId, Name = "east", Buckets = { Bucket }, Deletes = true } });
+        target.Must(
+            new Command { PutLinkKey = new LinkKeyRow { Id = KeyId, Name = "east", Buckets = { Bucket }, Deletes = true } });
         ulong link = Link(source);
         List<LinkOffer> offers = [];
         for (int i = 0; i < requests; i++)
@@ -41,8 +44,10 @@ internal static class MergeLaws
     private static ulong Link(SimCluster source)
     {
         var allowed = new RemoteAllowance { Account = SimClient.Owner, Pattern = "*" };
-        source.Must(new Command { PutRemote = new RemoteRow { Name = "west", KeyId = KeyId, Deletes = true, Allows = { allowed } } });
-        var link = new BucketLink { Remote = "west", Target = Bucket, Rules = { new LinkRule { Markers = true, Deletes = true } } };
+        source.Must(
+            new Command { PutRemote = new RemoteRow { Name = "west", KeyId = KeyId, Deletes = true, Allows = { allowed } } });
+        var link =
+            new BucketLink { Remote = "west", Target = Bucket, Rules = { new LinkRule { Markers = true, Deletes = true } } };
         var update = new UpdateBucket { Name = Bucket, Links = new BucketLinks { Items = { link } } };
         return source.Must(new Command { UpdateBucket = update }).Bucket.Links[0].Id;
     }
@@ -71,7 +76,9 @@ internal static class MergeLaws
     }
 
     private static string Rows(SimCluster cluster) => string.Concat(
-        cluster.Answer(new Query { ListVersions = new ListVersions { Bucket = Bucket, AllVersions = true, Limit = 1_000 } }).Entries
-            .Select(entry => new VersionRow(entry.Version) { BucketId = 0, Replica = false, Size = 0, Parts = 0, InnerSeal = null })
+        cluster.Answer(new Query { ListVersions = new ListVersions { Bucket = Bucket, AllVersions = true, Limit = 1_000 } })
+            .Entries
+            .Select(
+                entry => new VersionRow(entry.Version) { BucketId = 0, Replica = false, Size = 0, Parts = 0, InnerSeal = null })
             .Select(Brief.Of));
 }

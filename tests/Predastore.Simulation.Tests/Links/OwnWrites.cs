@@ -12,9 +12,11 @@ internal static class OwnWrites
         {
             if (applied.Cause == Cause.Link || !after.IsLive || after.Row.Position.Equals(before?.Row.Position))
                 continue;
-            QueryResult read = applied.Cluster.Answer(new Query { GetVersion = new GetVersion { Bucket = slot.Bucket, Key = slot.Key } });
+            QueryResult read = applied.Cluster.Answer(
+                new Query { GetVersion = new GetVersion { Bucket = slot.Bucket, Key = slot.Key } });
             InvariantException.Check(
-                after.Row.Position.Equals(read.Version?.Position), $"{applied.Cluster.Name} has written {slot}, and reads {Brief.Of(read.Version)}");
+                after.Row.Position.Equals(read.Version?.Position),
+                $"{applied.Cluster.Name} has written {slot}, and reads {Brief.Of(read.Version)}");
         }
     }
 }

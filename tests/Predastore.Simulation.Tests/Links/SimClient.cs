@@ -1,10 +1,13 @@
 using System.Security.Cryptography;
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Replication;
 
 namespace Predastore.Simulation.Tests.Links;
 
-/// <summary>The clients and the lifecycle of one cluster. Each call is one request, at some moment between the steps of a link.</summary>
+/// <summary>
+/// The clients and the lifecycle of one cluster. Each call is one request, at some moment between the steps of a link.
+/// </summary>
 internal sealed class SimClient(LinkWorld world, SimCluster cluster)
 {
     public const int PartNumberMax = 5;
@@ -57,7 +60,8 @@ internal sealed class SimClient(LinkWorld world, SimCluster cluster)
     public void Make(string name, Versioning versioning, bool locks)
     {
         var key = new WrappedKey { KeyVersion = 1, Blob = cluster.Bytes.Key };
-        cluster.Apply(new Command { CreateBucket = new CreateBucket { Name = name, Owner = Owner, ObjectLock = locks, Key = key } });
+        cluster.Apply(
+            new Command { CreateBucket = new CreateBucket { Name = name, Owner = Owner, ObjectLock = locks, Key = key } });
         if (versioning != Versioning.Off && !locks)
             Set(name, versioning);
     }
@@ -67,7 +71,8 @@ internal sealed class SimClient(LinkWorld world, SimCluster cluster)
 
     private static DeleteItem ForEver(VersionRow row) => new() { Key = row.Key, VersionId = VersionId.Format(row) };
 
-    private static string EtagOf(byte[] body) => Convert.ToHexStringLower(SHA256.HashData(body.AsSpan(0, Math.Min(body.Length, 64))), 0, 16);
+    private static string EtagOf(byte[] body)
+        => Convert.ToHexStringLower(SHA256.HashData(body.AsSpan(0, Math.Min(body.Length, 64))), 0, 16);
 
     private static Checksum ChecksumOf(byte[] body)
     {
@@ -88,7 +93,8 @@ internal sealed class SimClient(LinkWorld world, SimCluster cluster)
     private byte[] Body(bool mayBeEmpty)
     {
         int draw = world.Random.Next(100);
-        byte[] body = new byte[draw < 5 && mayBeEmpty ? 0 : draw < 96 ? 20 + world.Random.Next(40) : Actors.Replication.LinkLimits.SmallBytesMax + 100];
+        int size = draw < 96 ? 20 + world.Random.Next(40) : LinkLimits.SmallBytesMax + 100;
+        byte[] body = new byte[draw < 5 && mayBeEmpty ? 0 : size];
         BitConverter.TryWriteBytes(body, world.Random.Next());
         return body;
     }
@@ -104,7 +110,7 @@ internal sealed class SimClient(LinkWorld world, SimCluster cluster)
         LegalHold = bucket.ObjectLock && world.Random.Chance(150),
         Retention = bucket.ObjectLock && world.Random.Chance(300) ? Retention() : null,
         InnerSeal = world.Random.Chance(100)
-            ? new InnerSeal { Kind = InnerSealKind.InnerSealKms, Key = cluster.Bytes.Key, KeyId = "k", Salt = Salt() }
+            ? new InnerSeal { Kind = InnerSealKind.InnerSealKms, Key = cluster.Bytes.SealKey, KeyId = "k", Salt = Salt() }
             : null,
     };
 
@@ -139,7 +145,8 @@ internal sealed class SimClient(LinkWorld world, SimCluster cluster)
             ChecksumAlgorithm = ChecksumAlgorithm.ChecksumCrc32C,
             ChecksumType = ChecksumType.ChecksumComposite,
         };
-        ByteString id = cluster.Apply(new Command { CreateUpload = new CreateUpload { Bucket = bucket.Name, Upload = upload } }).UploadId;
+        ByteString id = cluster.Apply(new Command { CreateUpload = new CreateUpload { Bucket = bucket.Name, Upload = upload } })
+            .UploadId;
         var complete = new CompleteUpload { Bucket = bucket.Name, Key = key, UploadId = id };
         for (int number = 1 + world.Random.Next(2); number <= PartNumberMax && !id.IsEmpty; number += 1 + world.Random.Next(4))
         {
@@ -147,7 +154,8 @@ internal sealed class SimClient(LinkWorld world, SimCluster cluster)
             var part = new PartRow { Number = (uint)number, Etag = EtagOf(body), Checksum = ChecksumOf(body) };
             part.InnerSalt = row.InnerSeal is null ? ByteString.Empty : Salt();
             complete.Parts.Add(new CompletePart { Number = part.Number, Etag = part.Etag });
-            cluster.Apply(cluster.Bytes.With(new PutPart { Bucket = bucket.Name, Key = key, UploadId = id, Part = part }, bucket, body));
+            cluster.Apply(
+                cluster.Bytes.With(new PutPart { Bucket = bucket.Name, Key = key, UploadId = id, Part = part }, bucket, body));
         }
 
         cluster.Apply(new Command { CompleteUpload = complete });
@@ -155,7 +163,8 @@ internal sealed class SimClient(LinkWorld world, SimCluster cluster)
 
     private void Delete(BucketRow bucket, DeleteItem item) => cluster.Apply(new Command
     {
-        DeleteVersions = new DeleteVersions { Bucket = bucket.Name, Owner = Owner, Items = { item }, BypassGovernance = world.Random.Chance(400) },
+        DeleteVersions =
+            new() { Bucket = bucket.Name, Owner = Owner, Items = { item }, BypassGovernance = world.Random.Chance(400) },
     });
 
     private void Update(BucketRow bucket, VersionRow row)

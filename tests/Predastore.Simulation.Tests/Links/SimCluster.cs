@@ -42,7 +42,8 @@ internal sealed class SimCluster : IDisposable
         Nodes = [new(world, this), new(world, this)];
         Ledger = new Ledger(this);
         ByteString id = ByteString.CopyFrom(SHA256.HashData(Bytes.Key.Span), 0, 16);
-        var ring = new RingRow { DataShards = 1, Members = { new RingMember { StorageId = 1, Node = 1, Host = name, Weight = 1 } } };
+        var ring =
+            new RingRow { DataShards = 1, Members = { new RingMember { StorageId = 1, Node = 1, Host = name, Weight = 1 } } };
         Must(new Command { InitCluster = new InitCluster { ClusterId = id, Region = "r", Ring = ring, KeyFingerprint = id } });
         for (uint level = 2; level <= FeatureLevels.Max; level++)
             Must(new Command { RaiseLevel = new RaiseLevel { Level = level, Origin = StampClock.NewOrigin() } });
@@ -63,7 +64,10 @@ internal sealed class SimCluster : IDisposable
     public long OffsetMs { get; set; }
 
     /// <summary>The latest time that any clock of this cluster has shown. T is judged by it.</summary>
-    public long LatestMs => Saw(Math.Max(_latestMs, Math.Max(Nodes[0].NowMs, Nodes[1].NowMs)));
+    public long LatestMs => Math.Max(OwnLatestMs, Twin?.OwnLatestMs ?? 0);
+
+    /// <summary>The other site. After a switch T comes from its clocks, so they count too.</summary>
+    public SimCluster? Twin { get; set; }
 
     public int Restores { get; private set; }
 
@@ -75,6 +79,8 @@ internal sealed class SimCluster : IDisposable
 
     /// <summary>The rows as they are now.</summary>
     public MetadataReader Rows => new(_rows.View());
+
+    private long OwnLatestMs => Saw(Math.Max(_latestMs, Math.Max(Nodes[0].NowMs, Nodes[1].NowMs)));
 
     public long Saw(long ms)
     {
@@ -109,7 +115,8 @@ internal sealed class SimCluster : IDisposable
     public CommandResult Must(Command command)
     {
         CommandResult result = Apply(command);
-        InvariantException.Check(result.Code == ResultCode.ResultOk, $"{command.OpCase} at {Name}: {result.Code} {result.Message}");
+        InvariantException.Check(
+            result.Code == ResultCode.ResultOk, $"{command.OpCase} at {Name}: {result.Code} {result.Message}");
         return result;
     }
 

@@ -91,7 +91,8 @@ internal sealed class SimPeer(TwoClusters pair, SimNode from, string keyId) : IL
         }
         catch (Exception error) when (error is LinkException or StoreException)
         {
-            reply = () => answer.TrySetException(error as LinkException ?? new LinkException(LinkFault.Unreachable, error.Message));
+            reply = ()
+                => answer.TrySetException(error as LinkException ?? new LinkException(LinkFault.Unreachable, error.Message));
         }
 
         if (!pair.LineFrom(_to).Carry(() => from.After(0, reply), isRequest: false))

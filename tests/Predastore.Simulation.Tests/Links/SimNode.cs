@@ -3,7 +3,9 @@ using Predastore.Simulation.Tests.Store;
 
 namespace Predastore.Simulation.Tests.Links;
 
-/// <summary>One life of a node of a <see cref="SimCluster"/>, and its clock. Nothing that it waits for comes after its death.</summary>
+/// <summary>
+/// One life of a node of a <see cref="SimCluster"/>, and its clock. Nothing that it waits for comes after its death.
+/// </summary>
 internal sealed class SimNode : TimeProvider
 {
     private readonly LinkWorld _world;

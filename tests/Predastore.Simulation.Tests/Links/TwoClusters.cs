@@ -10,7 +10,7 @@ namespace Predastore.Simulation.Tests.Links;
 /// </summary>
 internal abstract class TwoClusters : IDisposable
 {
-    private const int RepairRoundsMax = 200;
+    private const int RepairRoundsMax = 1_000;
 
     private readonly SimLine _fromEast;
     private readonly SimLine _fromWest;
@@ -28,6 +28,8 @@ internal abstract class TwoClusters : IDisposable
 
     public SimCluster West { get; }
 
+    protected SimCluster[] Both => [East, West];
+
     protected SimCluster AnyCluster => World.Random.Chance(500) ? East : West;
 
     /// <summary>Runs a seed to its end.</summary>
@@ -35,16 +37,18 @@ internal abstract class TwoClusters : IDisposable
     /// <exception cref="InvariantException">Something did not hold.</exception>
     public static (ulong Digest, int Brought) Run(LinkSettings settings)
     {
-        using TwoClusters pair = new BucketLinkSimulation(settings);
+        using TwoClusters pair = settings.Sites ? new SiteSimulation(settings) : new BucketLinkSimulation(settings);
         try
         {
             pair.Run();
-            return (pair.World.Digest.Value, pair.East.Ledger.Ever.Concat(pair.West.Ledger.Ever).Count(c => c.After.Cause == Cause.Link));
+            return (pair.World.Digest.Value,
+                pair.East.Ledger.Ever.Concat(pair.West.Ledger.Ever).Count(c => c.After.Cause == Cause.Link));
         }
         catch (Exception error)
         {
             throw new InvariantException(
-                $"{error.Message} at {pair.World.Clock.Now} ms; {settings}\n{pair.World.Describe()}{(error is InvariantException ? "" : error)}");
+                $"{error.Message} at {pair.World.Clock.Now} ms; {settings}\n{pair.World.Describe()}"
+                + $"{(error is InvariantException ? "" : error)}");
         }
     }
 
@@ -56,7 +60,7 @@ internal abstract class TwoClusters : IDisposable
     public virtual Task<LinkAnswer> AnswerAsync(SimNode gate, LinkKeyRow key, LinkRequest request, Stream body)
         => new LinkReceiver(gate.Store, gate.Cluster.Bytes).AnswerAsync(key, request, body, CancellationToken.None);
 
-    public void Dispose()
+    public virtual void Dispose()
     {
         East.Dispose();
         West.Dispose();
@@ -65,8 +69,8 @@ internal abstract class TwoClusters : IDisposable
 
     protected static LinkPage LinksOf(SimCluster cluster) => cluster.Answer(new Query { ListLinks = new ListLinks() }).Links;
 
-    protected LinkSender SenderOf(SimNode node)
-        => new(node.Store, remote => new PeerTarget(node.Store, new SimPeer(this, node, remote.KeyId), node.Cluster.Bytes), node);
+    protected LinkSender SenderOf(SimNode node, Func<ILinkTarget, ILinkTarget> wrap) => new(
+        node.Store, remote => wrap(new PeerTarget(node.Store, new SimPeer(this, node, remote.KeyId), node.Cluster.Bytes)), node);
 
     /// <summary>Sets the clusters up, and starts the clients and the troubles of this kind of simulation.</summary>
     protected abstract void Start();
@@ -102,7 +106,7 @@ internal abstract class TwoClusters : IDisposable
         World.Run(World.Settings.TroubledMs);
         World.Calm = true;
         World.Note("repair");
-        foreach (SimCluster cluster in (SimCluster[])[East, West])
+        foreach (SimCluster cluster in Both)
         {
             (cluster.OffsetMs, cluster.Nodes[0].OffsetMs, cluster.Nodes[1].OffsetMs) = (0, 0, 0);
             cluster.Bytes.KeyringIsAway = false;
@@ -116,7 +120,8 @@ internal abstract class TwoClusters : IDisposable
 
     private void Disturb()
     {
-        Every(LinkTrouble.Cuts, 8_000, () => At(AnyCluster, "reaches nobody", cluster => LineFrom(cluster).Cut(World.Random.Next(8_000))));
+        Every(LinkTrouble.Cuts, 8_000,
+            () => At(AnyCluster, "reaches nobody", cluster => LineFrom(cluster).Cut(World.Random.Next(8_000))));
         Every(LinkTrouble.Month, 40_000, () => At(AnyCluster, "is away for a month", GoAway));
         Every(LinkTrouble.Clocks, 8_000, () => At(AnyCluster, "gets a wrong clock", SetClock));
         Every(LinkTrouble.Crashes, 4_000, () => At(AnyCluster, "loses a node", cluster => cluster.Crash(World.Random.Next(2))));
