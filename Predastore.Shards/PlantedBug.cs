@@ -175,6 +175,15 @@ internal enum PlantedBug
 
     /// <summary>A primary steps down before its standby has everything.</summary>
     SwitchNotDrained,
+
+    /// <summary>A promoted site stays in the era of the old primary.</summary>
+    PromotionKeepsEra,
+
+    /// <summary>A rejoin forgets a write that loses, and does not copy it to lost and found.</summary>
+    LostWriteNotCopied,
+
+    /// <summary>The T of a primary does not wait for its settings.</summary>
+    SettingsNotAwaited,
 }
 
 /// <summary>

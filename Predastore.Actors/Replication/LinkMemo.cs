@@ -11,6 +11,7 @@ internal sealed class LinkMemo(TimeProvider time)
     private static readonly TimeSpan BackoffMin = TimeSpan.FromMilliseconds(250), Slice = TimeSpan.FromSeconds(5);
 
     private long? _greetedAt, _failedAt, _retriedAt;
+    private long _sentAtGreeting;
     private TimeSpan _backoff;
     private volatile bool _hasSent;
 
@@ -37,7 +38,7 @@ internal sealed class LinkMemo(TimeProvider time)
 
     /// <summary>A site tells its time once for all its links, so those greet only to let the target drop its graves.</summary>
     public bool IsGreetingDue(LinkRow link) => link.Error is not null || _greetedAt is null
-        || (_hasSent ? Passed(_greetedAt, Soon) : !link.Site && Passed(_greetedAt, Heartbeat));
+        || (_hasSent || link.Sent != _sentAtGreeting ? Passed(_greetedAt, Soon) : !link.Site && Passed(_greetedAt, Heartbeat));
 
     public bool IsRetryDue(LinkRow link) => link.Failing > 0 && Passed(_retriedAt, Soon);
 
@@ -47,7 +48,8 @@ internal sealed class LinkMemo(TimeProvider time)
         Turn = turn();
     }
 
-    public void Greeted() => (_greetedAt, _hasSent) = (time.GetTimestamp(), false);
+    // The count also tells of what a former leader sends after this greeting.
+    public void Greeted(LinkRow link) => (_greetedAt, _hasSent, _sentAtGreeting) = (time.GetTimestamp(), false, link.Sent);
 
     public void Sent() => _hasSent = true;
 
@@ -58,7 +60,7 @@ internal sealed class LinkMemo(TimeProvider time)
     /// <summary>The link rests, each time for twice as long. A switch of sites waits for its links, so they rest less.</summary>
     public void Failed(bool isSite) => (_failedAt, _backoff) = (
         time.GetTimestamp(),
-            TimeSpan.FromTicks(Math.Clamp(_backoff.Ticks * 2, BackoffMin.Ticks, (isSite ? 2 * Soon : Heartbeat).Ticks)));
+        TimeSpan.FromTicks(Math.Clamp(_backoff.Ticks * 2, BackoffMin.Ticks, (isSite ? 2 * Soon : Heartbeat).Ticks)));
 
     private bool Passed(long? since, TimeSpan span) => since is null || time.GetElapsedTime(since.Value) >= span;
 }

@@ -103,7 +103,7 @@ internal sealed class LinkTurn(LinkSender sender, ulong id, LinkMemo memo)
     private async Task GreetAsync(LinkRead read, Deliveries deliveries, CancellationToken cancel)
     {
         LinkRow link = read.View.Link;
-        memo.Greeted();
+        memo.Greeted(link);
         PeerMark? peer = await read.End.Target.GreetAsync(deliveries.WithFloor(read.View), cancel).ConfigureAwait(false);
         if (link.Error is null && (peer is null || peer.Equals(link.Peer)))
         {

@@ -1,5 +1,6 @@
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Replication;
+using Predastore.Shards;
 
 namespace Predastore.Actors.Sites;
 
@@ -65,6 +66,8 @@ internal sealed class RejoinBatch(SiteParts parts, SiteView view, SiteState prim
     // Returns those that have arrived.
     private async Task<List<Write>> SendAsync(Write[] writes, BucketRow? target, bool isLost)
     {
+        if (isLost && Planted.Has(PlantedBug.LostWriteNotCopied))
+            return [.. writes];
         if (writes.Length == 0 || target is null)
             return [];
 

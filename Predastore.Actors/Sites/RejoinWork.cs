@@ -97,6 +97,10 @@ internal sealed class RejoinWork(SiteParts parts, CancellationToken cancel)
             if (page.Links is not { Versions.Count: > 0 })
                 return;
 
+            // This site was promoted during the pass. If its new writes went now, their deletions would not follow.
+            if (page.Links.Versions.Any(row => row.Due.Born && row.Due.First > page.Links.Links[0].Taken))
+                return;
+
             var batch = new RejoinBatch(parts, view, primary, page, cancel);
             IReadOnlyList<SiteNote> notes = await batch.BringAsync().ConfigureAwait(false);
             _isLeft |= notes.Count < page.Links.Versions.Count;

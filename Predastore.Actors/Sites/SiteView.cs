@@ -1,5 +1,6 @@
 using System.Globalization;
 using Predastore.Actors.Metadata;
+using Predastore.Shards;
 
 namespace Predastore.Actors.Sites;
 
@@ -33,7 +34,8 @@ public sealed record SiteView(QueryResult Result, long ReadMs)
     {
         { Follows: true, UntilMs: > 0 } => Row.UntilMs,
         { Leads: true, Whole: false, Rejoin: RejoinPhase.RejoinNone } when !IsRestored && ObjectsUntilMs is { } objects
-            => Row.HasUnconfirmed ? Math.Min(objects, Row.ChangedSinceMs) : objects,
+            => Row.HasUnconfirmed && !Planted.Has(PlantedBug.SettingsNotAwaited)
+                ? Math.Min(objects, Row.ChangedSinceMs) : objects,
         _ => null,
     };
 

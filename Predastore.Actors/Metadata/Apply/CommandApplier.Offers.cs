@@ -102,6 +102,8 @@ internal sealed partial class CommandApplier
     // Null if the bucket has a place for a version that it lacks.
     private MergeOutcome? Hindrance(BucketRow bucket, LinkKeyRow key, VersionRow row)
     {
+        if (WasChangedSinceVerdict(bucket, row))
+            return new MergeOutcome { Merged = Merged.Stale };
         if (row.IsNull && _rows.NullVersion(bucket.Id, row.Key) is { } holder)
         {
             if (Stamp.IsBelow(row.Position, holder.Position))

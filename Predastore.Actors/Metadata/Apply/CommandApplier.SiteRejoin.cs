@@ -85,6 +85,11 @@ internal sealed partial class CommandApplier
         return null;
     }
 
+    // A client of the primary may delete a version after the rejoin has judged it. The next pass judges it again.
+    private bool WasChangedSinceVerdict(BucketRow bucket, VersionRow row)
+        => _head is { Site: true } head && head.Source == head.Target
+            && bucket.Links.Any(link => link.Site && _rows.Due(link.Id, row.Key, row.Slot) is not null);
+
     private BucketRow? BucketOf(SiteNote note)
         => _rows.Bucket(note.Bucket) is { Uid: not null } row && row.Uid.Equals(note.Uid) ? row : null;
 

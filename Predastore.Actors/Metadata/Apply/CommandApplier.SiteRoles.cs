@@ -102,7 +102,10 @@ internal sealed partial class CommandApplier
             case SiteRole.SiteFormer when site.Leads:
                 SetRole(site, SiteRole.SiteFormer, site.Era);
                 site.PeerEra = peer.Era;
-                _rows.SiteLinks().ForEach(link => LinkOf(link.Id).Paused = true);
+
+                // A rejoin may send all that is due. If this site is promoted again, the deletions of it must follow.
+                foreach (LinkRow link in _rows.SiteLinks().Select(one => LinkOf(one.Id)))
+                    (link.Paused, link.Taken) = (true, link.Changes);
                 break;
             case SiteRole.SiteFormer:
                 site.PeerEra = peer.Era;
@@ -176,8 +179,9 @@ internal sealed partial class CommandApplier
                 "This site is the primary, in a switch. Let it take writes again with 's3d admin site switch --cancel'.");
 
         ulong era = Math.Max(site.Era, site.PeerEra) + 1;
+        ulong own = era % 2 == 1 == site.Odd ? era : era + 1;
         bool wasRestored = site.Role == SiteRole.SiteFormer && site.Origin != _rows.Counters().Origin;
-        BecomePrimary(site, era % 2 == 1 == site.Odd ? era : era + 1, walks: wasRestored);
+        BecomePrimary(site, Planted.Has(PlantedBug.PromotionKeepsEra) ? site.Era : own, walks: wasRestored);
         site.Rejoin = RejoinPhase.RejoinAwaited;
         site.Noted.Clear();
         return null;
