@@ -50,7 +50,8 @@ public sealed record SiteView(QueryResult Result, long ReadMs)
                 yield return "This primary was restored from a backup, and sends nothing. The standby may be newer: promote it, "
                     + "or overwrite it with 's3d admin site resume'.";
             if (Row is { Leads: true, Rejoin: RejoinPhase.RejoinAwaited })
-                yield return "This site has no standby now. When the other site is back, run 's3d admin site rejoin' here.";
+                yield return "This site has no standby now. When the other site is back, run 's3d admin site rejoin' here. "
+                    + "If it has lost its data, run 's3d admin site leave', and join an empty cluster.";
             if (Row.Problem.Length > 0)
                 yield return $"The other site {Row.Remote} has a problem since {TextOf(Row.ProblemSinceMs)}: {Row.Problem}";
             if (Row.Follows && ReadMs - Row.HeardMs > SilentMsMax)

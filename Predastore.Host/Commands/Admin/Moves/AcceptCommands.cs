@@ -79,7 +79,8 @@ internal static class AcceptCommands
         lines.WriteLine("It is shown only now. Put it into a file at the other cluster, and run there:");
         lines.WriteLine(
             $"  s3d admin remote set --name NAME --address https://HOST:PORT --key-id {key.KeyId} --secret-file FILE"
-            + string.Concat(key.Buckets.Select(pattern => $" --allow 'ACCOUNT:{pattern}'")) + (key.Deletes ? " --deletes" : ""));
+            + string.Concat(key.Buckets.Select(pattern => $" --allow 'ACCOUNT:{pattern}'"))
+            + (key is { Deletes: true, Site: false } ? " --deletes" : ""));
         lines.WriteLine("The address is that of this cluster's S3 API. Add --ca FILE if its certificate has a CA of its own.");
     }
 }
