@@ -38,7 +38,7 @@ export function form(fields, buttons, work) {
 
 /**
  * A control with its label. `choices` (texts, or pairs of value and label) make it a select; `suggestions` leave the text free.
- * @type {(label: string, name: string, options?: Record<string, unknown>) => HTMLElement}
+ * @type {(label: string, name: string, options?: object) => HTMLElement}
  */
 export function field(label, name, { hint, choices, suggestions, tag = 'input', ...options } = {}) {
   const id = newId();
