@@ -47,4 +47,16 @@ public sealed class GoldenLogSpecs
 
         Assert.Equal(FirstCommands, applied.Order());
     }
+
+    [Fact]
+    public void Logs_should_have_every_command_that_this_program_knows()
+    {
+        HashSet<Command.OpOneofCase> applied = [Command.OpOneofCase.None];
+        foreach (string file in Directory.EnumerateFiles(Folder, "*.log.gz", SearchOption.AllDirectories))
+        {
+            applied.UnionWith(GoldenLog.Read(file).Entries.Select(entry => Command.Parser.ParseFrom(entry.Data.Span).OpCase));
+        }
+
+        Assert.Empty(Enum.GetValues<Command.OpOneofCase>().Except(applied));
+    }
 }

@@ -32,6 +32,9 @@ public sealed class LevelThreeGoldenLogWriter
         Redundancy(bench);
         new MoveCommands(bench).Run();
         new LinkCommands(bench).Run();
+        Run(bench, new Command { MoveOutbox = new MoveOutbox { Target = "hook", SkipThrough = 1 } });
+        Run(bench, new Command { PutTarget = new TargetRow { Name = "gone", BytesMax = 1 << 20, DaysMax = 1 } });
+        Run(bench, new Command { RemoveTarget = new RemoveTarget { Name = "gone" } });
         if (Environment.GetEnvironmentVariable("GOLDEN_LOGS") is { } folder)
             new GoldenLog(GoldenLog.HashOf(bench.Store), bench.Log).Write(Path.Combine(folder, "level-3.log.gz"));
     }
