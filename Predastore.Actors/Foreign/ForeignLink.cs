@@ -20,12 +20,15 @@ internal sealed record ForeignLink(
     public async Task StoreAsync(IEnumerable<SettledRow> rows)
     {
         foreach (List<SettledRow> some in LinkRows.Chunks(rows, row => row))
-        {
-            var command = new Command { ChangeLink = new ChangeLink { Link = View.Link.Id, Settled = { some } } };
-            CommandResult result = await Store.ExecuteAsync(command, Cancel).ConfigureAwait(false);
-            if (result.Code != ResultCode.ResultOk)
-                throw Ended();
-        }
+            await ChangeAsync(new ChangeLink { Settled = { some } }).ConfigureAwait(false);
+    }
+
+    public async Task ChangeAsync(ChangeLink change)
+    {
+        change.Link = View.Link.Id;
+        CommandResult result = await Store.ExecuteAsync(new Command { ChangeLink = change }, Cancel).ConfigureAwait(false);
+        if (result.Code != ResultCode.ResultOk)
+            throw Ended();
     }
 
     public async Task<QueryResult> QueryAsync(Query query)

@@ -17,10 +17,13 @@ internal sealed class HistoryDelivery(ForeignKey key) : KeyDelivery(key)
         await AddUnwalkedAsync().ConfigureAwait(false);
         Slots.Sort(
             (left, right) => (left.Position.Index, left.Position.Place).CompareTo((right.Position.Index, right.Position.Place)));
-        if (Link.LabelOf(Top) is { } label
-            && Slots.Find(slot => label.IsNull ? slot.Name is null : label.Stamp.Equals(slot.Name)) is { } own)
+        if (Link.LabelOf(Top) is { } label && await OwnerOfAsync(label).ConfigureAwait(false) is { } own)
+        {
+            Add(own);
             TakeTop(own, label);
-        if (Top is { DeleteMarker: true })
+        }
+
+        if (Top is { DeleteMarker: true } && !Slots.Exists(MayHaveReplaced))
             await TakeRepeatedMarkerAsync(Top.ForeignId).ConfigureAwait(false);
 
         Slot? below = null, failed = null;
@@ -49,6 +52,14 @@ internal sealed class HistoryDelivery(ForeignKey key) : KeyDelivery(key)
 
     private static ForeignRefusalException Waits(Slot failed)
         => new(failed.Error!.Fault, $"It waits for the older version {VersionId.Format(failed.Version!)}. {failed.Error.Text}");
+
+    // The current version may have gone again without being due, but only while an older one is.
+    private async Task<Slot?> OwnerOfAsync(CopyLabel label)
+        => Slots.Find(slot => label.IsNull ? slot.Name is null : label.Stamp.Equals(slot.Name))
+            ?? (Slots is [var oldest, ..] && Stamp.IsBelow(oldest.Position, label.Stamp)
+                && await NewestCopiedAsync().ConfigureAwait(false) is { } newest && newest.Position.Equals(label.Stamp)
+                    ? newest
+                    : null);
 
     // A kill may have come between the write of the current version there and the note of it here.
     private void TakeTop(Slot slot, CopyLabel label)
@@ -144,7 +155,7 @@ internal sealed class HistoryDelivery(ForeignKey key) : KeyDelivery(key)
         else
         {
             // A marker has no label. One that no version here accounts for is taken for it.
-            string? id = mayLieBelow && slot.Version is not null
+            string? id = mayLieBelow && slot is { Version: not null, Row.Due: null or { Again: > 0 } }
                 ? await _search.MarkerAboveAsync(below?.Copy.Id).ConfigureAwait(false)
                 : null;
             id ??= Top is { DeleteMarker: true } ? Top.ForeignId : null;
@@ -156,13 +167,23 @@ internal sealed class HistoryDelivery(ForeignKey key) : KeyDelivery(key)
             slot.Take(row.Position, found, Erases(slot));
 
         // A marker may have gone there just before a kill, and a null version may have replaced it here since.
-        if (slot is { Name: null, Row.Due: { } due } && due.First != due.Last && Erases(slot) && Top is { DeleteMarker: true }
+        if (MayHaveReplaced(slot) && Top is { DeleteMarker: true }
             && !await IsKnownAsync(Top.ForeignId).ConfigureAwait(false))
             slot.Copy.Replaced.Add(Top.ForeignId);
     }
 
-    private async Task<bool> IsKnownAsync(string id) => Slots.Exists(slot => slot.Ids.Concat(slot.Copy.Replaced).Contains(id))
-        || await Key.CoveredAsync().AnyAsync(one => new Slot(one.Row).Ids.Contains(id), Link.Cancel).ConfigureAwait(false);
+    private bool MayHaveReplaced(Slot slot)
+        => slot is { Name: null, Row.Due: { } due } && due.First != due.Last && Erases(slot);
+
+    // With a position, only the copies of older versions count.
+    private async Task<bool> IsKnownAsync(string id, Position? below = null)
+    {
+        return Slots.Exists(Has)
+            || await Key.CoveredAsync().AnyAsync(one => Has(new Slot(one.Row)), Link.Cancel).ConfigureAwait(false);
+
+        bool Has(Slot slot) => slot.Ids.Concat(slot.Copy.Replaced).Contains(id)
+            && (below is null || Stamp.IsBelow(slot.Copy.Position ?? slot.Position, below));
+    }
 
     private async Task RestoreCurrentAsync()
     {
@@ -175,9 +196,7 @@ internal sealed class HistoryDelivery(ForeignKey key) : KeyDelivery(key)
         // What somebody else has written there stays on top, and so does a newer version whose deletion did not go there.
         CopyLabel? label = Link.LabelOf(Top);
         bool isBehind = Top is null || (label is not null && Stamp.IsBelow(label.Stamp, newest.Position))
-            || (Top.DeleteMarker
-                && !Slots.Exists(slot => Stamp.IsBelow(newest.Position, slot.Position) && slot.Ids.Contains(Top.ForeignId))
-                && await IsKnownAsync(Top.ForeignId).ConfigureAwait(false));
+            || (Top.DeleteMarker && await IsKnownAsync(Top.ForeignId, newest.Position).ConfigureAwait(false));
         Add(newest);
         if (isBehind)
             await PutAsync(newest).ConfigureAwait(false);

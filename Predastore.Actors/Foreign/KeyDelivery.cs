@@ -14,6 +14,8 @@ internal abstract class KeyDelivery(ForeignKey key)
     /// <summary>Of one delivery. The other rows of the key stay due.</summary>
     protected const int SlotsMax = 256;
 
+    private const int ReadsMax = 3;
+
     protected ForeignKey Key => key;
 
     protected ForeignLink Link => key.Link;
@@ -30,7 +32,9 @@ internal abstract class KeyDelivery(ForeignKey key)
     /// <param name="asked">The rows that the sender has read. The key may have more.</param>
     public async Task<IReadOnlyList<SettledRow>> RunAsync(IEnumerable<DueVersion> asked)
     {
-        await ReadAsync([.. asked.Select(row => row.Due.First)]).ConfigureAwait(false);
+        HashSet<ulong> firsts = [.. asked.Select(row => row.Due.First)];
+        for (int reads = 1; !await TryReadAsync(firsts).ConfigureAwait(false) && reads < ReadsMax; reads++)
+            await Link.ChangeAsync(new ChangeLink { Take = true }).ConfigureAwait(false);
         try
         {
             if (Slots.Count > 0)
@@ -105,14 +109,23 @@ internal abstract class KeyDelivery(ForeignKey key)
     private List<SettledRow> Reports(bool settles)
         => [.. Slots.Select(slot => slot.Report(Link.View, key.Key, settles)).OfType<SettledRow>()];
 
-    private async Task ReadAsync(HashSet<ulong> asked)
+    // False if a version that is too new lies below one that would go. An old row of the null version may name the newest write.
+    private async Task<bool> TryReadAsync(HashSet<ulong> asked)
     {
+        Slots.Clear();
+        HasMore = false;
+        Position? skipped = null;
         int taken = 0;
         await foreach ((DueVersion row, LinkRow link) in key.DueAsync().ConfigureAwait(false))
         {
             bool isAsked = asked.Contains(row.Due.First);
             if (!isAsked && IsTooNew(row, link))
+            {
+                if (row.Version?.Position is { } at && (skipped is null || Stamp.IsBelow(at, skipped)))
+                    skipped = at;
                 continue;
+            }
+
             if (HasMore = taken == SlotsMax || Slots.Count == ForeignKey.VersionsMax)
                 break;
 
@@ -127,5 +140,6 @@ internal abstract class KeyDelivery(ForeignKey key)
         // The row of the null version comes first, whatever its position is.
         if (HasMore && Slots is [{ Name: null } first, .., var last] && Stamp.IsBelow(last.Position, first.Position))
             Slots.RemoveAt(0);
+        return skipped is null || !Slots.Exists(slot => Stamp.IsBelow(skipped, slot.Position));
     }
 }

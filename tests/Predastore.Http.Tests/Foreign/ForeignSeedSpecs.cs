@@ -106,10 +106,10 @@ public sealed class ForeignSeedSpecs(ITestOutputHelper output)
                 Assert.True(holds, both);
             }
 
-            // A refused version that lands late changes the order. After a kill it may also double a marker, which has no label.
+            // A refused version that lands late changes the order. After a kill it may also leave a double that no row names.
             Assert.DoesNotContain(await source.CompareAsync(isDeep: true), one => one.Kind switch
             {
-                FindingKind.FindingExtra => deletes && !(refuses && one.Text.Contains("marker", StringComparison.Ordinal)),
+                FindingKind.FindingExtra => deletes && !refuses,
                 FindingKind.FindingChanged => !refuses,
                 _ => true,
             });
@@ -119,16 +119,18 @@ public sealed class ForeignSeedSpecs(ITestOutputHelper output)
             ? "marker"
             : $"{row.Etag[..4]}{row.Etag[32..]} {row.Tags.FirstOrDefault()?.Value} {(row.LegalHold ? "held" : "")}";
 
+        private static string NameOf(VersionRow row) => (row.IsNull ? "null:" : "") + (row.DeleteMarker ? "-" : row.Etag[..4]);
+
         private async Task StepAsync(string step)
         {
+            if (step is "after put" or "after delete" or "after complete")
+                Log.Add($"THERE {other.LastChange}");
             if (!_isKilled && random.Next(25) == 0)
                 await WriteAsync();
             if (!_isKilled && (_isKilled = random.Next(25) == 0))
                 Log.Add($"KILL {step}");
             if (_isKilled)
                 throw new LinkException(LinkFault.Unreachable, "The sender is dead.");
-            if (step is "after put" or "after delete" or "after complete")
-                Log.Add(step[6..].ToUpperInvariant());
         }
 
         private async Task WriteAsync()
@@ -156,8 +158,8 @@ public sealed class ForeignSeedSpecs(ITestOutputHelper output)
                 8 when _hasLocks => ("locked", source.PutAsync(key, [text], lockedRow)),
                 _ => ("put", (Task)source.PutAsync(key, [text])),
             };
-            Log.Add($"{what} {key}");
             await work;
+            Log.Add($"{what} {key} [{string.Join(' ', (await source.VersionsAsync(key)).Select(NameOf))}]");
         }
     }
 }

@@ -21,6 +21,8 @@ internal sealed class ModelForeignStore(TimeProvider time) : IForeignStore
 
     public Dictionary<string, (VersionRow Row, Dictionary<uint, byte[]> Parts)> Uploads { get; } = [];
 
+    public string LastChange { get; private set; } = "";
+
     public List<string> Calls { get; } = [];
 
     /// <summary>Runs before each request and after it.</summary>
@@ -40,6 +42,7 @@ internal sealed class ModelForeignStore(TimeProvider time) : IForeignStore
         string id = State.HasVersions ? $"v{++_ids}" : VersionId.Null;
         Versions.RemoveAll(one => one.Row.Key == key && one.Row.ForeignId == id);
         Versions.Add(new(new VersionRow(row) { Key = key, ForeignId = id, Etag = etag, Size = (ulong)bytes.Length }, bytes));
+        LastChange = $"{key} gets {id} {(row.DeleteMarker ? "-" : etag[..Math.Min(4, etag.Length)])}";
         return new(id, etag);
     }
 
@@ -117,6 +120,7 @@ internal sealed class ModelForeignStore(TimeProvider time) : IForeignStore
             if (found.Row.LegalHold || Holds(found.Row, bypasses))
                 throw new ForeignRefusalException(LinkFault.Denied, "It is locked.");
             Versions.Remove(found);
+            LastChange = $"{name.Key} loses {found.Row.ForeignId}";
         }
 
         return "";
