@@ -47,8 +47,10 @@ internal sealed partial class CommandApplier
         {
             if (change.Walk > 0 && link.Walking && bucket.Move is null)
                 Walk(link, rules, (int)Math.Min(change.Walk, LinkRowsMax));
-            if (change.Check is { } check && (link.Check is null || (check.Deep && !link.Check.Deep)))
-                BeginCheck(link, check.Deep);
+
+            // One that runs begins anew, because it may have passed what the caller asks about.
+            if (change.Check is { } check)
+                BeginCheck(link, check.Deep || link.Check is { Deep: true });
             if (change.Compared is { } range && link.Check?.StartedMs == range.StartedMs && link.Check.Place == range.After)
                 Note(link, rules, range);
         }

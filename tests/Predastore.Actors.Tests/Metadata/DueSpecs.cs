@@ -136,6 +136,19 @@ public sealed class DueSpecs
     }
 
     [Fact]
+    public void Comparison_that_is_asked_for_should_begin_anew_and_stay_deep()
+    {
+        using var links = new LinkBench();
+        links.Change(new ChangeLink { Check = new LinkCheck { Deep = true } });
+        var range = new ComparedRange { StartedMs = links.Link.Check.StartedMs, Until = Bench.Bytes("half"), Compared = 5 };
+        Assert.Equal(5, links.Change(new ChangeLink { Compared = range }).Links.Links[0].Check.Compared);
+
+        links.Change(new ChangeLink { Check = new LinkCheck() });
+        links.Change(new ChangeLink { Compared = range });
+        Assert.Equal(new LinkCheck { StartedMs = range.StartedMs + 1, Deep = true }, links.Link.Check);
+    }
+
+    [Fact]
     public void Removed_link_should_be_swept_in_steps()
     {
         using var links = new LinkBench();
