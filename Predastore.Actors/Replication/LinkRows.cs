@@ -41,8 +41,6 @@ internal sealed class LinkRows(LinkSender sender, ulong id)
         if (page is not { Code: ResultCode.ResultOk, Links.Links: [{ Paused: false } link] })
             return null;
         LinkView view = LinkView.Of(page, link, page.Bucket, readMs);
-        if (!sender.Admits(view))
-            return null;
         if (!link.Site && !view.Remote.Permits(link.Owner, link.Target))
         {
             throw new LinkException(

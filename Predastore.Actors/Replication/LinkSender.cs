@@ -26,9 +26,6 @@ public sealed class LinkSender(ILinkStore store, Func<RemoteRow, ILinkTarget> op
         Tolerates = error => error is StoreException,
     };
 
-    /// <summary>Sees each read of a link, and may change its head. False holds the link back.</summary>
-    public Func<LinkView, bool> Admits { get; init; } = static _ => true;
-
     /// <summary>The far end of a remote. It is made anew when the row has changed.</summary>
     /// <exception cref="LinkException">It cannot be made.</exception>
     public ILinkTarget TargetOf(RemoteRow remote) => EndOf(remote).Target;
