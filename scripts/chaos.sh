@@ -20,10 +20,11 @@
 #   scripts/chaos.sh hosts                   stop and replace hosts that have two disks each, and read everything without another host
 #   scripts/chaos.sh growth                  wipe each pair of four disks of one machine, and grow from one disk to five hosts
 #   scripts/chaos.sh move [VERSIONS KILLS]   move in from MinIO through kills (default 100000 20), under load, with troubles, and from Garage
-#   scripts/chaos.sh sites [TEST]            replicate between two clusters of three nodes that are 50 ms apart. TEST is one of these, with its sizes:
+#   scripts/chaos.sh sites [TEST]            replicate between two clusters of three nodes in network namespaces; needs root. TEST is one of:
 #     lag, away (SITES_SECONDS=45)   overwrites (SITES_WRITES=1000000 SITES_KEYS=1000)   kills (SITES_KILLS=200)
 #     verify (SITES_VERSIONS=20000 SITES_PLANTED=100)   revoked (SITES_BACKLOG=1000000)   switches (SITES_SWITCHES=20)
 #     promotion, rejoin (SITES_CHANGES=5000). SITES_DELAY_MS=50 is the time in each direction.
+#   scripts/chaos.sh foreign [KILLS]         replicate to MinIO and Garage, and kill the leader meanwhile (default 50 times)
 # The results go to the terminal and are added to $CHAOS_REPORT (default artifacts/chaos.txt). CHAOS_SEED repeats the random choices of a run.
 # CHAOS_NODES=5 uses five nodes and RS(3,2) for kill, power and restart. CHAOS_WRITERS (4) sets the load. CHAOS_ORPHAN_SECONDS (900) is how long
 # leftovers may stay. CHAOS_PRECOMPILED=1 compiles s3d ahead of time: that takes a minute, and nodes then start in two thirds of the time.
@@ -103,6 +104,11 @@ case $what in
     export SITES_SECONDS=${SITES_SECONDS:-45} SITES_WRITES=${SITES_WRITES:-1000000} SITES_KILLS=${SITES_KILLS:-200}
     export SITES_VERSIONS=${SITES_VERSIONS:-20000} SITES_BACKLOG=${SITES_BACKLOG:-1000000} SITES_SWITCHES=${SITES_SWITCHES:-20}
     export SITES_CHANGES=${SITES_CHANGES:-5000} SITES_MINUTES=${SITES_MINUTES:-10}
+    ;;
+  foreign)
+    filter=ForeignKillSpecs verbosity=detailed
+    export FOREIGN_KILLS=${2:-50}
+    CLIENT_RETRY=1 "$ROOT/scripts/clients.sh" minio garage
     ;;
   hosts) filter=SeveralDisksSpecs ;;
   recovery) filter='Lifecycle.RecoverySpecs|FullyQualifiedName~Lifecycle.BackupSpecs' ;;

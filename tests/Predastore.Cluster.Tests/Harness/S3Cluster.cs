@@ -59,6 +59,9 @@ public sealed class S3Cluster : IAsyncDisposable
     /// <summary>How the nodes reach each other; null unless <see cref="ClusterShape.Relayed"/>.</summary>
     public LinkTable? Links { get; }
 
+    /// <summary>Where the nodes run; null unless <see cref="ClusterShape.Isolated"/>.</summary>
+    public NetworkNamespace? Namespace { get; private init; }
+
     /// <summary>Node numbers, from 1.</summary>
     public IEnumerable<int> Nodes => Enumerable.Range(1, Shape.Nodes);
 
@@ -93,7 +96,8 @@ public sealed class S3Cluster : IAsyncDisposable
         {
             files = new ClusterFolder(shape, network);
             await files.FillAsync();
-            return new S3Cluster(shape, network, files, output);
+            NetworkNamespace? own = shape.Isolated ? await NetworkNamespace.MakeAsync(network, shape.Nodes) : null;
+            return new S3Cluster(shape, network, files, output) { Namespace = own };
         }
         catch
         {
@@ -144,7 +148,8 @@ public sealed class S3Cluster : IAsyncDisposable
             throw new InvalidOperationException($"node {node} runs");
         _processes[node]?.Dispose();
         _processes[node] = S3dProcess.Start(
-            [.. Files.NodeArgs(node, Shape), .. moreArgs], Files.LogFile(node), EnvironmentOf(node), _programs[node], Shape.Prefix);
+            [.. Files.NodeArgs(node, Shape), .. moreArgs], Files.LogFile(node), EnvironmentOf(node), _programs[node],
+            [.. Namespace?.Enter ?? [], .. Shape.Prefix]);
     }
 
     /// <summary>kill -9 of nodes, at the same moment as far as that goes.</summary>
@@ -320,6 +325,7 @@ public sealed class S3Cluster : IAsyncDisposable
         foreach (S3dProcess? process in _processes)
             process?.Dispose();
         _relay?.Dispose();
+        Namespace?.Dispose();
         Files.Dispose();
         _network.Dispose();
         return ValueTask.CompletedTask;

@@ -47,7 +47,7 @@ public sealed class FailoverSpecs(ITestOutputHelper output)
         await new Writers(8, number => later.StepAsync(now.Lean, number), steps: Changes / 4).Ended;
         (int lacked, int kept) = await acknowledged.RequireAsync(now, until, until);
 
-        now.Line.Mend();
+        sites.Line.Mend();
         await old.StartAsync();
         Assert.Equal(HttpStatusCode.ServiceUnavailable, (await old.Lean.PutAsync(Bucket, "refused", "")).Status);
         long started = Stopwatch.GetTimestamp();
@@ -101,7 +101,7 @@ public sealed class FailoverSpecs(ITestOutputHelper output)
             await TwoSites.CaughtUpAsync(standby);
             await DoneAsync(Changes / 4);
             cut = DateTimeOffset.UtcNow;
-            standby.Line.Cut();
+            sites.Line.Cut();
             await whileCut();
             await DoneAsync(Changes / 4);
             await primary.KillAsync();

@@ -1,94 +1,109 @@
+using System.Collections.Concurrent;
+using System.ComponentModel;
 using System.Diagnostics;
-using System.Net;
-using System.Net.Sockets;
-using System.Threading.Channels;
+using System.Runtime.InteropServices;
+using System.Text;
+using Microsoft.Win32.SafeHandles;
 using Predastore.Cluster.Tests.Harness;
 
 namespace Predastore.Cluster.Tests.Sites;
 
 /// <summary>
-/// The line to the S3 port of a cluster's first node, as another site has it. Each byte takes the same time, and many can be
-/// under way at once. It listens on the node's own address, so that the certificate fits.
+/// The only way between the network namespaces of two sites. It holds each IP packet for the same time, so TCP behaves as over a
+/// distance. It carries them between two TUN devices, because not every kernel has netem.
 /// </summary>
-internal sealed class FarLine : IDisposable
+internal sealed partial class FarLine : IDisposable
 {
-    private const int Port = 8444, PieceBytes = 64 << 10, PiecesMax = 128;
+    private const int PacketBytesMax = 1500, PacketsMax = 16_384, LookMs = 100;
 
-    private readonly TcpListener _listener;
-    private readonly IPEndPoint _node;
-    private readonly TimeSpan _delay;
-    private volatile CancellationTokenSource _open = new();
+    // Of Linux: TUNSETIFF, IFF_TUN with IFF_NO_PI, and POLLIN.
+    private const uint SetDevice = 0x400454ca;
+    private const short BarePackets = 0x1001, Readable = 1;
 
-    /// <param name="to">The cluster.</param>
-    /// <param name="delay">In each direction.</param>
-    public FarLine(S3Cluster to, TimeSpan delay)
+    private readonly Device[] _ends = [Device.Make(), Device.Make()];
+    private readonly List<Task> _threads = [];
+    private volatile bool _isCut, _hasEnded;
+
+    /// <summary>Lays the line. The delay is that of each direction.</summary>
+    public async Task ConnectAsync(NetworkNamespace one, NetworkNamespace other, TimeSpan delay)
     {
-        (_node, _delay) = (new IPEndPoint(IPAddress.Parse(to.Host(1)), ClusterFolder.S3Port), delay);
-        _listener = new TcpListener(_node.Address, Port);
-        _listener.Start();
-        _ = AcceptAsync();
+        await Task.WhenAll(one.RouteAsync(_ends[0].Name, other), other.RouteAsync(_ends[1].Name, one));
+        foreach ((Device from, Device to) in _ends.Zip(Enumerable.Reverse(_ends)))
+        {
+            BlockingCollection<(long At, byte[] Bytes)> underWay = new(PacketsMax);
+            _threads.Add(Task.Factory.StartNew(() => Take(from, underWay), TaskCreationOptions.LongRunning));
+            _threads.Add(Task.Factory.StartNew(() => Give(underWay, to, delay), TaskCreationOptions.LongRunning));
+        }
     }
 
-    public string Url => $"https://{_node.Address}:{Port}";
+    /// <summary>From now on every packet is lost, and neither site is told.</summary>
+    public void Cut() => _isCut = true;
 
-    /// <summary>Breaks all connections, and each new one. What is under way is lost.</summary>
-    public void Cut() => _open.Cancel();
-
-    public void Mend()
-    {
-        if (_open.IsCancellationRequested)
-            _open = new CancellationTokenSource();
-    }
+    public void Mend() => _isCut = false;
 
     public void Dispose()
     {
-        _listener.Dispose();
-        Cut();
+        _hasEnded = true;
+        Task.WhenAll(_threads).Wait(TimeSpan.FromSeconds(30));
+        foreach (Device end in _ends)
+            end.File.Dispose();
     }
 
-    // It ends with an exception when the listener is disposed.
-    private async Task AcceptAsync()
+    // A full queue loses packets, as that of a router does.
+    private void Take(Device from, BlockingCollection<(long At, byte[] Bytes)> underWay)
     {
-        while (true)
-            _ = CarryAsync(await _listener.AcceptSocketAsync(), _open.Token);
-    }
-
-    // A fault of either socket ends both, as if the peer had done it.
-    private async Task CarryAsync(Socket accepted, CancellationToken cut)
-    {
-        using Socket near = accepted, far = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(cut);
-        (near.NoDelay, far.NoDelay) = (true, true);
-        await Task.Delay(_delay * 2, cut);
-        await far.ConnectAsync(_node, cut);
-        await Task.WhenAny(PumpAsync(near, far, ended.Token), PumpAsync(far, near, ended.Token));
-        await ended.CancelAsync();
-    }
-
-    private async Task PumpAsync(Socket from, Socket to, CancellationToken ended)
-    {
-        var underWay = Channel.CreateBounded<(long At, byte[] Bytes)>(PiecesMax);
-        _ = TakeAsync();
-        await foreach ((long at, byte[] bytes) in underWay.Reader.ReadAllAsync(ended))
+        byte[] packet = new byte[PacketBytesMax];
+        var waited = new PollEntry((int)from.File.DangerousGetHandle(), Readable, 0);
+        while (!_hasEnded)
         {
-            if (_delay - Stopwatch.GetElapsedTime(at) is { Ticks: > 0 } left)
-                await Task.Delay(left, ended);
-            for (int sent = 0; sent < bytes.Length;)
-                sent += await to.SendAsync(bytes.AsMemory(sent), ended);
+            if (Poll(ref waited, 1, LookMs) > 0 && (int)Read(from.File, packet, packet.Length) is > 0 and int count)
+                underWay.TryAdd((Stopwatch.GetTimestamp(), packet[..count]));
         }
 
-        async Task TakeAsync()
+        underWay.CompleteAdding();
+    }
+
+    private void Give(BlockingCollection<(long At, byte[] Bytes)> underWay, Device to, TimeSpan delay)
+    {
+        foreach ((long at, byte[] packet) in underWay.GetConsumingEnumerable())
         {
-            try
-            {
-                byte[] piece = new byte[PieceBytes];
-                while (await from.ReceiveAsync(piece, ended) is > 0 and int count)
-                    await underWay.Writer.WriteAsync((Stopwatch.GetTimestamp(), piece[..count]), ended);
-            }
-            finally
-            {
-                underWay.Writer.Complete();
-            }
+            if (delay - Stopwatch.GetElapsedTime(at) is { Ticks: > 0 } left)
+                Thread.Sleep((int)Math.Ceiling(left.TotalMilliseconds));
+            if (!_isCut)
+                Write(to.File, packet, packet.Length);
+        }
+    }
+
+    [LibraryImport("libc", EntryPoint = "ioctl", SetLastError = true)]
+    private static partial int Control(SafeFileHandle file, nuint request, Span<byte> argument);
+
+    [LibraryImport("libc", EntryPoint = "poll")]
+    private static partial int Poll(ref PollEntry entry, nuint count, int timeoutMs);
+
+    [LibraryImport("libc", EntryPoint = "read")]
+    private static partial nint Read(SafeFileHandle file, Span<byte> bytes, nint count);
+
+    [LibraryImport("libc", EntryPoint = "write")]
+    private static partial nint Write(SafeFileHandle file, ReadOnlySpan<byte> bytes, nint count);
+
+    private record struct PollEntry(int File, short Wanted, short Happened);
+
+    // The device lasts as long as its file is open.
+    private sealed record Device(SafeFileHandle File, string Name)
+    {
+        private const int NameBytes = 16, RequestBytes = 40;
+
+        public static Device Make()
+        {
+            SafeFileHandle file = System.IO.File.OpenHandle(
+                "/dev/net/tun", FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
+            string name = $"far{Random.Shared.Next():x}";
+            byte[] request = new byte[RequestBytes];
+            Encoding.ASCII.GetBytes(name, request);
+            BitConverter.TryWriteBytes(request.AsSpan(NameBytes), BarePackets);
+            return Control(file, SetDevice, request) == 0
+                ? new Device(file, name)
+                : throw new Win32Exception(Marshal.GetLastPInvokeError());
         }
     }
 }

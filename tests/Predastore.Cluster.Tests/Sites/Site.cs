@@ -8,8 +8,8 @@ using Predastore.Http.Admin.Replication;
 
 namespace Predastore.Cluster.Tests.Sites;
 
-/// <summary>One of two clusters, with its clients, its administrator, and the line that leads to it.</summary>
-internal sealed class Site(S3Cluster cluster, TimeSpan delay) : IAsyncDisposable
+/// <summary>One of two clusters, with its clients and its administrator.</summary>
+internal sealed class Site(S3Cluster cluster) : IAsyncDisposable
 {
     /// <summary>SITES_MINUTES: the longest wait.</summary>
     public static readonly TimeSpan Limit = TimeSpan.FromMinutes(TestVariables.Number("SITES_MINUTES", 3));
@@ -24,7 +24,8 @@ internal sealed class Site(S3Cluster cluster, TimeSpan delay) : IAsyncDisposable
 
     public LeanClient Lean { get; } = new(cluster);
 
-    public FarLine Line { get; } = new(cluster, delay);
+    /// <summary>What the other site is told.</summary>
+    public string Address => cluster.Endpoint(1).GetLeftPart(UriPartial.Authority);
 
     /// <summary>Runs <c>s3d admin</c> with words that have no spaces of their own. It has to succeed.</summary>
     public Task<string> AdminAsync(string words, params string[] more) => _admin.AdminAsync([.. words.Split(' '), .. more]);
@@ -94,7 +95,6 @@ internal sealed class Site(S3Cluster cluster, TimeSpan delay) : IAsyncDisposable
 
     public ValueTask DisposeAsync()
     {
-        Line.Dispose();
         Lean.Dispose();
         return cluster.DisposeAsync();
     }

@@ -29,9 +29,9 @@ public sealed class StandbySpecs(ITestOutputHelper output)
         }
 
         await TwoSites.CaughtUpAsync(standby);
-        standby.Line.Cut();
+        sites.Line.Cut();
         await Writers.FillAsync(primary, Bucket, backlog, keys: backlog);
-        standby.Line.Mend();
+        sites.Line.Mend();
         await primary.WaitAsync("site status", json => (long)json["due"]! < backlog);
 
         List<(double Seconds, long Due)> ends = [];

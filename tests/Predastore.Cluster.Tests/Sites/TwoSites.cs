@@ -16,31 +16,37 @@ internal sealed class TwoSites(Site here, Site there, ITestOutputHelper output)
 {
     public const string Account = "123456789012";
 
-    /// <summary>SITES_DELAY_MS: what a byte takes from one site to the other, in the long tests.</summary>
+    /// <summary>SITES_DELAY_MS: what a packet takes from one site to the other, in the long tests.</summary>
     public static readonly int DelayMs = TestVariables.Number("SITES_DELAY_MS", 50);
 
     public Site Here => here;
 
     public Site There => there;
 
-    /// <summary>A long test, between two clusters of three nodes.</summary>
+    /// <summary>Only the long tests have one.</summary>
+    public FarLine Line { get => field ?? throw new InvalidOperationException("these sites share one network"); private set; }
+
+    /// <summary>A long test, between two clusters of three nodes in two network namespaces.</summary>
     public static Task RunAsync(ITestOutputHelper output, Func<TwoSites, Task> test, [CallerMemberName] string name = "")
     {
         ChaosOptions.RequireLong();
-        return RunAsync(ClusterShape.Three, TimeSpan.FromMilliseconds(DelayMs), output, async sites =>
+        return RunAsync(ClusterShape.Three with { Isolated = true }, output, async sites =>
         {
+            using FarLine line = sites.Line = new FarLine();
+            await line.ConnectAsync(
+                sites.Here.Cluster.Namespace!, sites.There.Cluster.Namespace!, TimeSpan.FromMilliseconds(DelayMs));
             long started = Stopwatch.GetTimestamp();
             await test(sites);
             sites.Say($"{name} took {Stopwatch.GetElapsedTime(started).TotalSeconds:0} s, with {DelayMs} ms in each direction");
         });
     }
 
-    public static async Task RunAsync(ClusterShape shape, TimeSpan delay, ITestOutputHelper output, Func<TwoSites, Task> test)
+    public static async Task RunAsync(ClusterShape shape, ITestOutputHelper output, Func<TwoSites, Task> test)
     {
         Task<S3Cluster>[] starts = [S3Cluster.StartAsync(shape, output), S3Cluster.StartAsync(shape, output)];
         await ((Task)Task.WhenAll(starts)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await using Site? here = starts[0].IsCompletedSuccessfully ? new Site(await starts[0], delay) : null;
-        await using Site? there = starts[1].IsCompletedSuccessfully ? new Site(await starts[1], delay) : null;
+        await using Site? here = starts[0].IsCompletedSuccessfully ? new Site(await starts[0]) : null;
+        await using Site? there = starts[1].IsCompletedSuccessfully ? new Site(await starts[1]) : null;
         await Task.WhenAll(starts);
         await here!.Cluster.RunAsync(() => there!.Cluster.RunAsync(() => test(new TwoSites(here, there, output))));
     }
@@ -81,7 +87,7 @@ internal sealed class TwoSites(Site here, Site there, ITestOutputHelper output)
         string file = here.Cluster.Files["dr.secret"];
         await File.WriteAllTextAsync(file, (string)issued["secret"]!);
         await here.AdminAsync(
-            $"remote set --name dr --address {there.Line.Url} --key-id {issued["key"]!["keyId"]}",
+            $"remote set --name dr --address {there.Address} --key-id {issued["key"]!["keyId"]}",
             ["--secret-file", file, "--ca", there.Cluster.Files.CaFile, .. more]);
     }
 
@@ -98,7 +104,7 @@ internal sealed class TwoSites(Site here, Site there, ITestOutputHelper output)
     public async Task JoinAsync()
     {
         await ConnectAsync("--site");
-        await here.AdminAsync($"site join --remote dr --address {here.Line.Url}");
+        await here.AdminAsync($"site join --remote dr --address {here.Address}");
         await CaughtUpAsync(there);
     }
 

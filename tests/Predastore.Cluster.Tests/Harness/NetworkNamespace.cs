@@ -1,0 +1,90 @@
+using System.Diagnostics;
+
+namespace Predastore.Cluster.Tests.Harness;
+
+/// <summary>
+/// A network namespace that has the addresses of one cluster. The tests reach it over a pair of virtual devices, and it reaches
+/// nothing else. It ends with its nodes and with this process, however that ends. It needs root and the program <c>ip</c>.
+/// </summary>
+public sealed class NetworkNamespace : IDisposable
+{
+    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
+
+    // It waits for the end of its input.
+    private readonly Process _holder = Process.Start(
+        new ProcessStartInfo("unshare", ["--net", "sh", "-c", "echo made; exec cat"])
+        {
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+        })!;
+
+    private readonly string _prefix;
+
+    private NetworkNamespace(string prefix) => _prefix = prefix;
+
+    /// <summary>Runs the program that follows in the namespace.</summary>
+    public IReadOnlyList<string> Enter => ["nsenter", "--target", $"{_holder.Id}", "--net"];
+
+    private string Device => $"preda{_holder.Id}";
+
+    public static async Task<NetworkNamespace> MakeAsync(LoopbackNetwork network, int nodes)
+    {
+        var made = new NetworkNamespace(network.Prefix);
+        try
+        {
+            await made.ConnectAsync(nodes);
+            return made;
+        }
+        catch
+        {
+            made.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Moves a device into this namespace, and sends all packets for another namespace through it.</summary>
+    public async Task RouteAsync(string device, NetworkNamespace to)
+    {
+        await RunAsync([], $"ip link set {device} netns {_holder.Id}");
+        await RunAsync(Enter, $"ip link set {device} up; ip route add {to._prefix}0/24 dev {device} src {_prefix}1");
+    }
+
+    public void Dispose()
+    {
+        _holder.StandardInput.Close();
+        _holder.WaitForExit(Limit);
+        _holder.Dispose();
+    }
+
+    // The kernel carries addresses below 127.0.0.0/8 over other devices only with route_localnet.
+    private async Task ConnectAsync(int nodes)
+    {
+        Assert.True(
+            await _holder.StandardOutput.ReadLineAsync().WaitAsync(Limit) == "made",
+            "No network namespace can be made. Run the test as root.");
+        await RunAsync([], $"""
+            ip link add {Device} type veth peer name tests netns {_holder.Id}
+            echo 1 > /proc/sys/net/ipv4/conf/{Device}/route_localnet
+            ip address add {_prefix}254/32 dev {Device} scope global
+            ip link set {Device} up
+            ip route add table local {_prefix}0/24 dev {Device} src {_prefix}254
+            """);
+        await RunAsync(Enter, $"""
+            echo 1 > /proc/sys/net/ipv4/conf/all/route_localnet
+            ip link set lo up
+            ip address del 127.0.0.1/8 dev lo
+            ip address add 127.0.0.1/32 dev lo
+            for node in $(seq {nodes}); do ip address add {_prefix}$node/24 dev tests scope global; done
+            ip link set tests up
+            """);
+    }
+
+    private static async Task RunAsync(IReadOnlyList<string> prefix, string script)
+    {
+        string[] command = [.. prefix, "sh", "-ec", script];
+        using Process process = Process.Start(new ProcessStartInfo(command[0], command[1..]) { RedirectStandardError = true })!;
+        string error = await process.StandardError.ReadToEndAsync().WaitAsync(Limit);
+        await process.WaitForExitAsync().WaitAsync(Limit);
+        Assert.True(process.ExitCode == 0, $"The network namespace was not set up: {error}");
+    }
+}
