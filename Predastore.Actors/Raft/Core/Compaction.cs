@@ -4,7 +4,8 @@ namespace Predastore.Actors.Raft.Core;
 /// <param name="Entries">Entries, beside the tail, after which it is cut.</param>
 /// <param name="Tail">Entries kept for followers that are a little behind.</param>
 /// <param name="Bytes">
-/// Bytes of applied entries after which it is cut; the tail has at most half of them, or each cut would soon be followed by the next.
+/// Bytes of applied entries after which it is cut. The tail has at most an eighth of them, because each cut writes it again in one
+/// event, and all writes wait for that.
 /// </param>
 /// <param name="BytesMax">Entry bytes after which it is cut whatever is still needed of it.</param>
 public readonly record struct Compaction(int Entries, int Tail, long Bytes, long BytesMax)
@@ -32,7 +33,7 @@ public readonly record struct Compaction(int Entries, int Tail, long Bytes, long
             if (!due)
                 return null;
             ulong first = Math.Max(log.BaseIndex, to - Math.Min(to, (ulong)Tail));
-            for (long kept = 0; to > first && (kept += log.At(to).Data.Length) <= Bytes / 2;)
+            for (long kept = 0; to > first && (kept += log.At(to).Data.Length) <= Bytes / 8;)
                 to--;
 
             // Do not cut a part of it, because the event would repeat everything that is kept.

@@ -30,6 +30,7 @@ public sealed class ReplicationSpeedSpecs(ITestOutputHelper output)
         // The runtime still compiles in the first seconds, at both sites.
         await Writers.RateAsync(Time / 2, Clients, _ => PutAsync(here, Linked));
         await here.DrainAsync();
+        await Task.WhenAll(Enumerable.Range(1, ProbesPerSecond).Select(number => LagAsync(there, $"k{number}")));
         double top = await Writers.RateAsync(Time / 3, Clients, _ => PutAsync(here, Plain));
 
         ConcurrentQueue<Task<double>> probes = [];

@@ -18,10 +18,11 @@ public sealed class CompactionSpecs
     }
 
     [Theory]
-    [InlineData(100, 11, 6)]
-    [InlineData(200, 6, 4)]
+    [InlineData(50, 21, 19)]
+    [InlineData(100, 11, 10)]
+    [InlineData(200, 6, 6)]
     [InlineData(900, 2, 2)]
-    public void Log_of_many_bytes_should_keep_a_tail_of_half_of_them_at_most(int size, ulong entries, ulong cut)
+    public void Log_of_many_bytes_should_keep_a_tail_of_an_eighth_of_them_at_most(int size, ulong entries, ulong cut)
     {
         Assert.Null(Bounds.Due(Log(entries - 1, size), applied: entries - 1));
         Assert.Equal(cut, Bounds.Due(Log(entries, size), applied: entries));
@@ -35,7 +36,7 @@ public sealed class CompactionSpecs
     public void Log_should_not_be_cut_behind_what_a_replica_that_is_filled_needs_until_it_is_too_large()
     {
         Assert.Null(Bounds.Due(Log(49, 100), applied: 49, needed: 10));
-        Assert.Equal(44UL, Bounds.Due(Log(49, 100), applied: 49, needed: 44));
+        Assert.Equal(48UL, Bounds.Due(Log(49, 100), applied: 49, needed: 48));
         Assert.Equal(51UL, Bounds.Due(Log(51, 100), applied: 51, needed: 10));
     }
 
