@@ -94,7 +94,8 @@ public sealed record SiteView(QueryResult Result, long ReadMs)
     /// <summary>The view of an answer.</summary>
     public static SiteView Of(QueryResult result, long readMs) => new(result, readMs);
 
-    internal static string TextOf(long ms)
+    /// <summary>A time as people read it. It rounds down to whole seconds, so that a promise stays true.</summary>
+    public static string TextOf(long ms)
         => DateTimeOffset.FromUnixTimeMilliseconds(ms).ToString("yyyy-MM-dd HH:mm:ss 'UTC'", CultureInfo.InvariantCulture);
 
     /// <summary>A role as people and programs read it.</summary>

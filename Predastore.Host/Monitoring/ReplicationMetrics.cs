@@ -46,9 +46,6 @@ internal sealed class ReplicationMetrics(Func<Query, QueryResult?> ask, TimeProv
             => meter.CreateObservableGauge($"predastore.replication.{name}", () => OfRemotes(value), unit, description);
     }
 
-    private static string NameOf(SiteRole role)
-        => SiteView.Of(new QueryResult { Site = new SitePage { Row = new SiteRow { Role = role } } }, 0).RoleName;
-
     private static Figures FiguresOf(ReplicationRows rows)
     {
         ReplicationReport sums = ReplicationViews.Sums(rows);
@@ -77,7 +74,7 @@ internal sealed class ReplicationMetrics(Func<Query, QueryResult?> ask, TimeProv
 
     private IEnumerable<Measurement<double>> Roles() => Read().Site is { } site
         ? Enum.GetValues<SiteRole>().Select(role => new Measurement<double>(
-            role == site.Row.Role ? 1 : 0, new KeyValuePair<string, object?>("role", NameOf(role))))
+            role == site.Row.Role ? 1 : 0, new KeyValuePair<string, object?>("role", SiteView.NameOf(role))))
         : [];
 
     private IEnumerable<Measurement<double>> Era() => Read().Site is { } site ? [new(site.Row.Era)] : [];

@@ -13,25 +13,23 @@ public sealed class LinkEnds
     private readonly Gate _gate;
     private readonly ILinkStore _store;
     private readonly Func<ILinkTarget, ILinkTarget> _ofSite;
+    private readonly LinkKeys _keys;
+    private readonly LinkPeers _peers;
 
     internal LinkEnds(Gate gate, ILinkStore store, Func<ILinkTarget, ILinkTarget>? ofSite = null)
     {
         (_gate, _store, _ofSite) = (gate, store, ofSite ?? (target => target));
-        Keys = new LinkKeys(gate.Keyring, gate.Masters);
-        Peers = new LinkPeers(gate.Masters, gate.Time);
-        Receiver = new LinkReceiver(store, Keys);
+        _keys = new LinkKeys(gate.Keyring, gate.Masters);
+        _peers = new LinkPeers(gate.Masters, gate.Time);
+        Receiver = new LinkReceiver(store, _keys);
         Sender = new LinkSender(store, Open, gate.Time);
     }
-
-    public ILinkKeys Keys { get; }
-
-    public LinkPeers Peers { get; }
 
     public LinkReceiver Receiver { get; }
 
     public LinkSender Sender { get; }
 
     private ILinkTarget Open(RemoteRow remote) => remote.Merges
-        ? _ofSite(new PeerTarget(_store, Peers.Of(remote), Keys))
-        : new ForeignTarget(_store, ForeignStore.Open(remote, _gate.Masters, _gate.Time), Keys, _gate.Time);
+        ? _ofSite(new PeerTarget(_store, _peers.Of(remote), _keys))
+        : new ForeignTarget(_store, ForeignStore.Open(remote, _gate.Masters, _gate.Time), _keys, _gate.Time);
 }

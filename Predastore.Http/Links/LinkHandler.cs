@@ -9,4 +9,4 @@ namespace Predastore.Http.Links;
 /// <param name="body">Has <see cref="LinkRequest.BodyBytes"/> bytes. The signature does not cover them.</param>
 /// <param name="cancel">Ends the work.</param>
 /// <exception cref="LinkException">The sender gets it as the error of the answer.</exception>
-public delegate Task<LinkAnswer> LinkHandler(LinkKeyRow key, LinkRequest request, Stream body, CancellationToken cancel);
+internal delegate Task<LinkAnswer> LinkHandler(LinkKeyRow key, LinkRequest request, Stream body, CancellationToken cancel);

@@ -107,7 +107,7 @@ public sealed class S3Endpoint : IAsyncDisposable
         LinkEnds? ends = options.LinkStore is { } linkStore ? new LinkEnds(gate, linkStore, site is null ? null : site.Sender.Ahead) : null;
         gate.LinkTargets = ends is null ? null : ends.Sender.TargetOf;
         var linkDoor = new LinkDoor(
-            gate, ends is null ? null : ends.Receiver.AnswerAsync, site is null ? options.SiteCalls?.Invoke(gate) : site.AnswerAsync);
+            gate, ends is null ? null : ends.Receiver.AnswerAsync, site is null ? options.SiteCalls : site.AnswerAsync);
         var keys = new KeyUse(gate);
         WebApplication app = builder.Build();
         var logs = new BucketLogs(

@@ -69,8 +69,8 @@ public sealed record S3EndpointOptions : GateOptions
     /// <summary>Null for a gate that knows no second site.</summary>
     public SiteOptions? Site { get; init; }
 
-    /// <summary>Makes what answers the other site in a gate without <see cref="Site"/>; null for nothing.</summary>
-    public Func<Gate, LinkHandler>? SiteCalls { get; init; }
+    /// <summary>For tests of the link door: it answers in place of <see cref="Site"/>, and may stall or read a body.</summary>
+    internal LinkHandler? SiteCalls { get; init; }
 
     public required ILoggerFactory Loggers { get; init; }
 

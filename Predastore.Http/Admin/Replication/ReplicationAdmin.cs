@@ -66,8 +66,8 @@ public sealed partial class ReplicationAdmin(Gate gate)
         return ReplicationViews.Report(rows, outgoing, key => sumsSite && key.Site);
     }
 
-    private async Task<List<UnsentVersion>> UnsentAsync(IEnumerable<LinkRow> links, bool failing, int max,
-    CancellationToken cancel)
+    private async Task<List<UnsentVersion>> UnsentAsync(
+        IEnumerable<LinkRow> links, bool failing, int max, CancellationToken cancel)
     {
         List<UnsentVersion> found = [];
         foreach (LinkRow link in links.Where(link => (failing ? link.Failing : link.Due - link.Failing) > 0))

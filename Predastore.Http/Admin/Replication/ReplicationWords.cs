@@ -1,4 +1,5 @@
 using System.Globalization;
+using Predastore.Actors.Sites;
 
 namespace Predastore.Http.Admin.Replication;
 
@@ -9,9 +10,8 @@ public static class ReplicationWords
     public static string Count(long number, string noun)
         => string.Create(CultureInfo.InvariantCulture, $"{number:N0} {noun}{(number == 1 ? "" : "s")}");
 
-    /// <summary>Whole seconds. It rounds down, so that a promise stays true.</summary>
-    public static string Moment(DateTimeOffset time)
-        => string.Create(CultureInfo.InvariantCulture, $"{time.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC");
+    /// <inheritdoc cref="SiteView.TextOf"/>
+    public static string Moment(DateTimeOffset time) => SiteView.TextOf(time.ToUnixTimeMilliseconds());
 
     /// <summary>A length of time in its largest useful unit.</summary>
     public static string Length(double seconds) => (long)seconds switch

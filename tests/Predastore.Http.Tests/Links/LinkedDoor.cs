@@ -29,7 +29,7 @@ internal sealed class LinkedDoor : IAsyncDisposable
     {
         var linked = new LinkedDoor();
         linked.Door = await WireDoor.StartAsync(
-            time: time, change: options => options with { SiteCalls = _ => linked.AnswerAsync });
+            time: time, change: options => options with { SiteCalls = linked.AnswerAsync });
         foreach (AccessKey key in (AccessKey[])[Site, Buckets])
         {
             var row = new LinkKeyRow { Id = key.Id, Name = key == Site ? "site" : "buckets", Secret = linked.Wrap(key.Secret) };

@@ -1,9 +1,10 @@
-using System.Globalization;
 using Predastore.Http.Admin.Sites;
+using Predastore.Http.Protocol;
+using static Predastore.Http.Admin.Replication.ReplicationWords;
 
 namespace Predastore.Host.Commands.Admin.Sites;
 
-/// <summary>What <c>s3d admin site</c> tells people.</summary>
+/// <summary>What <c>s3d admin site</c> tells people. Keys come from users, and must not steer the terminal.</summary>
 internal static class SiteLines
 {
     public static void Status(TextWriter output, SiteStatus site)
@@ -21,7 +22,7 @@ internal static class SiteLines
         if (site is { Role: not ("none" or "former"), Rejoin: null })
         {
             output.WriteLine(site.CompleteUntil is { } until
-                ? $"The standby has all that was acknowledged before {TextOf(until)}."
+                ? $"The standby has all that was acknowledged before {Moment(until)}."
                 : "The standby is not complete yet.");
         }
 
@@ -30,10 +31,10 @@ internal static class SiteLines
         if (site.Rejoin == "running")
             output.WriteLine("A rejoin is running. 's3d admin site report' shows how far it is.");
         if (site.SwitchGivenUp is { } why)
-            output.WriteLine($"The last switch was given up. {Plain(why)}");
+            output.WriteLine($"The last switch was given up. {SafeText.Line(why)}");
 
         foreach (string warning in site.Warnings)
-            output.WriteLine($"Warning: {Plain(warning)}");
+            output.WriteLine($"Warning: {SafeText.Line(warning)}");
     }
 
     public static string? BeforePromotion(SiteStatus site) => site.Role is "none" or "primary" or "draining" ? null : string.Join(
@@ -41,10 +42,10 @@ internal static class SiteLines
         [
             site.Role == "former" ? "This site lacks all that the other one has taken since it became the primary."
             : site.CompleteUntil is { } until
-                ? $"This site has all that the primary acknowledged before {TextOf(until)}. "
+                ? $"This site has all that the primary acknowledged before {Moment(until)}. "
                     + "Later writes may be missing, in any order."
                 : "This site was never complete. Any object may be missing.",
-            .. site.Warnings.Select(warning => $"Warning: {Plain(warning)}"),
+            .. site.Warnings.Select(warning => $"Warning: {SafeText.Line(warning)}"),
             $"Go on only if clients can no longer write to {site.Address}. "
                 + "If it still runs, 's3d admin site switch' there loses nothing.",
         ]);
@@ -71,7 +72,7 @@ internal static class SiteLines
                 ? $"{note.Key}"
                 : note.Key is null ? $"bucket {note.Bucket}" : $"{note.Bucket}/{note.Key}";
             string version = note.VersionId is null ? "" : $" (version {note.VersionId})";
-            output.WriteLine(Plain($"{note.Kind,-15} {what}{version}  {note.Text}").TrimEnd());
+            output.WriteLine(SafeText.Line($"{note.Kind,-15} {what}{version}  {note.Text}").TrimEnd());
         }
     }
 
@@ -83,10 +84,4 @@ internal static class SiteLines
             + $"{report.GivenUp:N0} given up. Deletions: {report.Undone:N0} undone, {report.Arrived:N0} had arrived.",
         report.Done ? "The other site is the standby now. 's3d admin site switch' makes it the primary again."
             : "The rejoin is running.");
-
-    private static string TextOf(DateTimeOffset time)
-        => time.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss 'UTC'", CultureInfo.InvariantCulture);
-
-    // Keys come from users, and must not steer the terminal.
-    private static string Plain(string text) => string.Concat(text.Select(letter => char.IsControl(letter) ? '?' : letter));
 }
