@@ -1,6 +1,4 @@
 using Predastore.Host.Commands.Admin.Moves;
-using Predastore.Host.Config;
-using Predastore.Host.Terminal;
 using Predastore.Http.Admin.Moves;
 
 namespace Predastore.Host.Tests.Client;
@@ -28,27 +26,14 @@ public sealed class MoveWaitSpecs
     [InlineData("on on", 30u, "within 30 s")]
     public async Task Wait_should_end_when_the_move_ends_or_cannot(string answers, uint? seconds, string? failure)
     {
-        var time = new PauselessTime();
-        var left = new Queue<string>(answers.Split(' '));
-        var context = new CommandContext
-        {
-            Out = TextWriter.Null,
-            Error = TextWriter.Null,
-            Environment = _ => null,
-            Launcher = null!,
-            Time = time,
-        };
-        string? said = await MoveFinishCommand.WaitAsync(
-            AskAsync, new MoveStatus([Finishing], null, []), seconds, context, default);
-        Assert.Empty(left);
-        Assert.True(failure is null ? said is null : said?.Contains(failure, StringComparison.Ordinal), said);
+        var cluster = new ScriptedAnswers(answers);
 
-        Task<MoveStatus> AskAsync()
-        {
-            time.Advance(TimeSpan.FromSeconds(20));
-            return left.Dequeue() is var words and not "silent"
-                ? Task.FromResult(new MoveStatus([.. words.Split(',').Select(word => States[word])], null, []))
-                : throw new StartupException("no node answered", ExitCode.Unreachable);
-        }
+        string? said = await MoveFinishCommand.WaitAsync(
+            () => cluster.NextAsync(Of), Of(["on"]), seconds, cluster.Context, default);
+
+        Assert.Empty(cluster.Left);
+        Assert.True(failure is null ? said is null : said?.Contains(failure, StringComparison.Ordinal), said);
     }
+
+    private static MoveStatus Of(string[] words) => new([.. words.Select(word => States[word])], null, []);
 }

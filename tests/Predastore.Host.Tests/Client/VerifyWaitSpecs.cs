@@ -1,8 +1,5 @@
 using Predastore.Host.Commands.Admin.Replication;
-using Predastore.Host.Config;
-using Predastore.Host.Terminal;
 using Predastore.Http.Admin.Replication;
-using Xunit;
 
 namespace Predastore.Host.Tests.Client;
 
@@ -30,31 +27,14 @@ public sealed class VerifyWaitSpecs
     [InlineData("on on", 30u, "more than 30 s. It goes on, with 7 versions")]
     public async Task Wait_should_end_when_the_comparison_ends_or_cannot(string answers, uint? seconds, string? failure)
     {
-        var time = new PauselessTime();
-        var left = new Queue<string>(answers.Split(' '));
-        var context = new CommandContext
-        {
-            Out = TextWriter.Null,
-            Error = TextWriter.Null,
-            Environment = _ => null,
-            Launcher = null!,
-            Time = time,
-        };
+        var cluster = new ScriptedAnswers(answers);
 
         Exception? error = await Record.ExceptionAsync(
-            () => VerifyCommand.WaitAsync(AskAsync, Of("on"), seconds, context, default));
+            () => VerifyCommand.WaitAsync(() => cluster.NextAsync(Of), Of(["on"]), seconds, cluster.Context, default));
 
-        Assert.Empty(left);
+        Assert.Empty(cluster.Left);
         Assert.True(failure is null ? error is null : error?.Message.Contains(failure, StringComparison.Ordinal), error?.Message);
-
-        Task<ReplicationReport> AskAsync()
-        {
-            time.Advance(TimeSpan.FromSeconds(20));
-            return left.Dequeue() is var words and not "silent"
-                ? Task.FromResult(Of(words))
-                : throw new StartupException("no node answered", ExitCode.Unreachable);
-        }
     }
 
-    private static ReplicationReport Of(string words) => new([.. words.Split(',').Select(word => States[word])], [], []);
+    private static ReplicationReport Of(string[] words) => new([.. words.Select(word => States[word])], [], []);
 }
