@@ -7,6 +7,8 @@ namespace Predastore.Http.Requests;
 internal static class StoreResults
 {
     private static readonly S3Error ReadOnly = new("ServiceUnavailable", 503, "This site is read-only. Write to the primary site.");
+    private static readonly S3Error Locked =
+        S3Error.AccessDenied with { Message = "Access Denied because object protected by object lock." };
 
     /// <summary>Throws unless the code is OK.</summary>
     public static void Require(ResultCode code, string message = "")
@@ -36,7 +38,7 @@ internal static class StoreResults
             ResultCode.ResultEntityTooSmall => S3Error.EntityTooSmall,
             ResultCode.ResultEntityTooLarge => S3Error.EntityTooLarge,
             ResultCode.ResultPreconditionFailed => S3Error.PreconditionFailed,
-            ResultCode.ResultObjectLocked => S3Error.AccessDenied,
+            ResultCode.ResultObjectLocked => Locked,
             ResultCode.ResultInvalidState => S3Error.InvalidBucketState,
             ResultCode.ResultInvalidArgument => S3Error.InvalidArgument,
             ResultCode.ResultInvalidRequest => S3Error.InvalidRequest,

@@ -66,6 +66,22 @@ public sealed class ObjectLockSpecs : DoorSpecs
     }
 
     [Fact]
+    public async Task Refused_deletion_should_name_the_lock()
+    {
+        const string Why = "Access Denied because object protected by object lock.";
+        string bucket = await _door.BucketAsync(objectLock: true);
+        string version = await PutAsync(bucket);
+        await RetainAsync(bucket, Soon);
+
+        RawAnswer one = await (_door.Call("DELETE", $"/{bucket}/k") with { Query = [$"versionId={version}"] }).SendAsync();
+        DeleteObjectsException many = await Assert.ThrowsAsync<DeleteObjectsException>(() => _s3.DeleteObjectsAsync(
+            new DeleteObjectsRequest { BucketName = bucket, Objects = [new KeyVersion { Key = "k", VersionId = version }] }));
+
+        Assert.Equal((403, "AccessDenied", Why), (one.Status, one.Code, one.Element("Message")));
+        Assert.Equal([("AccessDenied", Why)], many.Response.DeleteErrors.Select(error => (error.Code, error.Message)));
+    }
+
+    [Fact]
     public async Task Bypass_should_be_the_owners_alone()
     {
         string bucket = await _door.BucketAsync(objectLock: true);
