@@ -4,6 +4,7 @@ using Google.Protobuf;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Moves;
+using Predastore.Http.Admin.Replication;
 using Predastore.Http.Moving;
 using Predastore.Http.Requests;
 
@@ -85,10 +86,7 @@ internal sealed class AcceptedKeys(Gate gate)
                select new ArrivingBucket(inlet.Bucket, inlet.Source, TimeOf(inlet.UntilMs), TimeOf(inlet.HeardMs)),
         ]);
 
-    // The other cluster says some of these times, so they may be anything.
-    private static DateTimeOffset? TimeOf(long ms) => ms > 0
-        ? DateTimeOffset.FromUnixTimeMilliseconds(Math.Min(ms, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()))
-        : null;
+    private static DateTimeOffset? TimeOf(long ms) => ms > 0 ? ReplicationViews.TimeOf(ms) : null;
 
     private async Task<LinkPage> AllAsync(CancellationToken cancel)
     {

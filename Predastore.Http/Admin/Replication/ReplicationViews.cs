@@ -82,7 +82,9 @@ public static class ReplicationViews
         link.Bucket, link.Remote, link.Target, found.Key,
         found.VersionId.Length > 0 ? found.VersionId : IdOf(found.Slot), found.Text);
 
-    internal static DateTimeOffset TimeOf(long ms) => DateTimeOffset.FromUnixTimeMilliseconds(ms);
+    // The other cluster says some of these times, so they may be anything.
+    internal static DateTimeOffset TimeOf(long ms)
+        => DateTimeOffset.FromUnixTimeMilliseconds(Math.Min(ms, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()));
 
     // A site tells its time once for all buckets.
     private static IncomingReplication[] Incoming(ReplicationRows rows, Func<LinkKeyRow, bool> sums) =>

@@ -1,5 +1,6 @@
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Sites;
+using Predastore.Http.Admin.Replication;
 
 namespace Predastore.Http.Admin.Sites;
 
@@ -28,7 +29,7 @@ public sealed record SiteStatus(
         view.Row.Era,
         OrNull(view.Row.Remote),
         OrNull(view.Address),
-        view.UntilMs is { } untilMs ? DateTimeOffset.FromUnixTimeMilliseconds(untilMs) : null,
+        view.UntilMs is { } untilMs ? ReplicationViews.TimeOf(untilMs) : null,
         view.Progress.Due,
         view.Progress.DueBytes,
         view.Progress.Failing,

@@ -1,5 +1,6 @@
 using Predastore.Actors.Metadata;
 using Predastore.Http.Admin.Replication;
+using Predastore.Http.Admin.Sites;
 
 namespace Predastore.Http.Tests.Admin;
 
@@ -20,6 +21,22 @@ public sealed class ReplicationViewsSpecs
         ["restored"] = new() { Paused = true, CreatedMs = NowMs - 2000 },
         ["differs"] = new() { Checked = new LinkCheck { StartedMs = 1, EndedMs = 2, Left = 3 } },
     };
+
+    [Fact]
+    public void Time_of_a_source_beyond_the_calendar_should_not_break_the_status()
+    {
+        var rows = new ReplicationRows(NowMs, new ReplicationChoice());
+        var site = new SiteRow { Role = SiteRole.SiteStandby, UntilMs = long.MaxValue, HeardMs = NowMs };
+        var inlet = new InletRow { KeyId = "id", Bucket = "b", UntilMs = long.MaxValue };
+        rows.Take(new QueryResult());
+        rows.Take(new QueryResult { Site = new SitePage { Row = site } });
+        rows.Take(new QueryResult { Links = new LinkPage { Keys = { new LinkKeyRow { Id = "id" } }, Inlets = { inlet } } });
+
+        ReplicationReport sums = ReplicationViews.Sums(rows);
+
+        Assert.Equal((9999, 9999), (Assert.Single(sums.Incoming).CompleteUntil?.Year, sums.Site!.CompleteUntil?.Year));
+        Assert.Equal(9999, SiteStatus.Of(rows.Site).CompleteUntil?.Year);
+    }
 
     [Theory]
     [InlineData("current", "current", 0, 0, null)]
