@@ -95,7 +95,19 @@ public sealed class SiteSender(SiteParts parts)
             return null;
         }
 
-        if (await _settings.SendAsync(round.Cancel).ConfigureAwait(false) is not { } peer)
+        // A call may take minutes, and writes must not stay refused for longer than the switch allows.
+        TimeSpan left = TimeSpan.FromMilliseconds(view.Row.DrainUntilMs - view.ReadMs);
+        SiteState? peer;
+        try
+        {
+            peer = await _settings.SendAsync(round.Cancel).WaitAsync(left, parts.Time, round.Cancel).ConfigureAwait(false);
+        }
+        catch (TimeoutException)
+        {
+            return $"{view.Address} does not answer in time.";
+        }
+
+        if (peer is null)
             return null;
 
         if (view.Progress is { Due: 0, Walking: 0 } || Planted.Has(PlantedBug.SwitchNotDrained))

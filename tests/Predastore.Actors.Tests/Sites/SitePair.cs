@@ -41,6 +41,9 @@ internal sealed class SitePair : IDisposable
     /// <summary>False loses the answer to a request.</summary>
     public Func<LinkRequest, bool> Answers { get; set; } = _ => true;
 
+    /// <summary>Requests stay on the line until it ends.</summary>
+    public Task Stall { get; set; } = Task.CompletedTask;
+
     public Task BeginJoinAsync(bool allowsDifferences = false)
         => East.Control.JoinAsync("dr", new RemoteRow { Name = "back", Address = East.Name }, allowsDifferences, default);
 

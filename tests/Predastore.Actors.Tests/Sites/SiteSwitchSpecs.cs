@@ -71,6 +71,21 @@ public sealed class SiteSwitchSpecs : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task Switch_should_be_given_up_in_time_when_the_standby_stalls()
+    {
+        East.Make("unsent");
+        await East.Control.SwitchAsync(new SiteSwitch(Seconds: 3), default);
+        _pair.Stall = new TaskCompletionSource().Task;
+        Task round = East.RoundAsync();
+        _pair.Time.Advance(TimeSpan.FromSeconds(3));
+        await round.WaitAsync(TimeSpan.FromSeconds(10));
+        await East.RoundAsync();
+
+        Assert.Equal(ResultCode.ResultOk, East.TryPut("b", "k", "text").Code);
+        Assert.Contains("does not answer", East.View.Row.GivenUp, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Switch_should_count_open_uploads_first()
     {
         East.Must(new Command { CreateUpload = new() { Bucket = "b", Upload = new UploadRow { Key = "k" } } });

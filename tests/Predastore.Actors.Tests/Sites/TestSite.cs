@@ -171,6 +171,7 @@ internal sealed class TestSite : ILinkPeer, IDisposable
     {
         public async Task<LinkAnswer> CallAsync(LinkRequest request, Stream? body, CancellationToken cancel)
         {
+            await pair.Stall.WaitAsync(cancel);
             TestSite to = remote.Address == pair.East.Name ? pair.East : pair.West;
             LinkAnswer? answer = pair.Carries(request) ? await to.CallAsync(request.Clone(), body, cancel) : null;
             return answer is not null && pair.Answers(request)
