@@ -1,5 +1,6 @@
 using System.Globalization;
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Metadata.Storage;
 using Predastore.Shards;
 
 namespace Predastore.Actors.Sites;
@@ -22,6 +23,9 @@ public sealed record SiteView(QueryResult Result, long ReadMs)
 
     /// <summary>The role as people and programs read it.</summary>
     public string RoleName => NameOf(Row.Role);
+
+    /// <summary>What a client that writes is told; null if the site takes writes.</summary>
+    public string? WhyReadOnly => Row.TakesWrites ? null : SiteGuard.WhyReadOnly(Row, Page.Remote);
 
     /// <summary>True for a primary that comes from a backup, and sends nothing until an administrator says so.</summary>
     public bool IsRestored => Row.Leads && Row.Origin != Result.Counters.Origin;

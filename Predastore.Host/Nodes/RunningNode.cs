@@ -174,7 +174,7 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
         foreach (Job job in NodeJobs.Of(Options, _node, _file, _trust, _mover, door.Links!, _loggers).Concat(_backups?.Jobs ?? []))
             yield return job;
         yield return _buckets.Job;
-        yield return door.Site!.StartJob(() => _node.IsReady);
+        yield return door.Site!.WatchJob(() => _node.IsReady);
         if (_node.LeaderRows is not null)
             yield return door.Site.Sender.Job;
         if (_certificate is not null)

@@ -7,6 +7,7 @@ using Predastore.Http.Auth;
 using Predastore.Http.Identity;
 using Predastore.Http.Requests.Rights;
 using Predastore.Http.Settings;
+using Predastore.Http.Sites;
 using Predastore.Shards.Crypto;
 
 namespace Predastore.Http.Requests;
@@ -66,6 +67,9 @@ public sealed class Gate
     /// The far end of the links to a remote; null in a gate that sends nothing. It is set before the gate opens.
     /// </summary>
     public Func<RemoteRow, ILinkTarget>? LinkTargets { get; internal set; }
+
+    /// <summary>Null in a gate that knows no second site. It is set before the gate opens.</summary>
+    internal SiteEnds? Site { get; set; }
 
     /// <summary>Checks signatures.</summary>
     internal Authenticator Authenticator { get; }

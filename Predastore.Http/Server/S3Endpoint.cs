@@ -104,6 +104,7 @@ public sealed class S3Endpoint : IAsyncDisposable
             self => new Keyrings(new StoredKeyring(self), vaultKeys))
         { Closing = ending.Token };
         SiteEnds? site = options.Site is { } ofSite ? new SiteEnds(ofSite.PartsOf(gate)) : null;
+        gate.Site = site;
         LinkEnds? ends = options.LinkStore is { } linkStore ? new LinkEnds(gate, linkStore, site is null ? null : site.Sender.Ahead) : null;
         gate.LinkTargets = ends is null ? null : ends.Sender.TargetOf;
         var linkDoor = new LinkDoor(

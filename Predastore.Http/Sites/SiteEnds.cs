@@ -9,26 +9,34 @@ namespace Predastore.Http.Sites;
 /// <summary>A node's part in a pair of sites. Thread-safe.</summary>
 public sealed class SiteEnds
 {
-    private static readonly TimeSpan ReadyPoll = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan ReadyPoll = TimeSpan.FromMilliseconds(100), RolePoll = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(5);
 
     private readonly SiteParts _parts;
     private readonly SiteReceiver _receiver;
     private readonly SiteStart _start;
+    private volatile bool _wasReadOnly;
 
     internal SiteEnds(SiteParts parts) => (_parts, _receiver, _start, Sender) = (parts, new(parts), new(parts), new(parts));
 
     public SiteSender Sender { get; }
 
-    /// <summary>Asks the other site as soon as the node is ready, so that no client has to wait for that.</summary>
-    public Job StartJob(Func<bool> isReady) => new("first question to the other site", ReadyPoll, async round =>
+    /// <summary>
+    /// Asks the other site as soon as the node is ready, so that no client has to wait for that. It then watches the role.
+    /// </summary>
+    public Job WatchJob(Func<bool> isReady) => new("watch of the site's role", RolePoll, async round =>
     {
         if (isReady())
+        {
             await _start.AskAsync(round.Cancel);
-
-        round.IsLast = _start.HasAsked;
+            await WhyReadOnlyAsync(round.Cancel);
+        }
+        else
+        {
+            round.Pause = _start.HasAsked ? RolePoll : ReadyPoll;
+        }
     })
-    { Tolerates = error => error is StoreException };
+    { FirstPause = ReadyPoll, Tolerates = error => error is StoreException };
 
     internal Task<LinkAnswer> AnswerAsync(LinkKeyRow key, LinkRequest request, Stream _, CancellationToken cancel)
         => _receiver.AnswerAsync(key, request.Site, cancel);
@@ -52,19 +60,38 @@ public sealed class SiteEnds
         }
     }
 
+    /// <summary>
+    /// Saves a client a useless upload; the metadata decides again at the commit. It asks only if the site was read-only when
+    /// last seen, so a primary pays nothing, and a promoted site takes writes at once. Call it after the check of rights,
+    /// because the refusal names the other site.
+    /// </summary>
+    internal async ValueTask RefuseEarlyAsync(CancellationToken cancel)
+    {
+        if (_wasReadOnly && await WhyReadOnlyAsync(cancel) is { } why)
+            throw StoreResults.ErrorOf(ResultCode.ResultReadOnly, why);
+    }
+
     /// <summary>True if clients may write here now.</summary>
     internal async Task<bool> TakesWritesAsync(CancellationToken cancel)
     {
         try
         {
-            return _start.HasAsked && (_parts.Store.FeatureLevel < Feature.Sites
-                || (await _parts.Store.QueryAsync(new Query { GetSite = new GetSite() }, cancel)
-                    .WaitAsync(WaitMax, _parts.Time, cancel))
-                    .Site?.Row is null or { TakesWrites: true });
+            return _start.HasAsked && await WhyReadOnlyAsync(cancel).WaitAsync(WaitMax, _parts.Time, cancel) is null;
         }
         catch (Exception error) when (error is StoreException or TimeoutException)
         {
             return false;
         }
+    }
+
+    private async Task<string?> WhyReadOnlyAsync(CancellationToken cancel)
+    {
+        if (_parts.Store.FeatureLevel < Feature.Sites)
+            return null;
+
+        QueryResult site = await _parts.Store.QueryAsync(new Query { GetSite = new GetSite() }, cancel);
+        string? why = SiteView.Of(site, readMs: 0).WhyReadOnly;
+        _wasReadOnly = why is not null;
+        return why;
     }
 }

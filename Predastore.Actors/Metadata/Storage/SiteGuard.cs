@@ -20,9 +20,12 @@ internal static class SiteGuard
     }
 
     /// <summary>What a client is told.</summary>
-    public static string WhyReadOnly(MetadataReader rows, SiteRow site)
+    public static string WhyReadOnly(MetadataReader rows, SiteRow site) => WhyReadOnly(site, rows.Remote(site.Remote));
+
+    /// <summary>The same, for a caller who has the row of the other site.</summary>
+    public static string WhyReadOnly(SiteRow site, RemoteRow? remote)
     {
-        string other = rows.Remote(site.Remote)?.Address ?? site.Remote;
+        string other = remote?.Address ?? site.Remote;
         return site.Role is SiteRole.SiteDraining or SiteRole.SiteHandingOver
             ? $"This site is handing over to the site at {other}, which takes writes in a moment."
             : $"This site is read-only. The primary site at {other} takes writes.";

@@ -1,0 +1,117 @@
+using System.Text;
+using Google.Protobuf;
+using Predastore.Actors.Hosting;
+using Predastore.Actors.Metadata;
+using Predastore.Http.Sites;
+using Predastore.Http.Tests.Door;
+using Predastore.Http.Tests.Foreign;
+using Predastore.Http.Tests.Wire;
+
+namespace Predastore.Http.Tests.Sites;
+
+/// <summary>What the gate of a site that takes no writes does with a body.</summary>
+public sealed class StandbyDoorSpecs : IAsyncLifetime
+{
+    private const string Other = "http://127.0.0.1:1";
+
+    private WireDoor _door = null!;
+    private string _bucket = "";
+
+    private S3Call Put => _door.Call("PUT", $"/{_bucket}/k", [1, 2, 3]);
+
+    public async Task InitializeAsync()
+    {
+        _door = await WireDoor.StartAsync(change: options => options with
+        {
+            Site = new SiteOptions(new SendingStore((ModelStore)options.Store), () => new Dictionary<string, string>(), ""),
+        });
+        _bucket = await _door.BucketAsync();
+        ByteString secret = ByteString.CopyFrom(_door.Gate.Masters.WrapSecret("secret"u8));
+        await RunAsync(new Command { PutRemote = new() { Name = "main", Address = Other, KeyId = "k", Secret = secret } });
+    }
+
+    public async Task DisposeAsync() => await _door.DisposeAsync();
+
+    [Fact]
+    public async Task Standby_should_refuse_before_the_body_and_take_writes_as_soon_as_it_is_promoted()
+    {
+        await FollowAsync();
+        await WatchAsync();
+        foreach (S3Call call in (S3Call[])[Put, Unsent(Put, 10), Unsent(Put, 1 << 30)])
+            await RequireRefusedAsync(call, $"The primary site at {Other} takes writes.");
+
+        RawAnswer stranger = await (Put with { Key = null }).SendAsync();
+        Assert.Equal((403, "Access Denied"), (stranger.Status, stranger.Element("Message")));
+
+        await RunAsync(new Command { ChangeSite = new ChangeSite { Era = 1, Promote = true } });
+        Assert.Equal(200, (await Put.SendAsync()).Status);
+    }
+
+    [Fact]
+    public async Task Standby_should_refuse_a_form_before_its_file()
+    {
+        const string Form = "--b\r\nContent-Disposition: form-data; name=\"key\"\r\n\r\nk\r\n"
+            + "--b\r\nContent-Disposition: form-data; name=\"file\"; filename=\"f\"\r\n\r\ntext\r\n--b--\r\n";
+        S3Call post = _door.Call("POST", $"/{_bucket}", Encoding.ASCII.GetBytes(Form)) with
+        {
+            Key = null,
+            Payload = "UNSIGNED-PAYLOAD",
+            Headers = [("Content-Type", "multipart/form-data; boundary=b")],
+        };
+        S3Call open = _door.Call("PUT", $"/{_bucket}") with { Query = ["acl"], Headers = [("x-amz-acl", "public-read-write")] };
+        Assert.Equal(200, (await open.SendAsync()).Status);
+        await FollowAsync();
+        await WatchAsync();
+
+        await RequireRefusedAsync(post, "This site is read-only.");
+    }
+
+    [Fact]
+    public async Task Site_in_a_switch_should_refuse_a_part_before_its_body()
+    {
+        await FollowAsync();
+        await WatchAsync();
+        await RunAsync(new Command { ChangeSite = new ChangeSite { Era = 1, Promote = true } });
+        RawAnswer upload = await (_door.Call("POST", $"/{_bucket}/k") with { Query = ["uploads"] }).SendAsync();
+        await RunAsync(new Command { ChangeSite = new ChangeSite { Era = 2, DrainSeconds = 60 } });
+        await WatchAsync();
+
+        S3Call part = Put with { Query = ["partNumber=1", $"uploadId={upload.Element("UploadId")}"] };
+        await RequireRefusedAsync(part, "is handing over");
+    }
+
+    [Fact]
+    public async Task Gate_that_last_saw_no_standby_should_not_ask_again_and_the_commit_should_still_refuse()
+    {
+        await WatchAsync();
+        await FollowAsync();
+        int questions = 0;
+        _door.Store.Bend = (query, _) => questions += query.GetSite is null ? 0 : 1;
+
+        Assert.Equal((503, 0), ((await Put.SendAsync()).Status, questions));
+    }
+
+    private static S3Call Unsent(S3Call call, long bytes)
+        => call with { Body = [], Length = bytes, Payload = "UNSIGNED-PAYLOAD", Unsigned = [("Expect", "100-continue")] };
+
+    private async Task RequireRefusedAsync(S3Call call, string words)
+    {
+        RawAnswer answer = await call.SendAsync();
+        Assert.Equal((503, "ServiceUnavailable", 0), (answer.Status, answer.Code, _door.Store.Bodies));
+        Assert.Contains(words, answer.Element("Message"), StringComparison.Ordinal);
+    }
+
+    private Task FollowAsync()
+    {
+        var primary = new SiteState { ClusterId = ByteString.CopyFromUtf8("main") };
+        return RunAsync(new Command { ChangeSite = new() { Follow = new JoinSite { Remote = "main", Peer = primary } } });
+    }
+
+    private Task WatchAsync() => _door.Gate.Site!.WatchJob(() => true).Round(new JobRound(CancellationToken.None));
+
+    private async Task RunAsync(Command command)
+    {
+        CommandResult result = await _door.Store.ExecuteAsync(command, default);
+        Assert.True(result.Code == ResultCode.ResultOk, $"{result.Code} {result.Message}");
+    }
+}
