@@ -16,8 +16,8 @@ internal sealed class CopySearch(ForeignKey key)
     public async Task<ForeignWritten?> ObjectAsync(Position stamp, ulong? size)
     {
         _lines ??= await key.ListedAsync().ConfigureAwait(false);
-        foreach (ListedVersion line in Enumerable.Reverse(
-            _lines).Where(line => !line.DeleteMarker && line.Size == (size ?? line.Size)))
+        foreach (ListedVersion line in Enumerable.Reverse(_lines)
+            .Where(line => !line.DeleteMarker && line.Size == (size ?? line.Size)))
         {
             if (_found.ContainsKey(stamp) || _seen.Count == HeadsMax)
                 break;
@@ -35,5 +35,12 @@ internal sealed class CopySearch(ForeignKey key)
         _lines ??= await key.ListedAsync().ConfigureAwait(false);
         int at = id is null ? _lines.Count : _lines.FindIndex(line => line.Id == id);
         return at > 0 && _lines[at - 1].DeleteMarker ? _lines[at - 1].Id : null;
+    }
+
+    /// <summary>The id of what lies right below a version or marker; null if nothing does.</summary>
+    public async Task<string?> BelowAsync(string id)
+    {
+        _lines ??= await key.ListedAsync().ConfigureAwait(false);
+        return _lines.SkipWhile(line => line.Id != id).ElementAtOrDefault(1)?.Id;
     }
 }

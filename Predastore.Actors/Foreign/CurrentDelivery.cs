@@ -8,7 +8,9 @@ internal sealed class CurrentDelivery(ForeignKey key) : KeyDelivery(key)
     protected override async Task SendAsync()
     {
         Slot? newest = await NewestAsync().ConfigureAwait(false);
-        foreach (Slot slot in Slots.Where(slot => slot != newest))
+
+        // The null slot may still have the upload of a version that was replaced.
+        foreach (Slot slot in Slots.Where(slot => slot != newest || !slot.Position.Equals(slot.Copy.Upload?.Position)))
             await VersionUpload.AbortAsync(Key, slot).ConfigureAwait(false);
 
         CopyLabel? label = Link.LabelOf(Top);

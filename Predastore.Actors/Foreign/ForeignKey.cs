@@ -40,8 +40,9 @@ internal sealed record ForeignKey(ForeignLink Link, string Key)
     public async IAsyncEnumerable<(DueVersion Row, LinkRow Link)> CoveredAsync()
     {
         ByteString after = ByteString.CopyFrom(KeySchema.PlaceBefore(Key));
-        for (uint read = 0, limit = FirstPageRows; read < VersionsMax
-            && Link.View.Bucket is not null; read += limit, limit = PageRows)
+        if (Link.View.Bucket is null)
+            yield break;
+        for (uint read = 0, limit = FirstPageRows; read < VersionsMax; read += limit, limit = PageRows)
         {
             var list = new ListLinked { Link = Link.View.Link.Id, After = after, Until = End, Limit = limit };
             QueryResult page = await Link.QueryAsync(new Query { ListLinked = list }).ConfigureAwait(false);

@@ -23,8 +23,8 @@ internal sealed class HistoryDelivery(ForeignKey key) : KeyDelivery(key)
             TakeTop(own, label);
         }
 
-        if (Top is { DeleteMarker: true } && !Slots.Exists(MayHaveReplaced))
-            await TakeRepeatedMarkerAsync(Top.ForeignId).ConfigureAwait(false);
+        if (Top is { DeleteMarker: true } && !await IsKnownAsync(Top.ForeignId).ConfigureAwait(false))
+            await TakeTopMarkerAsync(Top.ForeignId).ConfigureAwait(false);
 
         Slot? below = null, failed = null;
         foreach (Slot slot in Slots.Where(slot => !slot.IsLeft))
@@ -39,7 +39,7 @@ internal sealed class HistoryDelivery(ForeignKey key) : KeyDelivery(key)
             {
                 Fail(slot, refusal);
                 bool mayHeal = !refusal.IsStale && refusal.Error.Fault != LinkFault.Unsupported;
-                if (mayHeal && slot is { Version: not null, HasCopy: false } && (slot.Row.Due?.Tries ?? 0) < TriesInOrder)
+                if (mayHeal && HoldsBack(slot))
                     failed ??= slot;
             }
 
@@ -53,10 +53,15 @@ internal sealed class HistoryDelivery(ForeignKey key) : KeyDelivery(key)
     private static ForeignRefusalException Waits(Slot failed)
         => new(failed.Error!.Fault, $"It waits for the older version {VersionId.Format(failed.Version!)}. {failed.Error.Text}");
 
-    // The current version may have gone again without being due, but only while an older one is.
+    private static bool HoldsBack(Slot slot)
+        => slot is { Version: not null, HasCopy: false } && (slot.Row.Due?.Tries ?? 0) < TriesInOrder;
+
+    private static bool MayBeOfEarlierLink(Slot slot) => slot is { Version: not null, Row.Due: null or { Again: > 0 } };
+
+    // The current version may have gone again without being due, but only while an older one or a deletion is.
     private async Task<Slot?> OwnerOfAsync(CopyLabel label)
         => Slots.Find(slot => label.IsNull ? slot.Name is null : label.Stamp.Equals(slot.Name))
-            ?? (Slots is [var oldest, ..] && Stamp.IsBelow(oldest.Position, label.Stamp)
+            ?? (Slots.Exists(slot => Stamp.IsBelow(slot.Position, label.Stamp) || slot is { Removed: not null } or { Name: null })
                 && await NewestCopiedAsync().ConfigureAwait(false) is { } newest && newest.Position.Equals(label.Stamp)
                     ? newest
                     : null);
@@ -68,25 +73,48 @@ internal sealed class HistoryDelivery(ForeignKey key) : KeyDelivery(key)
             slot.Take(label.Stamp, new ForeignWritten(Top.ForeignId, Top.Etag), Erases(slot));
     }
 
-    // Likewise for a marker that went again as the current version. If nobody knew it, it would outlast its deletion here.
+    // Likewise for a marker, which has no label. It needs a row before anything covers it, or it would outlast its deletion here.
+    // It is the next marker in the order, a null marker that was replaced since, or the current marker that went again.
+    private async Task TakeTopMarkerAsync(string id)
+    {
+        Slot? below = null;
+        foreach (Slot slot in Slots)
+        {
+            if (slot is { IsMarker: true, WasSent: false })
+                await LookForAsync(slot, below).ConfigureAwait(false);
+            if (slot.Ids.Contains(id))
+                return;
+            if (!slot.WasSent && HoldsBack(slot))
+                break;
+            below = slot.HasCopy ? slot : below;
+        }
+
+        // This link writes only on top of what it knows. The history of an earlier link is matched from its beginning.
+        if (Slots.Exists(slot => slot is { IsMarker: true, WasSent: false } && MayBeOfEarlierLink(slot))
+            && await _search.BelowAsync(id).ConfigureAwait(false) is { } under
+            && !await IsKnownAsync(under).ConfigureAwait(false))
+            return;
+        if (Slots.Find(MayHaveReplaced) is { } replacing)
+            replacing.Copy.Replaced.Add(id);
+        else
+            await TakeRepeatedMarkerAsync(id).ConfigureAwait(false);
+    }
+
     private async Task TakeRepeatedMarkerAsync(string id)
     {
-        Slot[] markers = [.. Slots.Where(slot => (slot.Version ?? slot.Removed)?.DeleteMarker == true)];
-        if (Array.Exists(markers, slot => !slot.Position.Equals(slot.Copy.Position))
-            || await IsKnownAsync(id).ConfigureAwait(false))
-            return;
         Slot? newest = await NewestCopiedAsync().ConfigureAwait(false);
-        if (markers is [.., var last] && (newest is null || Stamp.IsBelow(newest.Position, last.Position)))
+        if (Slots.FindLast(slot => slot is { IsMarker: true, WasSent: true }) is { } last
+            && (newest is null || Stamp.IsBelow(newest.Position, last.Position)))
             newest = last;
-        if ((newest?.Version ?? newest?.Removed)?.DeleteMarker != true)
+        if (newest is not { IsMarker: true })
             return;
-        Add(newest!);
-        newest!.Take(newest.Position, new ForeignWritten(id, ""), erases: false);
+        Add(newest);
+        newest.Take(newest.Position, new ForeignWritten(id, ""), erases: false);
     }
 
     // A marker counts also if the store has made none for it, because the key was hidden there already.
     private ValueTask<Slot?> NewestCopiedAsync() => Key.CoveredAsync().Select(one => SlotOf(one.Row))
-        .FirstOrDefaultAsync(slot => slot.Position.Equals(slot.Copy.Position), Link.Cancel);
+        .FirstOrDefaultAsync(slot => slot.WasSent, Link.Cancel);
 
     // The walk makes versions due newest first, and a new write does not wait for it.
     private async Task AddUnwalkedAsync()
@@ -110,8 +138,8 @@ internal sealed class HistoryDelivery(ForeignKey key) : KeyDelivery(key)
 
     private async Task SendAsync(Slot slot, Slot? below)
     {
-        if (!slot.Position.Equals(slot.Copy.Position) && (slot.Version ?? slot.Removed) is { } row)
-            await LookForAsync(slot, row, below).ConfigureAwait(false);
+        if (!slot.WasSent)
+            await LookForAsync(slot, below).ConfigureAwait(false);
 
         var fields = new CopyFields(Key, slot);
         if (slot.Version is not null && !(slot.HasCopy && await fields.TryUpdateAsync(Top).ConfigureAwait(false)))
@@ -142,8 +170,11 @@ internal sealed class HistoryDelivery(ForeignKey key) : KeyDelivery(key)
         slot.Copy.Replaced.Clear();
     }
 
-    private async Task LookForAsync(Slot slot, VersionRow row, Slot? below)
+    private async Task LookForAsync(Slot slot, Slot? below)
     {
+        if ((slot.Version ?? slot.Removed) is not { } row)
+            return;
+
         // An earlier link to this bucket may have sent what existed before this one.
         bool mayLieBelow = slot.Row.Due is not { Born: true } && (Top is { DeleteMarker: true }
             || (Link.LabelOf(Top) is { } label && Stamp.IsBelow(row.Position, label.Stamp)));
@@ -155,34 +186,34 @@ internal sealed class HistoryDelivery(ForeignKey key) : KeyDelivery(key)
         else
         {
             // A marker has no label. One that no version here accounts for is taken for it.
-            string? id = mayLieBelow && slot is { Version: not null, Row.Due: null or { Again: > 0 } }
+            string? id = mayLieBelow && MayBeOfEarlierLink(slot)
                 ? await _search.MarkerAboveAsync(below?.Copy.Id).ConfigureAwait(false)
                 : null;
-            id ??= Top is { DeleteMarker: true } ? Top.ForeignId : null;
             if (id is not null && !await IsKnownAsync(id).ConfigureAwait(false))
                 found = new ForeignWritten(id, "");
+            else if (Top is { DeleteMarker: true } && !await IsKnownAsync(Top.ForeignId).ConfigureAwait(false))
+                found = new ForeignWritten(Top.ForeignId, "");
         }
 
         if (found is not null)
             slot.Take(row.Position, found, Erases(slot));
-
-        // A marker may have gone there just before a kill, and a null version may have replaced it here since.
-        if (MayHaveReplaced(slot) && Top is { DeleteMarker: true }
-            && !await IsKnownAsync(Top.ForeignId).ConfigureAwait(false))
-            slot.Copy.Replaced.Add(Top.ForeignId);
     }
 
-    private bool MayHaveReplaced(Slot slot)
-        => slot is { Name: null, Row.Due: { } due } && due.First != due.Last && Erases(slot);
+    // True if a null marker may have gone there, for the first time or again, before a client replaced it here.
+    private bool MayHaveReplaced(Slot slot) => slot is { Name: null, Row.Due: { } due } && Erases(slot)
+        && (due.First != due.Last || slot is { WasSent: false, Copy: { Id.Length: > 0, Etag: "" } });
 
-    // With a position, only the copies of older versions count.
+    // With a position, only the copies of older versions count. A version that a client has deleted since the slots were read
+    // has only a due row, so those are read last.
     private async Task<bool> IsKnownAsync(string id, Position? below = null)
     {
         return Slots.Exists(Has)
-            || await Key.CoveredAsync().AnyAsync(one => Has(new Slot(one.Row)), Link.Cancel).ConfigureAwait(false);
+            || await Key.CoveredAsync().Concat(Key.DueAsync()).AnyAsync(one => Has(new Slot(one.Row)), Link.Cancel)
+                .ConfigureAwait(false);
 
-        bool Has(Slot slot) => slot.Ids.Concat(slot.Copy.Replaced).Contains(id)
-            && (below is null || Stamp.IsBelow(slot.Copy.Position ?? slot.Position, below));
+        bool Has(Slot slot) => below is null
+            ? slot.Ids.Concat(slot.Copy.Replaced).Contains(id)
+            : slot.Ids.Contains(id) && Stamp.IsBelow(slot.Copy.Position, below);
     }
 
     private async Task RestoreCurrentAsync()

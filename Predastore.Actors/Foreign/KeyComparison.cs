@@ -50,7 +50,7 @@ internal sealed class KeyComparison(ForeignKey key, List<DueVersion> rows, List<
                 continue;
 
             // MinIO makes no marker for a key that it does not have.
-            if (slot is { Version.DeleteMarker: true, Copy.Id: "" } && slot.Position.Equals(slot.Copy.Position))
+            if (slot is { Version.DeleteMarker: true, Copy.Id: "", WasSent: true })
                 continue;
             int[] places = slot.HasCopy ? [.. slot.Ids.SelectMany(id => _places[id]).Order()] : [];
             Finding? finding = await TryAsync(slot, one => OfCopyAsync(one, places.Length > 0 ? lines[places[0]] : null))
@@ -121,8 +121,10 @@ internal sealed class KeyComparison(ForeignKey key, List<DueVersion> rows, List<
         CopyLabel? label = Link.LabelOf(top);
         if (top is null || (top.DeleteMarker && !Link.State.HasVersions))
             return version.DeleteMarker ? null : Found(slot, FindingKind.FindingMissing, "The target does not have it.");
-        if (label is null ? rows.Skip(1).Any(
-            row => new Slot(row).Ids.Contains(top.ForeignId) && top.DeleteMarker) : Stamp.IsBelow(label.Stamp, version.Position))
+        bool isOlder = label is null
+            ? top.DeleteMarker && rows.Skip(1).Any(row => new Slot(row).Ids.Contains(top.ForeignId))
+            : Stamp.IsBelow(label.Stamp, version.Position);
+        if (isOlder)
             return Found(slot, FindingKind.FindingBehind, "An older version is the current one there.");
         if (version.Position.Equals(label?.Stamp) && slot.HasCopy && top.Etag == slot.Copy.Etag && isDeep
             && !Link.State.HasVersions)

@@ -29,11 +29,14 @@ internal sealed class Slot(DueVersion row)
     /// </summary>
     public bool HasCopy => Copy.Id.Length > 0 && Copy.Position.Equals(Version?.Position);
 
+    /// <summary>True if the version, or the one that was deleted, went there. Some stores make no copy of a marker.</summary>
+    public bool WasSent => Position.Equals(Copy.Position);
+
+    /// <summary>True for a delete marker, and for the deletion of one.</summary>
+    public bool IsMarker => (Version ?? Removed)?.DeleteMarker == true;
+
     /// <summary>Of the copy and its doubles.</summary>
     public IEnumerable<string> Ids => Copy.Doubles.Prepend(Copy.Id).Where(id => id.Length > 0);
-
-    /// <summary>True while the cluster has not stored the copy.</summary>
-    public bool IsChanged => !Copy.Equals(_stored);
 
     /// <summary>True if the row stays as it is.</summary>
     public bool IsLeft { get; set; }
@@ -75,10 +78,11 @@ internal sealed class Slot(DueVersion row)
     public SettledRow? Report(LinkView view, string key, bool settles)
     {
         settles &= row.Due is not null && !IsLeft;
-        if (!settles && !IsChanged)
+        bool isChanged = !Copy.Equals(_stored);
+        if (!settles && !isChanged)
             return null;
         SettledRow report = settles ? view.Settle(row, Error) : new SettledRow { Key = key, Slot = Name, CopyOnly = true };
-        (report.Kept, report.Copy) = (settles && IsKept && Error is null, IsChanged ? _stored = Copy.Clone() : null);
+        (report.Kept, report.Copy) = (settles && IsKept && Error is null, isChanged ? _stored = Copy.Clone() : null);
         return report;
     }
 }

@@ -43,8 +43,8 @@ internal sealed class VersionUpload(ForeignKey key, Slot slot, Func<Task> storeC
             await Link.Checks.RequireKmsAsync(key.Name(), seal, Link.Cancel).ConfigureAwait(false);
 
         List<PartRow> parts = await PartsAsync().ConfigureAwait(false);
-        (ChecksumAlgorithm, ChecksumType, bool) kind = (_sent.Checksum?.Algorithm ?? default, _sent.Checksum?.Type
-            ?? default, parts.Count > 0);
+        (ChecksumAlgorithm, ChecksumType, bool) kind =
+            (_sent.Checksum?.Algorithm ?? default, _sent.Checksum?.Type ?? default, parts.Count > 0);
         if (Link.Checks.RefusedChecksums.ContainsKey(kind) || parts.Exists(part => part.Checksum?.Algorithm != kind.Item1))
             _sent.Checksum = null;
         _trustsEtags = _version.InnerSeal is null && !Stamp.IsImported(_version.Position);

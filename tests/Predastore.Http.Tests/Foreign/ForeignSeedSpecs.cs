@@ -106,10 +106,10 @@ public sealed class ForeignSeedSpecs(ITestOutputHelper output)
                 Assert.True(holds, both);
             }
 
-            // A refused version that lands late changes the order. After a kill it may also leave a double that no row names.
+            // A refused version that lands late changes the order.
             Assert.DoesNotContain(await source.CompareAsync(isDeep: true), one => one.Kind switch
             {
-                FindingKind.FindingExtra => deletes && !refuses,
+                FindingKind.FindingExtra => deletes,
                 FindingKind.FindingChanged => !refuses,
                 _ => true,
             });
