@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Feeds the parsers of requests and of backups with made-up input. The test suite runs the same code for a moment, always with the same inputs.
+# Feeds the parsers of requests, of backups, and of what other sites and stores send with made-up input.
+# The test suite runs the same code for a moment, always with the same inputs.
 #   scripts/fuzz.sh [SECONDS-EACH] [TARGET]     e.g. scripts/fuzz.sh 600 Chunked_body
 # PREDASTORE_FUZZ_INPUTS=1000000 gives each target that many inputs, however long they take.
 # A failure prints its seed. CsCheck_Seed=SEED scripts/fuzz.sh runs that seed again.

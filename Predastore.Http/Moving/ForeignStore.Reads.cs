@@ -26,16 +26,7 @@ public sealed partial class ForeignStore
         // A store refuses the head of an object with SSE-C, so somebody else has written this one.
         if (answer.Status == 400)
             return new VersionRow { Key = name.Key, ForeignId = IdOf(answer) };
-        if (!answer.IsOk)
-            throw await FaultAsync(answer, name, "read an object", cancel);
-
-        VersionRow row = RemoteHeaders.Read(answer, NumberOf(answer["Content-Length"]) ?? 0).Headers;
-        (row.Key, row.ForeignId, row.Etag) = (name.Key, name.Id ?? IdOf(answer), EtagOf(answer["ETag"]));
-        row.LegalHold = string.Equals(answer["x-amz-object-lock-legal-hold"], "ON", StringComparison.OrdinalIgnoreCase);
-        if (LockModes.Parse(answer["x-amz-object-lock-mode"]?.ToUpperInvariant()) is { } mode
-            && HttpDate.TryParse(answer["x-amz-object-lock-retain-until-date"], out long untilMs))
-            row.Retention = new Retention { Mode = mode, UntilMs = untilMs };
-        return row;
+        return answer.IsOk ? RowOf(answer, name) : throw await FaultAsync(answer, name, "read an object", cancel);
     }
 
     /// <inheritdoc/>
@@ -50,10 +41,7 @@ public sealed partial class ForeignStore
     public async Task<IReadOnlyList<Pair>> TagsAsync(ForeignName name, CancellationToken cancel)
     {
         RemoteAnswer answer = await AskAsync(ForeignRequests.CallOf(name).With("tagging"), cancel);
-        if (answer is not ({ IsOk: true, Document.Name: "Tagging" } or { Code: "NoSuchTagSet" }))
-            throw await FaultAsync(answer, name, "read the tags of an object", cancel);
-        return [.. (answer.Document?["TagSet"]?.All("Tag") ?? []).Select(
-            tag => new Pair { Name = tag.TextOf("Key") ?? "", Value = tag.TextOf("Value") ?? "" })];
+        return TagsOf(answer) ?? throw await FaultAsync(answer, name, "read the tags of an object", cancel);
     }
 
     /// <inheritdoc/>
@@ -69,18 +57,41 @@ public sealed partial class ForeignStore
             if (answer is not { IsOk: true, Document: { Name: "ListPartsResult" } page })
                 throw await FaultAsync(answer, name, "list the parts of an upload", cancel);
 
-            // A part that cannot be read is sent again.
-            foreach (XmlNode part in page.All("Part"))
-            {
-                if (NumberOf(part.TextOf("PartNumber")) is { } number and <= PartsMax
-                    && number > (parts.LastOrDefault()?.Number ?? 0)
-                    && NumberOf(part.TextOf("Size")) is { } size && EtagOf(part.TextOf("ETag")) is { Length: > 0 } etag)
-                    parts.Add(new PartRow { Number = (uint)number, Size = size, Etag = etag });
-            }
-
+            AddParts(page, parts);
             if (page.TextOf("IsTruncated") != "true" || (parts.LastOrDefault()?.Number ?? 0) == after)
                 return parts;
         }
+    }
+
+    /// <summary>Null if the answer does not tell them.</summary>
+    internal static List<Pair>? TagsOf(RemoteAnswer answer)
+        => answer is { IsOk: true, Document.Name: "Tagging" } or { Code: "NoSuchTagSet" }
+            ? [.. (answer.Document?["TagSet"]?.All("Tag") ?? [])
+                .Select(tag => new Pair { Name = tag.TextOf("Key") ?? "", Value = tag.TextOf("Value") ?? "" })]
+            : null;
+
+    /// <summary>Leaves out a part that cannot be read, so it is sent again.</summary>
+    internal void AddParts(XmlNode page, List<PartRow> parts)
+    {
+        foreach (XmlNode part in page.All("Part"))
+        {
+            if (NumberOf(part.TextOf("PartNumber")) is { } number and <= PartsMax
+                && number > (parts.LastOrDefault()?.Number ?? 0)
+                && NumberOf(part.TextOf("Size")) is { } size && EtagOf(part.TextOf("ETag")) is { Length: > 0 } etag)
+                parts.Add(new PartRow { Number = (uint)number, Size = size, Etag = etag });
+        }
+    }
+
+    /// <summary>What the head of an object says.</summary>
+    internal VersionRow RowOf(RemoteAnswer answer, ForeignName name)
+    {
+        VersionRow row = RemoteHeaders.Read(answer, NumberOf(answer["Content-Length"]) ?? 0).Headers;
+        (row.Key, row.ForeignId, row.Etag) = (name.Key, name.Id ?? IdOf(answer), EtagOf(answer["ETag"]));
+        row.LegalHold = string.Equals(answer["x-amz-object-lock-legal-hold"], "ON", StringComparison.OrdinalIgnoreCase);
+        if (LockModes.Parse(answer["x-amz-object-lock-mode"]?.ToUpperInvariant()) is { } mode
+            && HttpDate.TryParse(answer["x-amz-object-lock-retain-until-date"], out long untilMs))
+            row.Retention = new Retention { Mode = mode, UntilMs = untilMs };
+        return row;
     }
 
     private static ulong? NumberOf(string? text)

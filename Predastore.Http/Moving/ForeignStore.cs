@@ -46,28 +46,9 @@ public sealed partial class ForeignStore : IForeignStore
     {
         bool isPredastore = (await RequireBucketAsync(bucket, cancel))["Server"] == "Predastore";
         RemoteCall call = RemoteCall.Of(bucket);
-        RemoteAnswer[] answers = await Task.WhenAll(
-            new[] { call.With("versioning"), call.With(
-                "object-lock"), call.With("replication"), RemoteCall.Of(bucket, "predastore-probe").With("tagging") }
-                .Select(one => AskAsync(one, cancel)));
-        if (answers.FirstOrDefault(answer => IsBusy(answer) || answer.Status == 500) is { } busy)
-            throw Unusable(busy, $"read the settings of the bucket {bucket}");
-
-        // Only a Predastore names a remote in the destination, also behind a proxy that hides its name.
-        bool namesRemote = answers[2].Document?.All("Rule")
-            .Any(
-                rule => rule["Destination"]?.TextOf("Bucket") is { } arn
-                    && arn.StartsWith("arn:aws:s3:::", StringComparison.Ordinal) && arn.Contains('/')) == true;
-        return new ForeignBucket(
-            IsEnabled(answers[0], "Status", "s3:GetBucketVersioning"),
-            IsEnabled(answers[1], "ObjectLockEnabled", "s3:GetBucketObjectLockConfiguration"),
-            !answers[3].IsUnsupported,
-            namesRemote || (isPredastore && answers[2].Status == 403));
-
-        bool IsEnabled(RemoteAnswer answer, string element, string right)
-            => answer.IsOk || answer.IsUnsupported || answer.Status == 404
-            ? answer.Document?.TextOf(element) == "Enabled"
-            : throw Unusable(answer, $"read the settings of the bucket {bucket} ({right})");
+        RemoteCall tagging = RemoteCall.Of(bucket, "predastore-probe").With("tagging");
+        RemoteCall[] calls = [call.With("versioning"), call.With("object-lock"), call.With("replication"), tagging];
+        return StateOf(bucket, isPredastore, await Task.WhenAll(calls.Select(one => AskAsync(one, cancel))));
     }
 
     /// <inheritdoc/>
@@ -79,6 +60,36 @@ public sealed partial class ForeignStore : IForeignStore
     {
         _reader.Dispose();
         _writer.Dispose();
+    }
+
+    /// <summary>Reads the answers about versioning, Object Lock, replication and tags, in that order.</summary>
+    internal ForeignBucket StateOf(string bucket, bool isPredastore, RemoteAnswer[] answers)
+    {
+        if (answers.FirstOrDefault(answer => IsBusy(answer) || answer.Status == 500) is { } busy)
+            throw Unusable(busy, $"read the settings of the bucket {bucket}");
+
+        // Only a Predastore names a remote in the destination, also behind a proxy that hides its name.
+        bool namesRemote = answers[2].Document?.All("Rule").Any(rule => rule["Destination"]?.TextOf("Bucket") is { } arn
+            && arn.StartsWith("arn:aws:s3:::", StringComparison.Ordinal) && arn.Contains('/')) == true;
+        return new ForeignBucket(
+            IsEnabled(answers[0], "Status", "s3:GetBucketVersioning"),
+            IsEnabled(answers[1], "ObjectLockEnabled", "s3:GetBucketObjectLockConfiguration"),
+            !answers[3].IsUnsupported,
+            namesRemote || (isPredastore && answers[2].Status == 403));
+
+        bool IsEnabled(RemoteAnswer answer, string element, string right)
+            => answer.IsOk || answer.IsUnsupported || answer.Status == 404
+                ? answer.Document?.TextOf(element) == "Enabled"
+                : throw Unusable(answer, $"read the settings of the bucket {bucket} ({right})");
+    }
+
+    /// <summary>The fault of one object.</summary>
+    internal ForeignRefusalException RefusalOf(RemoteAnswer answer, string what)
+    {
+        OldStoreException told = answer.Code.Length > 0 || answer.Status == 403
+            ? Line.Refusal(answer, what)
+            : Line.Unusable($"does not {what}: {answer.Words}");
+        return new ForeignRefusalException(FaultOf(answer), told.Message) { Objection = ObjectionOf(answer) };
     }
 
     private static bool IsBusy(RemoteAnswer answer) => answer.Status is 408 or 429 or (> 501 and not 507);
@@ -126,8 +137,8 @@ public sealed partial class ForeignStore : IForeignStore
     private LinkException Unusable(RemoteAnswer answer, string what) => answer.Code == "NoSuchBucket"
         ? new(LinkFault.NoBucket, Line.Unusable($"cannot {what}, because it has no such bucket. Make the bucket there").Message)
         : new(
-            FaultOf(answer) is not LinkFault.Unsupported and var fault ? fault : LinkFault.Unreachable, Line.Refusal(
-                answer, what).Message);
+            FaultOf(answer) is not LinkFault.Unsupported and var fault ? fault : LinkFault.Unreachable,
+            Line.Refusal(answer, what).Message);
 
     private async Task<RemoteAnswer> RequireBucketAsync(string bucket, CancellationToken cancel)
     {
@@ -144,9 +155,7 @@ public sealed partial class ForeignStore : IForeignStore
         if (IsBusy(answer))
             return Unusable(answer, what);
         await RequireBucketAsync(name.Bucket, cancel);
-        string text = (answer.Code.Length > 0
-            || answer.Status == 403 ? Line.Refusal(answer, what) : Line.Unusable($"does not {what}: {answer.Words}")).Message;
-        return new ForeignRefusalException(FaultOf(answer), text) { Objection = ObjectionOf(answer) };
+        return RefusalOf(answer, what);
     }
 
     // Rows and requests carry the ids and ETags of the store.

@@ -14,7 +14,7 @@ namespace Predastore.Actors.Tests.Fuzz;
 /// The parsers of a repository, fed by somebody who can write to it and so can make every checksum fit. Each gives a value that
 /// is safe to use, or says that the file is damaged. <c>scripts/fuzz.sh</c> makes up new inputs.
 /// </summary>
-public sealed class FuzzSpecs
+public sealed partial class FuzzSpecs
 {
     private static readonly int Seconds = int.TryParse(
         Environment.GetEnvironmentVariable("PREDASTORE_FUZZ_SECONDS"), out int time) ? time : 0;

@@ -1,0 +1,29 @@
+using System.Text;
+using Predastore.Actors.Foreign;
+using Predastore.Actors.Metadata;
+
+namespace Predastore.Actors.Tests.Fuzz;
+
+/// <summary>The label of a copy in a foreign store. Anybody who may write there can make one up.</summary>
+public sealed partial class FuzzSpecs
+{
+    [Fact]
+    public Task Foreign_label_should_name_a_version_or_be_passed_over()
+    {
+        const string Source = "0123456789ab";
+        Attributes valid = CopyLabel.Labelled(new VersionRow { Position = Stamp.At(77), IsNull = true }, Source);
+        string lines = string.Join('\n', valid.UserMetadata.Select(pair => $"{pair.Name}:{pair.Value}"));
+        return FuzzAsync(Encoding.Latin1.GetBytes(lines), bytes =>
+        {
+            IEnumerable<Pair> pairs = Encoding.Latin1.GetString(bytes).Split('\n').Select(line => line.Split(':', 2))
+                .Select(line => new Pair { Name = line[0], Value = line[^1] });
+            var copy = new VersionRow { Attributes = new Attributes { UserMetadata = { pairs } } };
+            if (CopyLabel.Of(copy, Source) is not { } label)
+                return Task.FromResult(false);
+
+            (copy.Position, copy.IsNull) = (label.Stamp, label.IsNull);
+            Assert.Equal(label, CopyLabel.Of(new VersionRow { Attributes = CopyLabel.Labelled(copy, Source) }, Source));
+            return Task.FromResult(true);
+        });
+    }
+}

@@ -1,0 +1,109 @@
+using System.Net;
+using System.Text;
+using Google.Protobuf;
+using Predastore.Actors.Foreign;
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Replication;
+using Predastore.Http.Moving;
+using Predastore.Http.Protocol;
+
+namespace Predastore.Http.Tests.Fuzz;
+
+/// <summary>What a foreign store answers to replication. Its listings are those of a move. Nothing here connects.</summary>
+public sealed partial class FuzzSpecs
+{
+    private static readonly string[] ForeignGrammar =
+    [
+        "<Error>", "</Error>", "<Code>", "</Code>", "<Tagging>", "</Tagging>", "<Part>", "</Part>", "<ETag>", "</ETag>",
+        "&#xD800;", "&#0;", "<![CDATA[", "<!DOCTYPE a>", "<?xml version=\"1.0\" encoding=\"", "\"?>",
+    ];
+
+    [Fact]
+    public void Foreign_head_should_give_a_row_that_can_be_stored_or_be_refused() => FuzzForeign(
+        "Content-Length:7\nETag:\"e-2\"\nx-amz-version-id:3sL4k.J\nx-amz-object-lock-legal-hold:ON\nx-amz-checksum-crc32:AQIDBA=="
+            + "\nx-amz-object-lock-mode:GOVERNANCE\nx-amz-object-lock-retain-until-date:2030-01-01T00:00:00.001Z\nx-amz-meta-a:b",
+        (store, text) =>
+        {
+            using var message = new HttpResponseMessage { Content = new ByteArrayContent([]) };
+            foreach (string[] line in Encoding.Latin1.GetString(Encoding.UTF8.GetBytes(text)).Split('\n')
+                .Select(line => line.Split(':', 2)))
+            {
+                if (!message.Headers.TryAddWithoutValidation(line[0], line[^1]))
+                    message.Content.Headers.TryAddWithoutValidation(line[0], line[^1]);
+            }
+
+            VersionRow row = store.RowOf(new RemoteAnswer(message, []), new ForeignName("b", "k"));
+            Assert.Equal(row, VersionRow.Parser.ParseFrom(row.ToByteArray()));
+            Assert.True(row.ForeignId.Length > 0 && Ascii.IsValid(row.ForeignId + row.Etag));
+
+            // A date that was read may be sent back.
+            Assert.NotEmpty(HttpDate.FormatIsoExact(row.Retention?.UntilMs ?? 0));
+        });
+
+    [Fact]
+    public void Foreign_tags_should_be_read_or_be_refused() => FuzzForeign(
+        "<Tagging><TagSet><Tag><Key>a</Key><Value>b&amp;c</Value></Tag><Tag><Key>d</Key><Value/></Tag></TagSet></Tagging>",
+        (store, text) =>
+        {
+            using RemoteAnswer answer = AnswerOf(200, text);
+            List<Pair> tags = ForeignStore.TagsOf(answer) ?? throw store.RefusalOf(answer, "read tags");
+            Assert.InRange(tags.Count, 0, text.Length / "<Tag/>".Length);
+        });
+
+    [Fact]
+    public void Foreign_parts_should_ascend_or_be_refused() => FuzzForeign(
+        "<ListPartsResult><Part><PartNumber>1</PartNumber><Size>5</Size><ETag>\"a\"</ETag></Part>"
+            + "<Part><PartNumber>2</PartNumber><Size>7</Size><ETag>&#34;b&#34;</ETag></Part></ListPartsResult>",
+        (store, text) =>
+        {
+            using RemoteAnswer answer = AnswerOf(200, text);
+            List<PartRow> parts = [];
+            store.AddParts(answer.Document ?? throw store.RefusalOf(answer, "list parts"), parts);
+            Assert.Equal(parts.Select(part => part.Number).Distinct().Order(), parts.Select(part => part.Number));
+            Assert.All(parts, part => Assert.True(part.Number is >= 1 and <= 10_000 && part.Etag.Length > 0));
+        });
+
+    [Fact]
+    public void Foreign_settings_should_promise_only_what_they_say() => FuzzForeign(
+        "<A><Status>Enabled</Status><ObjectLockEnabled>Enabled</ObjectLockEnabled>"
+            + "<Rule><Destination><Bucket>arn:aws:s3:::far/b</Bucket></Destination></Rule></A>",
+        (store, text) =>
+        {
+            using RemoteAnswer answer = AnswerOf(200, text);
+            ForeignBucket state = store.StateOf("b", isPredastore: false, [answer, answer, answer, answer]);
+            Assert.True(!state.HasVersions || text.Contains("Status", StringComparison.Ordinal));
+            Assert.True(!state.HasLocks || text.Contains("ObjectLockEnabled", StringComparison.Ordinal));
+        });
+
+    [Fact]
+    public void Foreign_error_should_give_one_line_that_can_be_stored() => FuzzForeign(
+        "<Error><Code>InvalidStorageClass</Code><Message>The quota of the bucket is used up.</Message></Error>",
+        (store, text) =>
+        {
+            int[] statuses = [200, 301, 400, 401, 403, 404, 500, 501, 507];
+            using RemoteAnswer answer = AnswerOf(statuses[text.Length % statuses.Length], text);
+            LinkError error = store.RefusalOf(answer, "write an object").Error;
+            Assert.Equal(error, LinkError.Parser.ParseFrom(error.ToByteArray()));
+            Assert.True(error.Fault != LinkFault.None && !error.Text.Any(char.IsControl));
+        });
+
+    private static RemoteAnswer AnswerOf(int status, string body)
+        => new(new HttpResponseMessage((HttpStatusCode)status), Encoding.UTF8.GetBytes(body));
+
+    private void FuzzForeign(string valid, Action<ForeignStore, string> target)
+    {
+        var row = new RemoteRow { Name = "far", Address = "http://127.0.0.1:1", Region = "here", KeyId = "key" };
+        using var store = new ForeignStore(row, "s", new RemoteLine(row, "s", TimeProvider.System, _ => true), _ => true);
+        Fuzz(Inputs(valid, ForeignGrammar), input => input.Length, input =>
+        {
+            try
+            {
+                target(store, input);
+            }
+            catch (Exception error) when (error is LinkException or ForeignRefusalException)
+            {
+                throw S3Error.InvalidArgument.Because(error.Message);
+            }
+        });
+    }
+}
