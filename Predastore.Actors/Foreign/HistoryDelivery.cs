@@ -123,10 +123,12 @@ internal sealed class HistoryDelivery(ForeignKey key) : KeyDelivery(key)
             return;
         var oldest = new Queue<Slot>();
         Position newest = Slots.MaxBy(slot => slot.Position.Index)!.Position;
-        await foreach ((DueVersion row, _) in Key.CoveredAsync().ConfigureAwait(false))
+        HashSet<Position> read = [.. Slots.Select(slot => slot.Position)];
+        await foreach ((DueVersion row, LinkRow now) in Key.CoveredAsync().ConfigureAwait(false))
         {
-            if (row.Due is null && new Slot(row) is { HasCopy: false } slot && Stamp.IsBelow(slot.Position, newest)
-                && VersionUpload.CanSend(row.Version))
+            // The walk or a client may have made it due since the slots were read.
+            if (new Slot(row) is { HasCopy: false } slot && !read.Contains(slot.Position) && Stamp.IsBelow(slot.Position, newest)
+                && !IsTooNew(row, now) && VersionUpload.CanSend(row.Version))
                 oldest.Enqueue(slot);
             if (oldest.Count > SlotsMax)
                 (_, HasMore, newest) = (oldest.Dequeue(), true, oldest.Peek().Position);

@@ -188,6 +188,22 @@ public sealed class ForeignTargetSpecs : IDisposable
     }
 
     [Fact]
+    public async Task Version_that_becomes_due_during_a_delivery_should_go_before_newer_ones()
+    {
+        await _source.CreateAsync();
+        string old = await _source.PutAsync("k", ["1"]);
+        await _source.PutAsync("k", ["2"]);
+        await _source.LinkAsync(deletes: true);
+        var tagging = new UpdateVersion { SetTags = true, Tags = { new Pair { Name = "n" } } };
+        _other.Step = step => step == "after head" ? _source.UpdateAsync("k", old, tagging) : Task.CompletedTask;
+        await _source.PassAsync(rows: 1);
+        _other.Step = _ => Task.CompletedTask;
+        await _source.DrainAsync();
+
+        Assert.Equal("1 2", Texts());
+    }
+
+    [Fact]
     public async Task Broken_upload_should_end_when_a_marker_replaces_its_version_in_a_store_without_versioning()
     {
         _other.State = _other.State with { HasVersions = false };
