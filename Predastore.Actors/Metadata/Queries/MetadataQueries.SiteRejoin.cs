@@ -93,6 +93,7 @@ public sealed partial class MetadataQueries
             IdentityType.IdentityKey => "access key",
             IdentityType.IdentityEncryptionKey => "encryption key",
             IdentityType.IdentitySiteKey => "key of",
+            _ when !Enum.IsDefined(row.Kind) => "identity",
             _ => row.Kind.ToString()["Identity".Length..].ToLowerInvariant(),
         };
         string name = row.Name.Length > 0 && row.Name != row.Id ? $"{row.Name} ({row.Id})" : row.Id;
