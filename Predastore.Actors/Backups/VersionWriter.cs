@@ -94,18 +94,8 @@ internal sealed class VersionWriter(IObjectStore store, KeyCache keys, RestoreHe
             parts.Add(new CompletePart { Number = part.Number, Etag = part.Etag });
         }
 
-        var complete = new CompleteUpload
-        {
-            Bucket = bucket.Name,
-            BucketId = bucket.Id,
-            Key = row.Key,
-            UploadId = id,
-            ExpectedSize = row.Size,
-            CustomerKey = true,
-            Merge = merge ? row : null,
-            PackedParts = PackedParts.TryPack(parts) ?? ByteString.Empty,
-        };
-        complete.Parts.AddRange(complete.PackedParts.IsEmpty ? parts : []);
+        var complete = CompleteUpload.OfCopy(bucket, row, id, parts);
+        complete.Merge = merge ? row : null;
         return await store.ExecuteAsync(new Command { CompleteUpload = complete }, Cancel).ConfigureAwait(false);
     }
 

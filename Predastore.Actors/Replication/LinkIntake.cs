@@ -129,19 +129,8 @@ internal sealed class LinkIntake(
         List<CompletePart> parts = await PartsAsync(row.Key, upload).ConfigureAwait(false);
         if (parts.Count < row.Parts)
             return new MergeOutcome { Merged = Merged.Stale };
-        var complete = new CompleteUpload
-        {
-            Bucket = bucket.Name,
-            BucketId = bucket.Id,
-            Key = row.Key,
-            UploadId = upload,
-            ExpectedSize = row.Size,
-            CustomerKey = true,
-            Merge = row,
-            Link = head,
-            PackedParts = PackedParts.TryPack(parts) ?? ByteString.Empty,
-        };
-        complete.Parts.AddRange(complete.PackedParts.IsEmpty ? parts : []);
+        var complete = CompleteUpload.OfCopy(bucket, row, upload, parts);
+        (complete.Merge, complete.Link) = (row, head);
         return OutcomeOf(await store.ExecuteAsync(new Command { CompleteUpload = complete }, cancel).ConfigureAwait(false));
     }
 
