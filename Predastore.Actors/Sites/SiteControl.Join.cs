@@ -38,8 +38,19 @@ public sealed partial class SiteControl
             offer.Facts.AddRange(parts.Facts().Select(fact => new Pair { Name = fact.Key, Value = secrets.MarkOf(fact.Value) }));
         }
 
-        SiteAnswer answer = await AskAsync(() => parts.CallAsync(view, standby, new SiteCall { Join = offer }, cancel))
-            .ConfigureAwait(false);
+        SiteAnswer answer;
+        try
+        {
+            answer = await AskAsync(() => parts.CallAsync(view, standby, new SiteCall { Join = offer }, cancel))
+                .ConfigureAwait(false);
+        }
+        catch (SiteException)
+        {
+            // The other cluster has seen the key. The next try issues another.
+            await RevokeAsync(key, cancel).ConfigureAwait(false);
+            throw;
+        }
+
         var lead = new JoinSite { Remote = remote, Peer = answer.State, SessionKey = Wrapped(Random(32)) };
         await parts.ChangeAsync(view, new ChangeSite { Lead = lead }, cancel).ConfigureAwait(false);
     }
@@ -68,7 +79,7 @@ public sealed partial class SiteControl
         QueryResult all = await parts.Store.QueryAsync(new Query { ListLinkKeys = new ListLinkKeys() }, cancel)
             .ConfigureAwait(false);
         foreach (LinkKeyRow old in all.Links.Keys.Where(key => key is { Site: true, Name: WayBack }))
-            await parts.RunAsync(new Command { RemoveLinkKey = new RemoveLinkKey { Id = old.Id } }, cancel).ConfigureAwait(false);
+            await RevokeAsync(old, cancel).ConfigureAwait(false);
 
         var key = new LinkKeyRow
         {
@@ -82,6 +93,9 @@ public sealed partial class SiteControl
         await parts.RunAsync(new Command { PutLinkKey = key.Clone() }, cancel).ConfigureAwait(false);
         return key;
     }
+
+    private Task<CommandResult> RevokeAsync(LinkKeyRow key, CancellationToken cancel)
+        => parts.RunAsync(new Command { RemoveLinkKey = new RemoveLinkKey { Id = key.Id } }, cancel);
 
     private ByteString Wrapped(byte[] secret) => ByteString.CopyFrom(parts.Masters.WrapSecret(secret));
 }

@@ -17,7 +17,7 @@ internal sealed class StoredMoves(Gate gate)
 
     private const int NotesAtOnce = 20, NoteCharsMax = 2000, NameCharsMax = 200;
 
-    public AdminRows Rows { get; } = new(gate, Feature.Moves, "moves");
+    public AdminRows Rows { get; } = new(gate, Feature.Moves, "moves and no remotes");
 
     public static bool IsRunning(MoveRow move) => move.Move.Phase <= MovePhase.MoveCut;
 

@@ -52,6 +52,8 @@ public sealed class SiteSettingsSpecs : IDisposable
 
         Assert.Contains(expected, error.Message, StringComparison.Ordinal);
         Assert.Equal((SiteRole.SiteNone, SiteRole.SiteNone), (East.Role, West.Role));
+        Assert.DoesNotContain(
+            East.Bench.Ask(new Query { ListLinkKeys = new ListLinkKeys() }).Links.Keys, key => key.Name == SiteControl.WayBack);
     }
 
     [Fact]
