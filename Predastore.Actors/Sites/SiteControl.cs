@@ -49,18 +49,6 @@ public sealed partial class SiteControl(SiteParts parts)
     public Task<SiteView> NotesAsync(ByteString after, CancellationToken cancel)
         => parts.ReadAsync(new GetSite { Notes = true, NotesAfter = after }, cancel);
 
-    /// <summary>Lets a restored primary send again. The standby then gets its older settings.</summary>
-    public async Task ResumeAsync(CancellationToken cancel)
-    {
-        SiteView view = await parts.ReadAsync(new GetSite(), cancel).ConfigureAwait(false);
-        if (!view.IsRestored)
-            throw new SiteException("This site is no primary that was restored from a backup, so there is nothing to resume.");
-
-        SiteState peer = (await AskAsync(() => parts.CallAsync(view, new SiteCall(), cancel)).ConfigureAwait(false)).State;
-        await parts.ChangeAsync(view, new ChangeSite { Resend = new ResendSite { Peer = peer, Resume = true } }, cancel)
-            .ConfigureAwait(false);
-    }
-
     /// <summary>Makes this site a cluster of its own, which takes writes. It needs no answer of the other one.</summary>
     public Task LeaveAsync(CancellationToken cancel) => ChangeAsync(new ChangeSite { Leave = true }, cancel);
 

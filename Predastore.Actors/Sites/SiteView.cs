@@ -27,7 +27,7 @@ public sealed record SiteView(QueryResult Result, long ReadMs)
     /// <summary>What a client that writes is told; null if the site takes writes.</summary>
     public string? WhyReadOnly => Row.TakesWrites ? null : SiteGuard.WhyReadOnly(Row, Page.Remote);
 
-    /// <summary>True for a primary that comes from a backup, and sends nothing until an administrator says so.</summary>
+    /// <summary>True for a primary that comes from a backup, and sends nothing: it would overwrite what is newer.</summary>
     public bool IsRestored => Row.Leads && Row.Origin != Result.Counters.Origin;
 
     /// <summary>
@@ -51,8 +51,9 @@ public sealed record SiteView(QueryResult Result, long ReadMs)
             if (Row.Role == SiteRole.SiteFormer)
                 yield return "The other site is the primary now, so this one takes no writes. Run 's3d admin site rejoin' there.";
             if (IsRestored)
-                yield return "This primary was restored from a backup, and sends nothing. The standby may be newer: promote it, "
-                    + "or overwrite it with 's3d admin site resume'.";
+                yield return "This primary was restored from a backup, and sends nothing. The standby may be newer, "
+                    + "so run 's3d admin site promote' and 's3d admin site rejoin' there. "
+                    + "If it is gone, run 's3d admin site leave' here.";
             if (Row is { Leads: true, Rejoin: RejoinPhase.RejoinAwaited })
                 yield return "This site has no standby now. When the other site is back, run 's3d admin site rejoin' here. "
                     + "If it has lost its data, run 's3d admin site leave', and join an empty cluster.";

@@ -160,7 +160,9 @@ internal sealed class Restorer(CommandContext context, uint node, bool accepted)
         ReplicaSeed.Make(new FileDisk(), new RocksKvFactory(), folder, node, rows, context.Time.GetUtcNow().ToUnixTimeMilliseconds(), untilMs);
         context.Out.WriteLine($"{folder} is the metadata folder of node {node} now.");
         context.Out.WriteLine("Event targets and scheduled backups start paused. 's3d admin events resume' and 's3d admin backup resume' end that.");
-        context.Out.WriteLine("Replication starts paused too. 's3d admin replication resume' ends that.");
+        context.Out.WriteLine(
+            "Replication starts paused too. 's3d admin replication resume' ends that for buckets, "
+            + "and 's3d admin site status' says what to do about a second site.");
     }
 
     private void TellNext(string first, uint founder) => context.Out.WriteLine($"""

@@ -28,7 +28,6 @@ public sealed class SiteAdmin(Gate gate, SiteOptions options)
         SiteActions.Promote.By(cancel => RunAsync(() => _control.PromoteAsync(cancel), cancel)),
         SiteActions.Rejoin.By((asked, cancel) => RunAsync(() => _control.RejoinAsync(asked.GiveUp, cancel), cancel)),
         SiteActions.Report.By(ReportAsync),
-        SiteActions.Resume.By(cancel => RunAsync(() => _control.ResumeAsync(cancel), cancel)),
         SiteActions.Leave.By(cancel => RunAsync(() => _control.LeaveAsync(cancel), cancel)),
     ];
 

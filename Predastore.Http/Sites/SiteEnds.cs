@@ -29,7 +29,7 @@ public sealed class SiteEnds
         if (isReady())
         {
             await _start.AskAsync(round.Cancel);
-            await WhyReadOnlyAsync(round.Cancel);
+            await LookAsync(round.Cancel);
         }
         else
         {
@@ -67,16 +67,17 @@ public sealed class SiteEnds
     /// </summary>
     internal async ValueTask RefuseEarlyAsync(CancellationToken cancel)
     {
-        if (_wasReadOnly && await WhyReadOnlyAsync(cancel) is { } why)
+        if (_wasReadOnly && await LookAsync(cancel) is { WhyReadOnly: { } why })
             throw StoreResults.ErrorOf(ResultCode.ResultReadOnly, why);
     }
 
-    /// <summary>True if clients may write here now.</summary>
+    /// <summary>True if clients should write here now. A restored primary may be older than its standby.</summary>
     internal async Task<bool> TakesWritesAsync(CancellationToken cancel)
     {
         try
         {
-            return _start.HasAsked && await WhyReadOnlyAsync(cancel).WaitAsync(WaitMax, _parts.Time, cancel) is null;
+            return _start.HasAsked && await LookAsync(cancel).WaitAsync(WaitMax, _parts.Time, cancel)
+                is null or { Row.TakesWrites: true, IsRestored: false };
         }
         catch (Exception error) when (error is StoreException or TimeoutException)
         {
@@ -84,14 +85,14 @@ public sealed class SiteEnds
         }
     }
 
-    private async Task<string?> WhyReadOnlyAsync(CancellationToken cancel)
+    private async Task<SiteView?> LookAsync(CancellationToken cancel)
     {
         if (_parts.Store.FeatureLevel < Feature.Sites)
             return null;
 
         QueryResult site = await _parts.Store.QueryAsync(new Query { GetSite = new GetSite() }, cancel);
-        string? why = SiteView.Of(site, readMs: 0).WhyReadOnly;
-        _wasReadOnly = why is not null;
-        return why;
+        var view = SiteView.Of(site, readMs: 0);
+        _wasReadOnly = !view.Row.TakesWrites;
+        return view;
     }
 }

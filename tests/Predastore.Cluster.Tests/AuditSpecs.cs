@@ -44,7 +44,7 @@ public sealed class AuditSpecs(ITestOutputHelper output)
         "replication/verify", "replication/pause", "replication/resume", "replication/resend", "replication/remove",
 
         // They need a second cluster. FailoverSpecs looks for their rows, except that of a resume.
-        "site/join", "site/switch", "site/promote", "site/rejoin", "site/resume", "site/leave",
+        "site/join", "site/switch", "site/promote", "site/rejoin", "site/leave",
     ];
 
     [Fact]

@@ -42,24 +42,18 @@ internal sealed partial class CommandApplier
 
     private CommandResult? Resend(SiteRow site, ResendSite resend)
     {
-        if (!site.Leads || !IsItsStandby(site, resend.Peer) || (site.Origin != _rows.Counters().Origin && !resend.Resume))
+        if (!site.Leads || !IsItsStandby(site, resend.Peer) || site.Origin != _rows.Counters().Origin)
             return Unfit("This site is not the primary of the other one.");
 
         // A site that was restored may lack what was confirmed.
-        if (resend.Resume || resend.Peer.Origin != site.PeerOrigin)
-        {
-            foreach (LinkRow link in _rows.SiteLinks().Select(one => LinkOf(one.Id)))
-            {
-                link.WalkAgain();
-                link.Paused &= !resend.Resume;
-            }
-        }
+        if (resend.Peer.Origin != site.PeerOrigin)
+            _rows.SiteLinks().ForEach(link => LinkOf(link.Id).WalkAgain());
 
         // The standby takes only a series above its own.
         if (resend.Peer.Staged?.Series is { } theirs)
             StampClock.Meet(_rows.Counters(), theirs);
 
-        (site.Origin, site.PeerOrigin, site.Rejoin) = (_rows.Counters().Origin, resend.Peer.Origin, RejoinPhase.RejoinNone);
+        (site.PeerOrigin, site.Rejoin) = (resend.Peer.Origin, RejoinPhase.RejoinNone);
         ForgetSiteInlets();
         BeginSeries(site);
         return SetProblem(site, "");

@@ -29,10 +29,6 @@ public static class SiteActions
         "site/report", AdminEffect.Reads, SiteJson.Default.RejoinReportRequest, SiteJson.Default.RejoinReport,
         "Show what the last rejoin did with each change of the former primary.");
 
-    public static readonly AdminContract<NoArguments, SiteStatus> Resume = new(
-        "site/resume", AdminEffect.Changes, NoArguments.Form, SiteJson.Default.SiteStatus,
-        "Let a primary that was restored from a backup send again. The standby loses newer buckets and settings.");
-
     public static readonly AdminContract<NoArguments, SiteStatus> Leave = new(
         "site/leave", AdminEffect.Converges, NoArguments.Form, SiteJson.Default.SiteStatus,
         "Make this site a cluster of its own, which keeps its data and takes writes. The other site is not asked.");

@@ -91,6 +91,28 @@ public sealed class StandbyDoorSpecs : IAsyncLifetime
         Assert.Equal((503, 0), ((await Put.SendAsync()).Status, questions));
     }
 
+    [Fact]
+    public async Task Restored_primary_should_not_draw_the_clients_of_a_load_balancer()
+    {
+        S3Call health = _door.Call("GET", "/_/health/primary") with { Key = null };
+        await FollowAsync();
+        await WatchAsync();
+        Assert.Equal(503, (await health.SendAsync()).Status);
+        await RunAsync(new Command { ChangeSite = new ChangeSite { Era = 1, Promote = true } });
+        Assert.Equal(200, (await health.SendAsync()).Status);
+
+        // A restore gives the cluster another origin.
+        _door.Store.Bend = (query, result) =>
+        {
+            if (query.GetSite is not null)
+                result.Counters = new Counters(result.Counters) { Origin = result.Counters.Origin + 1 };
+        };
+        Assert.Equal(503, (await health.SendAsync()).Status);
+
+        await RunAsync(new Command { ChangeSite = new ChangeSite { Era = 2, Leave = true } });
+        Assert.Equal(200, (await health.SendAsync()).Status);
+    }
+
     private static S3Call Unsent(S3Call call, long bytes)
         => call with { Body = [], Length = bytes, Payload = "UNSIGNED-PAYLOAD", Unsigned = [("Expect", "100-continue")] };
 

@@ -185,8 +185,8 @@ internal sealed class SiteSimulation : TwoClusters
         foreach (SimCluster site in Both)
         {
             SiteView view = SiteJudge.ViewOf(site);
-            if (view.IsRestored)
-                Ask(site, "resume", control => control.ResumeAsync(default));
+            if (view.IsRestored && Array.Find(Both, other => other.Rows.Site()!.Follows) is { } standby)
+                Promote(standby);
             if (view.Row.Rejoin == RejoinPhase.RejoinAwaited)
                 Ask(site, "rejoin", control => control.RejoinAsync(false, default));
         }

@@ -19,8 +19,6 @@ internal static class SiteCommands
         Asking(context, SiteActions.Promote, SiteLines.BeforePromotion),
         Rejoin(context),
         SiteTalk.Command(context, SiteActions.Report, [], (talk, _) => talk.ReportAsync()),
-        Asking(context, SiteActions.Resume, _ => "The standby gets the settings of the backup. Keys that were revoked since work "
-            + "again, and buckets that were made since are deleted there."),
         Asking(context, SiteActions.Leave, SiteLines.BeforeLeaving),
     };
 
