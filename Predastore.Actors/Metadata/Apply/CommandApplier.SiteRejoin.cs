@@ -80,8 +80,9 @@ internal sealed partial class CommandApplier
             || !site.Knows(primary) || primary.Role != SiteRole.SitePrimary || primary.Era <= site.Era)
             return Unfit("This site has not brought all its changes yet.");
 
+        // The origin of the peer stays. If that was restored, it may lack what it had from here, and a promotion sends all again.
         BecomeStandby(site, SiteRole.SiteStandby, primary.Era);
-        (site.Settings, site.PeerOrigin) = (null, primary.Origin);
+        site.Settings = null;
         return null;
     }
 

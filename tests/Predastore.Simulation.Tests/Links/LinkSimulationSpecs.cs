@@ -35,6 +35,10 @@ public sealed class LinkSimulationSpecs(ITestOutputHelper output)
         Assert.True(seeds < SeedsInTests || brought > seeds * 10, "the simulation hardly does anything");
     }
 
+    // In this seed a site rejoins a primary that was restored meanwhile, and is then promoted.
+    [Fact]
+    public void Promoted_site_should_send_again_what_a_restore_has_lost() => SeedRunner.Run(() => RunOne(Draw(1204)));
+
     private static LinkSettings Draw(ulong seed)
     {
         string? bug = Environment.GetEnvironmentVariable("PREDA_BUG"), lean = Environment.GetEnvironmentVariable("PREDA_LEAN");
