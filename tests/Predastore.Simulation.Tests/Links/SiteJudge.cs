@@ -16,6 +16,7 @@ internal sealed class SiteJudge(SimCluster east, SimCluster west)
     // The settings that each site has had in its present role, and the latest time that a clock had shown when they were made.
     private readonly Dictionary<SimCluster, List<(string Print, long AckedMs)>> _settings = new() { [east] = [], [west] = [] };
     private readonly HashSet<Slot> _undone = [], _lostNotes = [];
+    private readonly HashSet<SlotState> _deletedBeforeRestore = new(ReferenceEqualityComparer.Instance);
     private bool _wasPromoted;
 
     private bool WasRestored => east.Restores + west.Restores > 0;
@@ -23,8 +24,11 @@ internal sealed class SiteJudge(SimCluster east, SimCluster west)
     public static SiteView ViewOf(SimCluster site)
         => SiteView.Of(site.Answer(new Query { GetSite = new GetSite { Progress = true } }), long.MaxValue);
 
-    public void Restored()
+    public void Restored(SimCluster other)
     {
+        // The backup may still owe a version that had arrived, and that the other site has deleted and forgotten since.
+        _deletedBeforeRestore.UnionWith(
+            other.Ledger.Slots.Keys.Select(slot => other.Ledger.Last(slot)!).Where(state => !state.IsLive));
         _lostNotes.UnionWith(_undone);
         _settings[east].Clear();
         _settings[west].Clear();
@@ -91,7 +95,7 @@ internal sealed class SiteJudge(SimCluster east, SimCluster west)
             .Concat(AccessKeys.Where(id => identities.Find(IdentityType.IdentityKey, id) is not null)));
     }
 
-    private static void CheckChange(Applied applied, SiteRow row, SimCluster other, SlotChange change)
+    private void CheckChange(Applied applied, SiteRow row, SimCluster other, SlotChange change)
     {
         (SimCluster site, (Slot slot, SlotState? before, SlotState after)) = (applied.Cluster, change);
         Check(applied.Cause == Cause.Link || row.TakesWrites, $"{site.Name} is {row.Role}, and a client has changed {slot}");
@@ -102,7 +106,7 @@ internal sealed class SiteJudge(SimCluster east, SimCluster west)
             Check(row.Rejoin == RejoinPhase.RejoinOpen, $"The primary {site.Name} has taken {slot} outside a rejoin");
             Check(
                 before is not { IsLive: false, Cause: not Cause.Link } || before.Index < row.LeadsFrom
-                    || !before.Row.Position.Equals(after.Row.Position),
+                    || !before.Row.Position.Equals(after.Row.Position) || _deletedBeforeRestore.Contains(before),
                 $"{slot} was deleted at the primary {site.Name}, and is back");
         }
 

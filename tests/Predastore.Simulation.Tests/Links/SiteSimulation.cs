@@ -65,7 +65,7 @@ internal sealed class SiteSimulation : TwoClusters
         Every(LinkTrouble.Buckets, 4_000, () => WithBucket(AnyCluster, client => client.Remove));
     }
 
-    protected override void Restored(SimCluster cluster) => _judge.Restored();
+    protected override void Restored(SimCluster cluster) => _judge.Restored(Other(cluster));
 
     protected override void Finish()
     {
