@@ -68,7 +68,7 @@ internal static class PutObject
             Version = NewVersion(request, bucket),
             Preconditions = ObjectHeaders.WriteConditions(request),
         };
-        await request.RequireWritableSiteAsync();
+        await request.Gate.RequireWritableSiteAsync(request.Cancel);
         await RefuseEarlyAsync(request, put.Preconditions);
         return put;
     }

@@ -64,7 +64,7 @@ internal static class UploadPart
 
     private static async Task<PartRow> StoreAsync(S3Request request, BucketRow bucket, uint number, VerifiedBody body, long length, OpenSeal? seal)
     {
-        await request.RequireWritableSiteAsync();
+        await request.Gate.RequireWritableSiteAsync(request.Cancel);
         await using IStagedObject staged = await OpenSeal.StageAsync(request, bucket, body, length, seal);
         var put = new PutPart
         {

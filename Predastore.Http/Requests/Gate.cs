@@ -7,7 +7,6 @@ using Predastore.Http.Auth;
 using Predastore.Http.Identity;
 using Predastore.Http.Requests.Rights;
 using Predastore.Http.Settings;
-using Predastore.Http.Sites;
 using Predastore.Shards.Crypto;
 
 namespace Predastore.Http.Requests;
@@ -68,8 +67,8 @@ public sealed class Gate
     /// </summary>
     public Func<RemoteRow, ILinkTarget>? LinkTargets { get; internal set; }
 
-    /// <summary>Null in a gate that knows no second site. It is set before the gate opens.</summary>
-    internal SiteEnds? Site { get; set; }
+    /// <summary>Throws if this site is known to take no writes. It is set before the gate opens.</summary>
+    internal Func<CancellationToken, ValueTask> RequireWritableSiteAsync { get; set; } = static _ => ValueTask.CompletedTask;
 
     /// <summary>Checks signatures.</summary>
     internal Authenticator Authenticator { get; }

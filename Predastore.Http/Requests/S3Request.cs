@@ -112,9 +112,6 @@ public sealed class S3Request
     /// <summary>A bucket, whoever may use it.</summary>
     public async Task<BucketRow> FindBucketAsync(string name) => (await AskForBucketAsync(name)).Bucket;
 
-    /// <inheritdoc cref="Sites.SiteEnds.RefuseEarlyAsync"/>
-    internal ValueTask RequireWritableSiteAsync() => Gate.Site?.RefuseEarlyAsync(Cancel) ?? ValueTask.CompletedTask;
-
     /// <summary>Begins an attempt on a row that may be outdated. Its denials stay out of the log.</summary>
     internal void BeginTrial() => _isTrial = true;
 

@@ -104,7 +104,8 @@ public sealed class S3Endpoint : IAsyncDisposable
             self => new Keyrings(new StoredKeyring(self), vaultKeys))
         { Closing = ending.Token };
         SiteEnds? site = options.Site is { } ofSite ? new SiteEnds(ofSite.PartsOf(gate)) : null;
-        gate.Site = site;
+        if (site is not null)
+            gate.RequireWritableSiteAsync = site.RefuseEarlyAsync;
         LinkEnds? ends = options.LinkStore is { } linkStore ? new LinkEnds(gate, linkStore, site is null ? null : site.Sender.Ahead) : null;
         gate.LinkTargets = ends is null ? null : ends.Sender.TargetOf;
         var linkDoor = new LinkDoor(

@@ -129,7 +129,7 @@ public sealed class StandbyDoorSpecs : IAsyncLifetime
         return RunAsync(new Command { ChangeSite = new() { Follow = new JoinSite { Remote = "main", Peer = primary } } });
     }
 
-    private Task WatchAsync() => _door.Gate.Site!.WatchJob(() => true).Round(new JobRound(CancellationToken.None));
+    private Task WatchAsync() => _door.Site!.WatchJob(() => true).Round(new JobRound(CancellationToken.None));
 
     private async Task RunAsync(Command command)
     {

@@ -45,6 +45,8 @@ public sealed partial class WireDoor : IAsyncDisposable
 
     public Gate Gate => _endpoint.Gate;
 
+    public Predastore.Http.Sites.SiteEnds? Site => _endpoint.Site;
+
     /// <summary>Where the gate's meter is made.</summary>
     public NodeMeters Meters => _options.Meters;
 
