@@ -25,7 +25,7 @@ public sealed record SiteParts(
 
     internal long NowMs => Time.GetUtcNow().ToUnixTimeMilliseconds();
 
-    internal async Task<SiteView> ReadAsync(GetSite query, CancellationToken cancel)
+    public async Task<SiteView> ReadAsync(GetSite query, CancellationToken cancel)
     {
         long readMs = NowMs;
         return SiteView.Of(await Store.QueryAsync(new Query { GetSite = query }, cancel).ConfigureAwait(false), readMs);

@@ -220,7 +220,7 @@ internal sealed class RequestPipeline
                 http.Response.StatusCode = _options.Health.TellReady() ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable;
                 return;
             case "/_/health/primary":
-                bool isPrimary = _options.Health.TellReady() && (_site is null || await _site.TakesWritesAsync(http.RequestAborted));
+                bool isPrimary = _options.Health.TellReady() && (_site is null || await _site.WantsClientsAsync(http.RequestAborted));
                 http.Response.StatusCode = isPrimary ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable;
                 return;
             case "/_/health/stoppable":

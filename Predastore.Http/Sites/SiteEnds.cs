@@ -72,7 +72,7 @@ public sealed class SiteEnds
     }
 
     /// <summary>True if clients should write here now. A restored primary may be older than its standby.</summary>
-    internal async Task<bool> TakesWritesAsync(CancellationToken cancel)
+    internal async Task<bool> WantsClientsAsync(CancellationToken cancel)
     {
         try
         {
@@ -90,8 +90,7 @@ public sealed class SiteEnds
         if (_parts.Store.FeatureLevel < Feature.Sites)
             return null;
 
-        QueryResult site = await _parts.Store.QueryAsync(new Query { GetSite = new GetSite() }, cancel);
-        var view = SiteView.Of(site, readMs: 0);
+        SiteView view = await _parts.ReadAsync(new GetSite(), cancel);
         _wasReadOnly = !view.Row.TakesWrites;
         return view;
     }

@@ -43,7 +43,7 @@ public sealed class AuditSpecs(ITestOutputHelper output)
         // They need a destination. ReplicationAdminSpecs looks for their rows.
         "replication/verify", "replication/pause", "replication/resume", "replication/resend", "replication/remove",
 
-        // They need a second cluster. FailoverSpecs looks for their rows, except that of a resume.
+        // They need a second cluster. FailoverSpecs looks for their rows.
         "site/join", "site/switch", "site/promote", "site/rejoin", "site/leave",
     ];
 

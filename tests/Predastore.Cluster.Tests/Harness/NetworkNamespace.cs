@@ -51,6 +51,13 @@ public sealed class NetworkNamespace : IDisposable
 
     public void Dispose()
     {
+        // The kernel keeps a namespace, and so its devices, until its last connection has timed out.
+        using (Process delete = Process.Start(
+            new ProcessStartInfo("ip", ["link", "delete", Device]) { RedirectStandardError = true })!)
+        {
+            delete.WaitForExit(Limit);
+        }
+
         _holder.StandardInput.Close();
         _holder.WaitForExit(Limit);
         _holder.Dispose();
