@@ -24,7 +24,7 @@
 #     lag, away (SITES_SECONDS=45)   overwrites (SITES_WRITES=1000000 SITES_KEYS=1000)   kills (SITES_KILLS=200)
 #     verify (SITES_VERSIONS=20000 SITES_PLANTED=100)   revoked (SITES_BACKLOG=1000000)   switches (SITES_SWITCHES=20)
 #     promotion, rejoin (SITES_CHANGES=5000). SITES_DELAY_MS=50 is the time in each direction.
-#   scripts/chaos.sh foreign [KILLS]         replicate to MinIO and Garage, and kill the leader meanwhile (default 50 times)
+#   scripts/chaos.sh foreign [KILLS]         replicate to MinIO and Garage, and kill the leader meanwhile (default 50 times); needs root
 # The results go to the terminal and are added to $CHAOS_REPORT (default artifacts/chaos.txt). CHAOS_SEED repeats the random choices of a run.
 # CHAOS_NODES=5 uses five nodes and RS(3,2) for kill, power and restart. CHAOS_WRITERS (4) sets the load. CHAOS_ORPHAN_SECONDS (900) is how long
 # leftovers may stay. CHAOS_PRECOMPILED=1 compiles s3d ahead of time: that takes a minute, and nodes then start in two thirds of the time.

@@ -5,6 +5,7 @@ using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Moving;
+using Predastore.Cluster.Tests.Sites;
 using Predastore.Http.Admin.Replication;
 using Xunit.Abstractions;
 
@@ -12,21 +13,25 @@ namespace Predastore.Cluster.Tests.Foreign;
 
 /// <summary>
 /// Three real nodes replicate to a MinIO with versioning and to a Garage without, while clients write and the leader is killed.
-/// FOREIGN_KILLS is the number of kills.
+/// Each of the three stores has a network namespace. FOREIGN_KILLS is the number of kills.
 /// </summary>
 public sealed class ForeignKillSpecs(ITestOutputHelper output)
 {
     private static readonly int Kills = TestVariables.Number("FOREIGN_KILLS", 4);
-    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2), Delay = TimeSpan.FromMilliseconds(5);
     private static readonly string[] Buckets = ["history", "plain", "videos", "vault"];
 
     [SkippableFact]
     public async Task Minio_and_garage_should_get_the_same_objects_through_kills()
     {
         ChaosOptions.RequireLong();
-        using OtherStore minio = await OtherStore.MinioAsync(), garage = await OtherStore.GarageAsync();
+        using OtherStore minio = await OtherStore.MinioAsync(isolated: true);
+        using OtherStore garage = await OtherStore.GarageAsync(isolated: true);
         using AmazonS3Client versioned = minio.Client(), current = garage.Client();
-        await using S3Cluster cluster = await S3Cluster.StartAsync(ClusterShape.Three, output);
+        await using S3Cluster cluster = await S3Cluster.StartAsync(ClusterShape.Three with { Isolated = true }, output);
+        using FarLine toMinio = new(), toGarage = new();
+        await toMinio.ConnectAsync(cluster.Namespace!, minio.Namespace!, Delay);
+        await toGarage.ConnectAsync(cluster.Namespace!, garage.Namespace!, Delay);
         await cluster.RunAsync(async () =>
         {
             var admin = new Administrator(cluster);

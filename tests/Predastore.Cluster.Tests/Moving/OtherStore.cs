@@ -29,6 +29,9 @@ internal sealed class OtherStore : IDisposable
     /// <summary>Null for plain HTTP.</summary>
     public string? CaFile { get; private set; }
 
+    /// <summary>Where it runs; null unless it was started as isolated.</summary>
+    public NetworkNamespace? Namespace { get; private set; }
+
     public string Url => $"{(CaFile is null ? "http" : "https")}://{Host}:9000";
 
     /// <summary>A free address for something in front of it.</summary>
@@ -50,10 +53,11 @@ internal sealed class OtherStore : IDisposable
 
     /// <param name="data">Its drive; null for an empty one.</param>
     /// <param name="tls">True for HTTPS.</param>
-    public static Task<OtherStore> MinioAsync(string? data = null, bool tls = false)
+    /// <param name="isolated">True for a network namespace of its own.</param>
+    public static Task<OtherStore> MinioAsync(string? data = null, bool tls = false, bool isolated = false)
     {
         string program = Program("minio");
-        return new OtherStore().StartedAsync(async store =>
+        return new OtherStore().StartedAsync(isolated, async store =>
         {
             Directory.CreateDirectory(store["certs"]);
             if (tls)
@@ -71,11 +75,11 @@ internal sealed class OtherStore : IDisposable
         });
     }
 
-    public static Task<OtherStore> GarageAsync()
+    public static Task<OtherStore> GarageAsync(bool isolated = false)
     {
         string program = Program("garage");
         var garage = new OtherStore { KeyId = "GK" + new string('1', 24), Secret = new string('2', 64), Region = "garage" };
-        return garage.StartedAsync(async store =>
+        return garage.StartedAsync(isolated, async store =>
         {
             await File.WriteAllTextAsync(store["garage.toml"], $"""
                 metadata_dir = "{store["meta"]}"
@@ -122,14 +126,16 @@ internal sealed class OtherStore : IDisposable
     public void Dispose()
     {
         Stop();
+        Namespace?.Dispose();
         _folder.Dispose();
         _network.Dispose();
     }
 
-    private async Task<OtherStore> StartedAsync(Func<OtherStore, Task> start)
+    private async Task<OtherStore> StartedAsync(bool isolated, Func<OtherStore, Task> start)
     {
         try
         {
+            Namespace = isolated ? await NetworkNamespace.MakeAsync(_network, nodes: 1) : null;
             await start(this);
             return this;
         }
@@ -143,7 +149,8 @@ internal sealed class OtherStore : IDisposable
     private async Task LaunchAsync(string program, string[] words, Dictionary<string, string> variables)
     {
         await File.WriteAllTextAsync(this["log"], "");
-        var start = new ProcessStartInfo("sh", ["-c", "exec \"$@\" > \"$0\" 2>&1", this["log"], program, .. words]);
+        var start = new ProcessStartInfo(
+            "sh", ["-c", "exec \"$@\" > \"$0\" 2>&1", this["log"], .. Namespace?.Enter ?? [], program, .. words]);
         start.Environment["HOME"] = _folder.Path;
         foreach ((string name, string value) in variables)
             start.Environment[name] = value;
