@@ -19,7 +19,9 @@ public sealed class UnknownOutcomeSpecs(ITestOutputHelper output)
     public async Task New_key_with_an_unknown_outcome_should_be_reported_and_not_be_made_twice()
     {
         ChaosOptions.RequireLong();
-        await using S3Cluster cluster = await S3Cluster.StartAsync(new ClusterShape(1, 2, 1) { DisksPerNode = 3 }, output);
+
+        // With a second disk, the node would go on with the copy of its metadata there, and answer in time.
+        await using S3Cluster cluster = await S3Cluster.StartAsync(new ClusterShape(1, 1, 0), output);
         await cluster.RunAsync(async () =>
         {
             await cluster.Client().PutBucketAsync("any");
