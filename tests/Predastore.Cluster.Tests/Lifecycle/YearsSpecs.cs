@@ -108,9 +108,9 @@ public sealed partial class YearsSpecs(ITestOutputHelper output)
 
     private async Task ChangeCaAsync()
     {
-        await TakenAsync("new certificate", TrustBoth);
+        await TakenAsync("taken the authorities", TrustBoth);
         await TakenAsync("new certificate", () => Copy("next", "node-*.pem", "certs"));
-        await TakenAsync("new certificate", () => Copy("next", "ca*.pem", "certs"));
+        await TakenAsync("taken the authorities", () => Copy("next", "ca*.pem", "certs"));
         foreach (string unused in Directory.GetFiles(Files["certs"], "node-*.pem").Where(file => !File.Exists(Files[$"next/{Path.GetFileName(file)}"])))
             File.Delete(unused);
     }
