@@ -17,7 +17,8 @@ public sealed class ReplicationSpeedSpecs(ITestOutputHelper output)
     private const string Linked = "linked", Plain = "plain";
     private const int Clients = 16, ProbesPerSecond = 20;
 
-    private static readonly TimeSpan Time = TimeSpan.FromSeconds(TestVariables.Number("SITES_SECONDS", 10));
+    // Every cluster has slow seconds. In a measurement of 10 s they move the ratio of two rates by a quarter.
+    private static readonly TimeSpan Time = TimeSpan.FromSeconds(TestVariables.Number("SITES_SECONDS", 45));
     private long _written;
 
     [SkippableFact]
