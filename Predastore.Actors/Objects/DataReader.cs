@@ -211,7 +211,7 @@ internal sealed class DataReader : IDisposable
             bool counts = asks && !reading.IsCompleted;
             bool plain = await reading.ConfigureAwait(false);
             if (counts)
-                _hedge.Observe(_hedge.Time.GetElapsedTime(started));
+                _hedge.Observe(storageId, _hedge.Time.GetElapsedTime(started));
             Speeds?.Observe(storageId, _hedge.Time.GetElapsedTime(started));
             run = ShardRun.Rent(shard, fragments, shardBytes);
             using var opener = new FragmentOpener(_key, _objectHash, row.WriteId);
