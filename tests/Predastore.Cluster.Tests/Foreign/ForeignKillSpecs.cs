@@ -73,8 +73,12 @@ public sealed class ForeignKillSpecs(ITestOutputHelper output)
                     LinesOf(await StoreComparison.ListAsync(current, bucket, hasVersions: false)));
             }
 
+            // Each kill adds about 100 versions, and a deep comparison takes three round trips for each.
+            watch.Restart();
             await admin.AdminAsync("replication", "verify", "--deep");
-            await WaitAsync(admin, all => all.All(one => one is { Comparing: null, Compared.Deep: true }));
+            await WaitAsync(
+                admin, all => all.All(one => one is { Comparing: null, Compared.Deep: true }), TimeSpan.FromSeconds(10 * Kills));
+            output.WriteLine($"the deep comparison took {watch.Elapsed.TotalSeconds:0} s");
             output.WriteLine(await admin.AdminAsync("replication", "findings"));
             await WaitAsync(admin, all => all.All(one => one.Compared is { Mended: 0, Left: 0 }));
         });
@@ -149,7 +153,7 @@ public sealed class ForeignKillSpecs(ITestOutputHelper output)
     }
 
     private static async Task<IReadOnlyList<OutgoingReplication>> WaitAsync(
-        Administrator admin, Func<IReadOnlyList<OutgoingReplication>, bool> wanted)
+        Administrator admin, Func<IReadOnlyList<OutgoingReplication>, bool> wanted, TimeSpan moreTime = default)
     {
         for (var watch = Stopwatch.StartNew(); ; await Task.Delay(50))
         {
@@ -157,7 +161,7 @@ public sealed class ForeignKillSpecs(ITestOutputHelper output)
             if (last.ExitCode == 0 && JsonSerializer.Deserialize(last.Output, ReplicationActions.Status.Answer) is { } report
                 && wanted(report.Outgoing))
                 return report.Outgoing;
-            Assert.True(watch.Elapsed < Limit, $"{last}");
+            Assert.True(watch.Elapsed < Limit + moreTime, $"{last}");
         }
     }
 }
