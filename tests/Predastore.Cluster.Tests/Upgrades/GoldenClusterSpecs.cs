@@ -20,7 +20,7 @@ public sealed class GoldenClusterSpecs(ITestOutputHelper output)
     [MemberData(nameof(Releases))]
     public async Task Cluster_of_a_released_program_should_open_and_read_the_same(string release)
     {
-        // Level 3 is not released, and has golden logs and a golden server too.
+        // This state is no release, and the folders of 8fa66ff have the same feature level.
         if (release.StartsWith("626bc06", StringComparison.Ordinal))
             ChaosOptions.RequireTime();
 
