@@ -28,6 +28,9 @@ public sealed record ClusterView(
     /// <summary>The counters of the metadata.</summary>
     public Counters Counters { get; init; } = new();
 
+    /// <summary>Work that waits for an administrator after a restore or a rollback.</summary>
+    public SafetyHolds Holds { get; init; } = new();
+
     /// <summary>The data rows by their shape; null until all are counted.</summary>
     public IReadOnlyList<ShapeCount>? Shapes { get; init; }
 
@@ -95,6 +98,7 @@ public sealed record ClusterView(
     public ClusterView WithCounts(QueryResult answer) => this with
     {
         Counters = answer.Counters ?? new(),
+        Holds = answer.Holds ?? new(),
         Shapes = answer.Counters is { HasAllShapes: true }
             ? [.. answer.Shapes.Select(row => new ShapeCount(DataShape.Parse(row.Shape), (long)row.Rows, (long)row.Bytes))]
             : null,

@@ -15,9 +15,10 @@ public enum JobPlace
 
 /// <summary>Work that a node does in the background, round after round. <see cref="BackgroundJobs"/> runs it.</summary>
 /// <param name="Name">Reads like "check of the clocks". Status, log and metrics show it.</param>
+/// <param name="Effects">Decides whether it is paused after a restore.</param>
 /// <param name="Pause">Between two rounds, also after a fault.</param>
 /// <param name="Round">Does the work once. If it throws, the job counts as failing until a round succeeds.</param>
-public sealed record Job(string Name, TimeSpan Pause, Func<JobRound, Task> Round)
+public sealed record Job(string Name, JobEffects Effects, TimeSpan Pause, Func<JobRound, Task> Round)
 {
     /// <inheritdoc cref="JobPlace"/>
     public JobPlace Place { get; init; }
@@ -37,9 +38,9 @@ public sealed record Job(string Name, TimeSpan Pause, Func<JobRound, Task> Round
     internal bool IsLoop { get; private init; }
 
     /// <summary>A job whose one round serves a queue. It starts again after a fault, and ends when the loop returns.</summary>
-    public static Job Loop(string name, Func<CancellationToken, Task> loop)
+    public static Job Loop(string name, JobEffects effects, Func<CancellationToken, Task> loop)
     {
-        return new Job(name, TimeSpan.FromSeconds(1), RunAsync) { FirstPause = TimeSpan.Zero, IsLoop = true };
+        return new Job(name, effects, TimeSpan.FromSeconds(1), RunAsync) { FirstPause = TimeSpan.Zero, IsLoop = true };
 
         async Task RunAsync(JobRound round)
         {

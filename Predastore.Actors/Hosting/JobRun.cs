@@ -18,20 +18,24 @@ internal sealed partial class JobRun(Job job, BackgroundJobs host, ILogger log, 
 
     private bool IsMine => job.Place != JobPlace.Leader || host.Leads();
 
+    private bool CanPause => job.Effects != JobEffects.None && !job.Effects.HasFlag(JobEffects.PausesItself);
+
+    private bool MayRun => IsMine && !(CanPause && host.IsPaused());
+
     /// <summary>Runs until the job is done or cancelled. A job without a first pause always gets its first round.</summary>
     public async Task RunAsync(CancellationToken cancel)
     {
         bool goesOn = job.FirstPause == TimeSpan.Zero || await PauseAsync(job.FirstPause, cancel).ConfigureAwait(false);
         while (goesOn)
         {
-            TimeSpan? pause = IsMine ? await RoundAsync(cancel).ConfigureAwait(false) : StandBy();
+            TimeSpan? pause = MayRun ? await RoundAsync(cancel).ConfigureAwait(false) : StandBy();
             goesOn = pause is not null && await PauseAsync(pause.Value, cancel).ConfigureAwait(false);
         }
     }
 
     private TimeSpan StandBy()
     {
-        _state = _state with { Phase = JobState.Standby, IsFailing = false, Round = null };
+        _state = _state with { Phase = IsMine ? JobState.Paused : JobState.Standby, IsFailing = false, Round = null };
         return LookAfter;
     }
 
@@ -65,7 +69,7 @@ internal sealed partial class JobRun(Job job, BackgroundJobs host, ILogger log, 
     private async Task WatchAsync(JobRound round, CancellationTokenSource mine)
     {
         long began = time.GetTimestamp();
-        bool needsLooks = job.Place == JobPlace.Leader || (job.IsLoop && _state.IsFailing);
+        bool needsLooks = job.Place == JobPlace.Leader || CanPause || (job.IsLoop && _state.IsFailing);
         await using ITimer? looks = needsLooks ? time.CreateTimer(_ => Look(), null, LookAfter, LookAfter) : null;
         await Task.Run(RunRoundAsync, CancellationToken.None).ConfigureAwait(false);
 
@@ -75,7 +79,7 @@ internal sealed partial class JobRun(Job job, BackgroundJobs host, ILogger log, 
 
         void Look()
         {
-            if (!IsMine)
+            if (!MayRun)
                 _ = mine.CancelAsync();
             else if (job.IsLoop && time.GetElapsedTime(began) >= ProvenAfter)
                 Succeed();

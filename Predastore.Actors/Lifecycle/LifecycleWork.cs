@@ -21,7 +21,8 @@ internal sealed partial class LifecycleWork(MaintenanceParts parts, LifecycleClo
     private static readonly EventOrigin Origin = new() { Cause = EventCause.Lifecycle, Principal = "s3.amazonaws.com" };
 
     /// <summary>Walks now and then, if the clock can be relied on. One in the cluster; two do no harm.</summary>
-    public Job JobOf(ClockGuard guard) => new("walk of the lifecycle rules", clock.Interval, async round =>
+    public Job JobOf(ClockGuard guard) => new(
+        "walk of the lifecycle rules", JobEffects.DeletesData, clock.Interval, async round =>
     {
         if (await guard.MayActAsync(round.Cancel).ConfigureAwait(false))
             await RunAsync(round).ConfigureAwait(false);

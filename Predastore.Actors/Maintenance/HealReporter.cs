@@ -29,7 +29,7 @@ internal sealed class HealReporter : IAsyncDisposable
     {
         (_proposer, _log) = (proposer, log);
         jobs ??= new BackgroundJobs(log, TimeProvider.System);
-        _running = jobs.RunAsync(Job.Loop("report of bad shards", _ => RunAsync()), _stopping.Token);
+        _running = jobs.RunAsync(Job.Loop("report of bad shards", JobEffects.None, _ => RunAsync()), _stopping.Token);
     }
 
     /// <summary>Takes a fault; never blocks.</summary>

@@ -37,7 +37,8 @@ internal sealed class OrphanSearch(
     private int _fruitless;
 
     /// <summary>One page after the other while a search runs, else a look now and then.</summary>
-    public Job Job => new($"search for orphans on storage {storageId}", parts.Settings.OrphanIntervalMoved, async round =>
+    public Job Job => new(
+        $"search for orphans on storage {storageId}", JobEffects.DeletesData | JobEffects.PausesItself, parts.Settings.OrphanIntervalMoved, async round =>
     {
         if (await StepAsync(round.Cancel).ConfigureAwait(false))
         {

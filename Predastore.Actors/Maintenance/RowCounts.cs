@@ -36,7 +36,7 @@ public static class RowCounts
     // nextStep returns null while there is nothing to count.
     private static Job JobOf(ILeaderRows rows, string name, TimeSpan pause, Func<QueryResult, JobRound, Command?> nextStep)
     {
-        return new Job(name, pause, StepAsync)
+        return new Job(name, JobEffects.None, pause, StepAsync)
         {
             Place = JobPlace.Leader,
             FirstPause = TimeSpan.Zero,

@@ -16,7 +16,7 @@ internal sealed class SilentSessions(IMetadata metadata, Func<bool> isLeader, Ti
     private readonly Dictionary<uint, (ulong Renewals, long Since)> _seen = [];
 
     /// <summary>It runs on every replica, because a follower must forget what it counted as the leader.</summary>
-    public Job Job => new("search for silent write sessions", TimeSpan.FromSeconds(5), _ => LookAsync())
+    public Job Job => new("search for silent write sessions", JobEffects.None, TimeSpan.FromSeconds(5), _ => LookAsync())
     {
         Tolerates = error => error is StoreException,
     };

@@ -14,7 +14,7 @@ internal static class UploadReaper
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(10);
 
     public static Job JobOf(MaintenanceParts parts, ClockGuard clock, ILogger log)
-        => new("abort of old uploads", Interval, round => ReapAsync(parts, clock, log, round.Cancel))
+        => new("abort of old uploads", JobEffects.DeletesData, Interval, round => ReapAsync(parts, clock, log, round.Cancel))
         {
             Place = JobPlace.OneNode,
             FirstPause = TimeSpan.FromMinutes(1),

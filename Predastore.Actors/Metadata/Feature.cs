@@ -149,4 +149,16 @@ public static class Feature
 
     /// <summary>A primary site and its standby.</summary>
     public const uint Sites = 3;
+
+    /// <summary>Disks and sites remember how far the metadata has come, and an older copy of it is marked as rolled back.</summary>
+    public const uint RollbackDetection = 4;
+
+    /// <summary>The encrypted copy of the metadata and of the tail of its log on the data disks.</summary>
+    public const uint MetadataOnDisks = 4;
+
+    /// <summary>A restore or a replication stream replaces the unreadable data of a version that exists.</summary>
+    public const uint DataRepair = 4;
+
+    /// <summary>The metadata records the time, so that a clock that has jumped changes no retention and expires nothing.</summary>
+    public const uint ClockChecks = 4;
 }

@@ -24,7 +24,7 @@ internal sealed class BootCounts(IDisk disk, NodeDisks disks, Registrar registra
     }
 
     private Job Count(string what, Func<CancellationToken, Task> count, Action<NodeRefusedException> refuse)
-        => new($"boot count of {what}", interval, async round =>
+        => new($"boot count of {what}", JobEffects.None, interval, async round =>
         {
             try
             {

@@ -24,7 +24,7 @@ internal sealed class ClockWatch(NodePeers peers, MedianClock median, ILogger lo
     /// <inheritdoc cref="ClockSights.RefusesClients"/>
     public bool RefusesClients => _refusesClients;
 
-    public Job Job => new("check of the clocks", ClockInterval, LookAsync) { FirstPause = FirstClockLook };
+    public Job Job => new("check of the clocks", JobEffects.None, ClockInterval, LookAsync) { FirstPause = FirstClockLook };
 
     private async Task LookAsync(JobRound round)
     {

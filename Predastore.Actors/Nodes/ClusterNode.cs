@@ -73,6 +73,7 @@ public sealed class ClusterNode : IAsyncDisposable
         Jobs = new BackgroundJobs(loggers.CreateLogger<BackgroundJobs>(), TimeProvider.System)
         {
             Leads = () => _replica is { Leads: true },
+            IsPaused = () => _objects!.Cluster.Current is not { Holds.PausesJobs: false },
         };
         Config files = NodeConfiguration.Load(settings.System.Timing);
         _hocon = settings.System.Overrides?.WithFallback(files) ?? files;

@@ -64,7 +64,7 @@ public sealed class NodeLevels
     internal Job RaiseNewCluster()
     {
         TimeSpan pause = RaisePauseMin;
-        return new Job("raise of the feature level", pause, TryAsync)
+        return new Job("raise of the feature level", JobEffects.None, pause, TryAsync)
         {
             FirstPause = TimeSpan.Zero,
             Tolerates = error => error is StoreException,

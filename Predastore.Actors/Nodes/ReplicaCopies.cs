@@ -48,7 +48,8 @@ internal sealed class ReplicaCopies(ClusterNodeSettings settings, ReplicaMirror 
             Keep(replica, settings.ParityShards, CancellationToken.None);
     }
 
-    public Job JobOf(RaftReplica replica, MetadataMachine machine) => new("copying of the metadata", Pause, round =>
+    public Job JobOf(RaftReplica replica, MetadataMachine machine) => new(
+        "copying of the metadata", JobEffects.None, Pause, round =>
     {
         if (replica is not { Identity: not null, Group.Status: { Phase: RaftPhase.Running, Readable: true } status }
             || machine.ClusterFeatureLevel < Feature.Mirrors)

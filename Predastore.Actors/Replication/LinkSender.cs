@@ -20,7 +20,7 @@ public sealed class LinkSender(ILinkStore store, Func<RemoteRow, ILinkTarget> op
     private readonly Dictionary<string, RemoteEnd> _remotes = [];
 
     /// <summary>Runs on the leader. Its round lasts as long as the cluster has links.</summary>
-    public Job Job => new("replication", TimeSpan.FromSeconds(2), RunAsync)
+    public Job Job => new("replication", JobEffects.ContactsOthers | JobEffects.PausesItself, TimeSpan.FromSeconds(2), RunAsync)
     {
         Place = JobPlace.Leader,
         Tolerates = error => error is StoreException,

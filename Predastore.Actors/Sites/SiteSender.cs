@@ -18,7 +18,8 @@ public sealed class SiteSender(SiteParts parts)
     private readonly SettingsSender _settings = new(parts);
 
     /// <summary>It runs on the leader of each site.</summary>
-    public Job Job => new("work of the site", Idle, RoundAsync)
+    public Job Job => new(
+        "work of the site", JobEffects.DeletesData | JobEffects.ContactsOthers | JobEffects.PausesItself, Idle, RoundAsync)
     {
         Place = JobPlace.Leader,
         FirstPause = Poll,

@@ -38,7 +38,7 @@ internal sealed class BackupWatch : IDisposable
         node.Reports.AddWarnings(
             () => node.Replica?.Role == RaftRole.Leader && (!backup.HasFailed || _seen?.State != BackupSchedule.On)
             && WarningOf(_seen) is { } text ? [text] : []);
-        var watch = new Job("watch of backups", TimeSpan.FromSeconds(10), async round
+        var watch = new Job("watch of backups", JobEffects.None, TimeSpan.FromSeconds(10), async round
             => _seen = await ScheduleState.StatusAsync(node.Store, table, time.GetUtcNow(), round.Cancel))
         {
             FirstPause = TimeSpan.FromSeconds(1),

@@ -17,7 +17,8 @@ internal sealed partial class ScheduledBackup(
 {
     private static readonly TimeSpan LookAfter = TimeSpan.FromSeconds(10), RetryAfter = TimeSpan.FromMinutes(5);
 
-    public Job Job => new("scheduled backup", LookAfter, RoundAsync)
+    public Job Job => new(
+        "scheduled backup", JobEffects.DeletesData | JobEffects.ContactsOthers | JobEffects.PausesItself, LookAfter, RoundAsync)
     {
         Place = JobPlace.Leader,
         FirstPause = TimeSpan.FromSeconds(1),

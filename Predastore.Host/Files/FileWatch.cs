@@ -26,7 +26,7 @@ internal sealed class FileWatch
     {
         (_files, _changed) = (files, changed);
         _first = _known = _seen = Read();
-        Job = new Job($"watch of {what}", often ? DevelopmentInterval : Interval, LookAsync);
+        Job = new Job($"watch of {what}", JobEffects.None, often ? DevelopmentInterval : Interval, LookAsync);
     }
 
     public Job Job { get; }

@@ -25,7 +25,7 @@ internal sealed partial class NatsDoor(NatsTable table, InnerDoor door, Uri endp
 
     private static readonly TimeSpan Look = TimeSpan.FromSeconds(1), Patience = TimeSpan.FromSeconds(10);
 
-    public Job Job => Job.Loop("connection to NATS", RunAsync);
+    public Job Job => Job.Loop("connection to NATS", JobEffects.ContactsOthers, RunAsync);
 
     private async Task RunAsync(CancellationToken cancel)
     {

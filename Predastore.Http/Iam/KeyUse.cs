@@ -22,7 +22,7 @@ internal sealed class KeyUse(Gate gate)
 
     private readonly ConcurrentDictionary<string, (string Account, long UsedMs)> _used = new(StringComparer.Ordinal);
 
-    public Job Job => new("record of the use of keys", Interval, round => WriteAsync(round.Cancel));
+    public Job Job => new("record of the use of keys", JobEffects.None, Interval, round => WriteAsync(round.Cancel));
 
     /// <summary>Notes a key that signed a request. Keys of the cluster file have no row, and sessions end by themselves.</summary>
     public void Note(AccessKey key)

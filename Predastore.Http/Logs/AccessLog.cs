@@ -32,7 +32,7 @@ public sealed partial class AccessLog : IAsyncDisposable
     private AccessLog(string path, ILogger log, BackgroundJobs jobs)
     {
         (_path, _log) = (path, log);
-        _writing = jobs.RunAsync(Job.Loop("writer of the access log", _ => WriteAsync()), _closing.Token);
+        _writing = jobs.RunAsync(Job.Loop("writer of the access log", JobEffects.None, _ => WriteAsync()), _closing.Token);
     }
 
     /// <summary>Lines that were not written.</summary>

@@ -25,7 +25,7 @@ public sealed partial class AuditLog : IAsyncDisposable
     private AuditLog(string path, ILogger log, BackgroundJobs jobs)
     {
         (_path, _log) = (path, log);
-        _writing = jobs.RunAsync(Job.Loop("writer of the audit log", _ => WriteAsync()), CancellationToken.None);
+        _writing = jobs.RunAsync(Job.Loop("writer of the audit log", JobEffects.None, _ => WriteAsync()), CancellationToken.None);
     }
 
     /// <inheritdoc cref="AccessLog.Open"/>

@@ -55,7 +55,7 @@ internal sealed partial class BucketLogs : IAsyncDisposable
     {
         (_write, _deliverAfter, _log) = (write, deliverAfter, log);
         jobs ??= new BackgroundJobs(log, TimeProvider.System);
-        _running = jobs.RunAsync(Job.Loop("delivery of bucket logs", _ => RunAsync()), _closing.Token);
+        _running = jobs.RunAsync(Job.Loop("delivery of bucket logs", JobEffects.None, _ => RunAsync()), _closing.Token);
     }
 
     /// <summary>Lines that were lost.</summary>

@@ -24,7 +24,7 @@ public sealed class SiteEnds
     /// <summary>
     /// Asks the other site as soon as the node is ready, so that no client has to wait for that. It then watches the role.
     /// </summary>
-    public Job WatchJob(Func<bool> isReady) => new("watch of the site's role", RolePoll, async round =>
+    public Job WatchJob(Func<bool> isReady) => new("watch of the site's role", JobEffects.None, RolePoll, async round =>
     {
         if (isReady())
         {

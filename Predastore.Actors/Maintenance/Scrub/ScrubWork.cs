@@ -59,7 +59,7 @@ internal sealed class ScrubWork(MaintenanceParts parts, uint storageId, SegmentS
     }
 
     /// <summary>One step after the other while there is something to check, else a look now and then.</summary>
-    public Job Job => new($"scrub of storage {storageId}", TimeSpan.FromSeconds(5), async round =>
+    public Job Job => new($"scrub of storage {storageId}", JobEffects.None, TimeSpan.FromSeconds(5), async round =>
     {
         if (await StepAsync(round.Cancel).ConfigureAwait(false))
             round.Pause = TimeSpan.Zero;

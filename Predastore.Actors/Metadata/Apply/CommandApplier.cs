@@ -148,6 +148,7 @@ internal sealed partial class CommandApplier
             Command.OpOneofCase.ChangeLink => Change(_command.ChangeLink),
             Command.OpOneofCase.MergeOffer => Merge(_command.MergeOffer),
             Command.OpOneofCase.ChangeSite => Change(_command.ChangeSite),
+            Command.OpOneofCase.MarkRollback => HistoryFork.Apply(_rows, _command.MarkRollback, TimeMs),
             _ => throw Unknown(_index, $"command {_command.OpCase} is unknown here"),
         };
         if (result.Code == ResultCode.ResultOk) NoteForSite(result);

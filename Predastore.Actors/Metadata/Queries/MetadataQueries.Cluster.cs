@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Google.Protobuf;
+using Predastore.Actors.Metadata.Storage;
 
 namespace Predastore.Actors.Metadata.Queries;
 
@@ -17,6 +18,7 @@ public sealed partial class MetadataQueries
             Counters = counters,
             HealBacklog = counters.HealRows,
             GarbageBacklog = counters.GarbageRows,
+            Holds = HoldRows.Read(_rows),
         };
         if (query.UseOf != 0)
         {

@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using Predastore.Actors.Metadata.Apply;
 using Predastore.Actors.Metadata.Replica;
 using Predastore.Actors.Metadata.Storage;
 using Predastore.Actors.Raft;
@@ -24,9 +25,6 @@ public static class ReplicaSeed
     /// begins so far behind it that none is given out again.
     /// </summary>
     private const ulong IndexLeap = 1UL << 40;
-
-    /// <summary>As <see cref="IndexLeap"/>, for the sessions that write ids come from.</summary>
-    private const uint SessionLeap = 1 << 20;
 
     /// <summary>Makes the folder.</summary>
     /// <param name="disk">Its files.</param>
@@ -83,28 +81,7 @@ public static class ReplicaSeed
             ClusterRow cluster = rows.Cluster() ?? throw new InvalidDataException("the snapshot has no cluster: it was taken before there was one");
             id = new Guid(cluster.ClusterId.Span, bigEndian: true);
 
-            // Whoever has a session may have written what is lost.
-            foreach (SessionRow session in rows.Sessions())
-            {
-                session.Closed = true;
-                rows.PutSession(session);
-            }
-
-            rows.Counters().LastSession += SessionLeap;
             StampClock.Renew(rows.Counters());
-
-            foreach (OutboxRow outbox in rows.Outboxes())
-            {
-                outbox.Error = OutboxRow.Paused;
-                rows.PutOutbox(outbox);
-            }
-
-            // A copy must not send to the real targets. What was due may have been sent since.
-            foreach (LinkRow link in rows.Links())
-            {
-                (link.Paused, link.Taken) = (true, link.Changes);
-                rows.Put(KeySchema.OfLink(KeySchema.LinkTable, link.Id), link);
-            }
 
             // The replicas of the lost group must never speak in this one.
             foreach (ReplicaRow replica in rows.Replicas())
@@ -123,12 +100,7 @@ public static class ReplicaSeed
                 rows.PutStorage(storage);
             }
 
-            if (cluster.FeatureLevel >= Feature.RestoredDisks)
-            {
-                (cluster.RestoredMs, cluster.RestoredUntilMs) = (nowMs, untilMs);
-                rows.PutCluster(cluster);
-            }
-
+            HistoryFork.Begin(rows, HoldRows.Restored, nowMs, untilMs);
             database.Write(rows.ToBatch(begin.Index, begin.Term), sync: false);
         }
 

@@ -18,7 +18,7 @@ internal sealed partial class VaultWatch(VaultClient vault, TimeProvider time, I
     /// <summary>What an operator must mend; null for nothing.</summary>
     public string? Trouble => _trouble ?? (vault.RefusesToken ? Refused : null);
 
-    public Job Job => new("renewal of the token for Vault", PauseInTrouble, async round =>
+    public Job Job => new("renewal of the token for Vault", JobEffects.None, PauseInTrouble, async round =>
     {
         round.Pause = await LookAsync().WaitAsync(round.Cancel);
         round.Fault = Trouble;

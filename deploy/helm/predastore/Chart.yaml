@@ -1,8 +1,8 @@
 apiVersion: v2
 name: predastore
 description: An object store that speaks the S3 API, as one node or as a cluster.
-version: 0.3.0
-appVersion: 0.3.0
+version: 0.4.0
+appVersion: 0.4.0
 # Pods count from 1, and have their number as a label.
 kubeVersion: ">=1.28.0-0"
 annotations:

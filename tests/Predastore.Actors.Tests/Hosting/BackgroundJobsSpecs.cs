@@ -26,7 +26,7 @@ public sealed class BackgroundJobsSpecs : IDisposable
         using var stop = new CancellationTokenSource();
         var ended = new TaskCompletionSource();
         var began = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var job = Job.Loop("loop", _ =>
+        var job = Job.Loop("loop", JobEffects.None, _ =>
         {
             began.SetResult();
             return ended.Task;
@@ -51,7 +51,8 @@ public sealed class BackgroundJobsSpecs : IDisposable
     public async Task Job_should_be_a_trouble_from_a_round_that_throws_until_one_succeeds()
     {
         Exception? fault = new InvalidOperationException("It is\nbroken.");
-        Task job = _jobs.RunAsync(new Job("sweep", Second, _ => fault is { } now ? throw now : Task.CompletedTask), _stop.Token);
+        Task job = _jobs.RunAsync(new Job(
+            "sweep", JobEffects.None, Second, _ => fault is { } now ? throw now : Task.CompletedTask), _stop.Token);
 
         await PassTimeUntilAsync(() => _jobs.Troubles.Any());
         Assert.Equal(["the sweep fails, and is tried again: It is broken"], _jobs.Troubles);
@@ -67,7 +68,7 @@ public sealed class BackgroundJobsSpecs : IDisposable
     public async Task Loop_should_start_again_after_a_cancellation_that_is_not_its_own_and_prove_itself_by_running()
     {
         int starts = 0;
-        Task job = _jobs.RunAsync(Job.Loop("watch", _ => LoopAsync()), _stop.Token);
+        Task job = _jobs.RunAsync(Job.Loop("watch", JobEffects.None, _ => LoopAsync()), _stop.Token);
 
         await PassTimeUntilAsync(() => starts == 2);
         Assert.Single(_jobs.Troubles);
@@ -87,7 +88,7 @@ public sealed class BackgroundJobsSpecs : IDisposable
     public async Task Job_of_the_leader_should_run_only_while_this_node_leads()
     {
         int starts = 0;
-        Task job = _jobs.RunAsync(new Job("walk", Second, WalkAsync) { Place = JobPlace.Leader }, _stop.Token);
+        Task job = _jobs.RunAsync(new Job("walk", JobEffects.None, Second, WalkAsync) { Place = JobPlace.Leader }, _stop.Token);
         await PassTimeUntilAsync(() => State.State == JobState.Standby);
         Assert.Equal(0, starts);
 
@@ -116,7 +117,8 @@ public sealed class BackgroundJobsSpecs : IDisposable
     {
         int rounds = 0;
         string[] troubles = ["not seen"];
-        var job = new Job("count", TimeSpan.FromDays(1), CountAsync) { FirstPause = TimeSpan.Zero, Tolerates = _ => true };
+        var job = new Job(
+            "count", JobEffects.None, TimeSpan.FromDays(1), CountAsync) { FirstPause = TimeSpan.Zero, Tolerates = _ => true };
 
         await _jobs.RunAsync(job, _stop.Token).WaitAsync(TimeSpan.FromSeconds(60));
 
@@ -135,7 +137,7 @@ public sealed class BackgroundJobsSpecs : IDisposable
     {
         var cursors = new ListedCursors();
         List<string> starts = [];
-        var job = new Job("walk", TimeSpan.Zero, WalkAsync) { CursorName = "walk" };
+        var job = new Job("walk", JobEffects.None, TimeSpan.Zero, WalkAsync) { CursorName = "walk" };
 
         _jobs.Cursors = cursors;
         await _jobs.RunAsync(job, _stop.Token).WaitAsync(TimeSpan.FromSeconds(60));

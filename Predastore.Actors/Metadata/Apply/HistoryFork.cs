@@ -1,0 +1,65 @@
+using Predastore.Actors.Metadata.Storage;
+
+namespace Predastore.Actors.Metadata.Apply;
+
+/// <summary>
+/// Metadata that was restored or rolled back has forgotten a part of its history, which disks and other systems still hold. From
+/// here on it must reuse no id of that part, and neither delete nor send anything until an administrator has looked.
+/// </summary>
+internal static class HistoryFork
+{
+    private const int ReasonCharsMax = 500;
+
+    // Shards are named by write ids, which come from sessions. A reused session id would overwrite shards of the forgotten part.
+    private const uint SessionLeap = 1 << 20;
+    private const long MsPerSession = 64;
+
+    public static CommandResult Apply(MetadataWriter rows, MarkRollback mark, long nowMs)
+    {
+        if (mark.Origin == 0 || mark.Reason.Length is 0 or > ReasonCharsMax)
+            return new CommandResult { Code = ResultCode.ResultInvalidArgument, Message = "a rollback needs an origin and a reason" };
+        if (mark.IfOrigin == rows.Counters().Origin)
+        {
+            rows.Counters().Origin = mark.Origin;
+            Begin(rows, mark.Reason, nowMs, untilMs: 0);
+        }
+
+        return new CommandResult();
+    }
+
+    /// <param name="rows">The rows, changed. The caller renews their origin.</param>
+    /// <param name="reason">Why, for the status.</param>
+    /// <param name="nowMs">Unix milliseconds.</param>
+    /// <param name="untilMs">Up to when the rows know all changes; 0 if that is not known.</param>
+    public static void Begin(MetadataWriter rows, string reason, long nowMs, long untilMs)
+    {
+        foreach (SessionRow session in rows.Sessions())
+        {
+            session.Closed = true;
+            rows.PutSession(session);
+        }
+
+        // The time keeps two attempts with the same backup apart.
+        rows.Counters().LastSession += SessionLeap + (uint)((ulong)(nowMs / MsPerSession) % SessionLeap);
+
+        foreach (OutboxRow outbox in rows.Outboxes())
+        {
+            outbox.Error = OutboxRow.Paused;
+            rows.PutOutbox(outbox);
+        }
+
+        // A copy must not send to the real targets. What was due may have been sent since.
+        foreach (LinkRow link in rows.Links())
+        {
+            (link.Paused, link.Taken) = (true, link.Changes);
+            rows.Put(KeySchema.OfLink(KeySchema.LinkTable, link.Id), link);
+        }
+
+        HoldRows.Place(rows, reason);
+        if (rows.Cluster() is { FeatureLevel: >= Feature.RestoredDisks } cluster)
+        {
+            (cluster.RestoredMs, cluster.RestoredUntilMs) = (nowMs, untilMs);
+            rows.PutCluster(cluster);
+        }
+    }
+}
