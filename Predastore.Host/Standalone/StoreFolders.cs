@@ -153,7 +153,7 @@ internal sealed partial record StoreFolders(string Home, IReadOnlyList<string> D
                 + "and move in from the running MinIO with 's3d admin move' (docs/moving-from-minio.md)");
         }
 
-        if (Array.Find(entries, name => name != "lost+found" && name[0] != '.') is { } foreign)
+        if (Array.Find(entries, name => !StrayFiles.IsStray(name)) is { } foreign)
             throw new StartupException(
                 $"{folder} has {foreign}, which is not of this store, so nothing was changed; name an empty folder");
     }
@@ -162,7 +162,7 @@ internal sealed partial record StoreFolders(string Home, IReadOnlyList<string> D
     {
         try
         {
-            return Directory.EnumerateFileSystemEntries(path).All(entry => Path.GetFileName(entry) is ".gitkeep" or ".keep");
+            return !StrayFiles.OtherNamesIn(path).Any();
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {

@@ -80,7 +80,7 @@ public sealed class FileDisk : IDisk
     public IReadOnlyList<string> List(string directory)
     {
         var names = new List<string>();
-        Typed(() => names.AddRange(Directory.EnumerateFileSystemEntries(directory).Select(p => Path.GetFileName(p)!)));
+        Typed(() => names.AddRange(StrayFiles.OtherNamesIn(directory)));
         names.Sort(StringComparer.Ordinal);
         return names;
     }

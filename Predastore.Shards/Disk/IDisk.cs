@@ -43,7 +43,7 @@ public interface IDisk
     /// <summary>Renames a file or directory, replacing a file at the target atomically.</summary>
     void Rename(string from, string to);
 
-    /// <summary>Names (without the directory) of files and directories in a directory, in ordinal order.</summary>
+    /// <summary>Names of the files and directories in a directory, in ordinal order, without <see cref="StrayFiles"/>.</summary>
     IReadOnlyList<string> List(string directory);
 
     /// <summary>Makes creates, renames and deletes in this directory durable (fsync of the directory).</summary>
