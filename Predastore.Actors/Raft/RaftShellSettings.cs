@@ -36,6 +36,9 @@ public sealed record RaftShellSettings(
     /// <summary>Where the entries go that the journal drops; null for nowhere.</summary>
     public HistorySettings? History { get; init; }
 
+    /// <summary>A copy of the state outside the replica's directory; null if there is none.</summary>
+    public IStateCopy? Copy { get; init; }
+
     /// <summary>
     /// True once the cluster has the feature level for the history and for snapshots that resume. Asked by the replica's thread.
     /// </summary>

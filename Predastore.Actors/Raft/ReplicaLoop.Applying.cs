@@ -53,6 +53,7 @@ internal sealed partial class ReplicaLoop
         }
 
         _book.Applied(entries, results);
+        _settings.Copy?.Applied(entries);
         return true;
     }
 

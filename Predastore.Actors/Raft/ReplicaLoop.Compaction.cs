@@ -58,6 +58,8 @@ internal sealed partial class ReplicaLoop
                 _history!.Append(termBefore, dropped);
             if (!Planted.Has(PlantedBug.CutBeforeFlush))
                 _state.Flush();
+            if (to > 0)
+                _settings.Copy?.Reach(to, _ending.Token);
         });
     }
 

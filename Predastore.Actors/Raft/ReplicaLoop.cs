@@ -41,6 +41,8 @@ internal sealed partial class ReplicaLoop
                 settings.Self, Applied, entries.BaseIndex);
         }
 
+        if (Applied > entries.BaseIndex)
+            settings.Copy?.Applied(entries.Slice(entries.BaseIndex + 1, Applied, long.MaxValue));
         if (entries.LastIndex > Applied + (ulong)settings.ReplayMax)
             _replayTo = entries.LastIndex;
         _windowFrom = Now;
