@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Metadata.Recovery;
 using Predastore.Actors.Metadata.Storage;
@@ -13,8 +14,12 @@ public sealed class BackupRows(SnapshotFile snapshot)
 
     internal long StoredBytes() => (long)(snapshot.Values(KeySchema.Counters, Counters.Parser).FirstOrDefault()?.Bytes ?? 0);
 
+    internal IEnumerable<T> Table<T>(byte table, MessageParser<T> parser)
+        where T : IMessage<T> => snapshot.Values([table], parser);
+
+    /// <summary>The ids of the master keys that the rows need.</summary>
     // Until its first change of the key, a cluster names its master key only in what that has wrapped.
-    internal IEnumerable<string> MasterKeys() => snapshot.Values([KeySchema.BucketTable], BucketRow.Parser)
+    public IEnumerable<string> MasterKeys() => snapshot.Values([KeySchema.BucketTable], BucketRow.Parser)
         .SelectMany(bucket => bucket.Keys).Select(key => KeyWrap.TryKeyIdOf(key.Blob.Span, out ulong id) ? id : 0).Where(id => id != 0)
         .Concat(Cluster().MasterKeys.Where(key => key.State != MasterKeyState.MasterKeyRetired).Select(key => key.Id))
         .Select(MasterKey.NameOf);

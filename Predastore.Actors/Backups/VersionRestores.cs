@@ -79,5 +79,5 @@ public sealed class VersionRestores(IObjectStore store, MasterKeys masters, Time
     }
 }
 
-/// <summary>The cluster takes no version of a restore. The message says why, and what to do.</summary>
+/// <summary>A restore was refused. The message says why, and what to do.</summary>
 public sealed class RestoreRefusedException(string message) : Exception(message);

@@ -2,7 +2,6 @@ using Microsoft.Extensions.Logging;
 using Predastore.Actors.Client;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
-using Predastore.Shards.Crypto;
 using Predastore.Shards.Protocol;
 using Predastore.Shards.Striping;
 
@@ -66,26 +65,7 @@ internal sealed class RewriteWork(
         // Do not commit it, because that would remove the mark that asks for a rewrite.
         if (staged.Narrow)
             throw new StoreException(StoreFailure.Unavailable, "disks failed during the rewrite, so the object would lack shards again");
-        await WrapForOthersAsync(row, staged.Row, bucket, cancel).ConfigureAwait(false);
-        var replace = new ReplaceData { DataId = row.DataId, Generation = row.Generation, Data = staged.Row };
-        staged.HandOver();
-        CommandResult result = await parts.Proposer.RunAsync(
-            new Command { ReplaceData = replace }, staged.Session, staged.Row.WriteId, cancel).ConfigureAwait(false);
-        if (result.Code != ResultCode.ResultOk)
-            await staged.AbortAsync().ConfigureAwait(false);
-        return result;
-    }
-
-    // Copies in other buckets use the same row, so wrap the new data key for each of these buckets.
-    private async Task WrapForOthersAsync(DataRow old, DataRow made, BucketRow bucket, CancellationToken cancel)
-    {
-        using DataKey key = parts.Keys.Unwrap(bucket, made.Keys);
-        foreach (ulong other in old.Keys.Select(wrapped => wrapped.BucketId).Where(id => id != bucket.Id).Distinct())
-        {
-            QueryResult found = await parts.QueryAsync(new Query { GetBucket = new GetBucket { Id = other } }, cancel)
-                .ConfigureAwait(false);
-            if (found.Code == ResultCode.ResultOk)
-                made.Keys.Add(parts.Keys.Wrap(found.Bucket, key));
-        }
+        return await new DataReplacement(parts.Proposer, parts.Keys, parts.QueryAsync)
+            .CommitAsync(row, staged, bucket, cancel).ConfigureAwait(false);
     }
 }

@@ -14,6 +14,16 @@ public interface ILinkStore : IObjectStore
     /// </summary>
     Task<IObjectReader> OpenStoredAsync(GetVersion query, CancellationToken cancel);
 
+    /// <summary>Reads and authenticates all bytes of an object or part. False if too few of its shards are intact.</summary>
+    /// <exception cref="StoreException">Nobody can tell now.</exception>
+    Task<bool> IsReadableAsync(BucketRow bucket, DataRow data, CancellationToken cancel);
+
+    /// <summary>
+    /// Repairs an object or part from another copy of its stored bytes. The caller makes sure that they are the same bytes.
+    /// Every version that uses the data is repaired, and keeps its id and its lock.
+    /// </summary>
+    Task<CommandResult> ReplaceDataAsync(BucketRow bucket, DataRow damaged, Stream storedBytes, CancellationToken cancel);
+
     /// <summary>The stored bytes in a row.</summary>
     byte[] Open(BucketRow bucket, InlineData inline);
 

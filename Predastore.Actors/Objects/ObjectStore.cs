@@ -129,6 +129,34 @@ internal sealed class ObjectStore(ObjectStoreParts parts) : ILinkStore
     public Task<IObjectReader> OpenStoredAsync(GetVersion query, CancellationToken cancel) => OpenAsync(query, isStored: true, cancel);
 
     /// <inheritdoc/>
+    public async Task<bool> IsReadableAsync(BucketRow bucket, DataRow data, CancellationToken cancel)
+    {
+        WriteSession session = parts.Sessions.Require();
+        var rows = new QueryResult { Bucket = bucket, Version = new() { Size = data.Size, DataId = data.DataId }, Data = data };
+        await using var reader = new ObjectReader(parts.Reads, rows, session, session.BeginRead());
+        try
+        {
+            await reader.StartAsync(0, (long)data.Size, cancel).ConfigureAwait(false);
+            await using var bytes = new CopyStream(reader, cancel);
+            await bytes.CopyToAsync(Stream.Null, cancel).ConfigureAwait(false);
+            return true;
+        }
+        catch (StoreException error) when (error.Failure == StoreFailure.Damaged)
+        {
+            return false;
+        }
+    }
+
+    /// <inheritdoc/>
+    public async Task<CommandResult> ReplaceDataAsync(BucketRow bucket, DataRow damaged, Stream storedBytes, CancellationToken cancel)
+    {
+        await using StagedShards staged = await parts.Uploader.UploadAsync(bucket, storedBytes, (long)damaged.Size, cancel)
+            .ConfigureAwait(false);
+        return await new DataReplacement(parts.Proposer, parts.Keys, QueryAsync)
+            .CommitAsync(damaged, staged, bucket, cancel).ConfigureAwait(false);
+    }
+
+    /// <inheritdoc/>
     public byte[] Open(BucketRow bucket, InlineData inline) => PieceList.OpenInline(parts.Reads, bucket, inline);
 
     /// <inheritdoc/>

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Predastore.Actors.Backups;
 using Predastore.Actors.Backups.Repositories;
 using Predastore.Actors.Metadata;
 using Predastore.Host.Backups;
@@ -43,7 +44,7 @@ internal static class RepositoryOptions
         {
             return await work();
         }
-        catch (Exception error) when (error is RepositoryException or StoreException)
+        catch (Exception error) when (error is RepositoryException or StoreException or RestoreRefusedException)
         {
             throw new StartupException(error.Message, ExitCode.Refused);
         }

@@ -26,17 +26,23 @@ internal sealed class FolderLocks : IDisposable
         IEnumerable<string> folders = options.Storages.Select(storage => storage.Folder);
         if (options.Db is { } db)
             folders = folders.Prepend(db.Folder);
+        Take(options.Node, folders);
+    }
+
+    /// <inheritdoc cref="Take(NodeOptions)"/>
+    public void Take(uint node, IEnumerable<string> folders)
+    {
         foreach (string folder in folders)
         {
             try
             {
                 new FileDisk().CreateDurableDirectory(folder);
                 string file = Path.Combine(folder, FileName);
-                _held.Add(TryLock(file, FileMode.OpenOrCreate) ?? throw Taken(options.Node, folder, file));
+                _held.Add(TryLock(file, FileMode.OpenOrCreate) ?? throw Taken(node, folder, file));
                 foreach (string database in Databases.Select(name => Path.Combine(folder, name, DatabaseLock)).Where(File.Exists))
                 {
                     // Given back at once: the database takes it when it is opened.
-                    using FileStream free = TryLock(database, FileMode.Open) ?? throw Taken(options.Node, folder, database);
+                    using FileStream free = TryLock(database, FileMode.Open) ?? throw Taken(node, folder, database);
                 }
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)

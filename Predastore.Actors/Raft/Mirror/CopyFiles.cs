@@ -52,5 +52,6 @@ internal static class CopyFiles
 
     private static IEnumerable<string> Entries(IDisk disk, MirrorPlace place) => disk.List(place.Folder)
         .Where(name => name is not (LockName or MountPointEntry)
+            && !name.StartsWith(MirrorSettings.SetAsidePrefix, StringComparison.Ordinal)
             && !name.StartsWith(CopyStamp.FileName, StringComparison.Ordinal));
 }

@@ -8,6 +8,9 @@ namespace Predastore.Actors.Raft.Mirror;
 /// <param name="Disks">The folders of the node's disks.</param>
 public sealed record MirrorSettings(string Folder, IReadOnlyList<string> Disks)
 {
+    /// <summary>Begins the name of a directory where a restore keeps older metadata. Only the operator deletes it.</summary>
+    public const string SetAsidePrefix = "set-aside-";
+
     /// <summary>The one of <see cref="Disks"/> that has the own folder as well; null if that lies on a disk of its own.</summary>
     public string? SharedDisk { get; init; }
 

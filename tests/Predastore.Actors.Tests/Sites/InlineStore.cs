@@ -31,6 +31,11 @@ internal sealed class InlineStore(Bench bench, TimeProvider time) : ILinkStore, 
 
     public Task<CommandResult> ExecuteAsync(Command command, CancellationToken cancel) => Task.FromResult(Run(command));
 
+    public Task<bool> IsReadableAsync(BucketRow bucket, DataRow data, CancellationToken cancel) => Task.FromResult(true);
+
+    public Task<CommandResult> ReplaceDataAsync(BucketRow bucket, DataRow damaged, Stream storedBytes, CancellationToken cancel)
+        => throw new NotSupportedException();
+
     public byte[] Open(BucketRow bucket, InlineData inline) => inline.Sealed.ToByteArray();
 
     public InlineData? TrySeal(BucketRow bucket, ReadOnlySpan<byte> body) => Of(body);

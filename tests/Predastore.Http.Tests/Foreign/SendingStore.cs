@@ -34,6 +34,11 @@ internal sealed class SendingStore(ModelStore store) : ILinkStore
 
     public Task<IObjectReader> OpenStoredAsync(GetVersion query, CancellationToken cancel) => throw new NotSupportedException();
 
+    public Task<bool> IsReadableAsync(BucketRow bucket, DataRow data, CancellationToken cancel) => Task.FromResult(true);
+
+    public Task<CommandResult> ReplaceDataAsync(BucketRow bucket, DataRow damaged, Stream storedBytes, CancellationToken cancel)
+        => throw new NotSupportedException();
+
     public byte[] Open(BucketRow bucket, InlineData inline) => throw new NotSupportedException();
 
     public InlineData? TrySeal(BucketRow bucket, ReadOnlySpan<byte> body) => throw new NotSupportedException();

@@ -85,6 +85,11 @@ internal sealed class MemoryLinkStore(LinkWorld world, SimNode node) : ILinkStor
         return new Reader(this, StoredBytes.Of(found), body);
     }
 
+    public Task<bool> IsReadableAsync(BucketRow bucket, DataRow data, CancellationToken cancel) => Task.FromResult(true);
+
+    public Task<CommandResult> ReplaceDataAsync(BucketRow bucket, DataRow damaged, Stream storedBytes, CancellationToken cancel)
+        => throw new NotSupportedException();
+
     public byte[] Open(BucketRow bucket, InlineData inline) => Cluster.Bytes.Of(inline, ByteString.Empty);
 
     public InlineData? TrySeal(BucketRow bucket, ReadOnlySpan<byte> body) => Cluster.Bytes.TrySeal(bucket, body);

@@ -1,0 +1,65 @@
+using Google.Protobuf;
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Metadata.Storage;
+using Predastore.Actors.Objects;
+
+namespace Predastore.Actors.Backups;
+
+/// <summary>Why a restore cannot vouch for an object, from the mildest reason to the worst.</summary>
+public enum LossKind
+{
+    /// <summary>Nothing is wrong.</summary>
+    None,
+
+    /// <summary>Its bytes were still in the source of a migration.</summary>
+    NotMigrated,
+
+    /// <summary>This node lacks shards of it, and the restore cannot see whether other nodes have enough.</summary>
+    Unconfirmed,
+
+    /// <summary>Too few of its shards exist.</summary>
+    Unreadable,
+}
+
+/// <summary>An object version that was not recovered. An unfinished multipart upload has no version.</summary>
+public sealed record LostVersion(string Bucket, string Key, string? Version, LossKind Kind);
+
+/// <summary>Collects the data that a restore could not recover, and finds the objects that use it. One thread.</summary>
+public sealed class LostData
+{
+    // Half of an id is unique enough, and a restore of the wrong metadata may lose millions.
+    private readonly Dictionary<UInt128, LossKind> _data = [];
+
+    /// <summary>Every affected version, copies and multipart objects included.</summary>
+    public IEnumerable<LostVersion> Versions(BackupRows rows)
+    {
+        Dictionary<ulong, string> buckets = rows.Table(KeySchema.BucketTable, BucketRow.Parser)
+            .ToDictionary(bucket => bucket.Id, bucket => bucket.Name);
+        Dictionary<ByteString, LossKind> uploads = [];
+        foreach (PartRow part in _data.Count == 0 ? [] : rows.Table(KeySchema.PartTable, PartRow.Parser))
+        {
+            if (KindOf(part.DataId) > uploads.GetValueOrDefault(part.UploadId))
+                uploads[part.UploadId] = KindOf(part.DataId);
+        }
+
+        foreach (VersionRow version in rows.Table(KeySchema.VersionTable, VersionRow.Parser))
+        {
+            LossKind kind = version.Remote is not null ? LossKind.NotMigrated
+                : version.UploadId.IsEmpty ? KindOf(version.DataId) : uploads.GetValueOrDefault(version.UploadId);
+            if (kind != LossKind.None && buckets.TryGetValue(version.BucketId, out string? bucket))
+                yield return new LostVersion(bucket, version.Key, VersionId.Format(version), kind);
+        }
+
+        foreach (UploadRow upload in uploads.Count == 0 ? [] : rows.Table(KeySchema.UploadTable, UploadRow.Parser))
+        {
+            if (upload.State == UploadState.UploadOpen && uploads.TryGetValue(upload.UploadId, out LossKind kind)
+                && buckets.TryGetValue(upload.BucketId, out string? bucket))
+                yield return new LostVersion(bucket, upload.Key, null, kind);
+        }
+    }
+
+    internal void Add(DataRow row, LossKind kind) => _data[Digests.ToNumber(row.DataId.Span[..16])] = kind;
+
+    private LossKind KindOf(ByteString id)
+        => id.IsEmpty ? LossKind.None : _data.GetValueOrDefault(Digests.ToNumber(id.Span[..16]));
+}
