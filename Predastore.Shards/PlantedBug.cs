@@ -122,6 +122,15 @@ internal enum PlantedBug
     /// <summary>Lifecycle removes a lone delete marker of a bucket whose older versions may still move in.</summary>
     LoneMarkerExpiredEarly,
 
+    /// <summary>A disk is registered with metadata that is older than its checkpoint.</summary>
+    OlderMetadataBelieved,
+
+    /// <summary>Shards that restored metadata does not know are deleted before an administrator releases them.</summary>
+    UnknownShardsCollected,
+
+    /// <summary>Lifecycle expires objects by a clock that has jumped ahead.</summary>
+    JumpedClockBelieved,
+
     /// <summary>A completed upload does not become due on the links of its bucket.</summary>
     CompleteNotDue,
 

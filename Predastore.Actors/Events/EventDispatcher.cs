@@ -22,8 +22,10 @@ public sealed class EventDispatcher(ILeaderRows rows, SinkOpener open, TimeProvi
     private readonly Dictionary<string, OutboxSender> _senders = [];
 
     /// <summary>Sends while this node leads.</summary>
-    public Job Job => Job.Loop(
-        "sender of events", JobEffects.ContactsOthers | JobEffects.PausesItself, RunAsync) with { Place = JobPlace.Leader };
+    public Job Job => Job.Loop("sender of events", JobEffects.ContactsOthers | JobEffects.PausesItself, RunAsync) with
+    {
+        Place = JobPlace.Leader,
+    };
 
     /// <summary>Runs until it is cancelled.</summary>
     public async Task RunAsync(CancellationToken cancel)

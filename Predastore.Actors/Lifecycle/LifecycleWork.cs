@@ -21,13 +21,13 @@ internal sealed partial class LifecycleWork(MaintenanceParts parts, LifecycleClo
     private static readonly EventOrigin Origin = new() { Cause = EventCause.Lifecycle, Principal = "s3.amazonaws.com" };
 
     /// <summary>Walks now and then, if the clock can be relied on. One in the cluster; two do no harm.</summary>
-    public Job JobOf(ClockGuard guard) => new(
-        "walk of the lifecycle rules", JobEffects.DeletesData, clock.Interval, async round =>
-    {
-        if (await guard.MayActAsync(round.Cancel).ConfigureAwait(false))
-            await RunAsync(round).ConfigureAwait(false);
-    })
-    { Place = JobPlace.OneNode, CursorName = "lifecycle", Tolerates = error => error is StoreException };
+    public Job JobOf(ClockGuard guard)
+        => new("walk of the lifecycle rules", JobEffects.DeletesData, clock.Interval, async round =>
+        {
+            if (await guard.MayActAsync(round.Cancel).ConfigureAwait(false))
+                await RunAsync(round).ConfigureAwait(false);
+        })
+        { Place = JobPlace.OneNode, CursorName = "lifecycle", Tolerates = error => error is StoreException };
 
     /// <summary>One walk over all buckets. Its cursor is "bucket/key": the last key whose versions are all done.</summary>
     public async Task RunAsync(JobRound round)
@@ -87,6 +87,9 @@ internal sealed partial class LifecycleWork(MaintenanceParts parts, LifecycleClo
 
         public async Task RunAsync(string after, CancellationToken cancel)
         {
+            // The clock may have jumped since the round began.
+            if (parts.Cluster.Current?.Counters.IsClockAhead(_nowMs) == true && !Planted.Has(PlantedBug.JumpedClockBelieved))
+                return;
             await VersionsAsync(after, cancel).ConfigureAwait(false);
             if (!_isStale && rules.Rules.Any(rule => rule is { Enabled: true, AbortDays: > 0 }))
                 await UploadsAsync(cancel).ConfigureAwait(false);

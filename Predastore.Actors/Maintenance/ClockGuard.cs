@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Predastore.Actors.Metadata;
 
 namespace Predastore.Actors.Maintenance;
 
@@ -16,6 +17,9 @@ internal sealed class ClockGuard(TimeProvider time, Func<CancellationToken, Task
 
     private bool _held;
 
+    /// <summary>The time that the metadata has recorded. It also judges a clock without peers.</summary>
+    public Func<ClockRecord?> Recorded { get; init; } = static () => null;
+
     /// <summary>True if this node's clock may be relied on now.</summary>
     public async Task<bool> MayActAsync(CancellationToken cancel)
     {
@@ -27,7 +31,7 @@ internal sealed class ClockGuard(TimeProvider time, Func<CancellationToken, Task
         else if (!held && _held)
             Log.ClockTrusted(log);
         _held = held;
-        return !held;
+        return !held && Recorded()?.IsAhead(time.GetUtcNow().ToUnixTimeMilliseconds()) != true;
     }
 
     /// <summary>How far a clock is ahead of the median of all, itself included; of an even number the median is between the middle two.</summary>

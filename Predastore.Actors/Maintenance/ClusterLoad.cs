@@ -16,5 +16,6 @@ internal sealed class ClusterLoad(GateLoad own)
     /// <summary>Asks the other nodes every second whether their clients wait.</summary>
     public Job JobOf(Func<CancellationToken, Task<bool>> ask)
         => new(
-            "watch of the load of other nodes", JobEffects.None, TimeSpan.FromSeconds(1), async round => _others = await ask(round.Cancel));
+            "watch of the load of other nodes", JobEffects.None, TimeSpan.FromSeconds(1),
+            async round => _others = await ask(round.Cancel));
 }

@@ -35,17 +35,13 @@ internal sealed class OrphanSearch(
     private ShardRow? _last;
     private int _deleted;
     private int _fruitless;
+    private bool _keptUnknown;
+    private long _movedBefore;
 
     /// <summary>One page after the other while a search runs, else a look now and then.</summary>
     public Job Job => new(
-        $"search for orphans on storage {storageId}", JobEffects.DeletesData | JobEffects.PausesItself, parts.Settings.OrphanIntervalMoved, async round =>
-    {
-        if (await StepAsync(round.Cancel).ConfigureAwait(false))
-        {
-            double perSecond = parts.Settings.OrphanShardsPerSecond / (parts.Pace.IsBusy ? 2.0 : 1);
-            round.Pause = TimeSpan.FromSeconds(OrphanWork.PageRows / perSecond);
-        }
-    })
+        $"search for orphans on storage {storageId}", JobEffects.DeletesData | JobEffects.PausesItself,
+        parts.Settings.OrphanIntervalMoved, RoundAsync)
     {
         Tolerates = error => error is StoreException or ShardException or OperationCanceledException,
     };
@@ -60,6 +56,7 @@ internal sealed class OrphanSearch(
             if (!await IsDueAsync(cluster, cancel).ConfigureAwait(false))
                 return false;
             (_state.Running, _state.RestoredMs, _deleted) = (true, cluster.RestoredMs, 0);
+            (_keptUnknown, _movedBefore) = (cluster.Holds.KeepsUnknownShards, _work.MovedFound);
         }
 
         var request = new ListShardsRequest(
@@ -77,6 +74,15 @@ internal sealed class OrphanSearch(
         return _state.Running;
     }
 
+    private async Task RoundAsync(JobRound round)
+    {
+        if (await StepAsync(round.Cancel).ConfigureAwait(false))
+        {
+            double perSecond = parts.Settings.OrphanShardsPerSecond / (parts.Pace.IsBusy ? 2.0 : 1);
+            round.Pause = TimeSpan.FromSeconds(OrphanWork.PageRows / perSecond);
+        }
+    }
+
     private async Task<bool> IsDueAsync(ClusterView cluster, CancellationToken cancel)
     {
         long count = shards();
@@ -85,6 +91,10 @@ internal sealed class OrphanSearch(
             return false;
         if (since < TimeSpan.Zero || since >= parts.Settings.OrphanInterval || cluster.RestoredMs != _state.RestoredMs)
             return true;
+
+        // Kept shards stay a surplus until they are released, and are no reason to search again before that.
+        if (_keptUnknown)
+            return !cluster.Holds.KeepsUnknownShards || _work.MovedFound != _movedBefore;
         if (!IsWorthIt(count - (long)cluster.Use.GetValueOrDefault(storageId)))
         {
             _fruitless = 0;

@@ -20,6 +20,9 @@ internal sealed class OrphanWork(MaintenanceParts parts, ILogger log)
     /// <summary>Extents in one page.</summary>
     public const int PageRows = 900;
 
+    /// <summary>How many moved shards it has found after a restore. Each may make room for another in a later search.</summary>
+    public long MovedFound { get; private set; }
+
     /// <summary>Checks one page of a disk's listing.</summary>
     /// <param name="request">Names the disk and the page.</param>
     /// <param name="before">The last extent of the page before, because the attempts of a shard follow each other.</param>
@@ -52,8 +55,11 @@ internal sealed class OrphanWork(MaintenanceParts parts, ILogger log)
         {
             kept = await new MovedShards(parts, log).FindAsync(
                 storageId, rows.Where((_, i) => answer.Extents[i] is ExtentState.ExtentOrphan or ExtentState.ExtentGarbage), cancel).ConfigureAwait(false);
+            MovedFound += kept.Count;
         }
 
+        if (await MustKeepAsync(storageId, rows, answer, cancel).ConfigureAwait(false))
+            return 0;
         ShardToDelete[] orphans = [.. rows.Where((row, i) => answer.Extents[i] == ExtentState.ExtentOrphan && !kept.Contains(row)).Select(Delete)];
         ShardToDelete[] superseded = await SupersededAsync(
             storageId, [.. rows.Where((_, i) => answer.Extents[i] == ExtentState.ExtentNamed)], cancel).ConfigureAwait(false);
@@ -63,6 +69,24 @@ internal sealed class OrphanWork(MaintenanceParts parts, ILogger log)
         parts.Progress.DeletedOrphans(orphans.Length + superseded.Length);
         Log.Orphans(log, orphans.Length + superseded.Length, storageId);
         return orphans.Length + superseded.Length;
+    }
+
+    // That no row names a shard proves nothing if the metadata has forgotten a part of its history.
+    private async Task<bool> MustKeepAsync(
+        uint storageId, IReadOnlyList<ShardRow> rows, QueryResult answer, CancellationToken cancel)
+    {
+        if (answer.Holds is { KeepsUnknownShards: true })
+            return !Planted.Has(PlantedBug.UnknownShardsCollected);
+
+        // A write session that was never opened shows that, unless an administrator has released such shards.
+        IEnumerable<ShardRow> orphans = rows.Where((_, i) => answer.Extents[i] == ExtentState.ExtentOrphan);
+        if (answer is not { Holds.ShardsReleased: false, Counters: { } counters }
+            || orphans.All(row => row.WriteId >> 32 <= counters.LastSession))
+            return false;
+        string reason = $"disk {storageId} has shards that are newer than the metadata";
+        foreach (Command command in SafetyHolds.AfterRollback(reason, parts.Cluster.Require().FeatureLevel, counters.Origin))
+            await parts.ProposeAsync(command, cancel).ConfigureAwait(false);
+        return true;
     }
 
     // Of several attempts in a named place, those that were listed and are not the newest.

@@ -54,7 +54,8 @@ internal sealed class PartitionWork : IPartitionWork
             more |= await _disks.RunAsync((uint)partition, cancellation).ConfigureAwait(false);
             _news.Look();
             more |= await _rebalance.RunAsync((uint)partition, cancellation).ConfigureAwait(false);
-            more |= _parts.Metadata.News is not { HasGarbage: false }
+            // Newer metadata may still name what this one has deleted or rewritten.
+            more |= !_parts.Cluster.Require().Holds.PausesJobs && _parts.Metadata.News is not { HasGarbage: false }
                 && await _garbage.RunAsync((uint)partition, cancellation).ConfigureAwait(false);
             _hasMore[partition] = more;
         }

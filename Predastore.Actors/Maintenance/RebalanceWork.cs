@@ -31,6 +31,10 @@ internal sealed class RebalanceWork(MaintenanceParts parts, RowKeeper keeper, Re
         if (await EmptyAsync(partition, cluster, disks, plan, cancel).ConfigureAwait(false))
             return true;
 
+        // The old shards would not be deleted now, so the disks would fill up.
+        if (cluster.Holds.PausesJobs)
+            return false;
+
         bool allHere = !disks[StorageCondition.Away].Any();
         if (allHere)
             tidy.RepeatIfLeft();

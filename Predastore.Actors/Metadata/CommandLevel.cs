@@ -29,6 +29,7 @@ public static class CommandLevel
             From(Feature.Links, command.WrapAnew.Items.Any(item => item.LinkKey.Length > 0)),
             Highest([.. command.WrapAnew.Items.Select(item => Of(item.Kind))])),
         Op.PutLinkKey or Op.RemoveLinkKey or Op.ChangeLink or Op.MergeOffer => Feature.Links,
+        Op.RecordClock => Feature.ClockChecks,
         Op.MarkRollback => Feature.RollbackDetection,
         Op.ChangeSite => Feature.Sites,
         Op.PutRemote or Op.RemoveRemote or Op.ChangeMove or Op.MergeListing => Feature.Moves,

@@ -2,7 +2,7 @@ using Google.Protobuf;
 
 namespace Predastore.Actors.Metadata;
 
-/// <content>How far the counts of usage and of shapes are.</content>
+/// <content>How far the counts of usage and of shapes are, and whether a clock can be believed.</content>
 public sealed partial class Counters
 {
     /// <summary>The mark after the count. It is above every key.</summary>
@@ -13,4 +13,10 @@ public sealed partial class Counters
 
     /// <summary>True if the shape rows hold every data row.</summary>
     public bool HasAllShapes => ShapesCounted == AllCounted;
+
+    /// <inheritdoc cref="ClockRecord.IsAhead"/>
+    public bool IsClockAhead(long nowMs) => Clock?.IsAhead(nowMs) == true;
+
+    /// <inheritdoc cref="ClockRecord.IsBehind"/>
+    public bool IsClockBehind(long nowMs) => Clock?.IsBehind(nowMs) == true;
 }

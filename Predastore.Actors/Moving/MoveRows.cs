@@ -26,7 +26,10 @@ internal sealed class MoveRows(IObjectStore store, Func<RemoteRow, IOldStore> op
         {
             var query = new Query { ListMoves = new ListMoves { After = after, Running = true } };
             QueryResult page = await store.QueryAsync(query, cancel).ConfigureAwait(false);
-            foreach (MoveRow move in page.Moves.Moves)
+
+            // A migration that was cancelled or finished needs no source, so it ends even while the others are paused.
+            bool isPaused = page.Holds is { PausesJobs: true };
+            foreach (MoveRow move in page.Moves.Moves.Where(move => !isPaused || move.Move.Phase > MovePhase.MoveCut))
                 yield return move;
             if (!page.Truncated)
                 yield break;
@@ -44,6 +47,16 @@ internal sealed class MoveRows(IObjectStore store, Func<RemoteRow, IOldStore> op
     {
         if (found.Bucket is not { Move: { } move } bucket)
             return null;
+
+        // The source may have been emptied since the backup, and following it would delete the only copies.
+        if (found.Holds is { PausesJobs: true })
+        {
+            throw new StoreException(StoreFailure.Unavailable, $"The migration of {bucket.Name} is paused.")
+            {
+                Advice = "This request needs the source of a migration that is paused after a restore. Ask the administrator.",
+            };
+        }
+
         RemoteRow remote = found.Moves.Remotes.First(one => one.Name == move.Remote);
         lock (_opened)
         {

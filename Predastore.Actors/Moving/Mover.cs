@@ -33,6 +33,9 @@ public sealed class Mover
     public IReadOnlyList<Job> Jobs { get; }
 
     private static Job JobOf(string name, Func<JobRound, Task> round)
-        => new(
-            name, JobEffects.DeletesData | JobEffects.ContactsOthers, Pause, round) { Place = JobPlace.Leader, Tolerates = error => error is StoreException };
+        => new(name, JobEffects.DeletesData | JobEffects.ContactsOthers | JobEffects.PausesItself, Pause, round)
+        {
+            Place = JobPlace.Leader,
+            Tolerates = error => error is StoreException,
+        };
 }

@@ -73,7 +73,7 @@ public sealed class ClusterNode : IAsyncDisposable
         Jobs = new BackgroundJobs(loggers.CreateLogger<BackgroundJobs>(), TimeProvider.System)
         {
             Leads = () => _replica is { Leads: true },
-            IsPaused = () => _objects!.Cluster.Current is not { Holds.PausesJobs: false },
+            IsPaused = () => !_readiness!.Joined || _objects!.Cluster.Current is not { Holds.PausesJobs: false },
         };
         Config files = NodeConfiguration.Load(settings.System.Timing);
         _hocon = settings.System.Overrides?.WithFallback(files) ?? files;
@@ -130,7 +130,7 @@ public sealed class ClusterNode : IAsyncDisposable
         Backups = new NodeBackups(Node, _replica, _objects, masters);
         Reports = new NodeReports(peers, _objects, _addresses, Report);
         Reports.AddWarnings(() => Jobs.Troubles);
-        Levels = new NodeLevels(metadata, peers, Reports, _log);
+        Levels = new NodeLevels(metadata, peers, Reports, Maintenance.Clock, _log);
         _reporter = new HealReporter(_objects.Proposer, _log, Jobs);
         _clocks = new ClockWatch(peers, _objects.Clock, _log);
         _readiness = new NodeReadiness(_settings.System, _keeper, _replica, _objects, _clocks);
@@ -331,7 +331,8 @@ public sealed class ClusterNode : IAsyncDisposable
             _ = _replica?.Raft.Refused.ContinueWith(
                 refused => _ended.TrySetException(new NodeRefusedException(refused.Result)),
                 cancel, TaskContinuationOptions.OnlyOnRanToCompletion, TaskScheduler.Default);
-            var registrar = new Registrar(_settings, _disk, _objects, _others, _log);
+            var rollbacks = new RollbackGuard(_settings, _disk, _objects.Cluster, () => _readiness.Joined, _log);
+            var registrar = new Registrar(_settings, _disk, _objects, _others, rollbacks, _log);
             Guid clusterId = await new NodeJoin(_settings, registrar, Masters, _log).RunAsync(_replica?.Raft, cancel)
                 .ConfigureAwait(false);
             if (_replica is { MadeClusterNow: true } || _readiness.LacksLevel)
@@ -342,9 +343,9 @@ public sealed class ClusterNode : IAsyncDisposable
             _readiness.Joined = true;
             Log.Joined(_log, Node);
             var counts = new BootCounts(_disk, Disks, registrar, TimeOf("predastore.count-interval"), _log);
-            Disks.RunForEach(counts.OfDisk);
+            Disks.RunForEach(id => [counts.OfDisk(id), rollbacks.JobOf(id, Disks.FolderOf)]);
             Job[] jobs = [.. counts.Jobs(_replica?.Raft, refused => _ended.TrySetException(refused)), _clocks.Job, .. Masters.Jobs()];
-            loops.Add(Jobs.RunAsync(jobs, cancel));
+            loops.Add(Jobs.RunAsync([.. jobs, Maintenance.Clock.Job], cancel));
         }
         catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
         {

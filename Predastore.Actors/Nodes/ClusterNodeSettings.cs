@@ -54,6 +54,9 @@ public sealed record ClusterNodeSettings
     /// <summary>True if the metadata replica that was in the folder is known to be lost: <see cref="Raft.RaftReplicaSettings.AcceptLoss"/>.</summary>
     public bool NewReplica { get; init; }
 
+    /// <summary>True to start although the metadata is older than the disks. It then counts as restored.</summary>
+    public bool AcceptsOlderMetadata { get; init; }
+
     /// <summary>Folders of this node's disks by storage id.</summary>
     public required IReadOnlyDictionary<uint, string> StorageFolders { get; init; }
 
@@ -97,4 +100,8 @@ public sealed record ClusterNodeSettings
 }
 
 /// <summary>The node cannot be part of the cluster. One line that says why and what to do.</summary>
-public sealed class NodeRefusedException(string message, Exception? inner = null) : Exception(message, inner);
+public sealed class NodeRefusedException(string message, Exception? inner = null) : Exception(message, inner)
+{
+    /// <summary>True if the metadata is at fault, so that the node must not go on with its other disks either.</summary>
+    internal bool IsAboutMetadata { get; init; }
+}

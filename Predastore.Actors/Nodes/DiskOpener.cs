@@ -69,9 +69,9 @@ internal sealed class DiskOpener(
             () => (Identify(clusterId, storageId, folder), _places.IsEmpty(folder))).ConfigureAwait(false);
         try
         {
-            await registrar.RegisterAsync(identity, folder, empty, replaces, cancel).ConfigureAwait(false);
+            await registrar.JoinAsync(identity, folder, empty, replaces, cancel).ConfigureAwait(false);
         }
-        catch (NodeRefusedException refused) when (!empty)
+        catch (NodeRefusedException refused) when (!empty && !refused.IsAboutMetadata)
         {
             throw new IOException(refused.Message, refused);
         }

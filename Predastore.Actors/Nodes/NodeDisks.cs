@@ -21,7 +21,7 @@ internal sealed partial class NodeDisks(
     private readonly Dictionary<uint, OpenDisk> _opened = [];
     private readonly ConcurrentDictionary<uint, DiskTries> _tries = [];
     private readonly List<Task> _aside = [];
-    private Func<uint, Job>? _jobOf;
+    private Func<uint, Job[]>? _jobOf;
 
     /// <summary>The storage ids of this node, whether they serve or not.</summary>
     public IEnumerable<uint> Ids => opener.Paths.Keys;
@@ -36,8 +36,8 @@ internal sealed partial class NodeDisks(
             return _opened.GetValueOrDefault(storageId)?.Folder;
     }
 
-    /// <summary>Runs a job for each storage id until the node stops, also for those that it gets later.</summary>
-    public void RunForEach(Func<uint, Job> jobOf)
+    /// <summary>Runs jobs for each storage id until the node stops, also for those that it gets later.</summary>
+    public void RunForEach(Func<uint, Job[]> jobOf)
     {
         lock (_opened)
         {

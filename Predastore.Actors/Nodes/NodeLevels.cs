@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Predastore.Actors.Client;
 using Predastore.Actors.Hosting;
+using Predastore.Actors.Maintenance;
 using Predastore.Actors.Metadata;
 
 namespace Predastore.Actors.Nodes;
@@ -15,10 +16,11 @@ public sealed class NodeLevels
     private readonly IMetadata _metadata;
     private readonly NodePeers _peers;
     private readonly NodeReports _reports;
+    private readonly ClockRecorder _clock;
     private readonly ILogger _log;
 
-    internal NodeLevels(IMetadata metadata, NodePeers peers, NodeReports reports, ILogger log)
-        => (_metadata, _peers, _reports, _log) = (metadata, peers, reports, log);
+    internal NodeLevels(IMetadata metadata, NodePeers peers, NodeReports reports, ClockRecorder clock, ILogger log)
+        => (_metadata, _peers, _reports, _clock, _log) = (metadata, peers, reports, clock, log);
 
     /// <summary>Whether the cluster can have a higher feature level, and who is in the way.</summary>
     /// <exception cref="StoreException">The metadata group does not answer.</exception>
@@ -53,6 +55,8 @@ public sealed class NodeLevels
             if (result.Code != ResultCode.ResultOk)
                 throw new StoreException(StoreFailure.Unavailable, $"feature level {level} was refused: {result.Message}");
             Log.Raised(_log, level);
+            if (level == Feature.ClockChecks)
+                await _clock.BeginAsync(cancel).ConfigureAwait(false);
         }
     }
 

@@ -26,6 +26,7 @@ public sealed class NodeMaintenance
         (_objects, _peers, _log) = (objects, peers, log);
         _load = new GateLoad(objects.Sessions, Parts.Settings, TimeProvider.System);
         _clusterLoad = new ClusterLoad(_load);
+        Clock = new ClockRecorder(Parts, MakeClockGuard, log);
         peers.Serve(QuestionKinds.Load, () => new LoadReport
         {
             ClientsWait = _load.ClientsWait,
@@ -35,6 +36,8 @@ public sealed class NodeMaintenance
 
     /// <summary>Changes which storage ids take part.</summary>
     public StorageAdmin Storages => new(Parts.Metadata, TimeProvider.System);
+
+    internal ClockRecorder Clock { get; }
 
     internal bool GateServes => _load.ClientsWait;
 
@@ -70,8 +73,11 @@ public sealed class NodeMaintenance
             SessionActor.Props(_objects.SessionOf(SessionKind.SessionMaintenance)), "maintenance-session"));
 
         void AddSingleton<TKey>(string name, Func<ClockGuard, Job> job) => builder.AddClusterSingleton<TKey>(
-            name, (_, _) => JobActor.Props(jobs, job(new ClockGuard(TimeProvider.System, OtherClocksAsync, _log))));
+            name, (_, _) => JobActor.Props(jobs, job(MakeClockGuard())));
     }
+
+    private ClockGuard MakeClockGuard()
+        => new(TimeProvider.System, OtherClocksAsync, _log) { Recorded = () => Parts.Cluster.Current?.Counters.Clock };
 
     internal MaintenanceReport Report()
     {

@@ -61,8 +61,8 @@ public sealed class NodeMasterKeys
     {
         yield return new Job("watch of the cluster's master key", JobEffects.None, MasterKeyPause, FollowAsync);
         if (_replica is not null)
-            yield return new Job(
-                "wrapping of secrets under a new master key", JobEffects.None, MasterKeyPause, WrapAnewAsync) { Place = JobPlace.Leader };
+            yield return new Job("wrapping of secrets under a new master key", JobEffects.None, MasterKeyPause, WrapAnewAsync)
+            { Place = JobPlace.Leader };
     }
 
     /// <summary>Adds the keys to a report, and a mark of the accounts in this node's file.</summary>

@@ -10,7 +10,8 @@ using Predastore.Shards.Disk;
 namespace Predastore.Actors.Nodes;
 
 /// <summary>Tells the cluster of this node's program, replica and disks, and asks until it has an answer. Thread-safe.</summary>
-internal sealed class Registrar(ClusterNodeSettings settings, IDisk disk, ObjectLayer objects, IMetadata others, ILogger log)
+internal sealed class Registrar(
+    ClusterNodeSettings settings, IDisk disk, ObjectLayer objects, IMetadata others, RollbackGuard rollbacks, ILogger log)
 {
     /// <summary>Time for one attempt.</summary>
     public static readonly TimeSpan Attempt = TimeSpan.FromSeconds(1.5);
@@ -34,7 +35,12 @@ internal sealed class Registrar(ClusterNodeSettings settings, IDisk disk, Object
         $"the metadata replica in {settings.ReplicaFolder}",
         cancel);
 
-    public async Task RegisterAsync(DiskIdentity identity, string folder, bool empty, bool replaces, CancellationToken cancel)
+    /// <inheritdoc cref="RollbackGuard.AdmitAsync"/>
+    public Task JoinAsync(DiskIdentity identity, string folder, bool empty, bool replaces, CancellationToken cancel)
+        => rollbacks.AdmitAsync(this, identity, folder, () => RegisterAsync(identity, folder, empty, replaces, cancel), cancel);
+
+    public async Task<StorageRow> RegisterAsync(
+        DiskIdentity identity, string folder, bool empty, bool replaces, CancellationToken cancel)
     {
         CommandResult result = await RegisterAsync(
             new Command
@@ -58,11 +64,12 @@ internal sealed class Registrar(ClusterNodeSettings settings, IDisk disk, Object
         if (empty && (result.Storage.FormerUuids.Count > 0 || result.Storage.State == StorageState.StorageHealing))
             Log.DiskReplaced(log, identity.Number, folder);
         if (result.Message.Length == 0)
-            return;
+            return result.Storage;
 
         // Continue the count of an older copy from the recorded one.
         Log.OlderDisk(log, result.Message);
         IdentityFile.Write(disk, folder, identity with { Boots = result.Storage.Boots });
+        return result.Storage;
     }
 
     /// <summary>True if a disk was ever registered under a storage id.</summary>

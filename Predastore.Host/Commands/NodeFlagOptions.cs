@@ -68,6 +68,12 @@ internal sealed class NodeFlagOptions
         Arity = ArgumentArity.OneOrMore,
     };
 
+    private readonly Option<bool> _olderMetadata = new("--accept-older-metadata")
+    {
+        Description = "Start although the metadata is older than the disks. The later changes are missing then, their shards "
+            + "are kept, and background jobs are paused as after a restore.",
+    };
+
     private readonly Option<int?> _stopGrace = new("--stop-grace")
     {
         Description = "When the node stops: how long it serves on while /_/health/ready already answers 503, for load balancers. Default "
@@ -121,6 +127,7 @@ internal sealed class NodeFlagOptions
     public void AddCommonTo(Command command)
     {
         command.Options.Add(_newDisks);
+        command.Options.Add(_olderMetadata);
         command.Options.Add(_stopGrace);
         command.Options.Add(_metrics);
         command.Options.Add(_accessLog);
@@ -146,6 +153,7 @@ internal sealed class NodeFlagOptions
     public NodeFlags ReadCommon(ParseResult result) => new()
     {
         NewDisks = result.GetValue(_newDisks) ?? [],
+        AcceptsOlderMetadata = result.GetValue(_olderMetadata),
         StopGraceSeconds = result.GetValue(_stopGrace),
         Metrics = result.GetValue(_metrics),
         AccessLog = result.GetValue(_accessLog),

@@ -29,6 +29,9 @@ public sealed record NodeFlags
     /// <summary>The node's metadata replica was lost; an empty folder stands for a new one.</summary>
     public bool NewReplica { get; init; }
 
+    /// <summary>True to start although the metadata is older than the disks. It then counts as restored.</summary>
+    public bool AcceptsOlderMetadata { get; init; }
+
     /// <summary>Storage ids whose disks were lost; an empty folder stands for a new one.</summary>
     public IReadOnlyList<uint> NewDisks { get; init; } = [];
 

@@ -85,6 +85,9 @@ public sealed record NodeOptions
     /// <summary>True if the node's metadata replica was lost and an empty folder stands for a new one.</summary>
     public bool NewReplica { get; init; }
 
+    /// <summary>True to start although the metadata is older than the disks. It then counts as restored.</summary>
+    public bool AcceptsOlderMetadata { get; init; }
+
     /// <summary>Storage ids whose disks were lost and have empty ones in their place.</summary>
     public IReadOnlyCollection<uint> NewDisks { get; init; } = [];
 

@@ -102,6 +102,7 @@ public static class NodeOptionsResolver
             AllInProcess = allInProcess,
             NewReplica = flags.NewReplica,
             NewDisks = flags.NewDisks,
+            AcceptsOlderMetadata = flags.AcceptsOlderMetadata,
             LogLevel = flags.LogLevel ?? LogLevel.Information,
             StopGrace = StopGrace(file, flags),
             AccessLog = LogOf(flags.AccessLog, file.S3.AccessLog, folder, node),

@@ -106,6 +106,7 @@ internal sealed class NodeLauncher : INodeLauncher, IDisposable
             CopiesReplica = options.Db is { Entry.CopiesOnDisks: true },
             DiskOfReplica = options.DiskOfDb,
             NewReplica = options.NewReplica,
+            AcceptsOlderMetadata = options.AcceptsOlderMetadata,
             NewDisks = options.NewDisks,
             NodeFolder = options.NodeFolder,
             StorageFolders = options.Storages.ToDictionary(storage => storage.Entry.Id, storage => storage.Folder),

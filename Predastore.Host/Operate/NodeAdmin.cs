@@ -21,7 +21,7 @@ internal static class NodeAdmin
     [
         .. new IdentityAdmin(gate, current.Now.Auths[0].AccountId).Actions(),
         .. new QuotaAdmin(gate).Actions(),
-        .. new EventAdmin(gate, TargetAccess.Opener(node.Masters.Keys)).Actions(),
+        .. Events(gate, node).Actions(),
         .. new RemoteAdmin(gate).Actions(),
         .. new ReplicationAdmin(gate).Actions(),
         .. new SiteAdmin(gate, site).Actions(),
@@ -33,6 +33,10 @@ internal static class NodeAdmin
         .. new UpgradeAdmin(node).Actions(),
         .. new MasterKeyAdmin(node).Actions(),
         .. new BackupAdmin(current.Now.Backup, node).Actions(),
+        .. new RecoveryAdmin(
+            node.Store, gate.Time, Events(gate, node).ResumeAllAsync, new ReplicationAdmin(gate).ResumeAllAsync).Actions(),
         .. new ReportAdmin(current, node, traffic).Actions(),
     ]);
+
+    private static EventAdmin Events(Gate gate, ClusterNode node) => new(gate, TargetAccess.Opener(node.Masters.Keys));
 }

@@ -27,4 +27,12 @@ internal sealed class Questions(TextReader answers, TextWriter output)
             }
         }
     }
+
+    /// <summary>Names a risk, and throws unless it is accepted here or was accepted with <c>--yes</c>.</summary>
+    public async Task ConfirmAsync(string risk, bool isGiven, CancellationToken cancel)
+    {
+        output.WriteLine(risk);
+        if (!isGiven && await AskAsync("Type 'yes' to go on", "--yes", text => text.Trim(), cancel) != "yes")
+            throw new StartupException("nothing was changed", ExitCode.Refused);
+    }
 }

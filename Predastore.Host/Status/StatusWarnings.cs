@@ -17,6 +17,7 @@ internal static class StatusWarnings
     public static IEnumerable<string> Of(ClusterFile file, StatusInputs inputs) =>
     [
         .. Group(inputs), .. Restored(inputs), .. Nodes(file, inputs), .. Clocks(inputs), .. Replicas(inputs.Reports), .. Disks(inputs.Reports), .. FileWarnings.Of(inputs),
+        .. RecoveryWarnings.Of(inputs.Rows, inputs.Now),
         .. SingleCopy(file, inputs),
         .. RedundancyStatusOf.Warnings(inputs),
         .. inputs.Replication?.Warnings ?? [],

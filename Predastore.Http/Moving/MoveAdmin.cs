@@ -61,8 +61,19 @@ public sealed class MoveAdmin(Gate gate, string firstAccount)
                 AdminFault.NotFound, $"There is no move from {remote}. Begin one with 's3d admin move start'.");
     }
 
+    // The jobs would not carry the change out.
+    private async Task RequireResumedAsync(CancellationToken cancel)
+    {
+        if (await gate.Store.QueryAsync(new() { GetCluster = new GetCluster() }, cancel) is { Holds: { PausesJobs: true } holds })
+        {
+            throw new AdminException(
+                AdminFault.Refused, $"Migrations are paused, because {holds.Jobs}. Run 's3d admin recovery resume' first.");
+        }
+    }
+
     private async Task<MoveStarted> StartAsync(MoveStart asked, AdminCaller caller, CancellationToken cancel)
     {
+        await RequireResumedAsync(cancel);
         if (asked.BytesPerSecond < 0 || asked.Buckets?.Any(string.IsNullOrEmpty) == true)
             throw new AdminException(AdminFault.Invalid, "The limit must not be negative, and each bucket needs a name.");
         if (asked is { NoUsers: true, RootUser: not null })
@@ -104,6 +115,7 @@ public sealed class MoveAdmin(Gate gate, string firstAccount)
 
     private async Task<MoveStatus> CutAsync(MoveCut asked, CancellationToken cancel)
     {
+        await RequireResumedAsync(cancel);
         MoveRow[] moves = await ChangedAsync(asked.Remote, asked.Buckets, cancel);
         string[] buckets = [.. moves.Where(move => move.Move.Phase == MovePhase.MoveCopying).Select(move => move.Bucket)];
         List<string> warnings = [];
@@ -161,6 +173,7 @@ public sealed class MoveAdmin(Gate gate, string firstAccount)
 
     private async Task<MoveStatus> FinishAsync(MoveFinish asked, CancellationToken cancel)
     {
+        await RequireResumedAsync(cancel);
         MoveRow[] running = [.. (await ChangedAsync(asked.Remote, asked.Buckets, cancel)).Where(StoredMoves.IsRunning)];
         string[] uncut = [.. running.Where(move => move.Move.Phase == MovePhase.MoveCopying).Select(move => move.Bucket)];
         if (uncut.Length > 0)

@@ -25,6 +25,9 @@ public sealed class AuditSpecs(ITestOutputHelper output)
         // They need a backup or a restore. RepositorySpecs looks for these rows.
         "backup/restore", "backup/resume", "events/resume",
 
+        // They need a restore or a wrong clock. QuietRestoreSpecs and ClockJumpSpecs look for their rows.
+        "recovery/resume", "recovery/release-shards", "recovery/accept-clock",
+
         // A new cluster has nothing to finish. GoldenClusterSpecs looks for this row.
         "upgrade/finish",
 

@@ -98,4 +98,11 @@ internal sealed partial class CommandApplier
     }
 
     private static string Hex(ByteString bytes) => Convert.ToHexStringLower(bytes.Span);
+
+    private CommandResult Record(RecordClock record)
+    {
+        Counters counters = _rows.Counters();
+        counters.Clock = record.Accept || counters.Clock is null ? ClockRecord.At(TimeMs) : counters.Clock.After(TimeMs);
+        return Ok();
+    }
 }

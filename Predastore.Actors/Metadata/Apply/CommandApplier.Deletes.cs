@@ -38,7 +38,7 @@ internal sealed partial class CommandApplier
         if (bucket.Versioning == Versioning.Off)
         {
             if (newest is null) return new DeleteResult();
-            if (ObjectLocking.Holds(newest, TimeMs, delete.BypassGovernance))
+            if (ObjectLocking.Holds(newest, ExpiryTimeMs, delete.BypassGovernance))
                 return new DeleteResult { Code = ResultCode.ResultObjectLocked };
             RemoveVersion(bucket, newest);
             TellRemoved(bucket, newest, delete.Origin);
@@ -57,7 +57,7 @@ internal sealed partial class CommandApplier
         if (!valid) return new DeleteResult { Code = ResultCode.ResultInvalidArgument, VersionId = item.VersionId };
         if (row is null) return new DeleteResult { VersionId = item.VersionId };
         ResultCode condition = Preconditioning.ForDelete(item.Preconditions, row);
-        if (condition == ResultCode.ResultOk && ObjectLocking.Holds(row, TimeMs, delete.BypassGovernance))
+        if (condition == ResultCode.ResultOk && ObjectLocking.Holds(row, ExpiryTimeMs, delete.BypassGovernance))
             condition = ResultCode.ResultObjectLocked;
         if (condition == ResultCode.ResultOk && WaitsForLinks(bucket, row)) condition = ResultCode.ResultConflict;
         if (condition != ResultCode.ResultOk) return new DeleteResult { Code = condition, VersionId = item.VersionId };

@@ -69,7 +69,8 @@ internal sealed partial class CommandApplier
         VersionRow? holder = found.IsNull
             ? _rows.NullVersion(bucket.Id, found.Key)
             : _rows.ForeignPosition(bucket, found.Key, found.Id) is { } at ? _rows.Version(bucket.Id, found.Key, at) : null;
-        if (holder is not null && (!Stamp.IsImported(holder.Position) || (isLate && ObjectLocking.Holds(holder, TimeMs, false))))
+        if (holder is not null
+            && (!Stamp.IsImported(holder.Position) || (isLate && ObjectLocking.Holds(holder, ExpiryTimeMs, false))))
         {
             if (Stamp.IsImported(holder.Position) && ListedVersion.Of(holder).IsSame(found))
                 return true;

@@ -45,7 +45,7 @@ internal sealed partial class CommandApplier
             return null;
         if (Stamp.IsBelow(row.Position, holder.Position))
             return Refuse(ResultCode.ResultConflict, "A newer null version has taken its place.");
-        return ObjectLocking.Holds(holder, TimeMs, bypassGovernance: false) ? Refuse(ResultCode.ResultObjectLocked) : null;
+        return ObjectLocking.Holds(holder, ExpiryTimeMs, bypassGovernance: false) ? Refuse(ResultCode.ResultObjectLocked) : null;
     }
 
     private void AddMerged(BucketRow bucket, VersionRow row)

@@ -20,7 +20,7 @@ internal sealed partial class CommandApplier
         if (CheckLock(bucket, row.Retention, row.LegalHold) is { } locked) return locked;
         row.BucketId = bucket.Id;
         row.UploadId = UploadIdAt(NextPosition(), row);
-        row.CreatedMs = TimeMs;
+        row.CreatedMs = CreationTimeMs;
         row.State = UploadState.UploadOpen;
         row.References = 0;
         row.CompletedDigest = ByteString.Empty;

@@ -86,7 +86,7 @@ internal sealed partial class CommandApplier
         {
             Retention? next = wanted.Mode == LockMode.LockNone ? null : wanted;
             if (CheckLock(bucket, wanted, false) is { } wrong) return wrong;
-            if (!ObjectLocking.MayChange(row.Retention, next, TimeMs, update.BypassGovernance))
+            if (!ObjectLocking.MayChange(row.Retention, next, ExpiryTimeMs, update.BypassGovernance))
                 return Refuse(ResultCode.ResultObjectLocked, "the retention may only be extended");
             row.Retention = next;
         }
@@ -150,13 +150,18 @@ internal sealed partial class CommandApplier
         (row.ForeignId, row.Headers, row.Unlisted, row.Stamps) = ("", HeadersRead.HeadersFinal, false, null);
         (row.Replica, row.Expired) = (false, IsOfLifecycle && bucket.Links.Count > 0);
         row.IsNull = bucket.Versioning != Versioning.Enabled;
-        row.ModifiedMs = Planted.Has(PlantedBug.ModifiedGoesBack) ? TimeMs : Math.Max(TimeMs, newest?.ModifiedMs ?? 0);
+        row.ModifiedMs = Planted.Has(PlantedBug.ModifiedGoesBack) ? TimeMs : Math.Max(CreationTimeMs, newest?.ModifiedMs ?? 0);
         if (row.Retention is { Mode: LockMode.LockNone }) row.Retention = null;
-        if (!row.DeleteMarker) row.Retention ??= ObjectLocking.Default(bucket, row.ModifiedMs);
+        if (!row.DeleteMarker) row.Retention ??= DefaultRetention(bucket, row);
 
         // The null version is read only if it can lie behind a newer one.
         InsertVersion(bucket, row, !row.IsNull ? null : newest is { IsNull: false } ? _rows.NullVersion(bucket.Id, row.Key) : newest);
     }
+
+    // A version is never dated before the previous one of its key, which a wrong clock may have dated in the future.
+    private Retention? DefaultRetention(BucketRow bucket, VersionRow row) => ObjectLocking.Default(
+        bucket,
+        row.ModifiedMs > CreationTimeMs && _rows.Cluster()!.FeatureLevel >= Feature.ClockChecks ? CreationTimeMs : row.ModifiedMs);
 
     // For links, a null version that takes the place of another is one change, and no deletion.
     private void InsertVersion(BucketRow bucket, VersionRow row, VersionRow? replaced = null)

@@ -36,6 +36,12 @@ internal sealed partial class CommandApplier
 
     private long TimeMs => _command.TimeMs;
 
+    // A clock that has jumped ahead ends no retention period.
+    private long ExpiryTimeMs => _rows.Counters().IsClockAhead(TimeMs) ? _rows.Counters().Clock.LastMs : TimeMs;
+
+    // What is written under a clock that has jumped back must not look old once the clock is right.
+    private long CreationTimeMs => _rows.Counters().IsClockBehind(TimeMs) ? _rows.Counters().Clock.LastMs : TimeMs;
+
     /// <summary>Parses and applies an entry; an empty one does nothing.</summary>
     /// <param name="rows">The rows, changed.</param>
     /// <param name="entry">A command.</param>
@@ -63,7 +69,8 @@ internal sealed partial class CommandApplier
 
         if (command.OpCase == Command.OpOneofCase.None)
             throw Unknown(index, $"version {FeatureLevels.Version} of the program does not know its command");
-        if (command.OpCase is Command.OpOneofCase.RegisterStorage or Command.OpOneofCase.RegisterReplica)
+        if (command.OpCase is Command.OpOneofCase.RegisterStorage or Command.OpOneofCase.RegisterReplica
+            || command.RecordClock is { Accept: false })
             rows.BootCounts++;
         else if (command.OpCase != Command.OpOneofCase.ReportSession)
             rows.Changes++;
@@ -148,6 +155,7 @@ internal sealed partial class CommandApplier
             Command.OpOneofCase.ChangeLink => Change(_command.ChangeLink),
             Command.OpOneofCase.MergeOffer => Merge(_command.MergeOffer),
             Command.OpOneofCase.ChangeSite => Change(_command.ChangeSite),
+            Command.OpOneofCase.RecordClock => Record(_command.RecordClock),
             Command.OpOneofCase.MarkRollback => HistoryFork.Apply(_rows, _command.MarkRollback, TimeMs),
             _ => throw Unknown(_index, $"command {_command.OpCase} is unknown here"),
         };

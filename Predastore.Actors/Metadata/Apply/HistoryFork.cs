@@ -58,7 +58,8 @@ internal static class HistoryFork
         HoldRows.Place(rows, reason);
         if (rows.Cluster() is { FeatureLevel: >= Feature.RestoredDisks } cluster)
         {
-            (cluster.RestoredMs, cluster.RestoredUntilMs) = (nowMs, untilMs);
+            // Disks order histories by this time, so it grows even under a wrong clock.
+            (cluster.RestoredMs, cluster.RestoredUntilMs) = (Math.Max(nowMs, cluster.RestoredMs + 1), untilMs);
             rows.PutCluster(cluster);
         }
     }

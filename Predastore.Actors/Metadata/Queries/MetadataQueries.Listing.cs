@@ -26,7 +26,9 @@ public sealed partial class MetadataQueries
             if (marker.AsSpan().SequenceCompareTo(range) > 0) start = marker;
         }
 
-        WalkedListing? moving = MoveNeeds.Of(_rows, bucket, walked) is { } needs ? new WalkedListing(needs, query, window) : null;
+        WalkedListing? moving = MoveNeeds.Of(_rows, bucket, walked) is { } needs && !ServesLastListing(bucket)
+            ? new WalkedListing(needs, query, window)
+            : null;
         int scanned = 0;
         using IKvCursor cursor = _view.CursorBefore(KeySchema.After(range));
         cursor.Seek(start);

@@ -109,7 +109,7 @@ public sealed partial class MetadataQueries
 
     private QueryResult Answer(CheckExtents query)
     {
-        var result = new QueryResult { Holds = HoldRows.Read(_rows) };
+        var result = new QueryResult { Holds = HoldRows.Read(_rows), Counters = _rows.Counters() };
         if (query.Extents.Count > RowsMax) return Refuse(ResultCode.ResultInvalidArgument, $"at most {RowsMax} extents");
         ulong oldestRead = _rows.OldestRead();
         result.Extents.AddRange(query.Extents.Select(extent => StateOf(query.StorageId, extent, oldestRead)));

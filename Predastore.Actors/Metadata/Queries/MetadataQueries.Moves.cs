@@ -13,9 +13,15 @@ public sealed partial class MetadataQueries
         return result;
     }
 
+    // A paused migration that has listed its whole source once serves that state, and does not ask the source.
+    private bool ServesLastListing(BucketRow bucket)
+        => bucket.Move is not null && HoldRows.Read(_rows).PausesJobs && _rows.Move(bucket.Id) is { Walks: > 0 };
+
     private QueryResult Answer(ListMoves query)
     {
         var result = new QueryResult { Moves = new MovePage { Remotes = { _rows.Remotes() } } };
+        if (result.Moves.Remotes.Count > 0)
+            result.Holds = HoldRows.Read(_rows);
         if (query.Bucket.Length == 0)
         {
             IEnumerable<MoveRow> rows = PageOf(result, [KeySchema.MoveTable], query.After, RowsMax)

@@ -17,9 +17,16 @@ internal static class HoldRows
     public static SafetyHolds Read(MetadataReader rows)
     {
         string? marked = null;
-        return new SafetyHolds { Jobs = ReasonOf(SafetyHolds.JobsName), Shards = ReasonOf(SafetyHolds.ShardsName) };
+        return new SafetyHolds
+        {
+            Jobs = ReasonOf(SafetyHolds.JobsName),
+            Shards = ReasonOf(SafetyHolds.ShardsName),
+            ShardsReleased = Stored(SafetyHolds.ShardsName) == SafetyHolds.Released,
+        };
 
-        string ReasonOf(string name) => Encoding.UTF8.GetString(rows.View.Get(KeySchema.JobCursor(name)) ?? []) switch
+        string Stored(string name) => Encoding.UTF8.GetString(rows.View.Get(KeySchema.JobCursor(name)) ?? []);
+
+        string ReasonOf(string name) => Stored(name) switch
         {
             SafetyHolds.Released => "",
             "" => marked ??= rows.Replicas().Exists(replica => replica.Nonce == Mark) ? Restored : "",

@@ -23,6 +23,7 @@ internal static class AdminCommand
             UpgradeCommand.Create(context),
             MasterKeyCommands.Create(context),
             BackupCommand.Create(context),
+            RecoveryCommands.Create(context),
             RemoteCommands.Create(context),
             MoveCommands.Create(context),
             ReplicationCommands.Create(context),

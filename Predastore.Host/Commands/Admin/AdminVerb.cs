@@ -29,6 +29,9 @@ internal sealed record AdminVerb<TRequest, TAnswer>(AdminContract<TRequest, TAns
     /// <summary>Makes the request from the flags; a <see cref="StartupException"/> names the flag that is wrong.</summary>
     public required Func<ParseResult, TRequest> Read { get; init; }
 
+    /// <summary>Asks for confirmation before the request is sent, and throws without it.</summary>
+    public Func<ParseResult, CancellationToken, Task> Confirm { get; init; } = (_, _) => Task.CompletedTask;
+
     /// <summary>Shows the answer to people.</summary>
     public required Action<IAnsiConsole, TAnswer> Show { get; init; }
 
@@ -64,6 +67,7 @@ internal sealed record AdminVerb<TRequest, TAnswer>(AdminContract<TRequest, TAns
             var client = new AdminClient(context.Time);
             StatusTarget whom = target.Read(result, context);
             TRequest request = Read(result);
+            await Confirm(result, cancel);
             long started = context.Time.GetTimestamp();
             Task<TAnswer> AskAsync(TRequest one) => client.RunAsync(whom, Action, one, Timeout, cancel);
             TAnswer answer = await (InSteps?.Invoke(AskAsync, request, cancel) ?? AskAsync(request));

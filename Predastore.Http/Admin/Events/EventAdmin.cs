@@ -99,6 +99,9 @@ public sealed class EventAdmin(Gate gate, SinkOpener open)
         return new EventAnswer($"The waiting events up to number {asked.Through} are dropped.");
     }
 
+    /// <summary>Resumes all targets that a restore has paused.</summary>
+    public Task ResumeAllAsync(CancellationToken cancel) => ResumeAsync(new EventRequest(Name: null), cancel);
+
     private async Task<EventAnswer> ResumeAsync(EventRequest asked, CancellationToken cancel)
     {
         QueryResult found = await (asked.Name is null ? _rows.QueryAsync(new Query { ListOutboxes = new ListOutboxes() }, cancel) : FindAsync(asked, cancel));

@@ -18,12 +18,21 @@ public sealed partial class ReplicationAdmin(Gate gate)
         ReplicationActions.Findings.By(FindingsAsync),
         ReplicationActions.Pause.By((asked, cancel) => ChangeAsync(
             asked, link => !link.Paused, new ChangeLink { Paused = true }, "PauseReplication", cancel)),
-        ReplicationActions.Resume.By((asked, cancel) => ChangeAsync(
-            asked, link => link.Paused, new ChangeLink { Paused = false }, "ResumeReplication", cancel)),
+        ReplicationActions.Resume.By(ResumeAsync),
         ReplicationActions.Resend.By((asked, cancel) => ChangeAsync(
             asked, IsActive, new ChangeLink { WalkAgain = true }, "ResendReplication", cancel)),
         ReplicationActions.Remove.By(RemoveAsync),
     ];
+
+    /// <summary>Resumes all paused replication, if there is any.</summary>
+    public async Task ResumeAllAsync(CancellationToken cancel)
+    {
+        if ((await ReadAsync(new ReplicationChoice(), cancel)).Links.Count > 0)
+            await ResumeAsync(new ReplicationChoice(), cancel);
+    }
+
+    private Task<ReplicationReport> ResumeAsync(ReplicationChoice asked, CancellationToken cancel)
+        => ChangeAsync(asked, link => link.Paused, new ChangeLink { Paused = false }, "ResumeReplication", cancel);
 
     private static bool IsActive(LinkRow link) => link.State == LinkState.LinkActive;
 

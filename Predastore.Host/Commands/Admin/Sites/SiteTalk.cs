@@ -67,14 +67,8 @@ internal sealed class SiteTalk(CommandContext context, StatusTarget whom, bool i
         return status;
     }
 
-    public async Task ConfirmAsync(string risk, bool isGiven)
-    {
-        TextWriter people = isJson ? context.Error : context.Out;
-        people.WriteLine(risk);
-        if (!isGiven && await new Questions(context.In, people)
-            .AskAsync("Type 'yes' to go on", "--yes", text => text.Trim(), cancel) != "yes")
-            throw new StartupException("nothing was changed", ExitCode.Refused);
-    }
+    public Task ConfirmAsync(string risk, bool isGiven)
+        => new Questions(context.In, isJson ? context.Error : context.Out).ConfirmAsync(risk, isGiven, cancel);
 
     public void Print(SiteStatus status)
     {

@@ -1,0 +1,100 @@
+using Microsoft.Extensions.Logging;
+using Predastore.Actors.Client;
+using Predastore.Actors.Hosting;
+using Predastore.Actors.Maintenance;
+using Predastore.Actors.Maintenance.Wire;
+using Predastore.Actors.Metadata;
+using Predastore.Shards.Disk;
+
+namespace Predastore.Actors.Nodes;
+
+/// <summary>
+/// Keeps the <see cref="DiskCheckpoints"/> of a node, and acts on them. A node does not start with metadata that is older than
+/// one of its disks. If it serves already, or the evidence is weak, the metadata is marked as rolled back instead. Thread-safe.
+/// </summary>
+/// <param name="settings">Of the node.</param>
+/// <param name="disk">Its files.</param>
+/// <param name="cluster">Its view of the cluster.</param>
+/// <param name="hasStarted">True once the node serves.</param>
+/// <param name="log">Hears of a rollback.</param>
+internal sealed partial class RollbackGuard(
+    ClusterNodeSettings settings, IDisk disk, ClusterViewHolder cluster, Func<bool> hasStarted, ILogger log)
+{
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
+
+    /// <summary>Compares a disk with the metadata, and then registers it.</summary>
+    /// <exception cref="NodeRefusedException">The cluster refuses the disk, or the metadata is older than the disk.</exception>
+    public async Task AdmitAsync(
+        Registrar registrar, DiskIdentity identity, string directory, Func<Task<StorageRow>> register, CancellationToken cancel)
+    {
+        DiskCheckpoint seen = await DiskThread.Start(FileIn(directory).Read).ConfigureAwait(false);
+        QueryResult metadata = await registrar.ReadClusterAsync(cancel).ConfigureAwait(false);
+        MetadataAge age = DiskCheckpoints.Compare(seen, identity, metadata);
+        if (age == MetadataAge.Older && !settings.AcceptsOlderMetadata && !hasStarted())
+            throw new NodeRefusedException(Refusal(directory)) { IsAboutMetadata = true };
+        if (age != MetadataAge.Current)
+        {
+            string reason = $"disk {identity.Number} has seen changes that the metadata lacks";
+            LogRollback(log, reason);
+            foreach (Command command in SafetyHolds.AfterRollback(reason, metadata.Cluster.FeatureLevel, metadata.Counters.Origin))
+                await registrar.RegisterAsync(command, "the report of older metadata", cancel).ConfigureAwait(false);
+            metadata = await registrar.ReadClusterAsync(cancel).ConfigureAwait(false);
+            cluster.Current = ClusterView.From(metadata, cluster.Current);
+        }
+
+        StorageRow row = await register().ConfigureAwait(false);
+        if (metadata.Cluster.FeatureLevel >= Feature.RollbackDetection)
+        {
+            DiskCheckpoint now = DiskCheckpoints.Of(metadata.Cluster.RestoredMs, metadata.Counters, row);
+            await DiskThread.Start(() => TryWrite(directory, now)).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Advances the checkpoint of one disk, so that a disk that hangs delays no other.</summary>
+    /// <param name="id">The disk.</param>
+    /// <param name="directoryOf">Where a disk is; null while it is not open.</param>
+    public Job JobOf(uint id, Func<uint, string?> directoryOf)
+    {
+        DiskCheckpoint? written = null;
+        return new Job($"checkpoint of storage {id}", JobEffects.None, Interval, async round =>
+        {
+            if (cluster.Current is not { FeatureLevel: >= Feature.RollbackDetection } view
+                || !view.Storages.TryGetValue(id, out StorageRow? row) || directoryOf(id) is not { } directory)
+                return;
+            DiskCheckpoint next = DiskCheckpoints.Of(view.RestoredMs, view.Counters, row);
+            if (!next.Equals(written)
+                && await DiskThread.Start(() => TryAdvance(directory, next)).WaitAsync(round.Cancel).ConfigureAwait(false))
+                written = next;
+        });
+    }
+
+    [LoggerMessage(
+        Level = LogLevel.Warning, Message = "The metadata may be an older copy: {Reason}. Run 's3d admin recovery status'")]
+    private static partial void LogRollback(ILogger log, string reason);
+
+    private string Refusal(string directory)
+        => $"the metadata is an older copy: the disk {directory} has seen later changes. Nothing was deleted. Put the newest "
+            + $"metadata directory back, or rebuild it with 's3d restore --from-disks --replace-metadata {(settings.System.Trust is null ? "--server DIR..." : "")}'. "
+            + "To give up the later changes, start once with --accept-older-metadata";
+
+    private CursorFile<DiskCheckpoint> FileIn(string directory) => new(disk, directory, DiskCheckpoints.FileName);
+
+    // The mount point of a disk that has vanished must stay empty.
+    private bool TryAdvance(string directory, DiskCheckpoint next)
+        => disk.Exists(Path.Combine(directory, IdentityFile.Name))
+            && (!DiskCheckpoints.Advances(FileIn(directory).Read(), next) || TryWrite(directory, next));
+
+    private bool TryWrite(string directory, DiskCheckpoint checkpoint)
+    {
+        try
+        {
+            FileIn(directory).Write(checkpoint);
+            return true;
+        }
+        catch (IOException)
+        {
+            // An older checkpoint raises no false alarm, and a full or failing disk is reported elsewhere.
+            return false;
+        }
+    }
+}

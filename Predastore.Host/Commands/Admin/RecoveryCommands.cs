@@ -1,0 +1,64 @@
+using System.CommandLine;
+using Predastore.Host.Setup;
+using Predastore.Host.Terminal;
+using Predastore.Http.Admin;
+using Predastore.Http.Admin.Recovery;
+using Spectre.Console;
+
+namespace Predastore.Host.Commands.Admin;
+
+/// <summary><c>s3d admin recovery</c>: work that is paused after a restore, a rollback or a jump of the clock.</summary>
+internal static class RecoveryCommands
+{
+    public static Command Create(CommandContext context)
+        => new("recovery", "Resume what is paused after a restore, a rollback or a jump of the clock.")
+        {
+            Verb(RecoveryActions.Status).Create(context),
+            Resume().Create(context),
+            ReleaseShards(context).Create(context),
+            Verb(RecoveryActions.AcceptClock).Create(context),
+        };
+
+    private static AdminVerb<NoArguments, RecoveryStatus> Verb(AdminContract<NoArguments, RecoveryStatus> action)
+        => new(action) { Read = _ => new NoArguments(), Show = Show };
+
+    private static AdminVerb<RecoveryResume, RecoveryStatus> Resume()
+    {
+        Option<bool> migrations = new("--migrations")
+        {
+            Description = "Resume unfinished migrations too. They delete the objects that their source no longer has.",
+        };
+        return new(RecoveryActions.Resume)
+        {
+            Options = [migrations],
+            Read = result => new RecoveryResume(result.GetValue(migrations)),
+            Show = Show,
+        };
+    }
+
+    private static AdminVerb<NoArguments, RecoveryStatus> ReleaseShards(CommandContext context)
+    {
+        Option<bool> yes = new("--yes") { Description = "Do not ask for confirmation." };
+        return Verb(RecoveryActions.ReleaseShards) with
+        {
+            Options = [yes],
+            Confirm = (result, cancel) => new Questions(context.In, context.Error).ConfirmAsync(
+                "Objects that only newer metadata knows are lost permanently, and the restore can no longer be undone.",
+                result.GetValue(yes), cancel),
+        };
+    }
+
+    private static void Show(IAnsiConsole console, RecoveryStatus status)
+    {
+        foreach (string warning in status.Warnings.DefaultIfEmpty("Nothing is paused for recovery."))
+            console.WriteLine(warning);
+        List("Lifecycle rules will expire objects again in these buckets", status.PausedLifecycle);
+        List("These buckets have an unfinished migration", status.PausedMigrations);
+
+        void List(string title, IReadOnlyList<string> buckets)
+        {
+            if (buckets.Count > 0)
+                console.WriteLine($"{title}: {string.Join(", ", buckets)}");
+        }
+    }
+}

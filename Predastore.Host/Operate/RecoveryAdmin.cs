@@ -1,0 +1,96 @@
+using Predastore.Actors.Lifecycle;
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Objects;
+using Predastore.Host.Backups;
+using Predastore.Host.Status;
+using Predastore.Http.Admin;
+using Predastore.Http.Admin.Recovery;
+
+namespace Predastore.Host.Operate;
+
+/// <summary>Shows and ends the <see cref="SafetyHolds"/>, and accepts a clock that has jumped.</summary>
+/// <param name="store">The metadata.</param>
+/// <param name="time">The clock of this node.</param>
+/// <param name="resumeOthers">Each resumes jobs that have a pause of their own.</param>
+internal sealed class RecoveryAdmin(IObjectStore store, TimeProvider time, params Func<CancellationToken, Task>[] resumeOthers)
+{
+    private const uint PageRows = 1000;
+    private const int NamesMax = 20;
+
+    public IEnumerable<AdminAction> Actions() =>
+    [
+        RecoveryActions.Status.By(StatusAsync),
+        RecoveryActions.Resume.By(ResumeAsync),
+        RecoveryActions.ReleaseShards.By(cancel => ChangeAsync(SafetyHolds.Release(SafetyHolds.ShardsName), cancel)),
+        RecoveryActions.AcceptClock.By(cancel => ChangeAsync(new() { RecordClock = new() { Accept = true } }, cancel)),
+    ];
+
+    private async Task<RecoveryStatus> StatusAsync(CancellationToken cancel)
+    {
+        QueryResult rows = await store.QueryAsync(new Query { GetCluster = new GetCluster() }, cancel);
+        SafetyHolds holds = rows.Holds ?? new SafetyHolds();
+        DateTimeOffset now = time.GetUtcNow();
+        bool pausesLifecycle = holds.PausesJobs || rows.Counters.IsClockAhead(now.ToUnixTimeMilliseconds());
+        List<string> migrations = [], lifecycle = [];
+        for (QueryResult page = new() { Truncated = pausesLifecycle }; page.Truncated;)
+        {
+            page = await store.QueryAsync(new() { ListBuckets = new() { After = page.NextAfter, Limit = PageRows } }, cancel);
+            foreach (BucketRow bucket in page.Buckets)
+            {
+                if (holds.PausesJobs && bucket.Move?.Phase <= MovePhase.MoveCut)
+                    migrations.Add(bucket.Name);
+                if (LifecycleOf.Rules(bucket)?.Rules.Any(rule => rule.Enabled) == true)
+                    lifecycle.Add(bucket.Name);
+            }
+        }
+
+        return new RecoveryStatus
+        {
+            JobsPaused = holds.PausesJobs,
+            UnknownShardsKept = holds.KeepsUnknownShards,
+            ClockJumped = RecoveryWarnings.OfClock(rows.Counters.Clock, now) is not null,
+            PausedMigrations = migrations,
+            PausedLifecycle = lifecycle,
+            Warnings = [.. RecoveryWarnings.Of(rows, now)],
+        };
+    }
+
+    private async Task<RecoveryStatus> ResumeAsync(RecoveryResume request, CancellationToken cancel)
+    {
+        // Without a hold, a paused replication was paused on purpose.
+        RecoveryStatus status = await StatusAsync(cancel);
+        if (!status.JobsPaused)
+            return status;
+        Command release = SafetyHolds.Release(SafetyHolds.JobsName);
+        RequireLevel(release);
+        if (status.PausedMigrations.Count > 0 && !request.Migrations)
+        {
+            throw new AdminException(
+                AdminFault.Refused,
+                "Nothing was resumed, because these buckets have an unfinished migration, which deletes the objects that its source "
+                + $"no longer has: {string.Join(", ", status.PausedMigrations.Take(NamesMax))}. If the source was emptied or retired, "
+                + "keep the objects with 's3d admin move cancel'. If it is still complete, add --migrations.");
+        }
+
+        // The hold ends last, so that a command that was interrupted can be repeated.
+        foreach (Func<CancellationToken, Task> resume in resumeOthers)
+            await resume(cancel);
+        await ScheduleState.ResumeAsync(store, cancel);
+        return await ChangeAsync(release, cancel);
+    }
+
+    private async Task<RecoveryStatus> ChangeAsync(Command command, CancellationToken cancel)
+    {
+        RequireLevel(command);
+        CommandResult result = await store.ExecuteAsync(command, cancel);
+        return result.Code == ResultCode.ResultOk
+            ? await StatusAsync(cancel)
+            : throw new AdminException(AdminFault.Refused, $"The change was refused: {result.Message}");
+    }
+
+    private void RequireLevel(Command command)
+    {
+        if (store.FeatureLevel < CommandLevel.Of(command))
+            throw new AdminException(AdminFault.Refused, "This needs a higher feature level. Run 's3d admin upgrade finish' first.");
+    }
+}

@@ -1,0 +1,41 @@
+using Predastore.Actors.Metadata;
+
+namespace Predastore.Host.Status;
+
+/// <summary>Says what is paused after a restore, a rollback or a jump of the clock, and names the command that ends it.</summary>
+internal static class RecoveryWarnings
+{
+    /// <param name="rows">The response to <see cref="GetCluster"/>; null if the metadata is unavailable.</param>
+    /// <param name="now">The clock of this node.</param>
+    public static IEnumerable<string> Of(QueryResult? rows, DateTimeOffset now)
+    {
+        if (rows?.Holds is { PausesJobs: true, Jobs: var paused })
+        {
+            yield return $"Background jobs that delete data or contact other systems are paused, because {paused}. Deleted objects "
+                + "free no space meanwhile. Review 's3d admin recovery status', then run 's3d admin recovery resume'.";
+        }
+
+        if (rows?.Holds is { KeepsUnknownShards: true, Shards: var kept })
+        {
+            yield return $"Shards that the metadata does not know are kept, because {kept}. They may belong to newer objects, and "
+                + "'s3d admin census' counts them as orphans. If this is the right metadata, run 's3d admin recovery release-shards'.";
+        }
+
+        if (OfClock(rows?.Counters?.Clock, now) is { } clock)
+            yield return clock;
+    }
+
+    /// <summary>Null while the clock is believed.</summary>
+    public static string? OfClock(ClockRecord? record, DateTimeOffset now)
+    {
+        long nowMs = now.ToUnixTimeMilliseconds();
+        if (record is null || !(record.IsAhead(nowMs) || record.IsBehind(nowMs)))
+            return null;
+        string effect = record.IsAhead(nowMs)
+            ? "Nothing expires, and no retention period ends"
+            : "New versions and their default retention count from the recorded time";
+        return $"The clock has jumped: it shows {now.UtcDateTime:yyyy-MM-dd HH:mm} UTC, and the last recorded time is "
+            + $"{DateTimeOffset.FromUnixTimeMilliseconds(record.LastMs):yyyy-MM-dd HH:mm} UTC. {effect}. "
+            + "Correct the clock, or run 's3d admin recovery accept-clock' if it is right.";
+    }
+}

@@ -1,0 +1,55 @@
+using System.Text.Json.Serialization;
+
+namespace Predastore.Http.Admin.Recovery;
+
+/// <summary>Work that is paused after a restore, a rollback or a jump of the clock.</summary>
+public static class RecoveryActions
+{
+    public static readonly AdminContract<NoArguments, RecoveryStatus> Status = new(
+        "recovery/status", AdminEffect.Reads, NoArguments.Form, RecoveryJson.Default.RecoveryStatus,
+        "Show what is paused after a restore, a rollback or a jump of the clock, and what to do next.");
+
+    public static readonly AdminContract<RecoveryResume, RecoveryStatus> Resume = new(
+        "recovery/resume", AdminEffect.Changes, RecoveryJson.Default.RecoveryResume, RecoveryJson.Default.RecoveryStatus,
+        "Resume all background jobs that delete data or contact other systems. Never run it on a test copy of a live store.");
+
+    public static readonly AdminContract<NoArguments, RecoveryStatus> ReleaseShards = new(
+        "recovery/release-shards", AdminEffect.Changes, NoArguments.Form, RecoveryJson.Default.RecoveryStatus,
+        "Permanently delete the shards and metadata copies that the restored metadata does not know.");
+
+    public static readonly AdminContract<NoArguments, RecoveryStatus> AcceptClock = new(
+        "recovery/accept-clock", AdminEffect.Changes, NoArguments.Form, RecoveryJson.Default.RecoveryStatus,
+        "Confirm that the clock is right after it has jumped. Lifecycle rules and retention periods then follow it.");
+}
+
+/// <summary>What may be resumed.</summary>
+/// <param name="Migrations">True to resume unfinished migrations too. They delete what their source no longer has.</param>
+public sealed record RecoveryResume(bool Migrations = false);
+
+/// <summary>What waits for an administrator.</summary>
+public sealed record RecoveryStatus
+{
+    /// <summary>True while background jobs that delete data or contact other systems are paused.</summary>
+    public required bool JobsPaused { get; init; }
+
+    /// <summary>True while shards that the metadata does not know are kept.</summary>
+    public required bool UnknownShardsKept { get; init; }
+
+    /// <summary>True while the clock is far from the last recorded time.</summary>
+    public required bool ClockJumped { get; init; }
+
+    /// <summary>The buckets whose paused migration would follow its source again.</summary>
+    public required IReadOnlyList<string> PausedMigrations { get; init; }
+
+    /// <summary>The buckets whose lifecycle rules are paused.</summary>
+    public required IReadOnlyList<string> PausedLifecycle { get; init; }
+
+    /// <summary>The reasons and the next commands; empty if nothing waits.</summary>
+    public required IReadOnlyList<string> Warnings { get; init; }
+}
+
+/// <summary>The JSON form of what the recovery actions take and give, made without reflection.</summary>
+[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, WriteIndented = true)]
+[JsonSerializable(typeof(RecoveryResume))]
+[JsonSerializable(typeof(RecoveryStatus))]
+public sealed partial class RecoveryJson : JsonSerializerContext;
