@@ -12,9 +12,10 @@ public sealed class BackgroundJobsSpecs : IDisposable
     private readonly FakeTimeProvider _time = new();
     private readonly CancellationTokenSource _stop = new();
     private readonly BackgroundJobs _jobs;
-    private volatile bool _leads;
+    private volatile bool _leads, _isPaused;
 
-    public BackgroundJobsSpecs() => _jobs = new BackgroundJobs(NullLogger.Instance, _time) { Leads = () => _leads };
+    public BackgroundJobsSpecs()
+        => _jobs = new BackgroundJobs(NullLogger.Instance, _time) { Leads = () => _leads, IsPaused = () => _isPaused };
 
     private JobState State => Assert.Single(_jobs.States);
 
@@ -110,6 +111,22 @@ public sealed class BackgroundJobsSpecs : IDisposable
             round.Progress = new("half");
             return Task.Delay(-1, round.Cancel);
         }
+    }
+
+    [Theory]
+    [InlineData(JobEffects.DeletesData)]
+    [InlineData(JobEffects.ContactsOthers)]
+    public async Task Job_with_an_effect_should_start_paused_and_be_interrupted_by_a_new_pause(JobEffects effects)
+    {
+        _isPaused = true;
+        Task job = _jobs.RunAsync(Job.Loop("work", effects, cancel => Task.Delay(-1, cancel)), _stop.Token);
+        Assert.Equal(JobState.Paused, State.State);
+        _isPaused = false;
+        await PassTimeUntilAsync(() => State.State == JobState.Running);
+        _isPaused = true;
+        await PassTimeUntilAsync(() => State.State == JobState.Paused);
+        await _stop.CancelAsync();
+        await job;
     }
 
     [Fact]

@@ -24,6 +24,27 @@ public sealed class OrphanWorkSpecs
     }
 
     [Fact]
+    public async Task Shard_of_a_session_that_was_never_opened_should_stop_all_deletions_until_they_are_released()
+    {
+        await using var fixture = new MaintenanceFixture(2, 1, 3);
+        await fixture.PutAsync("key", 50_000);
+        foreach (uint level in (uint[])[2, 3])
+            fixture.Metadata.Apply(new Command { RaiseLevel = new RaiseLevel { Level = level } });
+        await WriteAsync(fixture, 99UL << 32);
+        await fixture.CollectAsync();
+        fixture.Delete("key");
+        await fixture.CollectAsync();
+        Assert.Equal(2, fixture.Stores.Rows(2).Count);
+
+        fixture.Metadata.Apply(SafetyHolds.Release(SafetyHolds.JobsName));
+        await fixture.CollectAsync();
+        Assert.Equal(99UL << 32, Assert.Single(fixture.Stores.Rows(2)).WriteId);
+        fixture.Metadata.Apply(SafetyHolds.Release(SafetyHolds.ShardsName));
+        await fixture.RoundAsync();
+        fixture.AssertCensus();
+    }
+
+    [Fact]
     public async Task Extents_of_a_dead_gate_should_be_deleted_once_its_session_is_closed()
     {
         await using var fixture = new MaintenanceFixture(2, 1, 3);

@@ -79,6 +79,31 @@ public sealed class RecoverySpecs : IDisposable
         OutboxState State() => machine.Answer(new Query { ListOutboxes = new ListOutboxes() }).Outboxes.Single();
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void Backup_of_any_release_should_come_back_held_and_stay_so_through_the_upgrade(uint level)
+    {
+        using MetadataMachine machine = Restored(Rows(level, out _, out _), "replica");
+        Assert.True(Holds() is { PausesJobs: true, KeepsUnknownShards: true });
+        while (++level <= FeatureLevels.Max)
+            Apply(machine, new Command { RaiseLevel = new RaiseLevel { Level = level } });
+        Apply(machine, SafetyHolds.Release(SafetyHolds.JobsName));
+        Assert.True(Holds() is { PausesJobs: false, KeepsUnknownShards: true });
+
+        SafetyHolds Holds() => machine.Answer(new Query { GetCluster = new GetCluster() }).Holds;
+    }
+
+    [Fact]
+    public void Second_attempt_with_one_backup_should_not_reuse_the_shard_names_of_the_first()
+    {
+        byte[] rows = Rows(3, out _, out _);
+        using MetadataMachine first = Restored(rows, "first"), second = Restored(rows, "second", 61_234);
+        var query = new Query { GetCluster = new GetCluster() };
+        Assert.True(second.Answer(query).Counters.LastSession > first.Answer(query).Counters.LastSession + 500);
+    }
+
     [Fact]
     public void Damaged_or_cut_snapshot_should_be_refused()
     {
@@ -114,10 +139,10 @@ public sealed class RecoverySpecs : IDisposable
         Assert.Equal(after.Last, rows.Position);
     }
 
-    private MetadataMachine Restored(byte[] rows, string name)
+    private MetadataMachine Restored(byte[] rows, string name, long nowMs = 1234)
     {
         string path = Path.Combine(_root, name);
-        ReplicaSeed.Make(_disk, _databases, path, 1, new SnapshotFile(new MemoryStream(rows)), 1234);
+        ReplicaSeed.Make(_disk, _databases, path, 1, new SnapshotFile(new MemoryStream(rows)), nowMs);
         using ReplicaRemains replica = ReplicaRemains.Open(_disk, _databases, path);
         return MachineOf(replica);
     }

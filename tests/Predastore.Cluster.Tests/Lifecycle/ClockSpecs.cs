@@ -16,9 +16,7 @@ public sealed class ClockSpecs(ITestOutputHelper output)
     public async Task Clock_that_is_hours_wrong_should_be_named_in_every_log()
     {
         using var folder = new TempFolder();
-        string library = folder["wrongclock.so"];
-        string[] compile = ["cc", "-O2", "-shared", "-fPIC", "-o", library, Path.Combine(AppContext.BaseDirectory, "Lifecycle", "wrongclock.c")];
-        Skip.IfNot(await S3dProcess.CanRunAsync(compile), "this machine has no C compiler");
+        string library = await WrongClock.CompileAsync(folder["wrongclock.so"]);
         ClusterShape shape = ClusterShape.Three with
         {
             NodeEnvironment = (_, node) => node == Wrong

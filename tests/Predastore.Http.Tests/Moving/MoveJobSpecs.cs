@@ -27,6 +27,29 @@ public sealed class MoveJobSpecs
         Assert.Equal(versions.Select(one => one.Listed.Id), (await door.VersionsAsync()).Select(one => one.VersionId));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Paused_migration_should_serve_what_it_has_and_never_ask_the_source(bool isCut)
+    {
+        await using MovingDoor door = await MovingDoor.StartAsync();
+        door.PutOld("copied", isNull: true, "here");
+        await door.WalkAsync();
+        await door.FillAsync();
+        door.PutOld("listed", isNull: true, "there");
+        await door.WalkAsync();
+        await door.ChangeAsync(new ChangeMove { Cut = isCut });
+        await door.Door.Store.ExecuteAsync(SafetyHolds.Place(SafetyHolds.JobsName, "restored"), default);
+        door.Old.Of(door.Bucket, "copied").Clear();
+        int calls = door.Calls;
+
+        await door.WalkAsync();
+        await door.FillAsync();
+        Assert.Equal(("here", 2), (await door.GetAsync("copied"), (await door.VersionsAsync()).Count));
+        Assert.Contains("is paused", (await Assert.ThrowsAnyAsync<Exception>(() => door.GetAsync("listed"))).Message);
+        Assert.Equal(calls, door.Calls);
+    }
+
     [Fact]
     public async Task Late_writes_should_be_named_and_lie_below_what_was_written_here()
     {
