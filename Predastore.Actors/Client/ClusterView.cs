@@ -31,6 +31,9 @@ public sealed record ClusterView(
     /// <summary>Work that waits for an administrator after a restore or a rollback.</summary>
     public SafetyHolds Holds { get; init; } = new();
 
+    /// <summary>Write sessions that were closed, perhaps before their node has heard of it.</summary>
+    public IReadOnlySet<uint> ClosedSessions { get; init; } = new HashSet<uint>();
+
     /// <summary>The data rows by their shape; null until all are counted.</summary>
     public IReadOnlyList<ShapeCount>? Shapes { get; init; }
 
@@ -88,6 +91,7 @@ public sealed record ClusterView(
         {
             FeatureLevel = cluster.FeatureLevel,
             RestoredMs = cluster.RestoredMs,
+            ClosedSessions = answer.Sessions.Where(session => session.Closed).Select(session => session.Id).ToHashSet(),
             MasterKey = cluster.KeyFingerprint.Memory,
             MasterKeys = cluster.MasterKeys,
             Use = answer.StorageUse.ToDictionary(use => use.StorageId, use => use.DataRows),

@@ -29,11 +29,12 @@ public sealed partial class SafetyHolds
     /// <param name="reason">A clause for the status.</param>
     /// <param name="level">The feature level in force.</param>
     /// <param name="origin">The origin that the metadata had when it was compared.</param>
-    public static IReadOnlyList<Command> AfterRollback(string reason, uint level, uint origin) => level switch
+    /// <param name="withDisks">True if the whole store went back, so that its writes need not be interrupted.</param>
+    public static IReadOnlyList<Command> AfterRollback(string reason, uint level, uint origin, bool withDisks = false)
     {
-        >= Feature.RollbackDetection =>
-            [new() { MarkRollback = new MarkRollback { Reason = reason, IfOrigin = origin, Origin = StampClock.NewOrigin() } }],
-        >= Feature.JobCursors => [Place(ShardsName, reason), Place(JobsName, reason)],
-        _ => [],
-    };
+        if (level < Feature.RollbackDetection)
+            return level < Feature.JobCursors ? [] : [Place(ShardsName, reason), Place(JobsName, reason)];
+        var mark = new MarkRollback { Reason = reason, IfOrigin = origin, Origin = StampClock.NewOrigin(), WithDisks = withDisks };
+        return [new Command { MarkRollback = mark }];
+    }
 }

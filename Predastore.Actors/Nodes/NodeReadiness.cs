@@ -20,11 +20,14 @@ internal sealed class NodeReadiness(
     }
 
     /// <summary>True while this node serves: joined, a member, with a leader, a write session and its disks.</summary>
-    public bool IsReady => _joined && keeper.IsUp && HasSeenDisks() && objects.Sessions.Current is { Closed: false } && HasMetadata()
+    public bool IsReady => _joined && keeper.IsUp && HasSeenDisks() && HasSession && HasMetadata()
         && !LacksLevel && !clocks.RefusesClients;
 
     /// <summary>True while a node that is alone has not raised its new store yet. Its first client may add a user at once.</summary>
     public bool LacksLevel => settings.Trust is null && objects.Store.FeatureLevel < Feature.Alone;
+
+    private bool HasSession => objects.Sessions.Current is { Closed: false } session
+        && objects.Cluster.Current?.ClosedSessions.Contains(session.Id) != true;
 
     private RaftStatus? Replica => local?.Status;
 

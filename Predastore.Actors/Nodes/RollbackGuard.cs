@@ -39,8 +39,11 @@ internal sealed partial class RollbackGuard(
             foreach (Command command in SafetyHolds.AfterRollback(reason, metadata.Cluster.FeatureLevel, metadata.Counters.Origin))
                 await registrar.RegisterAsync(command, "the report of older metadata", cancel).ConfigureAwait(false);
             metadata = await registrar.ReadClusterAsync(cancel).ConfigureAwait(false);
-            cluster.Current = ClusterView.From(metadata, cluster.Current);
         }
+
+        // Jobs must see the holds before the disk opens, also if another node has placed them a moment ago.
+        if (metadata.Holds is { PausesJobs: true })
+            cluster.Current = ClusterView.From(metadata, cluster.Current);
 
         StorageRow row = await register().ConfigureAwait(false);
         if (metadata.Cluster.FeatureLevel >= Feature.RollbackDetection)

@@ -21,17 +21,16 @@ internal static class HistoryFork
         if (mark.IfOrigin == rows.Counters().Origin)
         {
             rows.Counters().Origin = mark.Origin;
+            if (!mark.WithDisks)
+                RetireSessions(rows, nowMs);
             Begin(rows, mark.Reason, nowMs, untilMs: 0);
         }
 
         return new CommandResult();
     }
 
-    /// <param name="rows">The rows, changed. The caller renews their origin.</param>
-    /// <param name="reason">Why, for the status.</param>
-    /// <param name="nowMs">Unix milliseconds.</param>
-    /// <param name="untilMs">Up to when the rows know all changes; 0 if that is not known.</param>
-    public static void Begin(MetadataWriter rows, string reason, long nowMs, long untilMs)
+    /// <summary>Closes all write sessions, and skips the ids that the forgotten part may have used.</summary>
+    public static void RetireSessions(MetadataWriter rows, long nowMs)
     {
         foreach (SessionRow session in rows.Sessions())
         {
@@ -41,7 +40,15 @@ internal static class HistoryFork
 
         // The time keeps two attempts with the same backup apart.
         rows.Counters().LastSession += SessionLeap + (uint)((ulong)(nowMs / MsPerSession) % SessionLeap);
+    }
 
+    /// <summary>Pauses all that deletes or sends.</summary>
+    /// <param name="rows">The rows, changed. The caller renews their origin.</param>
+    /// <param name="reason">Why, for the status.</param>
+    /// <param name="nowMs">Unix milliseconds.</param>
+    /// <param name="untilMs">Up to when the rows know all changes; 0 if that is not known.</param>
+    public static void Begin(MetadataWriter rows, string reason, long nowMs, long untilMs)
+    {
         foreach (OutboxRow outbox in rows.Outboxes())
         {
             outbox.Error = OutboxRow.Paused;

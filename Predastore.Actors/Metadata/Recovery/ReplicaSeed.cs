@@ -104,6 +104,7 @@ public static class ReplicaSeed
                 rows.PutStorage(storage);
             }
 
+            HistoryFork.RetireSessions(rows, nowMs);
             HistoryFork.Begin(rows, HoldRows.Restored, nowMs, untilMs);
             database.Write(rows.ToBatch(begin.Index, begin.Term), sync: false);
         }

@@ -10,7 +10,8 @@ public sealed class NodeLevelsSpecs
     public async Task Step_that_another_node_has_passed_should_count_as_done()
     {
         var metadata = new AtLevelThree();
-        await new NodeLevels(metadata, null!, null!, NullLogger.Instance).RaiseLevelAsync(new UpgradeCheck(1, 3, []), default);
+        await new NodeLevels(metadata, null!, null!, null!, NullLogger.Instance)
+            .RaiseLevelAsync(new UpgradeCheck(1, 3, []), default);
         Assert.Equal([2u, 3u], metadata.Steps);
     }
 
