@@ -6,13 +6,14 @@ using Akka.Streams;
 using Google.Protobuf;
 using Microsoft.Extensions.Logging;
 using Predastore.Actors.Client;
+using Predastore.Actors.DiskCopies;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Maintenance;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
 using Predastore.Actors.Raft;
-using Predastore.Actors.Raft.History;
 using Predastore.Actors.Raft.Core;
+using Predastore.Actors.Raft.History;
 using Predastore.Actors.Stores;
 using Predastore.Actors.Systems;
 using Predastore.Actors.Topology;
@@ -39,6 +40,7 @@ public sealed class ClusterNode : IAsyncDisposable
     private readonly ActorSystemKeeper _keeper;
     private readonly ShardGuard _guard;
     private readonly NodeReplica? _replica;
+    private readonly NodeDiskCopies _copies;
     private readonly RemoteMetadata _others;
     private readonly ObjectLayer _objects;
     private readonly HealReporter _reporter;
@@ -130,6 +132,11 @@ public sealed class ClusterNode : IAsyncDisposable
         Backups = new NodeBackups(Node, _replica, _objects, masters);
         Reports = new NodeReports(peers, _objects, _addresses, Report);
         Reports.AddWarnings(() => Jobs.Troubles);
+        var source = new NodeCopySource(_replica, peers, _addresses, client, service);
+        var parts = new CopyParts(_disk, source, metadata, masters, TimeProvider.System, _log) { Replica = source.Incarnation };
+        _copies = new(parts, source, peers, _addresses, Disks, Scrubs, _objects.Cluster, databases, _stopping.Token);
+        _replica?.DiskCopies = _copies;
+        Reports.AddWarnings(() => _copies.Warnings);
         Levels = new NodeLevels(metadata, peers, Reports, Maintenance.Clock, _log);
         _reporter = new HealReporter(_objects.Proposer, _log, Jobs);
         _clocks = new ClockWatch(peers, _objects.Clock, _log);
@@ -271,6 +278,7 @@ public sealed class ClusterNode : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _meter.Dispose();
+        await _copies.PrepareStopAsync().ConfigureAwait(false);
         await _stopping.CancelAsync().ConfigureAwait(false);
         using (var limit = new CancellationTokenSource(TimeSpan.FromSeconds(25)))
             await _keeper.StopAsync(limit.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -280,6 +288,7 @@ public sealed class ClusterNode : IAsyncDisposable
         _objects.StopProposing();
         if (_replica is not null)
             await _replica.Raft.DisposeAsync().ConfigureAwait(false);
+        await _copies.FinishAsync().ConfigureAwait(false);
         if (_listener is not null)
             await _listener.DisposeAsync().ConfigureAwait(false);
         if (_plain is not null)
@@ -287,6 +296,7 @@ public sealed class ClusterNode : IAsyncDisposable
         await _transport.DisposeAsync().ConfigureAwait(false);
         await Disks.CloseAsync().ConfigureAwait(false);
         _replica?.Dispose();
+        _copies.Dispose();
         _diskMetrics.Dispose();
         _objects.Dispose();
         Masters.Keys.Dispose();
@@ -345,7 +355,7 @@ public sealed class ClusterNode : IAsyncDisposable
             var counts = new BootCounts(_disk, Disks, registrar, TimeOf("predastore.count-interval"), _log);
             Disks.RunForEach(id => [counts.OfDisk(id), rollbacks.JobOf(id, Disks.FolderOf)]);
             Job[] jobs = [.. counts.Jobs(_replica?.Raft, refused => _ended.TrySetException(refused)), _clocks.Job, .. Masters.Jobs()];
-            loops.Add(Jobs.RunAsync([.. jobs, Maintenance.Clock.Job], cancel));
+            loops.Add(Jobs.RunAsync([.. jobs, Maintenance.Clock.Job, .. _copies.Start()], cancel));
         }
         catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
         {
@@ -387,6 +397,7 @@ public sealed class ClusterNode : IAsyncDisposable
             CertificateEndsMs = _settings.System.Trust is { } trust ? new DateTimeOffset(trust.Certificate.NotAfter).ToUnixTimeMilliseconds() : 0,
             Replica = _replica?.Report(),
             Storages = { Disks.Report() },
+            CopyKeys = { _copies.NeededKeys },
             Jobs = { Jobs.States.Select(NodeReports.Of) },
         };
         Masters.Describe(report, _settings.Accounts);

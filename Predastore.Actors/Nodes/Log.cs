@@ -56,7 +56,8 @@ internal static partial class Log
     [LoggerMessage(17, LogLevel.Debug, "Could not wrap secrets under the new master key; trying again: {Why}")]
     public static partial void NotWrapped(ILogger log, string why);
 
-    [LoggerMessage(18, LogLevel.Information, "All secrets are wrapped under the new master key; the cluster does not need the old one any more")]
+    [LoggerMessage(18, LogLevel.Information,
+        "All secrets are wrapped under the new master key; 's3d admin master-key list' says when the old one can go")]
     public static partial void Retired(ILogger log);
 
     [LoggerMessage(20, LogLevel.Error, "Storage {StorageId} is out of service, and the node goes on without it: {Why}")]

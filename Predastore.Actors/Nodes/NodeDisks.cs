@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Akka.Actor;
 using Microsoft.Extensions.Logging;
 using Predastore.Actors.Client;
+using Predastore.Actors.DiskCopies;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Stores;
 using Predastore.Shards.Segments;
@@ -25,6 +26,9 @@ internal sealed partial class NodeDisks(
 
     /// <summary>The storage ids of this node, whether they serve or not.</summary>
     public IEnumerable<uint> Ids => opener.Paths.Keys;
+
+    /// <summary>Their configured directories.</summary>
+    public IEnumerable<string> Directories => opener.Paths.Values.Select(path => path.Folder);
 
     /// <summary>True if a disk is out of service: it has vanished, is not mounted, or cannot be opened.</summary>
     public bool HasFailed(uint storageId) => _tries.GetValueOrDefault(storageId)?.Failure is not null;
@@ -52,6 +56,13 @@ internal sealed partial class NodeDisks(
     {
         lock (_opened)
             return [.. _opened.Select(disk => (disk.Key, disk.Value.Store))];
+    }
+
+    /// <summary>The same disks, which the cluster has all accepted.</summary>
+    public DataDisk[] Registered()
+    {
+        lock (_opened)
+            return [.. _opened.Select(disk => new DataDisk(disk.Key, disk.Value.Folder, disk.Value.Uuid))];
     }
 
     public List<StorageReport> Report()

@@ -59,6 +59,7 @@ internal sealed class NodeReplica : IDisposable
             Shell = shell => shell with
             {
                 History = new HistorySettings(disk, folder, history),
+                Copy = DiskCopies,
                 KeepsMore = () => Machine.ClusterFeatureLevel >= Feature.RaftHistory,
             },
         };
@@ -87,6 +88,9 @@ internal sealed class NodeReplica : IDisposable
     public RaftReplica Raft { get; }
 
     public MetadataMachine Machine { get; }
+
+    /// <summary>The copies on the data disks. Set before the actors start.</summary>
+    public IStateCopy? DiskCopies { get; set; }
 
     /// <summary>Commands and queries through this replica.</summary>
     public MetadataReplica Local { get; }

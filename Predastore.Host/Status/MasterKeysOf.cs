@@ -25,7 +25,8 @@ internal static class MasterKeysOf
         MasterKeyStatus[] keys = [.. nodes.SelectMany(node => node.MasterKeys)
             .Concat(known.Values.Where(key => key.State != MasterKeyState.MasterKeyRetired).Select(key => key.Id)).Distinct()
             .Select(id => Key(id, id == current, known.GetValueOrDefault(id), nodes, work)).OrderBy(key => Array.IndexOf(States, key.State))];
-        return new MasterKeyList { Keys = keys, Message = string.Join(' ', Sentences(keys, work)) };
+        bool isWrapping = known.Values.Any(key => key.State == MasterKeyState.MasterKeyFormer);
+        return new MasterKeyList { Keys = keys, Message = string.Join(' ', Sentences(keys, work, isWrapping)) };
     }
 
     private static readonly string[] States =
@@ -36,6 +37,7 @@ internal static class MasterKeysOf
         string state = isCurrent ? MasterKeyStates.Current : row?.State switch
         {
             MasterKeyState.MasterKeyFormer => MasterKeyStates.Former,
+            MasterKeyState.MasterKeyRetired when nodes.Any(node => node.CopyKeys.Contains(id)) => MasterKeyStates.Former,
             MasterKeyState.MasterKeyRetired => MasterKeyStates.Retired,
             _ => MasterKeyStates.New,
         };
@@ -49,7 +51,7 @@ internal static class MasterKeysOf
         };
     }
 
-    private static IEnumerable<string> Sentences(MasterKeyStatus[] keys, MasterKeyReport? work)
+    private static IEnumerable<string> Sentences(MasterKeyStatus[] keys, MasterKeyReport? work, bool isWrapping)
     {
         foreach (MasterKeyStatus key in keys)
         {
@@ -71,7 +73,9 @@ internal static class MasterKeysOf
         }
 
         string[] former = [.. keys.Where(key => key.State == MasterKeyStates.Former).Select(key => key.Id)];
-        if (former.Length == 0)
+        if (former.Length > 0 && !isWrapping)
+            yield return $"The copies of the metadata on the data disks need {string.Join(" and ", former)} until they are rewritten.";
+        if (!isWrapping)
             yield break;
         yield return (work is null ? "Secrets are" : $"{work.Left.ToString("N0", CultureInfo.InvariantCulture)} secrets are")
             + $" still to be wrapped under the new master key. Until then all nodes need {string.Join(" and ", former)} as well.";

@@ -31,7 +31,7 @@ internal static class NoteFormat
     private static bool IsSound(TableSet tables) => tables.Rows.Concat(tables.Places).All(layer =>
         RepositoryNames.IsPlain(layer.Name) && layer.Files.All(file => file.IndexAt > 0 && file.Bytes > file.IndexAt));
 
-    private static T? Read<T>(ReadOnlySpan<byte> file, MessageParser<T> parser)
+    public static T? Read<T>(ReadOnlySpan<byte> file, MessageParser<T> parser)
         where T : class, IMessage<T>
         => file.Length >= SHA256.HashSizeInBytes && file.EndsWith(SHA256.HashData(file[..^SHA256.HashSizeInBytes]))
             ? Parse(file[..^SHA256.HashSizeInBytes], parser) : null;

@@ -1,0 +1,14 @@
+using Microsoft.Extensions.Logging;
+using Predastore.Actors.Metadata;
+using Predastore.Shards.Crypto;
+using Predastore.Shards.Disk;
+
+namespace Predastore.Actors.DiskCopies;
+
+/// <summary>What the copies of one node are written with.</summary>
+internal sealed record CopyParts(
+    IDisk Disk, ICopySource Source, IMetadata Metadata, MasterKeys Masters, TimeProvider Time, ILogger Log)
+{
+    /// <summary>The incarnation of the node's replica; 0 without one.</summary>
+    public Func<ulong> Replica { get; init; } = static () => 0;
+}

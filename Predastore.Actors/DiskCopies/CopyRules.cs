@@ -1,0 +1,60 @@
+using Predastore.Actors.Client;
+using Predastore.Actors.Metadata;
+using RingMember = Predastore.Shards.Placement.RingMember;
+
+namespace Predastore.Actors.DiskCopies;
+
+/// <summary>Decides where copies belong, and when a new snapshot replaces one. Pure.</summary>
+internal static class CopyRules
+{
+    private const long CompactedFromBytesMin = 1 << 20, CompactedFromBytesMax = 64 << 20, LongLogBytes = 1L << 30;
+
+    /// <summary>How many disks should have a copy.</summary>
+    public static int DisksWanted(ClusterView cluster) => cluster.Geometry.M + 1;
+
+    /// <summary>A sole disk has two, so that one bad block loses nothing.</summary>
+    public static int CopiesPerDisk(ClusterView cluster) => DisksWanted(cluster) == 1 ? 2 : 1;
+
+    public static IEnumerable<ulong> KeysInUse(IEnumerable<MasterKeyRow> keys)
+        => keys.Where(key => key.State != MasterKeyState.MasterKeyRetired).Select(key => key.Id);
+
+    /// <summary>
+    /// The node of each copy. Copies spread over zones, hosts and nodes, and prefer a node with a replica, which needs no network.
+    /// </summary>
+    public static List<uint> Place(
+        IEnumerable<RingMember> ring, int wanted, Func<uint, int> usableDisks, Func<uint, bool> hasReplica)
+    {
+        List<RingMember> free = [.. ring.GroupBy(disk => disk.Node).SelectMany(node => node.Take(usableDisks(node.Key)))];
+        List<RingMember> taken = [];
+        while (taken.Count < wanted && free.Count > 0)
+        {
+            taken.Add(free.MinBy(disk => (
+                taken.Count(other => other.Host == disk.Host), taken.Count(other => other.Zone == disk.Zone),
+                taken.Count(other => other.Node == disk.Node), !hasReplica(disk.Node), disk.Node)));
+            free.Remove(taken[^1]);
+        }
+
+        return taken.ConvertAll(disk => disk.Node);
+    }
+
+    /// <summary>True if a complete copy should be replaced although it is current.</summary>
+    public static bool IsOutdated(KeptCopy copy, ClusterView cluster, ulong replica)
+    {
+        CopyManifest manifest = copy.Stored.Manifest!;
+        return manifest.Origin != cluster.Counters.Origin || manifest.Replica != replica
+            || (cluster.MasterKeys.Count > 0 && manifest.NeededKeys.Except(KeysInUse(cluster.MasterKeys)).Any())
+            || IsWorthCompacting(copy.Stored, cluster.Counters.Versions, copy.Disk.TotalBytes);
+    }
+
+    // Each case needs changes in proportion to the snapshot, so the cost follows the rate of change. A log of new objects is as
+    // compact as a snapshot, and is only replaced to bound the time of a restore.
+    private static bool IsWorthCompacting(StoredCopy copy, ulong versions, long diskBytes)
+    {
+        (long rows, long log, ulong before) = (copy.RowsBytes, copy.Log.Bytes, copy.Manifest!.Versions);
+        if (rows + log < Math.Clamp(diskBytes / 200, CompactedFromBytesMin, CompactedFromBytesMax))
+            return false;
+        return (log > rows && before + (copy.End.Index - copy.Start.Index) > 2 * versions)
+            || versions < before / 4
+            || log > Math.Max(LongLogBytes, 4 * rows);
+    }
+}

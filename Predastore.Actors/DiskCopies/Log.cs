@@ -1,0 +1,17 @@
+using Microsoft.Extensions.Logging;
+
+namespace Predastore.Actors.DiskCopies;
+
+/// <summary>Log messages about the copies of the metadata.</summary>
+internal static partial class Log
+{
+    [LoggerMessage(170, LogLevel.Warning, "The metadata copy {Directory} cannot be used: {Why}")]
+    public static partial void Damaged(ILogger log, string directory, string why);
+
+    [LoggerMessage(171, LogLevel.Warning, "The metadata copy on storage {StorageId} was not written, and is tried again: {Why}")]
+    public static partial void NotWritten(ILogger log, uint storageId, string why);
+
+    [LoggerMessage(172, LogLevel.Warning, "The metadata copy {Directory} has changes that the running metadata lacks. It is kept "
+        + "until 's3d admin recovery release-shards'. To return to it, stop the store and run 's3d restore --from-disks'")]
+    public static partial void Ahead(ILogger log, string directory);
+}

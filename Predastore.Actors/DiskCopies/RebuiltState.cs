@@ -1,0 +1,171 @@
+using System.Buffers;
+using Predastore.Actors.Backups.Repositories;
+using Predastore.Actors.Maintenance;
+using Predastore.Actors.Maintenance.Wire;
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Metadata.Recovery;
+using Predastore.Actors.Metadata.Replica;
+using Predastore.Actors.Raft;
+using Predastore.Actors.Raft.Core;
+using Predastore.Shards.Crypto;
+using Predastore.Shards.Disk;
+
+namespace Predastore.Actors.DiskCopies;
+
+/// <summary>
+/// The metadata that a copy holds, in a scratch database: its snapshot, with its log applied. The copy is only read. One thread.
+/// </summary>
+public sealed class RebuiltState : ISnapshotSource
+{
+    private const int BatchEntries = 256;
+
+    private readonly IDisk _disk;
+    private readonly string _scratch;
+    private readonly MetadataMachine _machine;
+    private string? _database;
+    private ISnapshotSource? _rows;
+
+    private RebuiltState(IDisk disk, IOrderedKvFactory databases, string scratch, StoredCopy copy)
+        => (_disk, _scratch, _machine, Copy, End) = (disk, scratch, new MetadataMachine(scratch, disk, databases), copy, copy.Start);
+
+    /// <summary>What it was built from.</summary>
+    public StoredCopy Copy { get; }
+
+    /// <summary>The last entry that it holds.</summary>
+    public CopyEnd End { get; private set; }
+
+    /// <summary>True if damage ended the log of the copy early, and no journal has continued it.</summary>
+    public bool IsCutShort { get; private set; }
+
+    /// <inheritdoc/>
+    public LogPosition Position => new(End.Index, End.Term);
+
+    /// <summary>Rebuilds the state, as far as the log is readable.</summary>
+    /// <param name="copy">A copy with a manifest.</param>
+    /// <param name="masters">The master keys at hand.</param>
+    /// <param name="disk">Has the scratch directory.</param>
+    /// <param name="databases">Opens a database there.</param>
+    /// <param name="scratch">A directory that is emptied first, and deleted with this state.</param>
+    /// <param name="cancel">Ends it.</param>
+    /// <exception cref="InvalidDataException">The snapshot is damaged, or its master key is missing.</exception>
+    /// <exception cref="IOException">A disk fails.</exception>
+    public static RebuiltState From(
+        StoredCopy copy, MasterKeys masters, IDisk disk, IOrderedKvFactory databases, string scratch, CancellationToken cancel)
+    {
+        RowsKey key = copy.KeyFrom(masters) ?? throw new InvalidDataException(
+            $"it needs the master key {MasterKey.NameOf(copy.Manifest!.MasterKey)}: name its file with --encryption-key-file");
+        disk.DeleteDirectory(scratch);
+        disk.CreateDirectory(scratch);
+        var state = new RebuiltState(disk, databases, scratch, copy);
+        try
+        {
+            state.LoadSnapshot(key, cancel);
+            using IEnumerator<LogBlock> blocks = copy.Log.Blocks().GetEnumerator();
+            while (NextOf(blocks)?.Open(key) is { } entries)
+            {
+                cancel.ThrowIfCancellationRequested();
+                state.Apply(entries);
+            }
+
+            state.IsCutShort = copy.Damage is not null || state.End.Index < copy.End.Index;
+            return state;
+        }
+        catch
+        {
+            state.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Applies what a journal of the same history has beyond this state. Returns the number of those entries.</summary>
+    public ulong Continue(OldJournal journal)
+    {
+        // Two restores of one backup use the same positions, so a position alone does not prove the history.
+        (RaftLog log, ulong end) = (journal.Log, End.Index);
+        if (log.TermOf(end) != End.Term || !(end > log.BaseIndex && End.Checksum != 0
+            ? End.Matches(log.At(end))
+            : journal.Incarnation == Copy.Manifest!.Replica))
+            return 0;
+        IsCutShort = false;
+        if (log.LastIndex > end)
+            Apply(log.Slice(end + 1, log.LastIndex, long.MaxValue));
+        return End.Index - end;
+    }
+
+    /// <summary>True if the checkpoint of a data disk shows writes of the same history that this state lacks.</summary>
+    public bool IsBehind(string diskDirectory)
+    {
+        QueryResult rows = _machine.Answer(new Query { GetCluster = new GetCluster() });
+        DiskCheckpoint seen = new CursorFile<DiskCheckpoint>(_disk, diskDirectory, DiskCheckpoints.FileName).Read();
+        return seen.RestoredMs == rows.Cluster.RestoredMs && seen.Stamp > rows.Counters.Stamp;
+    }
+
+    /// <inheritdoc/>
+    public int Read(Span<byte> buffer) => (_rows ??= _machine.TakeSnapshot()).Read(buffer);
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        Interlocked.Exchange(ref _rows, null)?.Dispose();
+        _machine.Dispose();
+        if (Interlocked.Exchange(ref _database, null) is { } name)
+            _machine.Discard(name);
+        _disk.DeleteDirectory(_scratch);
+    }
+
+    internal void Apply(IEnumerable<Entry> entries)
+    {
+        foreach (Entry[] batch in entries.Chunk(BatchEntries))
+        {
+            _machine.Apply(Array.ConvertAll(batch, entry => new CommittedEntry(
+                new LogPosition(entry.Index, entry.Term), entry.Kind == EntryKind.EntryCommand, entry.Data.Memory)));
+            End = End.After(batch);
+        }
+    }
+
+    // An unreadable log file must not cost what stands before it.
+    private static LogBlock? NextOf(IEnumerator<LogBlock> blocks)
+    {
+        try
+        {
+            return blocks.MoveNext() ? blocks.Current : null;
+        }
+        catch (Exception error) when (error is IOException or InvalidDataException)
+        {
+            return null;
+        }
+    }
+
+    // The sink compares the rows with the hash that the replica gave them.
+    private void LoadSnapshot(RowsKey key, CancellationToken cancel)
+    {
+        CopyManifest manifest = Copy.Manifest!;
+        SnapshotFrame frame = SnapshotFrame.Parser.ParseFrom(
+            new BlockSeal(key, SnapshotCopier.FrameLayer).Open(0, 0, manifest.Frame.Span)
+                ?? throw new InvalidDataException("its manifest is damaged"));
+        using var files = new LayerFiles(Copy.Directory) { Read = Copy.Read };
+        using var framed = new MemoryStream();
+        using ISnapshotSink sink = _machine.ReceiveSnapshot(Position);
+        var chunk = new ArrayBufferWriter<byte>();
+        sink.Write(frame.Header.Span);
+        foreach (TableRow row in new LayerReader(files, manifest.Rows, key).ScanAsync(default, cancel).ToBlockingEnumerable(cancel))
+        {
+            if (chunk.WrittenCount >= SnapshotFormat.ChunkBytes)
+                WriteChunk();
+            row.WriteTo(chunk);
+        }
+
+        WriteChunk();
+        sink.Write(frame.Trailer.Span);
+        _machine.Install(_database = sink.Complete());
+
+        void WriteChunk()
+        {
+            cancel.ThrowIfCancellationRequested();
+            framed.SetLength(0);
+            SnapshotFile.WriteChunk(framed, chunk.WrittenSpan);
+            sink.Write(framed.GetBuffer().AsSpan(0, (int)framed.Length));
+            chunk.ResetWrittenCount();
+        }
+    }
+}

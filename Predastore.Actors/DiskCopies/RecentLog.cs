@@ -1,0 +1,91 @@
+using Predastore.Actors.Raft;
+
+namespace Predastore.Actors.DiskCopies;
+
+/// <summary>
+/// The entries that a replica has applied last, in memory, until the copies have taken them. A copy that falls further behind
+/// starts again with a snapshot, so no disk delays a request. Thread-safe.
+/// </summary>
+internal sealed class RecentLog(long bytesMax = 64 << 20)
+{
+    public const int ReplyBytes = 4 << 20;
+
+    // Stays after a release, so that a disk that was offline for a moment can continue its copy.
+    private const int KeptBytes = 4 << 20;
+    private const int EntryOverheadBytes = 128;
+
+    private readonly Lock _lock = new();
+    private readonly List<Entry> _entries = [];
+    private long _bytes;
+    private ulong _due;
+
+    /// <param name="entries">Consecutive. They may repeat earlier ones, or follow a gap.</param>
+    /// <param name="isChange">False for the bookkeeping of an idle cluster, which is only written with the next change.</param>
+    public void Add(IReadOnlyList<Entry> entries, bool isChange)
+    {
+        lock (_lock)
+        {
+            for (int at = 0; at < entries.Count; at++)
+            {
+                Entry entry = entries[at];
+                ulong next = _entries.Count == 0 ? entry.Index : _entries[^1].Index + 1;
+                if (entry.Index < next)
+                    continue;
+                if (entry.Index > next)
+                    Drop(ulong.MaxValue, 0);
+                _entries.Add(entry);
+                _bytes += BytesOf(entry);
+                if (isChange)
+                    _due = entry.Index;
+            }
+
+            if (_bytes > bytesMax)
+                Drop(_entries[^1].Index, bytesMax * 3 / 4);
+        }
+    }
+
+    /// <summary>Makes the copies take the entries up to an index, even if they are only bookkeeping.</summary>
+    public void Require(ulong index)
+    {
+        lock (_lock)
+            _due = Math.Max(_due, index);
+    }
+
+    /// <summary>Says that no copy needs the entries before an index.</summary>
+    public void Release(ulong index)
+    {
+        lock (_lock)
+            Drop(index, KeptBytes);
+    }
+
+    public TailReply Read(TailRequest after)
+    {
+        lock (_lock)
+        {
+            if (_entries.Count == 0 || after.Index > _entries[^1].Index)
+                return new TailReply { State = TailState.Unavailable };
+            if (after.Index + 1 < _entries[0].Index)
+                return new TailReply { State = after.Term > _entries[0].Term ? TailState.Diverged : TailState.Gap };
+            int next = (int)(after.Index + 1 - _entries[0].Index);
+            if (next > 0 && !new CopyEnd(after.Index, after.Term, after.Checksum, 0).Matches(_entries[next - 1]))
+                return new TailReply { State = TailState.Diverged };
+            var reply = new TailReply { State = TailState.Complete };
+            if (!after.All && after.Index >= _due)
+                return reply;
+            for (long bytes = 0; next < _entries.Count && bytes < ReplyBytes; bytes += BytesOf(_entries[next++]))
+                reply.Entries.Add(_entries[next]);
+            reply.State = next < _entries.Count ? TailState.More : TailState.Complete;
+            return reply;
+        }
+    }
+
+    private static int BytesOf(Entry entry) => entry.Data.Length + EntryOverheadBytes;
+
+    private void Drop(ulong before, long keptBytes)
+    {
+        int count = 0;
+        while (_bytes > keptBytes && _entries[count].Index < before)
+            _bytes -= BytesOf(_entries[count++]);
+        _entries.RemoveRange(0, count);
+    }
+}

@@ -1,0 +1,152 @@
+using Google.Protobuf;
+using Predastore.Actors.Client;
+using Predastore.Actors.DiskCopies;
+using Predastore.Actors.Hosting;
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Raft;
+using Predastore.Shards.Disk;
+
+namespace Predastore.Actors.Nodes;
+
+/// <summary>Runs the jobs that keep copies of the metadata on this node's data disks. Thread-safe.</summary>
+internal sealed class NodeDiskCopies : IStateCopy, IDisposable
+{
+    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1), CountPause = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan StopMax = TimeSpan.FromSeconds(5);
+
+    private readonly StateRepair _repair;
+    private readonly CancellationToken _stopping;
+    private readonly NodeCopySource _source;
+    private readonly NodePeers _peers;
+    private readonly NodeDisks _disks;
+    private readonly NodeScrubs _scrubs;
+    private readonly ClusterViewHolder _cluster;
+    private readonly CopySpread _spread;
+    private readonly CopyKeeper _keeper;
+    private readonly SemaphoreSlim _turn = new(1);
+    private readonly Dictionary<uint, (long BeganMs, Task Read)> _scrubbed = [];
+    private readonly long _startedMs;
+    private volatile bool _hasJoined;
+
+    public NodeDiskCopies(
+        CopyParts parts, NodeCopySource source, NodePeers peers, NodeAddresses addresses, NodeDisks disks, NodeScrubs scrubs,
+        ClusterViewHolder cluster, IOrderedKvFactory databases, CancellationToken stopping)
+    {
+        (_source, _peers, _disks, _scrubs, _cluster, _stopping) = (source, peers, disks, scrubs, cluster, stopping);
+        _repair = new StateRepair(parts, databases, source.Recent);
+        _startedMs = parts.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        _spread = new CopySpread(peers.Self, node => addresses.DbNodes.Contains(node), parts.Time);
+        _keeper = new CopyKeeper(parts, _spread, stopping);
+        peers.Serve(QuestionKinds.CopyCount, () => _keeper.Count.ToByteArray());
+    }
+
+    /// <inheritdoc cref="CopyKeeper.NeededKeys"/>
+    public IReadOnlyList<ulong> NeededKeys => _keeper.NeededKeys;
+
+    public IEnumerable<string> Warnings => _spread.Warning is { } warning ? [warning] : [];
+
+    // Null while this node must not write copies.
+    private ClusterView? Cluster
+        => _hasJoined && _peers.FeatureLevel() >= Feature.MetadataOnDisks && _disks.Ids.Any() ? _cluster.Current : null;
+
+    /// <summary>Call this once the node has joined and registered its disks.</summary>
+    public Job[] Start()
+    {
+        _hasJoined = true;
+        return
+        [
+            new("copying of the metadata to data disks", JobEffects.DeletesData | JobEffects.PausesItself, Pause, KeepAsync)
+            {
+                FirstPause = TimeSpan.Zero,
+                Tolerates = error => error is StoreException or ExpectedFault,
+            },
+            new("count of metadata copies", JobEffects.None, CountPause, CountAsync),
+        ];
+    }
+
+    public void Applied(IReadOnlyList<Entry> entries) => _source.Add(entries);
+
+    public IEnumerable<ISnapshotSource> Rebuild(LogPosition first, LogPosition last)
+        => _repair.StatesFrom(_disks.Directories, first.Index);
+
+    public void Reach(ulong index, CancellationToken cancel)
+    {
+        _source.Recent.Require(index);
+        if (_keeper.LowestEnd < index)
+            TryAsync(limit => _keeper.FollowAsync(all: false, limit), cancel).GetAwaiter().GetResult();
+    }
+
+    /// <summary>Writes missing copies while the metadata group still responds, if that takes only a moment.</summary>
+    public Task PrepareStopAsync() => Cluster is not { } cluster ? Task.CompletedTask : TryAsync(async limit =>
+    {
+        await _keeper.KeepAsync(cluster, _disks.Registered(), limit).ConfigureAwait(false);
+        await _keeper.Snapshot.WaitAsync(limit).ConfigureAwait(false);
+        await _keeper.FollowAsync(all: true, limit).ConfigureAwait(false);
+    }, CancellationToken.None);
+
+    /// <summary>Writes the last entries, after the replica has stopped.</summary>
+    public Task FinishAsync() => TryAsync(async limit =>
+    {
+        await _keeper.FollowAsync(all: true, limit).ConfigureAwait(false);
+        await _keeper.Snapshot.WaitAsync(limit).ConfigureAwait(false);
+    }, CancellationToken.None);
+
+    public void Dispose() => _turn.Dispose();
+
+    private async Task KeepAsync(JobRound round)
+    {
+        if (Cluster is { } cluster)
+        {
+            await InTurnAsync(cancel => _keeper.KeepAsync(cluster, _disks.Registered(), cancel), round.Cancel).ConfigureAwait(false);
+            foreach (CopyDisk disk in _keeper.Disks.Where(disk => disk.IsReady))
+                ScrubIfDue(disk);
+            uint[] current = [.. _keeper.Disks.Where(disk => disk.Copies.Exists(copy => copy.IsCurrent)).Select(disk => disk.Disk.Id)];
+            round.Progress = !_keeper.Snapshot.IsCompleted ? new("writing a new copy")
+                : current.Length > 0 ? new($"current on storage {string.Join(", ", current.Order())}")
+                : null;
+        }
+
+        if (!_source.IsFollowed)
+            _source.Recent.Release(_keeper.LowestEnd);
+    }
+
+    private Task CountAsync(JobRound round) => Cluster is not { } cluster ? Task.CompletedTask : Task.WhenAll(
+        _spread.OthersIn(cluster).Select(async node => _spread.Hear(
+            node, await _peers.AskAsync(node, QuestionKinds.CopyCount, [], CopyCount.Parser, round.Cancel).ConfigureAwait(false))));
+
+    // Each scrub of a disk, scheduled or requested, reads its copies too. The next round replaces a damaged one.
+    private void ScrubIfDue(CopyDisk disk)
+    {
+        if (_scrubs.Report(disk.Disk.Id) is not { } scrub || (_scrubbed.TryGetValue(disk.Disk.Id, out var last)
+            ? scrub.BeganMs == last.BeganMs || !last.Read.IsCompleted
+            : !scrub.Running && scrub.BeganMs < _startedMs))
+            return;
+        Task read = DiskThread.Start(() =>
+        {
+            disk.Scrub(_stopping);
+            return true;
+        });
+        _scrubbed[disk.Disk.Id] = (scrub.BeganMs, read);
+    }
+
+    // A copy that stays behind must neither hold up the journal nor prevent a stop.
+    private async Task TryAsync(Func<CancellationToken, Task> work, CancellationToken cancel)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        limit.CancelAfter(StopMax);
+        await InTurnAsync(work, limit.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private async Task InTurnAsync(Func<CancellationToken, Task> work, CancellationToken cancel)
+    {
+        await _turn.WaitAsync(cancel).ConfigureAwait(false);
+        try
+        {
+            await work(cancel).ConfigureAwait(false);
+        }
+        finally
+        {
+            _turn.Release();
+        }
+    }
+}

@@ -1,0 +1,139 @@
+using Predastore.Actors.DiskCopies;
+using Predastore.Actors.Raft;
+using Predastore.Actors.Raft.Mirror;
+using Predastore.Host.Config;
+using Predastore.Shards.Disk;
+
+namespace Predastore.Host.Restores;
+
+/// <summary>
+/// <c>s3d restore --from-disks</c>: rebuilds the metadata from its copies on the data disks, and from the journals that are left.
+/// It only reads both, so it can be run again. For one use.
+/// </summary>
+internal sealed class CopyRestore(RestoreTarget target, TextWriter output) : IDisposable
+{
+    private readonly DirectoryInfo _scratch = Directory.CreateTempSubdirectory("s3d-restore-");
+
+    /// <param name="restorer">Asks, verifies the shards, and installs the metadata.</param>
+    /// <param name="named">See <see cref="FoundCopies.Choose"/>.</param>
+    /// <param name="cancel">Ends it.</param>
+    public async Task<ExitCode> RunAsync(Restorer restorer, string? named, CancellationToken cancel)
+    {
+        if (target.MetadataFolder is null)
+        {
+            throw new StartupException($"node {target.Node} has no [[db]] entry. Copy the directory of its metadata copy (see "
+                + "--list) to a node that has one, and run this command there with --copy DIRECTORY", ExitCode.Usage);
+        }
+
+        StoredCopy[] copies = new FoundCopies(target, output).Choose(named);
+        using RebuiltState state = Rebuild(copies, cancel);
+        List<OldJournal> journals = ReadJournals();
+        foreach (OldJournal journal in journals.OrderByDescending(journal => (journal.Log.LastTerm, journal.Log.LastIndex)))
+        {
+            if (state.Continue(journal) is > 0 and var added)
+                output.WriteLine($"The journal in {journal.Directory} adds {added} log entries to the copy.");
+        }
+
+        string[] lost = [.. LaterChanges(state, copies, journals)];
+        foreach (string evidence in lost)
+            output.WriteLine($"Not recovered: {evidence}.");
+        var input = new RestoreInput(state, state.End.TimeMs, Describe(state))
+        {
+            IsCurrent = true,
+            Founder = target.Node,
+            OtherNodes = $"Do NOT restore a second node: that would start two clusters. {RestoreInput.MoveOthersAway}",
+        };
+        ExitCode code = await restorer.RunAsync(target, input, cancel);
+        return lost.Length == 0 ? code : throw new StartupException(
+            $"changes after {FoundCopies.Moment(state.End.TimeMs)} were not recovered, as listed above; the store can start "
+            + "without them, or run the restore again with more disks or with a newer backup", ExitCode.Failed);
+    }
+
+    public void Dispose() => _scratch.Delete(recursive: true);
+
+    // What shows that the store had come further than the rebuilt state.
+    private IEnumerable<string> LaterChanges(RebuiltState state, StoredCopy[] copies, List<OldJournal> journals)
+    {
+        ulong end = state.End.Index;
+        if (copies[0].End.Index > end)
+            yield return $"the changes up to {FoundCopies.Moment(copies[0].End.TimeMs)} in the unusable copy {copies[0].Directory}";
+        else if (state.IsCutShort)
+            yield return $"the changes in the damaged end of the log in {state.Copy.Directory}";
+        foreach (OldJournal journal in journals.Where(one => one.Incarnation == state.Copy.Manifest!.Replica))
+        {
+            if (journal.Log.BaseIndex > end)
+                yield return $"the entries up to {journal.Log.LastIndex} in {journal.Directory}, which the copy does not reach";
+        }
+
+        foreach (string disk in target.Disks.Values.Where(state.IsBehind))
+            yield return $"later changes that the disk {disk} has seen";
+    }
+
+    private string Describe(RebuiltState state)
+        => $"The metadata is recovered up to {FoundCopies.Moment(state.End.TimeMs)} (entry {state.End.Index}), "
+            + $"from {state.Copy.Directory}. Any later change is lost."
+            + (target.Cluster!.Nodes.Any(node => node != target.Node)
+                ? $"\nThe copies on other nodes were NOT compared. {FoundCopies.OnOtherHosts}."
+                    + "\nIf a majority of the metadata replicas still works, stop here and use 's3d admin replica replace'."
+                : "");
+
+    private RebuiltState Rebuild(StoredCopy[] copies, CancellationToken cancel)
+    {
+        RebuiltState? best = null;
+        try
+        {
+            foreach ((int number, StoredCopy copy) in copies.Index())
+            {
+                if (best?.End.Index >= copy.End.Index)
+                    break;
+                RebuiltState? other = TryRebuild(copy, Path.Combine(_scratch.FullName, $"copy-{number}"), cancel);
+                if (best is null || other?.End.Index > best.End.Index)
+                    (best, other) = (other, best);
+                other?.Dispose();
+            }
+        }
+        catch
+        {
+            best?.Dispose();
+            throw;
+        }
+
+        return best ?? throw new StartupException("no copy of the metadata can be used, for the reasons above, and nothing was "
+            + "changed; fix the cause, or restore a backup with 's3d restore --from BACKUP'");
+    }
+
+    private RebuiltState? TryRebuild(StoredCopy copy, string scratch, CancellationToken cancel)
+    {
+        try
+        {
+            return RebuiltState.From(copy, target.RequireMasters(), new FileDisk(), new RocksKvFactory(), scratch, cancel);
+        }
+        catch (Exception error) when (error is IOException or InvalidDataException or UnknownCommandException)
+        {
+            output.WriteLine($"{copy.Directory} cannot be used: {error.Message}");
+            return null;
+        }
+    }
+
+    // Those that an earlier restore has set aside count too, so that a second attempt recovers as much as the first.
+    private List<OldJournal> ReadJournals()
+    {
+        const string Aside = MirrorSettings.SetAsidePrefix;
+        List<OldJournal> journals = [];
+        foreach (string directory in target.Disks.Values.Select(MirrorSettings.CopyOn).Prepend(target.MetadataFolder!)
+            .Concat(target.Folders.SelectMany(folder => DiskThread.AnswerOr([], () => Directory.GetDirectories(folder, $"*{Aside}*")))))
+        {
+            try
+            {
+                if (OldJournal.Read(directory, Path.Combine(_scratch.FullName, "journal")) is { } journal)
+                    journals.Add(journal);
+            }
+            catch (Exception error) when (error is IOException or InvalidDataException or UnauthorizedAccessException)
+            {
+                output.WriteLine($"The journal in {directory} is unreadable. It may have had changes of the last seconds.");
+            }
+        }
+
+        return journals;
+    }
+}

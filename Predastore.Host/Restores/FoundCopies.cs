@@ -1,0 +1,104 @@
+using Predastore.Actors.DiskCopies;
+using Predastore.Host.Config;
+using Predastore.Shards.Disk;
+
+namespace Predastore.Host.Restores;
+
+/// <summary>The copies of the metadata on the data disks of a stopped node, and the choice among them.</summary>
+internal sealed class FoundCopies
+{
+    public const string OnOtherHosts =
+        "Only some nodes have a copy. Run this command with --list for each node, and restore the one with the highest entry";
+
+    private readonly List<StoredCopy> _copies = [];
+    private readonly RestoreTarget _target;
+    private readonly TextWriter _output;
+
+    public FoundCopies(RestoreTarget target, TextWriter output)
+    {
+        (_target, _output) = (target, output);
+        foreach (string disk in target.Disks.Values)
+        {
+            try
+            {
+                _copies.AddRange(StoredCopy.On(new FileDisk(), disk).Where(copy => !copy.IsUnfinished));
+            }
+            catch (IOException error)
+            {
+                output.WriteLine($"{disk} cannot be read: {error.Message}");
+            }
+        }
+    }
+
+    // The history that began last comes first, and in each the copy that reaches furthest.
+    private IEnumerable<StoredCopy[]> Histories => _copies.Where(copy => copy.Manifest is not null)
+        .OrderByDescending(copy => (copy.Manifest!.RestoredMs, copy.End.Index, copy.Damage is null, copy.Manifest.Index))
+        .GroupBy(copy => (copy.Manifest!.ClusterId, copy.Manifest.Origin)).Select(history => history.ToArray());
+
+    public static string Moment(long ms) => $"{DateTimeOffset.FromUnixTimeMilliseconds(ms):yyyy-MM-dd HH:mm:ss} UTC";
+
+    /// <summary>Prints them. It has read only their manifests and the ends of their logs.</summary>
+    public void List()
+    {
+        foreach (StoredCopy[] history in Histories)
+        {
+            CopyManifest manifest = history[0].Manifest!;
+            _output.WriteLine($"History {manifest.Origin:x8} of cluster {Convert.ToHexStringLower(manifest.ClusterId.Span)}, "
+                + (manifest.RestoredMs == 0 ? "never restored:" : $"restored or rolled back at {Moment(manifest.RestoredMs)}:"));
+            foreach (StoredCopy copy in history)
+            {
+                _output.WriteLine($"  --copy {copy.Name}  up to {Moment(copy.End.TimeMs)}, entry {copy.End.Index}, "
+                    + $"in {Path.GetDirectoryName(copy.Directory)}{(copy.Damage is null ? "" : $" ({copy.Damage})")}");
+            }
+        }
+
+        TellUnreadable();
+        if (_copies.Count == 0)
+            _output.WriteLine($"The disks of node {_target.Node} have no copy of the metadata.");
+    }
+
+    /// <summary>The copies of one history, the best first.</summary>
+    /// <param name="named">The name of one of them, or the directory of a copy from another host; null if there is no doubt.</param>
+    /// <exception cref="StartupException">There is none, or the operator has to choose.</exception>
+    public StoredCopy[] Choose(string? named)
+    {
+        if (named is not null)
+        {
+            StoredCopy copy = _copies.Find(one => one.Name == named) ?? Add(named);
+            return Histories.FirstOrDefault(history => history.Contains(copy))
+                ?? throw new StartupException($"{copy.Directory} cannot be used: {copy.Damage}");
+        }
+
+        StoredCopy[][] histories = [.. Histories];
+        if (histories is [var last, .. var earlier]
+            && Array.TrueForAll(earlier, other => other[0].End.TimeMs <= last[0].Manifest!.RestoredUntilMs))
+        {
+            TellUnreadable();
+            return last;
+        }
+
+        List();
+        throw histories.Length > 0
+            ? new StartupException(
+                "the disks have copies from before and after a restore or rollback, and each has changes that the other lacks. "
+                + "Nothing was changed: choose one with --copy NAME", ExitCode.Usage)
+            : new StartupException(
+                "no usable copy of the metadata was found, and nothing was changed. "
+                + (_target.ServerLine is null ? OnOtherHosts : "Mount and name all disks")
+                + ". A store below feature level 4 keeps no copies: restore a backup with 's3d restore --from BACKUP'");
+    }
+
+    private StoredCopy Add(string directory)
+    {
+        if (!Directory.Exists(directory))
+            throw new StartupException($"--copy {directory} is neither a name from --list nor a directory", ExitCode.Usage);
+        _copies.Add(StoredCopy.Open(new FileDisk(), Path.TrimEndingDirectorySeparator(Path.GetFullPath(directory))));
+        return _copies[^1];
+    }
+
+    private void TellUnreadable()
+    {
+        foreach (StoredCopy copy in _copies.Where(copy => copy.Manifest is null))
+            _output.WriteLine($"{copy.Directory} cannot be used: {copy.Damage}");
+    }
+}
