@@ -31,6 +31,9 @@ public sealed record ClusterView(
     /// <summary>Work that waits for an administrator after a restore or a rollback.</summary>
     public SafetyHolds Holds { get; init; } = new();
 
+    /// <summary>The write sessions, as of the last time that all rows were read.</summary>
+    public IReadOnlyList<SessionRow> Sessions { get; init; } = [];
+
     /// <summary>Write sessions that were closed, perhaps before their node has heard of it.</summary>
     public IReadOnlySet<uint> ClosedSessions { get; init; } = new HashSet<uint>();
 
@@ -94,6 +97,7 @@ public sealed record ClusterView(
             ClosedSessions = answer.Sessions.Where(session => session.Closed).Select(session => session.Id).ToHashSet(),
             MasterKey = cluster.KeyFingerprint.Memory,
             MasterKeys = cluster.MasterKeys,
+            Sessions = answer.Sessions,
             Use = answer.StorageUse.ToDictionary(use => use.StorageId, use => use.DataRows),
         }.WithCounts(answer);
     }

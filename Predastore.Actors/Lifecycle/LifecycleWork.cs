@@ -88,7 +88,7 @@ internal sealed partial class LifecycleWork(MaintenanceParts parts, LifecycleClo
         public async Task RunAsync(string after, CancellationToken cancel)
         {
             // The clock may have jumped since the round began.
-            if (parts.Cluster.Current?.Counters.IsClockAhead(_nowMs) == true && !Planted.Has(PlantedBug.JumpedClockBelieved))
+            if (parts.Cluster.Current?.Counters.IsClockAhead(_nowMs) == true)
                 return;
             await VersionsAsync(after, cancel).ConfigureAwait(false);
             if (!_isStale && rules.Rules.Any(rule => rule is { Enabled: true, AbortDays: > 0 }))

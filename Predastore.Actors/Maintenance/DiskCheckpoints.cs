@@ -15,7 +15,7 @@ internal enum MetadataAge
     /// <summary>The disk may hold shards that it does not know.</summary>
     Doubtful,
 
-    /// <summary>It has forgotten changes that it had committed.</summary>
+    /// <summary>It has forgotten changes that it had committed, or it is a clone that never had them.</summary>
     Older,
 }
 
@@ -34,8 +34,20 @@ internal static class DiskCheckpoints
     private const ulong BootsAheadMax = 1, UnrecordedBootsMax = 1, DoubtfulBootsMax = 2;
 
     /// <summary>What a disk should remember of the metadata.</summary>
-    public static DiskCheckpoint Of(long restoredMs, Counters counters, StorageRow disk)
-        => new() { RestoredMs = restoredMs, Origin = counters.Origin, Stamp = counters.Stamp, Boots = disk.Boots };
+    public static DiskCheckpoint Of(long restoredMs, Counters counters, StorageRow disk, params IEnumerable<SessionRow> sessions)
+    {
+        SessionRow last = sessions.MaxBy(session => session.Reported) ?? new();
+        return new DiskCheckpoint
+        {
+            RestoredMs = restoredMs,
+            Origin = counters.Origin,
+            Stamp = counters.Stamp,
+            Boots = disk.Boots,
+            Session = last.Id,
+            SessionNonce = last.Nonce,
+            SessionReported = last.Reported,
+        };
+    }
 
     /// <summary>Compares the metadata with a disk.</summary>
     /// <param name="seen">The checkpoint of the disk; an empty one if it has none.</param>
@@ -45,7 +57,8 @@ internal static class DiskCheckpoints
     {
         StorageRow? row = metadata.Storages.FirstOrDefault(storage => storage.Id == identity.Number);
         bool isRegistered = row?.DiskUuid == ByteString.CopyFrom(identity.DiskUuid.ToByteArray(bigEndian: true));
-        if (row is { Boots: 0 } || Planted.Has(PlantedBug.OlderMetadataBelieved))
+        bool isFirstSinceRestore = row is { Boots: 0 } && (seen.Origin == 0 || seen.Origin != metadata.Counters.Origin);
+        if (isFirstSinceRestore || Planted.Has(PlantedBug.OlderMetadataBelieved))
             return MetadataAge.Current;
         if (seen.Origin == 0)
             return isRegistered ? ByBootCount(identity.Boots, row!.Boots, metadata) : MetadataAge.Current;
@@ -53,15 +66,30 @@ internal static class DiskCheckpoints
         // Metadata from before a restore was put back. That may be right, but the disk has served another history since.
         if (seen.Origin != metadata.Counters.Origin)
             return seen.RestoredMs < metadata.Cluster.RestoredMs ? MetadataAge.Current : MetadataAge.Doubtful;
-        return seen.Stamp > metadata.Counters.Stamp || (isRegistered && seen.Boots > row!.Boots)
+        return seen.Stamp > metadata.Counters.Stamp || (isRegistered && seen.Boots > row!.Boots) || LacksSession(seen, metadata)
             ? MetadataAge.Older
             : MetadataAge.Current;
     }
 
-    /// <summary>True if a checkpoint from a cached view is later than the stored one, and so may replace it.</summary>
+    /// <summary>
+    /// True if the unknown shards of a restore were released without this disk: it was offline, or the restore ran on a clone.
+    /// </summary>
+    public static bool MissedRelease(DiskCheckpoint seen, QueryResult metadata)
+        => seen.Origin != 0 && seen.Origin != metadata.Counters.Origin && metadata.Holds is { KeepsUnknownShards: false };
+
+    /// <summary>
+    /// True if a checkpoint from a cached view is later than the stored one, and so may replace it. Session reports alone do not
+    /// count, because an idle store makes them too.
+    /// </summary>
     public static bool Advances(DiskCheckpoint stored, DiskCheckpoint next) => next.Origin == stored.Origin
-        ? next.Stamp >= stored.Stamp && next.Boots >= stored.Boots && !next.Equals(stored)
+        ? next.Stamp >= stored.Stamp && next.Boots >= stored.Boots && (next.Stamp, next.Boots) != (stored.Stamp, stored.Boots)
         : stored.Origin == 0 || next.RestoredMs > stored.RestoredMs;
+
+    // A clone that ran longer has higher counters. But it has closed the sessions of the original, and given later ids to others.
+    private static bool LacksSession(DiskCheckpoint seen, QueryResult metadata)
+        => metadata.Sessions.FirstOrDefault(session => session.Id == seen.Session) is { } known
+            ? known.Nonce != seen.SessionNonce || known.Reported < seen.SessionReported
+            : seen.Session > metadata.Counters.LastSession;
 
     private static MetadataAge ByBootCount(ulong boots, ulong recorded, QueryResult metadata)
     {

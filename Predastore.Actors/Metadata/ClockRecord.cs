@@ -1,3 +1,5 @@
+using Predastore.Shards;
+
 namespace Predastore.Actors.Metadata;
 
 /// <content>
@@ -15,7 +17,7 @@ public sealed partial class ClockRecord
     private const long SkewMsMax = 15 * TimeSpan.MillisecondsPerMinute;
 
     /// <summary>True if everything would look too old by this time.</summary>
-    public bool IsAhead(long nowMs) => nowMs - LastMs > GapMsMax;
+    public bool IsAhead(long nowMs) => nowMs - LastMs > GapMsMax && !Planted.Has(PlantedBug.JumpedClockBelieved);
 
     /// <summary>True if this time has passed already.</summary>
     public bool IsBehind(long nowMs) => nowMs < FloorMs - SkewMsMax;

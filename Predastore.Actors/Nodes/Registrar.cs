@@ -1,10 +1,10 @@
-using System.Security.Cryptography;
 using Google.Protobuf;
 using Microsoft.Extensions.Logging;
 using Predastore.Actors.Client;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Raft;
 using Predastore.Actors.Raft.Bootstrap;
+using Predastore.Shards;
 using Predastore.Shards.Disk;
 
 namespace Predastore.Actors.Nodes;
@@ -19,7 +19,8 @@ internal sealed class Registrar(
     /// <summary>Time between two attempts.</summary>
     public static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
 
-    private readonly byte[] _process = RandomNumberGenerator.GetBytes(16);
+    private readonly byte[] _process = Entropy.NewGuid().ToByteArray();
+    private readonly TimeProvider _time = objects.Maintenance.Time;
 
     public Task RegisterAsync(RaftReplica replica, ReplicaIdentity identity, CancellationToken cancel) => RegisterAsync(
         new Command
@@ -93,7 +94,7 @@ internal sealed class Registrar(
                 // No replica answers yet.
             }
 
-            await Task.Delay(Pause, cancel).ConfigureAwait(false);
+            await Task.Delay(Pause, _time, cancel).ConfigureAwait(false);
         }
     }
 
@@ -102,7 +103,7 @@ internal sealed class Registrar(
     {
         SayRange(command);
         command.FeatureLevel = CommandLevel.Of(command);
-        command.TimeMs = TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds();
+        command.TimeMs = _time.GetUtcNow().ToUnixTimeMilliseconds();
         for (int attempt = 0; ; attempt++)
         {
             // If the folder is an old copy, the group ignores this replica, so it never applies the command that refuses it. Ask other nodes as well.
@@ -122,7 +123,7 @@ internal sealed class Registrar(
                 // Repeat these commands until there is an answer. It is harmless to apply them twice.
             }
 
-            await Task.Delay(Pause, cancel).ConfigureAwait(false);
+            await Task.Delay(Pause, _time, cancel).ConfigureAwait(false);
         }
     }
 

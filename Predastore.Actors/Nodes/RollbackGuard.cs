@@ -22,12 +22,15 @@ internal sealed partial class RollbackGuard(
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
 
+    /// <summary>False in the simulation, which has only one thread.</summary>
+    public bool UsesDiskThreads { get; init; } = true;
+
     /// <summary>Compares a disk with the metadata, and then registers it.</summary>
     /// <exception cref="NodeRefusedException">The cluster refuses the disk, or the metadata is older than the disk.</exception>
     public async Task AdmitAsync(
         Registrar registrar, DiskIdentity identity, string directory, Func<Task<StorageRow>> register, CancellationToken cancel)
     {
-        DiskCheckpoint seen = await DiskThread.Start(FileIn(directory).Read).ConfigureAwait(false);
+        DiskCheckpoint seen = await OnDiskAsync(FileIn(directory).Read).ConfigureAwait(false);
         QueryResult metadata = await registrar.ReadClusterAsync(cancel).ConfigureAwait(false);
         MetadataAge age = DiskCheckpoints.Compare(seen, identity, metadata);
         if (age == MetadataAge.Older && !settings.AcceptsOlderMetadata && !hasStarted())
@@ -40,6 +43,11 @@ internal sealed partial class RollbackGuard(
                 await registrar.RegisterAsync(command, "the report of older metadata", cancel).ConfigureAwait(false);
             metadata = await registrar.ReadClusterAsync(cancel).ConfigureAwait(false);
         }
+        else if (DiskCheckpoints.MissedRelease(seen, metadata) && metadata.Cluster.FeatureLevel >= Feature.JobCursors)
+        {
+            Command hold = SafetyHolds.Place(SafetyHolds.ShardsName, $"disk {identity.Number} was last used with other metadata");
+            await registrar.RegisterAsync(hold, "the hold on unknown shards", cancel).ConfigureAwait(false);
+        }
 
         // Jobs must see the holds before the disk opens, also if another node has placed them a moment ago.
         if (metadata.Holds is { PausesJobs: true })
@@ -48,8 +56,8 @@ internal sealed partial class RollbackGuard(
         StorageRow row = await register().ConfigureAwait(false);
         if (metadata.Cluster.FeatureLevel >= Feature.RollbackDetection)
         {
-            DiskCheckpoint now = DiskCheckpoints.Of(metadata.Cluster.RestoredMs, metadata.Counters, row);
-            await DiskThread.Start(() => TryWrite(directory, now)).ConfigureAwait(false);
+            DiskCheckpoint now = DiskCheckpoints.Of(metadata.Cluster.RestoredMs, metadata.Counters, row, metadata.Sessions);
+            await OnDiskAsync(() => TryWrite(directory, now)).ConfigureAwait(false);
         }
     }
 
@@ -64,9 +72,9 @@ internal sealed partial class RollbackGuard(
             if (cluster.Current is not { FeatureLevel: >= Feature.RollbackDetection } view
                 || !view.Storages.TryGetValue(id, out StorageRow? row) || directoryOf(id) is not { } directory)
                 return;
-            DiskCheckpoint next = DiskCheckpoints.Of(view.RestoredMs, view.Counters, row);
-            if (!next.Equals(written)
-                && await DiskThread.Start(() => TryAdvance(directory, next)).WaitAsync(round.Cancel).ConfigureAwait(false))
+            DiskCheckpoint next = DiskCheckpoints.Of(view.RestoredMs, view.Counters, row, view.Sessions);
+            if ((written is null || DiskCheckpoints.Advances(written, next))
+                && await OnDiskAsync(() => TryAdvance(directory, next)).WaitAsync(round.Cancel).ConfigureAwait(false))
                 written = next;
         });
     }
@@ -79,6 +87,8 @@ internal sealed partial class RollbackGuard(
         => $"the metadata is an older copy: the disk {directory} has seen later changes. Nothing was deleted. Put the newest "
             + $"metadata directory back, or rebuild it with 's3d restore --from-disks --replace-metadata {(settings.System.Trust is null ? "--server DIR..." : "")}'. "
             + "To give up the later changes, start once with --accept-older-metadata";
+
+    private Task<T> OnDiskAsync<T>(Func<T> call) => UsesDiskThreads ? DiskThread.Start(call) : Task.FromResult(call());
 
     private CursorFile<DiskCheckpoint> FileIn(string directory) => new(disk, directory, DiskCheckpoints.FileName);
 
