@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Runs simulations from many seeds, and names each seed that fails. -s runs and shrinks one.
-# -r: Raft groups. -c: whole clusters. -l: two clusters with links between them. Without one of these, all three run.
-#   scripts/simulate.sh [-r | -c | -l] [FROM TO]   seeds FROM to TO (default 1 10000)
+# -r: Raft groups. -c: whole clusters. -l: two clusters with links between them. -o: operator actions. By default, all run.
+#   scripts/simulate.sh [-r|-c|-l|-o] [FROM TO]    seeds FROM to TO (default 1 10000)
 #   scripts/simulate.sh [-l] -s SEED               one seed; PREDA_BUG, PREDA_TROUBLES and PREDA_UNTIL change the run
 #   scripts/simulate.sh [-l] --planted [FROM TO]   count the seeds (default 1 200) that find each planted bug
 #   scripts/simulate.sh --crash [WORKLOADS]        cut the power at every I/O step of this many workloads (default 200)
@@ -34,6 +34,7 @@ fi
 case ${1:-} in
   -r) what=raft; shift ;;
   -c) what=cluster; shift ;;
+  -o) what=recovery; shift ;;
   -s) what=one; shift ;;
   --planted) what=planted; shift ;;
   --crash) what=crash; shift ;;
@@ -56,6 +57,7 @@ case $what in
     if [[ $what == all || $what == raft ]]; then run "$SIMULATION" RaftSimulationSpecs.Group_should || code=1; fi
     if [[ $what == all || $what == cluster ]]; then run "$SIMULATION" ClusterSimulationSpecs.Cluster_should || code=1; fi
     if [[ $what == all || $what == links ]]; then run "$SIMULATION" LinkSimulationSpecs.Two_clusters_should || code=1; fi
+    if [[ $what == all || $what == recovery ]]; then run "$SIMULATION" RecoverySimulationSpecs.Store_should || code=1; fi
     exit "$code"
     ;;
 esac

@@ -4,6 +4,7 @@ using Predastore.Shards;
 using Predastore.Simulation.Tests.Links;
 using Predastore.Simulation.Tests.Raft;
 using Predastore.Simulation.Tests.Store;
+using Predastore.Simulation.Tests.Store.Recovery;
 using Xunit;
 using Xunit.Abstractions;
 
@@ -67,6 +68,8 @@ public sealed class PlantedBugSpecs(ITestOutputHelper output)
     {
         if (Enum.TryParse(bug, out RaftFault fault))
             new RaftSimulation(SimSettings.Draw(seed, fault) with { Fault = planted ? fault : RaftFault.None }).Run();
+        else if (RecoveryPlan.ActionFor(bug) is not null)
+            RecoverySimulation.Run(RecoveryPlan.Draw(seed, bug, planted));
         else
             Seeds.Run(ClusterSettings.Draw(seed, bug) with { Bug = planted ? bug : "" }).Dispose();
     });

@@ -2,6 +2,7 @@ using Predastore.Actors.Objects;
 using Predastore.Simulation.Tests.Links;
 using Predastore.Simulation.Tests.Raft;
 using Predastore.Simulation.Tests.Store;
+using Predastore.Simulation.Tests.Store.Recovery;
 using Xunit;
 
 namespace Predastore.Simulation.Tests;
@@ -16,6 +17,10 @@ public sealed class RepeatSpecs
         using ClusterSimulation simulation = Seeds.Run(ClusterSettings.Draw(seed));
         return simulation.Digest.Value;
     });
+
+    [Fact]
+    public void Recovery_seeds_should_run_the_same_way_twice()
+        => AssertRepeats(3, seed => RecoverySimulation.Run(RecoveryPlan.Draw(seed)).Digest);
 
     [Fact]
     public void Seeds_of_two_clusters_should_run_the_same_way_twice()

@@ -18,29 +18,25 @@ internal sealed partial class ClusterSimulation
     private readonly Dictionary<(uint StorageId, ShardKey Shard, Guid Attempt), byte[]> _kept = [];
     private readonly Dictionary<(ByteString DataId, ulong Generation), ulong> _replaced = [];
 
-    /// <summary>The highest log index that anybody was told of: whoever asks from now on has to see it.</summary>
-    public ulong KnownTo { get; private set; }
-
-    /// <summary>Somebody was told of a log index.</summary>
-    public void Know(ulong index) => KnownTo = Math.Max(KnownTo, index);
-
     /// <summary>A shard was acknowledged: from now on a power cut may not take it away.</summary>
-    public void Keep(uint storageId, SegmentStore store, ShardKey shard, Guid attempt)
+    public override void Keep(uint storageId, SegmentStore store, ShardKey shard, Guid attempt, UInt128 digest)
     {
+        ObserveShard(storageId, shard, digest);
         _kept[(storageId, shard, attempt)] = HashOf(storageId, store, shard, attempt) ?? throw new InvariantException($"{shard} was acknowledged and is not there");
         _lost.Remove((shard, storageId));
     }
 
     /// <summary>Shards are about to be deleted: whether they are, a power cut may decide.</summary>
-    public void Forget(uint storageId, IEnumerable<ShardToDelete> shards)
+    public override IReadOnlyList<DeleteOutcome> Delete(uint storageId, SegmentStore store, IReadOnlyList<ShardToDelete> shards)
     {
         foreach (ShardToDelete shard in shards)
             foreach (var key in _kept.Keys.Where(k => k.StorageId == storageId && k.Shard == shard.Key && (shard.AttemptId ?? k.Attempt) == k.Attempt).ToArray())
                 _kept.Remove(key);
+        return store.Delete(shards);
     }
 
     /// <summary>A store was opened: everything it acknowledged is there as it was, but for what was damaged on purpose.</summary>
-    public void CheckKept(uint storageId, SegmentStore store)
+    public override void CheckKept(uint storageId, SegmentStore store)
     {
         foreach (((uint id, ShardKey shard, Guid attempt), byte[] hash) in _kept)
         {
@@ -102,7 +98,7 @@ internal sealed partial class ClusterSimulation
 }
 
 /// <summary>The metadata group as a process uses it; every answer has to know what anybody knew when it was asked for.</summary>
-internal sealed class ObservedMetadata(IMetadata inner, SimProcess process, ClusterSimulation simulation) : IMetadata
+internal sealed class ObservedMetadata(IMetadata inner, SimProcess process, SimWorld simulation) : IMetadata
 {
     public MetadataNews? News => inner.News;
 

@@ -15,7 +15,7 @@ internal sealed partial class ClusterSimulation
     private readonly HashSet<uint> _closedSessions = [];
 
     /// <summary>No two lives of a replica use the same request id, or a late answer would be taken for a new one.</summary>
-    public void ObserveRequest(SimReplica replica, ulong id)
+    public override void ObserveRequest(SimReplica replica, ulong id)
     {
         if (!_requests.TryAdd((replica.Id, id), replica.Life) && _requests[(replica.Id, id)] != replica.Life)
             Fail(new InvariantException($"{replica.Id} has used the request id {id} before it started anew"));

@@ -142,8 +142,6 @@ internal sealed partial class ClusterSimulation
         return [.. partitions];
     }
 
-    private SimReplica? Newest() => Hosts.Select(h => h.Process?.Replica).OfType<SimReplica>().MaxBy(r => r.Applied);
-
     internal static IReadOnlyList<ShardRow> AllOf(SegmentStore store)
     {
         byte[] last = new byte[ObjectHash.SizeBytes];

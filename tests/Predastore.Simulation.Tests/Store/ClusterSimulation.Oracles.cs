@@ -22,12 +22,12 @@ internal sealed partial class ClusterSimulation
     private uint _level = 1;
 
     /// <summary>The same entry gives the same result on every replica.</summary>
-    public void ObserveApply(SimReplica replica, CommittedEntry entry, ReadOnlySpan<byte> result)
+    public override void ObserveApply(SimReplica replica, CommittedEntry entry, ReadOnlySpan<byte> result)
     {
         ulong hash = SimMachine.Mix(SimMachine.Mix(SimMachine.Empty.Hash, entry.Position.Index), (ulong)result.Length);
         foreach (byte b in result)
             hash = (hash ^ b) * 1099511628211;
-        Oracles.ObserveApply(replica, entry.Position.Index, entry.Position.Term, hash);
+        Oracles!.ObserveApply(replica, entry.Position.Index, entry.Position.Term, hash);
         Digest.Add(hash);
         if (!entry.IsCommand)
             return;
@@ -119,7 +119,7 @@ internal sealed partial class ClusterSimulation
     }
 
     /// <summary>A position is sealed once: whoever stores a shard of an object stores the same tags, or a key met a nonce twice.</summary>
-    public void ObserveShard(uint storageId, ShardKey shard, UInt128 digest)
+    private void ObserveShard(uint storageId, ShardKey shard, UInt128 digest)
     {
         Digest.Add((ulong)digest ^ storageId);
         if (!_sealed.TryAdd(shard, digest) && _sealed[shard] != digest)

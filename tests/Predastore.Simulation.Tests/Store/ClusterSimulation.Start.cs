@@ -11,15 +11,8 @@ internal sealed partial class ClusterSimulation
 
     private async Task BootstrapAsync()
     {
-        var ring = new RingRow { Epoch = 1, DataShards = (uint)Settings.DataShards, ParityShards = (uint)Settings.ParityShards };
-        foreach (SimHost host in Hosts)
-            foreach (uint id in host.StorageIds)
-                ring.Members.Add(new RingMember { StorageId = id, Node = host.Node, Host = $"h{host.Node}", Weight = 1 });
         SimProcess first = Hosts[0].Process!;
-        await RegisterAsync(first, new Command
-        {
-            InitCluster = new InitCluster { ClusterId = ClusterId, Region = "r", Ring = ring, KeyFingerprint = ByteString.CopyFrom(new byte[16]) },
-        });
+        await RegisterAsync(first, InitCommand());
         foreach (SimHost host in Hosts)
         {
             foreach (uint id in host.StorageIds)

@@ -83,22 +83,6 @@ internal sealed partial class ClusterSimulation
         });
     }
 
-    private async Task GuardAsync(Task operation)
-    {
-        try
-        {
-            await operation;
-        }
-        catch (Exception error) when (error is StoreException or IOException or OperationCanceledException or Predastore.Shards.Protocol.ShardException)
-        {
-            // The cluster could not answer; what may have happened is in the history.
-        }
-        catch (Exception error) when (error is not Predastore.Testing.Disk.SimulatedCrashException)
-        {
-            Fail(error);
-        }
-    }
-
     // An answer counts only if the process that gave it was there to give it.
     private bool Answered(SimProcess gate)
     {

@@ -3,7 +3,7 @@ namespace Predastore.Simulation.Tests.Store;
 /// <summary>The clock of one process: virtual, a little fast or slow, and set wrong. Its timers die with the process.</summary>
 internal sealed class ProcessTime(SimProcess process, VirtualClock clock) : TimeProvider
 {
-    private static readonly DateTimeOffset Start = new(2030, 1, 1, 0, 0, 0, TimeSpan.Zero);
+    public static readonly DateTimeOffset Start = new(2030, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
     /// <inheritdoc/>
     public override long TimestampFrequency => TimeSpan.TicksPerSecond;

@@ -1,3 +1,4 @@
+using Predastore.Actors.Raft;
 using Predastore.Shards.Disk;
 using Predastore.Testing.Disk;
 
@@ -45,6 +46,9 @@ internal sealed class SimHost
 
     /// <summary>The running process, or null.</summary>
     public SimProcess? Process { get; set; }
+
+    /// <summary>The event with which an empty journal begins after a restore.</summary>
+    public JournalEvent? RestoredJournal { get; set; }
 
     /// <summary>Nothing starts here before this time.</summary>
     public long AwayUntil { get; set; }

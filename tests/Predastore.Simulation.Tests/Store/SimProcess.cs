@@ -23,19 +23,19 @@ internal sealed class SimProcess
 {
     private static readonly TimeSpan SessionTimeout = TimeSpan.FromSeconds(5);
 
-    private readonly ClusterSimulation _simulation;
+    private readonly SimWorld _simulation;
     private readonly VirtualClock _clock;
     private readonly Queue<Action> _frozen = new();
     private readonly Dictionary<uint, long> _heard = [];
     private readonly HashSet<(ByteString Data, int Shard)> _reporting = [];
 
-    public SimProcess(SimHost host, ClusterSimulation simulation, int life)
+    public SimProcess(SimHost host, SimWorld simulation, int life)
     {
         (Host, _simulation, _clock, Life) = (host, simulation, simulation.Clock, life);
         host.Process = this;
         Time = new ProcessTime(this, _clock);
         Topology = new NodeTopology(
-            new NodeSettings
+            Settings = new NodeSettings
             {
                 Node = host.Node,
                 Nodes = simulation.Hosts.ToDictionary(h => h.Node, h => new ControlAddress($"h{h.Node}", 1)),
@@ -49,7 +49,7 @@ internal sealed class SimProcess
         var client = new ShardClient(new SimTransport(this, simulation.Network, _clock), Time);
         Shards = new ShardAccess(
             host.Node, Service, client, Topology, simulation.Hosts.ToDictionary(h => h.Node, h => new Peer(h.Node, $"h{h.Node}", 2)), Time);
-        foreach (uint id in host.StorageIds.Except(host.NewDisks))
+        foreach (uint id in simulation.DisksToOpen(host))
             Open(id);
 
         IMetadata? local = null;
@@ -82,8 +82,6 @@ internal sealed class SimProcess
         }
 
         Watch();
-        foreach (uint id in host.NewDisks)
-            After(1, () => _ = JoinAsync(id));
         Every(3_000, ReadClusterAsync);
         KeepSession(new SessionReports(Objects.SessionOf(SessionKind.SessionGate)));
         KeepSession(new SessionReports(Objects.SessionOf(SessionKind.SessionMaintenance)));
@@ -103,6 +101,8 @@ internal sealed class SimProcess
     public bool Acts => Alive && !Host.Power.Crashed;
 
     public ProcessTime Time { get; }
+
+    public NodeSettings Settings { get; }
 
     public NodeTopology Topology { get; }
 
@@ -197,9 +197,10 @@ internal sealed class SimProcess
         Service.Serve(new StoreHandle(id, store.Store, store));
     }
 
-    private async Task JoinAsync(uint id)
+    /// <summary>Opens a disk once it is registered.</summary>
+    public async Task JoinAsync(uint id, Task registered)
     {
-        await _simulation.RegisterDiskAsync(this, id);
+        await registered;
         Do(() =>
         {
             Host.NewDisks.Remove(id);
@@ -235,7 +236,8 @@ internal sealed class SimProcess
         After(500, Watch);
     }
 
-    private void Every(int milliseconds, Func<Task> work)
+    /// <summary>Repeats work while the process lives, one round at a time.</summary>
+    public void Every(int milliseconds, Func<Task> work)
     {
         bool running = false;
         void Tick()
@@ -272,6 +274,7 @@ internal sealed class SimProcess
     {
         QueryResult answer = await Metadata.QueryAsync(
             new Query { GetCluster = new GetCluster { RingHistory = 1 } }, SessionTimeout, CancellationToken.None);
+        _simulation.ObserveCluster(this, answer);
         if (ClusterView.From(answer, Cluster.Current) is { } view)
             Cluster.Current = view;
     }

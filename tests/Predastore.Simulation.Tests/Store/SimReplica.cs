@@ -20,7 +20,7 @@ internal sealed class SimReplica : IObservedReplica, IReplicaHost, IRaftPeers
     private const int TickMs = 100;
 
     private readonly SimProcess _process;
-    private readonly ClusterSimulation _simulation;
+    private readonly SimWorld _simulation;
     private readonly JournalWriter _writer = new();
     private readonly IOrderedKv _journal;
     private readonly JournalFold _durable = new();
@@ -28,7 +28,7 @@ internal sealed class SimReplica : IObservedReplica, IReplicaHost, IRaftPeers
     private long _sequence;
     private long _diskBusyUntil;
 
-    public SimReplica(SimProcess process, ClusterSimulation simulation, RaftSettings raft, ulong seed)
+    public SimReplica(SimProcess process, SimWorld simulation, RaftSettings raft, ulong seed)
     {
         (_process, _simulation) = (process, simulation);
         Id = new ReplicaId(process.Node, 1);
@@ -49,7 +49,7 @@ internal sealed class SimReplica : IObservedReplica, IReplicaHost, IRaftPeers
         if (_sequence == 0)
         {
             // The bootstrap has agreed on it before anybody votes.
-            var founding = new JournalEvent
+            JournalEvent founding = host.RestoredJournal?.Clone() ?? new JournalEvent
             {
                 Term = 1,
                 Installed = new SnapshotMeta { Configuration = simulation.Founding.ToWire() },
@@ -109,7 +109,7 @@ internal sealed class SimReplica : IObservedReplica, IReplicaHost, IRaftPeers
     {
         if (!_loop.Receive(message))
             throw new InvariantException($"a replica got {message.GetType().Name}");
-        _simulation.Oracles.Observe(this);
+        _simulation.Oracles?.Observe(this);
     }
 
     /// <summary>A snapshot arrives: as the data plane takes it in.</summary>
@@ -137,7 +137,7 @@ internal sealed class SimReplica : IObservedReplica, IReplicaHost, IRaftPeers
     {
         Append(saved);
         durable();
-        _simulation.Oracles.Observe(this);
+        _simulation.Oracles?.Observe(this);
     });
 
     void IReplicaHost.DeleteEarlierEvents()
@@ -160,7 +160,7 @@ internal sealed class SimReplica : IObservedReplica, IReplicaHost, IRaftPeers
     void IRaftPeers.Send(uint node, IMessage message)
     {
         if (message is RaftMessage raft)
-            _simulation.Oracles.ObserveSend(this, raft);
+            _simulation.Oracles?.ObserveSend(this, raft);
         if (((message as ReadRequest)?.Id ?? (message as ProposeRequest)?.Id) is { } request)
             _simulation.ObserveRequest(this, request);
         _simulation.Network.Send(_process, node, message);
@@ -204,7 +204,7 @@ internal sealed class SimReplica : IObservedReplica, IReplicaHost, IRaftPeers
         _journal.Write(batch, sync: true);
         _sequence++;
         _durable.Add(read);
-        _simulation.Oracles.ObserveWrite(this, read);
+        _simulation.Oracles?.ObserveWrite(this, read);
     }
 
     public string Describe() => $"{Id} {Node.Role} of {Node.Leader}, term {Node.Term}, commit {Node.Commit}, applied {Applied}, log "

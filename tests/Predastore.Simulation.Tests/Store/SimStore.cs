@@ -12,11 +12,11 @@ namespace Predastore.Simulation.Tests.Store;
 internal sealed class SimStore : MinimalActorRef
 {
     private readonly SimProcess _process;
-    private readonly ClusterSimulation _simulation;
+    private readonly SimWorld _simulation;
     private readonly StoreQueue _queue;
     private readonly StoreUpkeep _upkeep;
 
-    public SimStore(SimProcess process, ClusterSimulation simulation, uint storageId)
+    public SimStore(SimProcess process, SimWorld simulation, uint storageId)
     {
         (_process, _simulation, StorageId) = (process, simulation, storageId);
         Store = Open(process, simulation, storageId);
@@ -38,7 +38,7 @@ internal sealed class SimStore : MinimalActorRef
 
     protected override void TellInternal(object message, IActorRef sender) => _queue.Receive(message);
 
-    private static SegmentStore Open(SimProcess process, ClusterSimulation simulation, uint storageId)
+    private static SegmentStore Open(SimProcess process, SimWorld simulation, uint storageId)
     {
         SimHost host = process.Host;
         SegmentStoreOptions options = simulation.OptionsOf(host, storageId) with
@@ -73,8 +73,7 @@ internal sealed class SimStore : MinimalActorRef
             {
                 if (results[i].Outcome != CommitOutcome.Committed)
                     continue;
-                _simulation.ObserveShard(StorageId, writers[i]!.Request.Shard, commits[i].Digest);
-                _simulation.Keep(StorageId, Store, writers[i]!.Request.Shard, writers[i]!.Request.AttemptId);
+                _simulation.Keep(StorageId, Store, writers[i]!.Request.Shard, writers[i]!.Request.AttemptId, commits[i].Digest);
             }
         }
         catch (InvariantException broken)
@@ -87,10 +86,7 @@ internal sealed class SimStore : MinimalActorRef
     }
 
     private IReadOnlyList<DeleteOutcome> Delete(IReadOnlyList<ShardToDelete> shards)
-    {
-        _simulation.Forget(StorageId, shards);
-        return Store.Delete(shards);
-    }
+        => _simulation.Delete(StorageId, Store, shards);
 
     private void LookAfter()
     {
@@ -99,7 +95,7 @@ internal sealed class SimStore : MinimalActorRef
     }
 
     /// <summary>Fails the run if the upkeep logs an error that the disk did not cause.</summary>
-    private sealed class FaultLog(ClusterSimulation simulation) : LoggingAdapterBase(DefaultLogMessageFormatter.Instance)
+    private sealed class FaultLog(SimWorld simulation) : LoggingAdapterBase(DefaultLogMessageFormatter.Instance)
     {
         public override bool IsDebugEnabled => false;
 

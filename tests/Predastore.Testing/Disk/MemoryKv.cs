@@ -55,6 +55,24 @@ public sealed class MemoryKvFactory(CrashPoint? power = null) : IOrderedKvFactor
         }
     }
 
+    /// <summary>Replaces the databases below a directory of another factory with durable copies of those here.</summary>
+    public void CopyTo(MemoryKvFactory target, string directory)
+    {
+        lock (_sync)
+        {
+            foreach (string path in target._stores.Keys.Where(IsBelow).ToArray())
+                target._stores.Remove(path);
+            foreach (string path in _stores.Keys.Where(IsBelow))
+            {
+                MemoryKvStore copy = target._stores[path] = new MemoryKvStore { Damaged = _stores[path].Damaged };
+                copy.Push(_stores[path].Current);
+                copy.Harden();
+            }
+        }
+
+        bool IsBelow(string path) => path.StartsWith(directory + "/", StringComparison.Ordinal);
+    }
+
     /// <summary>True if some row shows these bytes.</summary>
     public bool Contains(ReadOnlySpan<byte> bytes)
     {

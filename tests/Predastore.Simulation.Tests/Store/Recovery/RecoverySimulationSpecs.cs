@@ -1,0 +1,29 @@
+using Xunit;
+using Xunit.Abstractions;
+
+namespace Predastore.Simulation.Tests.Store.Recovery;
+
+/// <summary>Fresh seeds of single servers and clusters with operator actions.</summary>
+[Collection("seeds")]
+public sealed class RecoverySimulationSpecs(ITestOutputHelper output)
+{
+    private const int SeedsInTests = 8, SeedsInCi = 24;
+
+    [Fact]
+    public void Store_should_never_destroy_the_last_copy_of_an_acknowledged_write()
+    {
+        SeedRange range = SeedRange.Choose(SeedsInTests, SeedsInCi);
+        output.WriteLine($"Seeds of operator actions: {range}");
+        TimeSpan before = Environment.CpuUsage.TotalTime;
+        int writes = 0;
+        (int seeds, ulong digest) = range.Run(seed =>
+        {
+            (ulong Digest, int Writes) run = RecoverySimulation.Run(
+                RecoveryPlan.Draw(seed, Environment.GetEnvironmentVariable("PREDA_LEAN") ?? ""));
+            Interlocked.Add(ref writes, run.Writes);
+            return run.Digest;
+        }, seed => $"-o {seed} {seed}", SeedRunner.Until);
+        output.WriteLine($"{seeds} seeds, digest {digest:x16}, {writes} writes, CPU {Environment.CpuUsage.TotalTime - before}");
+        Assert.True(seeds < SeedsInTests || writes > seeds * 12, "the simulation hardly writes anything");
+    }
+}
