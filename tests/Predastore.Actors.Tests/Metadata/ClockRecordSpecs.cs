@@ -14,7 +14,8 @@ public sealed class ClockRecordSpecs : IDisposable
     public ClockRecordSpecs()
     {
         _bucket = _bench.Bucket(objectLock: true);
-        Run(new() { UpdateBucket = new() { Name = "b", DefaultRetention = new() { Mode = LockMode.LockCompliance, Days = 30 } } });
+        var rule = new DefaultRetention { Mode = LockMode.LockCompliance, Days = 30 };
+        Run(new() { UpdateBucket = new() { Name = "b", SetDefaultRetention = true, DefaultRetention = rule } });
         Run(new() { RaiseLevel = new() { Level = 2 } });
         Run(new() { RaiseLevel = new() { Level = 3, Origin = 7 } });
     }

@@ -111,8 +111,9 @@ internal sealed class StoreUnderTest : TimeProvider, IAsyncDisposable
         }
 
         ClusterFolder files = _cluster.Files;
+        restore = [.. restore, files.KeyFile, "--config", files.ConfigFile, "--base-path", files.Path, "--replace-metadata"];
         foreach (int node in _cluster.Nodes)
-            Require(await RunAsync([.. restore, files.KeyFile, "-c", files.ConfigFile, "--base-path", files.Path, "--node", $"{node}"]));
+            Require(await RunAsync([.. restore, "--node", $"{node}"]));
         await new Administrator(_cluster).StartRestoredAsync();
     }
 
