@@ -119,7 +119,8 @@ public sealed class ClusterNode : IAsyncDisposable
 
         Jobs.Cursors = new JobCursors(metadata, () => Store.FeatureLevel, TimeProvider.System);
         Maintenance = new NodeMaintenance(_objects, peers, _log);
-        Scrubs = new NodeScrubs(_disk, _objects.Maintenance, peers, _log);
+        Scrubs = new NodeScrubs(_disk, _objects.Maintenance, peers, _log) { Replica = _replica?.Scrub };
+        _replica?.Machine.Quarantined += why => Log.Quarantined(_log, why);
         _diskMetrics = new DiskMetrics(settings.Meters);
         var opener = new DiskOpener(_disk, databases, _diskMetrics, Scrubs.IndexRebuilt, _log, settings)
         {
@@ -352,6 +353,8 @@ public sealed class ClusterNode : IAsyncDisposable
                 await Task.Delay(Registrar.Pause, cancel).ConfigureAwait(false);
             _readiness.Joined = true;
             Log.Joined(_log, Node);
+            if (_replica is not null)
+                loops.Add(Jobs.RunAsync(_replica.Scrub.JobOf(_objects.Maintenance.Settings), cancel));
             var counts = new BootCounts(_disk, Disks, registrar, TimeOf("predastore.count-interval"), _log);
             Disks.RunForEach(id => [counts.OfDisk(id), rollbacks.JobOf(id, Disks.FolderOf)]);
             Job[] jobs = [.. counts.Jobs(_replica?.Raft, refused => _ended.TrySetException(refused)), _clocks.Job, .. Masters.Jobs()];

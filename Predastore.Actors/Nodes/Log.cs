@@ -11,6 +11,9 @@ internal static partial class Log
     [LoggerMessage(2, LogLevel.Critical, "Node {Node} cannot join the cluster: {Why}")]
     public static partial void NotJoined(ILogger log, uint node, string why);
 
+    [LoggerMessage(160, LogLevel.Warning, "A state of the metadata was quarantined: {Why}")]
+    public static partial void Quarantined(ILogger log, string why);
+
     [LoggerMessage(3, LogLevel.Warning, "Node {Node} is joining the cluster with a problem: {What}")]
     public static partial void Joining(ILogger log, uint node, string what);
 

@@ -2,6 +2,7 @@ using Akka.Hosting;
 using Google.Protobuf;
 using Microsoft.Extensions.Logging;
 using Predastore.Actors.Client;
+using Predastore.Actors.DiskCopies;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Maintenance;
 using Predastore.Actors.Metadata;
@@ -10,6 +11,9 @@ using Predastore.Actors.Raft;
 using Predastore.Actors.Raft.Bootstrap;
 using Predastore.Actors.Raft.Core;
 using Predastore.Actors.Raft.History;
+using Predastore.Actors.Raft.Journal;
+using Predastore.Actors.Raft.Mirror;
+using Predastore.Actors.Raft.Repair;
 using Predastore.Actors.Serialization;
 using Predastore.Actors.Stores;
 using Predastore.Shards.Disk;
@@ -34,8 +38,12 @@ internal sealed class NodeReplica : IDisposable
     {
         _raftMetrics = new RaftMetrics(settings.Meters);
         _copies = ReplicaCopies.Open(settings, folder, disk, databases);
+        if (_copies is null)
+            JournalRewrite.Resume(disk, ReplicaFolder.JournalOf(folder));
+        (IDisk plainDisk, IOrderedKvFactory plainDatabases) = (disk, databases);
+        RecoveryAdvice advice = AdviceOf(settings, folder);
         (disk, databases) = (_copies?.Mirror.Disk ?? disk, _copies?.Mirror.Databases ?? databases);
-        Machine = new MetadataMachine(ReplicaFolder.StateOf(folder), disk, databases) { Listeners = listeners };
+        Machine = new MetadataMachine(ReplicaFolder.StateOf(folder), disk, databases, folder) { Listeners = listeners };
         _space = new MetadataSpace(disk, folder, TimeProvider.System);
         _watch = new FolderWatch(disk, databases, folder) { IsAlone = settings.System.Timing == TimingProfile.Alone };
         var raft = new RaftReplicaSettings
@@ -60,15 +68,20 @@ internal sealed class NodeReplica : IDisposable
             {
                 History = new HistorySettings(disk, folder, history),
                 Copy = DiskCopies,
+                Advice = advice,
+                Compaction = settings.Compaction ?? shell.Compaction,
                 KeepsMore = () => Machine.ClusterFeatureLevel >= Feature.RaftHistory,
             },
         };
         // A node that never has a peer need not wait for one, and sends no heartbeats.
-        Raft = RaftReplica.Open(settings.System.Timing != Hosting.TimingProfile.Alone ? raft : raft with
+        Raft = Open(advice, settings.System.Timing != Hosting.TimingProfile.Alone ? raft : raft with
         {
             BootstrapInterval = TimeSpan.FromMilliseconds(50),
             Shell = shell => raft.Shell(shell) with { TickInterval = TimeSpan.FromMilliseconds(400), Core = new() { ElectionTicks = 1 } },
         });
+        Scrub = new ReplicaScrub(Raft, Machine, _copies?.Mirror, plainDisk, plainDatabases, TimeProvider.System);
+        Machine.Quarantined += _ => Scrub.BeginNow();
+        _copies?.SourceDamaged += Scrub.BeginNow;
         _copies?.Begin(Raft);
         _copies?.Mirror.Moved += Raft.Group.Fail;
         _watch.Start(Raft, TimeProvider.System);
@@ -91,6 +104,8 @@ internal sealed class NodeReplica : IDisposable
 
     /// <summary>The copies on the data disks. Set before the actors start.</summary>
     public IStateCopy? DiskCopies { get; set; }
+
+    public ReplicaScrub Scrub { get; }
 
     /// <summary>Commands and queries through this replica.</summary>
     public MetadataReplica Local { get; }
@@ -150,6 +165,27 @@ internal sealed class NodeReplica : IDisposable
         _copies?.Dispose();
         _raftMetrics.Dispose();
     }
+
+    private static RaftReplica Open(RecoveryAdvice advice, RaftReplicaSettings settings)
+    {
+        try
+        {
+            return RaftReplica.Open(settings);
+        }
+        catch (IdentityException error) when (error.Fault == IdentityFault.Damaged)
+        {
+            throw new IdentityException(error.Fault, advice.For(error.Message, isSoleVoter: settings.DbNodes.Count == 1));
+        }
+    }
+
+    private static RecoveryAdvice AdviceOf(ClusterNodeSettings settings, string folder) => new(settings.System.Node)
+    {
+        Target = settings.RestoreOptions,
+        Directories = () => settings.StorageFolders.Values.Select(MirrorSettings.CopyOn).Prepend(folder)
+            .Where(copy => Directory.Exists(ReplicaFolder.JournalOf(copy)) || Directory.Exists(ReplicaFolder.StateOf(copy))),
+        HasCopyOnDisks = () => settings.StorageFolders.Values.Select(disk => Path.Combine(disk, StoredCopy.RootName))
+            .Any(copies => Directory.Exists(copies) && StrayFiles.OtherNamesIn(copies).Any()),
+    };
 
     private static string RoleOf(RaftStatus replica) => replica.Phase switch
     {

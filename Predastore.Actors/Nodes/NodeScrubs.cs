@@ -38,6 +38,9 @@ public sealed class NodeScrubs
         return [.. replies.OfType<ScrubReply>().SelectMany(reply => reply.StorageIds).Order()];
     }
 
+    /// <summary>The scrub of this node's metadata replica; null if it has none.</summary>
+    internal ReplicaScrub? Replica { get; init; }
+
     /// <summary>Verifies single extents of a disk for its compaction.</summary>
     internal ExtentCheck CheckOf(uint storageId) => new(_maintenance, storageId, _log);
 
@@ -106,6 +109,8 @@ public sealed class NodeScrubs
             }
         }
 
+        if (request.StorageIds.Count == 0 || reply.StorageIds.Count > 0)
+            Replica?.BeginNow();
         return reply;
     }
 }

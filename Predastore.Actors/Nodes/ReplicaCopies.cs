@@ -17,6 +17,9 @@ internal sealed class ReplicaCopies(ClusterNodeSettings settings, ReplicaMirror 
 
     private volatile int _wanted = mirror.Copies;
 
+    /// <summary>Called if no copy can be made, because the one in use is damaged.</summary>
+    public event Action? SourceDamaged;
+
     public ReplicaMirror Mirror => mirror;
 
     /// <summary>How many copies there should be.</summary>
@@ -76,7 +79,16 @@ internal sealed class ReplicaCopies(ClusterNodeSettings settings, ReplicaMirror 
 
     private void KeepOrFail(RaftReplica replica, int parity, CancellationToken cancel)
     {
-        Keep(replica, parity, cancel);
+        try
+        {
+            Keep(replica, parity, cancel);
+        }
+        catch (KvException error) when (error.Failure == KvFailure.Damaged)
+        {
+            SourceDamaged?.Invoke();
+            throw new ExpectedFault(error.Message);
+        }
+
         if (mirror.Copies < Wanted && mirror.Troubles.ToArray() is [_, ..] troubles)
             throw new ExpectedFault(string.Join("; ", troubles));
     }

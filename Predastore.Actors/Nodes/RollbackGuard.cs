@@ -85,7 +85,7 @@ internal sealed partial class RollbackGuard(
 
     private string Refusal(string directory)
         => $"the metadata is an older copy: the disk {directory} has seen later changes. Nothing was deleted. Put the newest "
-            + $"metadata directory back, or rebuild it with 's3d restore --from-disks --replace-metadata {(settings.System.Trust is null ? "--server DIR..." : "")}'. "
+            + $"metadata directory back, or rebuild it with 's3d restore --from-disks {settings.RestoreOptions}'. "
             + "To give up the later changes, start once with --accept-older-metadata";
 
     private Task<T> OnDiskAsync<T>(Func<T> call) => UsesDiskThreads ? DiskThread.Start(call) : Task.FromResult(call());

@@ -30,11 +30,17 @@ public interface IStateMachine : IDisposable
     int Scale => 1;
 
     /// <summary>
-    /// Opens the state in the folder that the journal names, and deletes every other folder: what was received and not committed.
+    /// Opens the state in the folder that the journal names, and quarantines every other folder, and a damaged one.
     /// A folder that is missing or damaged is made anew, at (0, 0): the log, or a snapshot from a peer, fills it.
     /// </summary>
     /// <param name="folder">A name given out by <see cref="ISnapshotSink.Complete"/>; empty before the first snapshot.</param>
     void Open(string folder);
+
+    /// <summary>Opens the state, and treats one that ends before the entry <paramref name="needed"/> as damaged.</summary>
+    void Open(string folder, ulong needed) => Open(folder);
+
+    /// <summary>Why the state was made anew when it was last opened; null if it was not.</summary>
+    string? Damage => null;
 
     /// <summary>
     /// Applies entries in order. Deterministic: state and results depend on nothing but the state before and the entries. After a crash

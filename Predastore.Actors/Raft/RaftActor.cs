@@ -3,6 +3,7 @@ using Akka.Event;
 using Akka.Persistence;
 using Predastore.Actors.Raft.Core;
 using Predastore.Actors.Raft.Journal;
+using Predastore.Actors.Raft.Repair;
 
 namespace Predastore.Actors.Raft;
 
@@ -18,6 +19,7 @@ public sealed class RaftActor : ReceivePersistentActor, IReplicaHost
     /// <summary>Under which the journal keeps its events.</summary>
     internal const string JournalId = "raft";
 
+    private readonly RaftShellSettings _settings;
     private readonly RaftGroup _group;
     private readonly IActorRef _self;
     private readonly LoopTurns _turns;
@@ -28,7 +30,7 @@ public sealed class RaftActor : ReceivePersistentActor, IReplicaHost
     /// <summary>Creates the actor; it attaches itself to the group.</summary>
     public RaftActor(RaftShellSettings settings, RaftGroup group)
     {
-        (_group, _self) = (group, Self);
+        (_settings, _group, _self) = (settings, group, Self);
         _turns = new LoopTurns(settings.Peers, ((IReplicaHost)this).Post);
         var journal = new JournalFold(settings.Initial);
         JournalPluginId = RaftJournal.PluginId;
@@ -77,8 +79,8 @@ public sealed class RaftActor : ReceivePersistentActor, IReplicaHost
     /// <inheritdoc/>
     protected override void OnRecoveryFailure(Exception reason, object? message = null)
     {
-        _failure = reason.Message;
-        base.OnRecoveryFailure(reason, message);
+        if (!GivesUp(reason, _settings.Nodes.Count == 1))
+            base.OnRecoveryFailure(reason, message);
     }
 
     /// <inheritdoc/>
@@ -92,6 +94,20 @@ public sealed class RaftActor : ReceivePersistentActor, IReplicaHost
     protected override void OnPersistRejected(Exception cause, object @event, long sequenceNr)
         => throw new IOException($"The journal rejected event {sequenceNr}.", cause);
 
+    // Trying again cannot repair damage. A node with peers goes on serving through them, and the only voter ends its node.
+    private bool GivesUp(Exception error, bool isSoleVoter)
+    {
+        _failure = error.Message;
+        if (error.GetBaseException() is not ((JournalDamagedException or StateLostException) and var damage))
+            return false;
+        _failure = _settings.Advice.For(damage.Message, isSoleVoter);
+        if (isSoleVoter)
+            _settings.GiveUp(_failure);
+        else
+            Log.Error("{0}", _failure);
+        return isSoleVoter;
+    }
+
     private void Start(RaftShellSettings settings, JournalFold journal)
     {
         try
@@ -100,8 +116,10 @@ public sealed class RaftActor : ReceivePersistentActor, IReplicaHost
         }
         catch (Exception error)
         {
-            _failure = error.Message;
-            throw;
+            if (!GivesUp(error, journal.State.Log.Membership.Voters is [var only] && only == settings.Self))
+                throw;
+            Context.Stop(Self);
+            return;
         }
 
         _turns.Serve(_loop.Receive);

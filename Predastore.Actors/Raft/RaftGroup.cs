@@ -73,6 +73,9 @@ public sealed class RaftGroup(TimeProvider? time = null) : IRaftGroup
     /// <summary>The state was found damaged: the replica stops and opens it anew.</summary>
     public void Fail(string reason) => _post(new RaftRequests.Fail(reason));
 
+    /// <summary>Asks the replica to write its vote and its whole log again, as one event.</summary>
+    internal void RewriteJournal() => _post(new RaftRequests.Rewrite());
+
     /// <inheritdoc/>
     public async Task<ProposeResult> Propose(ReadOnlyMemory<byte> command, TimeSpan timeout, bool grows = false)
     {
@@ -156,6 +159,9 @@ internal static class RaftRequests
 
     /// <summary>Ends the pause of an idle group.</summary>
     public sealed record Wake : INoSerializationVerificationNeeded;
+
+    /// <summary>The journal on disk is damaged.</summary>
+    public sealed record Rewrite : INoSerializationVerificationNeeded;
 
     /// <summary>The state cannot be used any more.</summary>
     public sealed record Fail(string Reason) : INoSerializationVerificationNeeded;

@@ -22,6 +22,7 @@ public sealed class RaftReplica : IAsyncDisposable
     private readonly TaskCompletionSource<ReplicaIdentity> _identified = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource<string> _refused = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile ReplicaIdentity? _identity;
+    private JournalRewrite? _rewrite;
     private ActorSystem? _system;
     private IActorRef _actor = ActorRefs.Nobody;
 
@@ -62,12 +63,17 @@ public sealed class RaftReplica : IAsyncDisposable
     public Task<string> Refused => _refused.Task;
 
     /// <summary>The setup that its actor systems need.</summary>
-    public JournalSetup Journal => new(Settings.Databases, _folder.JournalPath, Settings.Disk);
+    public JournalSetup Journal => new(Settings.Databases, _folder.JournalPath, Settings.Disk)
+    {
+        TakeRewrite = () => Interlocked.Exchange(ref _rewrite, null),
+    };
 
     /// <summary>Names this start of the program, 16 B: two starts with one boot count are two copies of a folder.</summary>
     public byte[] Nonce { get; } = RandomNumberGenerator.GetBytes(16);
 
     internal RaftBulk Bulk { get; }
+
+    internal ReplicaFolder Folder => _folder;
 
     /// <summary>The number of a start that messages carry, from its nonce; 0 if it has none.</summary>
     public static ulong ProcessOf(ReadOnlySpan<byte> nonce) => nonce.Length < 8 ? 0 : Math.Max(1, BinaryPrimitives.ReadUInt64BigEndian(nonce));
@@ -125,6 +131,13 @@ public sealed class RaftReplica : IAsyncDisposable
         _identified.TrySetResult(identity);
     }
 
+    /// <summary>Replaces the journal on disk by what the running replica has in memory.</summary>
+    internal void Rewrite(JournalRewrite rewrite)
+    {
+        Volatile.Write(ref _rewrite, rewrite);
+        Group.RewriteJournal();
+    }
+
     internal void Refuse(string reason)
     {
         lock (_lock)
@@ -158,6 +171,7 @@ public sealed class RaftReplica : IAsyncDisposable
             {
                 Nodes = Settings.DbNodes,
                 HasRoom = Settings.HasRoom,
+                GiveUp = Refuse,
             });
 
             // The supervisor keeps the path and forwards to its child, which is another one after each failure.

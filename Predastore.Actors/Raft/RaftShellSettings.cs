@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Predastore.Actors.Raft.Core;
 using Predastore.Actors.Raft.History;
+using Predastore.Actors.Raft.Repair;
 
 namespace Predastore.Actors.Raft;
 
@@ -38,6 +39,12 @@ public sealed record RaftShellSettings(
 
     /// <summary>A copy of the state outside the replica's directory; null if there is none.</summary>
     public IStateCopy? Copy { get; init; }
+
+    /// <summary>What to tell the operator about damage that the replica cannot repair.</summary>
+    public RecoveryAdvice Advice { get; init; } = new(Self.Node);
+
+    /// <summary>Ends the node with a message, because its replica is damaged and no other can help.</summary>
+    public Action<string> GiveUp { get; init; } = static _ => { };
 
     /// <summary>
     /// True once the cluster has the feature level for the history and for snapshots that resume. Asked by the replica's thread.

@@ -21,6 +21,7 @@ internal sealed partial class ReplicaLoop
 
     // True from the beginning of a flush until the journal is cut.
     private bool _compacting;
+    private bool _rewriteDue;
     private bool _trimming;
     private int _trimTicks;
 
@@ -37,6 +38,12 @@ internal sealed partial class ReplicaLoop
             Cut(flushed);
         if (_node.AwaitsState || _compacting)
             return;
+        if (_rewriteDue && Applied >= _node.Log.BaseIndex)
+        {
+            _rewriteDue = false;
+            _host.Persist(Compaction.Event(_node.Log, _node.Log.BaseIndex, _node.Term, _node.VotedFor, _folder), static () => { });
+        }
+
         ulong? to = _settings.Compaction.Times(_state.Scale).Due(_node.Log, Applied, LastUnneededInMemory());
         if (to is null && (_replayTo == 0 || Applied < _replayTo))
             return;
@@ -61,6 +68,13 @@ internal sealed partial class ReplicaLoop
             if (to > 0)
                 _settings.Copy?.Reach(to, _ending.Token);
         });
+    }
+
+    private void OnRewrite()
+    {
+        _rewriteDue = true;
+        if (!_node.IsReadyOut)
+            CompactIfDue();
     }
 
     private void OnFlushed(Flushed flushed)

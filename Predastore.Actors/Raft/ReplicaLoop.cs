@@ -4,6 +4,7 @@ using Akka.Event;
 using Predastore.Actors.Raft.Core;
 using Predastore.Actors.Raft.History;
 using Predastore.Actors.Raft.Journal;
+using Predastore.Actors.Raft.Repair;
 
 namespace Predastore.Actors.Raft;
 
@@ -23,24 +24,21 @@ internal sealed partial class ReplicaLoop
     private readonly RequestBook _book;
     private readonly IStateMachine _state;
     private string _folder;
+    private string _whyStateless = "";
     private bool _pumping;
     private (RaftRole Role, ulong Term, ReplicaId Leader) _announced;
 
     /// <summary>Opens the state that the journal names, and publishes that the replica runs.</summary>
     /// <exception cref="JournalDamagedException">The journal and the state do not belong together.</exception>
+    /// <exception cref="StateLostException">It is the only voter, and cannot rebuild its state.</exception>
     public ReplicaLoop(RaftShellSettings settings, RaftGroup group, JournalFold journal, IReplicaHost host, ILoggingAdapter log)
     {
         (_settings, _group, _host, _log, _state, _folder) = (settings, group, host, log, settings.Machine, journal.Folder);
         RaftState recovered = journal.State;
         RaftLog entries = recovered.Log;
-        _state.Open(_folder);
+        _state.Open(_folder, entries.BaseIndex);
         RequireJournalOfState(entries);
-        if (Applied < entries.BaseIndex)
-        {
-            _log.Warning("The state of replica {0} ends at {1}, but its log begins only after {2}; it fetches the state from the leader and serves no reads until then",
-                settings.Self, Applied, entries.BaseIndex);
-        }
-
+        SnapshotMeta? rebuilt = Applied < entries.BaseIndex ? RebuildState(entries) : null;
         if (Applied > entries.BaseIndex)
             settings.Copy?.Applied(entries.Slice(entries.BaseIndex + 1, Applied, long.MaxValue));
         if (entries.LastIndex > Applied + (ulong)settings.ReplayMax)
@@ -56,6 +54,8 @@ internal sealed partial class ReplicaLoop
         Publish();
         _log.Info("Replica {0} is at term {1}, log ({2}, {3}], applied {4}: {5}",
             settings.Self, recovered.Term, entries.BaseIndex, entries.LastIndex, Applied, entries.Membership);
+        if (rebuilt is not null && _node.InstallSnapshot(rebuilt, settings.Self))
+            Wake();
     }
 
     /// <summary>The message that the host sends every <see cref="RaftShellSettings.TickInterval"/>.</summary>
@@ -103,6 +103,7 @@ internal sealed partial class ReplicaLoop
             case ReachPing ping: OnPing(ping); break;
             case ReachPong pong: OnPong(pong); break;
             case RaftRequests.Wake: _node.Wake(); break;
+            case RaftRequests.Rewrite: OnRewrite(); break;
             case RaftRequests.Fail fail: throw new IOException(fail.Reason);
             default: return false;
         }
@@ -129,6 +130,26 @@ internal sealed partial class ReplicaLoop
             throw new JournalDamagedException($"its last entry is {log.LastIndex}, but the state already contains {applied}");
         if (log.TermOf(applied.Index) is { } term && term != applied.Term)
             throw new JournalDamagedException($"its entry {applied.Index} has term {term}, but the state has term {applied.Term} there");
+    }
+
+    // Returns null if the state has to come from the leader.
+    private SnapshotMeta? RebuildState(RaftLog log)
+    {
+        List<string> failures = [_state.Damage ?? $"it ends at entry {Applied}, and the journal begins after {log.BaseIndex}"];
+        if (_settings.Copy is { } copy && StateRebuild.TryReceive(copy, _state, log, failures) is { } rebuilt)
+        {
+            _log.Warning("Rebuilt the state of replica {0} from the copy on the data disks: {1}", _settings.Self, failures[0]);
+            return rebuilt;
+        }
+
+        string why = string.Join("; ", failures.Distinct());
+        if (log.Membership.Voters is [var only] && only == _settings.Self)
+            throw new StateLostException($"The metadata is damaged, and cannot be repaired without loss: {why}");
+        string advice = $"If no replica has a sound state, stop all nodes and {_settings.Advice.Restore}";
+        _whyStateless = $"its state was lost and is fetched from the leader; it serves no reads until then. {advice}";
+        _log.Warning("Replica {0} fetches the state from the leader and serves no reads until then: {1}. {2}",
+            _settings.Self, why, advice);
+        return null;
     }
 
     // Queue one pump behind everything that waits now, so that all of it goes into one Ready.
@@ -248,7 +269,12 @@ internal sealed partial class ReplicaLoop
         message.Answer.TrySetResult(_node.Transfer(to));
     }
 
-    private void Send(RaftMessage message) => _settings.Peers.Send(message.To.Node, Stamped(message));
+    private void Send(RaftMessage message)
+    {
+        // The core acknowledges a snapshot to its sender, also one that this replica has rebuilt itself.
+        if (ReplicaId.From(message.To) != _settings.Self)
+            _settings.Peers.Send(message.To.Node, Stamped(message));
+    }
 
     private void Publish()
     {
@@ -265,7 +291,7 @@ internal sealed partial class ReplicaLoop
             Applied = Applied,
             BaseIndex = _node.Log.BaseIndex,
             LastIndex = _node.Log.LastIndex,
-            Reason = _node.AwaitsState ? "its state was lost and is fetched from the leader; it serves no reads until then" : "",
+            Reason = _node.AwaitsState ? _whyStateless : "",
             Readable = !IsOutside && !IsBehind && !_node.AwaitsState,
             Outside = IsOutside,
             Members = _node.Log.Membership,

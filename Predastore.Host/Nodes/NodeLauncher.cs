@@ -105,6 +105,7 @@ internal sealed class NodeLauncher : INodeLauncher, IDisposable
             ReplicaFolder = options.Db?.Folder,
             CopiesReplica = options.Db is { Entry.CopiesOnDisks: true },
             DiskOfReplica = options.DiskOfDb,
+            RestoreOptions = RestoreOptions.Of(options),
             NewReplica = options.NewReplica,
             AcceptsOlderMetadata = options.AcceptsOlderMetadata,
             NewDisks = options.NewDisks,

@@ -15,26 +15,40 @@ internal static class SurvivorRestore
         using Survivors survivors = Survivors.Read(sources, folder);
         ReplicaRemains best = survivors.Best;
         using ISnapshotSource rows = best.TakeState();
-        var input = new RestoreInput(rows, best.NewestMs, Describe(best))
+        var input = new RestoreInput(rows, best.NewestMs, survivors.WithOwnPaths(string.Join('\n', Describe(best))))
         {
             IsCurrent = true,
             Founder = target.Node,
             OtherNodes = RestoreInput.MoveOthersAway,
         };
-        return await restorer.RunAsync(target, input, cancel);
+        ExitCode code = await restorer.RunAsync(target, input, cancel);
+        return best.Losses.Count == 0 ? code : throw new StartupException(
+            "the store can start, but the metadata listed above could not be recovered. Check users, policies and bucket "
+            + "settings. The damaged files were kept, and a restore with --from-disks or from a backup is still possible");
     }
 
-    private static string Describe(ReplicaRemains best)
+    private static IEnumerable<string> Describe(ReplicaRemains best)
     {
         string newest = best.NewestMs == 0
             ? "is not known" : $"is of {DateTimeOffset.FromUnixTimeMilliseconds(best.NewestMs):yyyy-MM-dd HH:mm:ss} UTC";
-        string voters = string.Join(", ", best.Members.Voters.Select(voter => voter.Node));
-        return $"""
-            Node {best.Id.Node} knows most of cluster {best.ClusterId:n}. Its newest change {newest}, entry {best.Last.Index}.
-            The group had {best.Members.Voters.Length} voters, on nodes {voters}.
-            What only the missing ones know is lost: later changes, even acknowledged ones, and perhaps some made shortly before.
-            If one of the missing nodes may still be found, stop here and look for its disk.
-            After this restore, the old metadata folders must not be started again.
-            """;
+        yield return $"This is the metadata of cluster {best.ClusterId:n}. Its newest change {newest}, entry {best.Last.Index}.";
+        if (best.Members.Voters is { Length: > 1 } voters)
+        {
+            yield return $"""
+                The group had {voters.Length} voters, on nodes {string.Join(", ", voters.Select(voter => voter.Node))}.
+                What only the missing ones know is lost: later changes, even acknowledged ones, and perhaps some shortly before.
+                If one of the missing nodes may still be found, stop here and look for its disk.
+                """;
+        }
+        else
+        {
+            yield return "Whatever was changed after that is lost.";
+        }
+
+        if (best.JournalDamage is { } damage)
+            yield return $"The journal is damaged, so there may have been later changes: {damage}";
+        if (best.Losses.Count > 0)
+            yield return $"Part of the metadata cannot be read:\n  {string.Join("\n  ", best.Losses)}";
+        yield return "After this restore, the old metadata folders must not be started again.";
     }
 }

@@ -1,27 +1,29 @@
 using Predastore.Actors.Metadata.Recovery;
-using Predastore.Actors.Raft.Core;
+using Predastore.Actors.Raft.History;
+using Predastore.Actors.Raft.Mirror;
 using Predastore.Host.Config;
 using Predastore.Host.Files;
-using Predastore.Actors.Raft.History;
 using Predastore.Shards.Disk;
 
 namespace Predastore.Host.Restores;
 
 /// <summary>
-/// What is left of a metadata group whose majority is lost. Databases change their files when they are opened, so the folders are copied first, and
-/// only the copies are opened.
+/// The metadata directories that a restore reads. Databases change their files when they are opened, so the directories are
+/// copied first, and only the copies are opened.
 /// </summary>
 internal sealed class Survivors : IDisposable
 {
-    private readonly List<string> _copies = [];
-    private readonly List<ReplicaRemains> _replicas = [];
+    private const int BlockBytes = 4096;
+
+    private readonly List<(string Folder, string Copy)> _copies = [];
+    private ReplicaRemains? _best;
 
     private Survivors()
     {
     }
 
-    /// <summary>The replica that knows most.</summary>
-    public ReplicaRemains Best => _replicas.OrderByDescending(replica => replica.Last.Term).ThenByDescending(replica => replica.Last.Index).First();
+    /// <summary>The newest metadata that they hold.</summary>
+    public ReplicaRemains Best => _best!;
 
     /// <param name="folders">Metadata folders of nodes that have stopped.</param>
     /// <param name="beside">Copies are made beside this path, with its name and an ending.</param>
@@ -31,8 +33,7 @@ internal sealed class Survivors : IDisposable
         var survivors = new Survivors();
         try
         {
-            foreach (string folder in folders)
-                survivors.Add(folder, $"{beside}.reading-{survivors._copies.Count + 1}");
+            survivors.Open(folders, beside);
             survivors.RequireLoss();
             return survivors;
         }
@@ -43,56 +44,101 @@ internal sealed class Survivors : IDisposable
         }
     }
 
+    /// <summary>A text about the copies, with the paths that the operator has named.</summary>
+    public string WithOwnPaths(string text)
+        => _copies.Aggregate(text, (so, one) => so.Replace(one.Copy, one.Folder, StringComparison.Ordinal));
+
     public void Dispose()
     {
-        _replicas.ForEach(replica => replica.Dispose());
-        foreach (string copy in _copies.Where(Directory.Exists))
-            Directory.Delete(copy, recursive: true);
+        _best?.Dispose();
+        _copies.ForEach(one => new FileDisk().DeleteDirectory(one.Copy));
+    }
+
+    private static void Copy(string from, string to)
+    {
+        PrivateFile.CreateFolder(to);
+
+        // The history can have many GiB, and a restore does not read it.
+        foreach (string name in new FileDisk().List(from).Where(
+            name => name != HistorySettings.FolderName && !name.StartsWith(MirrorSettings.SetAsidePrefix, StringComparison.Ordinal)))
+        {
+            (string source, string target) = (Path.Combine(from, name), Path.Combine(to, name));
+            if (Directory.Exists(source))
+                Copy(source, target);
+            else
+                CopyFile(source, target);
+        }
+    }
+
+    // A bad sector becomes zeros, which the checksums of the database then find.
+    private static void CopyFile(string from, string to)
+    {
+        using IDiskFile source = new FileDisk().Open(from, DiskOpenMode.ReadOnly);
+        using var target = new FileStream(to, FileMode.CreateNew, FileAccess.Write, FileShare.None, 1 << 20);
+        byte[] block = new byte[BlockBytes];
+        for (long at = 0, length = source.Length; at < length; at += BlockBytes)
+        {
+            try
+            {
+                source.Read(at, block);
+            }
+            catch (IOException)
+            {
+                Array.Clear(block);
+            }
+
+            target.Write(block, 0, (int)Math.Min(BlockBytes, length - at));
+        }
+    }
+
+    private void Open(IReadOnlyList<string> folders, string beside)
+    {
+        try
+        {
+            foreach (string folder in folders)
+                Add(folder, $"{beside}.reading-{_copies.Count + 1}");
+            _best = ReplicaRemains.Open(new FileDisk(), new RocksKvFactory(), [.. _copies.Select(one => one.Copy)]);
+        }
+        catch (ArgumentException error)
+        {
+            throw new StartupException(error.Message, ExitCode.Usage);
+        }
+        catch (Exception error) when (error is IOException or InvalidDataException or UnauthorizedAccessException)
+        {
+            throw new StartupException($"{string.Join(", ", folders)} cannot be used: {WithOwnPaths(error.Message)}");
+        }
     }
 
     private void Add(string folder, string copy)
     {
         if (!Directory.Exists(folder))
-            throw new StartupException($"{folder} does not exist; name a backup, or the metadata folder of a node that is left", ExitCode.Usage);
+        {
+            throw new StartupException(
+                $"{folder} does not exist; name a backup, or the metadata folder of a node that is left", ExitCode.Usage);
+        }
+
+        // Else the copy would contain itself, or a data directory would be copied with all its objects.
+        if (!ReplicaRemains.IsAt(new FileDisk(), folder)
+            || $"{copy}/".StartsWith(Path.TrimEndingDirectorySeparator(Path.GetFullPath(folder)) + "/", StringComparison.Ordinal))
+        {
+            throw new StartupException(
+                $"{folder} cannot be used: it is no backup, and not the folder of a metadata replica, or it contains the target");
+        }
+
         FolderLocks.RequireFree(folder);
-        _copies.Add(copy);
-        try
-        {
-            Copy(folder, copy);
-            _replicas.Add(ReplicaRemains.Open(new FileDisk(), new RocksKvFactory(), copy));
-        }
-        catch (Exception error) when (error is IOException or InvalidDataException or UnauthorizedAccessException)
-        {
-            throw new StartupException($"{folder} cannot be used: {error.Message.Replace(copy, folder, StringComparison.Ordinal)}");
-        }
+        new FileDisk().DeleteDirectory(copy);
+        _copies.Add((folder, copy));
+        Copy(folder, copy);
     }
 
+    // A sole voter may be restored from a sound directory too: that is how an outdated one is accepted.
     private void RequireLoss()
     {
-        if (_replicas.DistinctBy(replica => replica.ClusterId).Count() > 1)
-            throw new StartupException("the folders belong to different clusters; name those of one cluster", ExitCode.Usage);
-        Membership members = Best.Members;
-        uint[] here = [.. _replicas.Where(replica => members.IsVoter(replica.Id)).Select(replica => replica.Id.Node).Distinct().Order()];
-        if (here.Length >= members.Quorum)
-        {
-            throw new StartupException($"{here.Length} of {members.Voters.Length} voters are here, so nothing is lost: start node {string.Join(" and ", here)}, "
-                + "and then replace the others with 's3d admin replica replace'", ExitCode.Refused);
-        }
-    }
-
-    private static void Copy(string from, string to)
-    {
-        if (Directory.Exists(to))
-            Directory.Delete(to, recursive: true);
-        Files.PrivateFile.CreateFolder(to);
-        string history = Path.Combine(from, HistorySettings.FolderName) + Path.DirectorySeparatorChar;
-        foreach (string folder in Directory.EnumerateDirectories(from, "*", SearchOption.AllDirectories))
-            Directory.CreateDirectory(Path.Combine(to, Path.GetRelativePath(from, folder)));
-        foreach (string file in Directory.EnumerateFiles(from, "*", SearchOption.AllDirectories))
-        {
-            // The history can have many GiB, and a restore does not read it.
-            if (!file.StartsWith(history, StringComparison.Ordinal))
-                File.Copy(file, Path.Combine(to, Path.GetRelativePath(from, file)));
-        }
+        if (Best is not { Members: { Voters.Length: > 1 and int voters } members, SoundVoters: var here } || here.Count < members.Quorum)
+            return;
+        throw new StartupException(
+            $"{here.Count} of {voters} voters are here and sound, so nothing is lost: start node "
+            + $"{string.Join(" and ", here.Order())}, and then replace the others with 's3d admin replica replace'",
+            ExitCode.Refused);
     }
 }

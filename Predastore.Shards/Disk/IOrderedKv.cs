@@ -15,6 +15,12 @@ public sealed record OrderedKvOptions(bool WriteAheadLog = true)
 
     /// <summary>True if long runs of deleted rows are compacted away. False for an owner whose cursors never cross them.</summary>
     public bool SweepsDeletions { get; init; } = true;
+
+    /// <summary>
+    /// Gets the directory of a database on disk and a read-only view (null if there is no database yet) before any file is
+    /// changed. It throws to refuse the database. Without it, opening a damaged database may delete sound tables.
+    /// </summary>
+    public Action<string, IKvView?>? Precheck { get; init; }
 }
 
 /// <summary>Opens ordered key-value databases; RocksDB in production, crash-modelled memory in simulation.</summary>

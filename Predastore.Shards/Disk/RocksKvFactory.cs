@@ -13,6 +13,9 @@ public sealed class RocksKvFactory : IOrderedKvFactory
     /// <summary>In-memory tables at most: one taking writes, the rest being written out.</summary>
     public const int MemtablesMax = 2;
 
+    /// <summary>Ends the name of a directory whose deletion has begun.</summary>
+    internal const string DeletingSuffix = ".deleting";
+
     private const int BloomBitsPerKey = 10;
     private const double MemtableFilterShare = 0.01;
     private const ulong InfoLogBytesMax = 4 << 20;
@@ -57,9 +60,45 @@ public sealed class RocksKvFactory : IOrderedKvFactory
     public IOrderedKv Open(string directory, OrderedKvOptions options)
     {
         DeleteDying(directory);
+        if (options.Precheck is { } check)
+        {
+            using var reader = RocksReader.Open(directory);
+            check(directory, reader);
+        }
         // RocksDB syncs its own directory but not the ones above it: without this a power cut loses the whole database.
         _disk.CreateDurableDirectory(directory);
         RocksLogCheck.RequireOwnRecords(directory);
+        var (native, cache, parts) = NativeOptions(options);
+        Native.Instance.rocksdb_options_set_allow_fallocate(native.Handle, ReservesRoom ? (byte)1 : (byte)0);
+        RocksKvThreads.Enter();
+        try
+        {
+            var db = RocksDb.Open(native, directory);
+            var sweep = options.SweepsDeletions ? new RocksSweep(db, () => _disk.Space(directory).FreeBytes) : null;
+            return new RocksKv(db, options, parts, new RocksSizing(db, cache, options, _budget), sweep, Time);
+        }
+        catch (Exception e)
+        {
+            RocksKvThreads.Exit();
+            if (e is RocksDbException failure)
+                throw Typed($"open of {directory}", failure);
+            throw;
+        }
+    }
+
+    /// <inheritdoc/>
+    public void Delete(string directory)
+    {
+        DeleteDying(directory);
+        if (!_disk.Exists(directory))
+            return;
+        _disk.Rename(directory, DyingOf(directory));
+        DeleteDying(directory);
+    }
+
+    /// <summary>The options of RocksDB, and the native parts that must stay alive as long as the database.</summary>
+    internal static (DbOptions Native, Cache Cache, object Parts) NativeOptions(OrderedKvOptions options)
+    {
         var cache = Cache.CreateLru((ulong)options.BlockCacheBytes);
         var filter = BloomFilterPolicy.Create(BloomBitsPerKey, false);
         var table = new BlockBasedTableOptions()
@@ -90,31 +129,11 @@ public sealed class RocksKvFactory : IOrderedKvFactory
         // Each write first asks for its own kept result, which is seldom there. The filter answers that without a walk of the in-memory table.
         Native.Instance.rocksdb_options_set_memtable_prefix_bloom_size_ratio(native.Handle, MemtableFilterShare);
         Native.Instance.rocksdb_options_set_memtable_whole_key_filtering(native.Handle, 1);
-        Native.Instance.rocksdb_options_set_allow_fallocate(native.Handle, ReservesRoom ? (byte)1 : (byte)0);
-        RocksKvThreads.Enter();
-        try
-        {
-            var db = RocksDb.Open(native, directory);
-            var sweep = options.SweepsDeletions ? new RocksSweep(db, () => _disk.Space(directory).FreeBytes) : null;
-            return new RocksKv(db, options, (native, table, cache, filter), new RocksSizing(db, cache, options, _budget), sweep, Time);
-        }
-        catch (Exception e)
-        {
-            RocksKvThreads.Exit();
-            if (e is RocksDbException failure)
-                throw Typed($"open of {directory}", failure);
-            throw;
-        }
-    }
-
-    /// <inheritdoc/>
-    public void Delete(string directory)
-    {
-        DeleteDying(directory);
-        if (!_disk.Exists(directory))
-            return;
-        _disk.Rename(directory, DyingOf(directory));
-        DeleteDying(directory);
+        // The manifest then has a checksum of each table, so that a single file can be verified while it is copied.
+        var checksums = Native.Instance.rocksdb_file_checksum_gen_crc32c_factory_create();
+        Native.Instance.rocksdb_options_set_file_checksum_gen_factory(native.Handle, checksums);
+        Native.Instance.rocksdb_file_checksum_gen_factory_destroy(checksums);
+        return (native, cache, (native, table, cache, filter));
     }
 
     // Out of the way first, durably: of a half-deleted database the log may be gone and the rest open as an older state. Also what an
@@ -130,7 +149,7 @@ public sealed class RocksKvFactory : IOrderedKvFactory
     }
 
     // Where a database stands while it is deleted.
-    private static string DyingOf(string directory) => Path.TrimEndingDirectorySeparator(directory) + ".deleting";
+    private static string DyingOf(string directory) => Path.TrimEndingDirectorySeparator(directory) + DeletingSuffix;
 
     /// <summary>Reads the kind of failure from RocksDB's message, which is all that its C interface gives.</summary>
     internal static KvException Typed(string what, RocksDbException e)

@@ -36,13 +36,13 @@ internal sealed class RocksKvView : IKvView
     public IKvCursor Cursor()
     {
         ObjectDisposedException.ThrowIf(Volatile.Read(ref _disposed) != 0, this);
-        return new RocksKvCursor(_kv, _options);
+        return new RocksKvCursor(_kv.Db, _kv, _options);
     }
 
     public IKvCursor CursorBefore(byte[] end)
     {
         ObjectDisposedException.ThrowIf(Volatile.Read(ref _disposed) != 0, this);
-        return new RocksKvCursor(_kv, new ReadOptions().SetSnapshot(_snapshot).SetIterateUpperBound(end), end);
+        return new RocksKvCursor(_kv.Db, _kv, new ReadOptions().SetSnapshot(_snapshot).SetIterateUpperBound(end), end);
     }
 
     public void Dispose()
@@ -59,25 +59,25 @@ internal sealed class RocksKvCursor : IKvCursor
 {
     private static readonly long SlowMoveTicks = Stopwatch.Frequency / 500;
 
-    private readonly RocksKv _kv;
+    private readonly RocksKv? _kv;
     private readonly ReadOptions _options;
     private readonly Iterator _iterator;
     private readonly byte[]? _end;
     private bool _disposed;
 
-    internal RocksKvCursor(RocksKv kv, ReadOptions options, byte[]? end = null)
+    internal RocksKvCursor(RocksDb db, RocksKv? kv, ReadOptions options, byte[]? end = null)
     {
         _kv = kv;
         _end = end;
         _options = options;
-        kv.Enter();
+        kv?.Enter();
         try
         {
-            _iterator = kv.Db.NewIterator(null, options);
+            _iterator = db.NewIterator(null, options);
         }
         catch
         {
-            kv.Exit();
+            kv?.Exit();
             throw;
         }
     }
@@ -123,7 +123,7 @@ internal sealed class RocksKvCursor : IKvCursor
         _disposed = true;
         _iterator.Dispose();
         GC.KeepAlive(_options);
-        _kv.Exit();
+        _kv?.Exit();
     }
 
     private Iterator Live()
@@ -137,7 +137,7 @@ internal sealed class RocksKvCursor : IKvCursor
     {
         var ticks = Stopwatch.GetTimestamp() - start;
         if (ticks > SlowMoveTicks)
-            _kv.NoteSlowMove(_iterator.Valid() ? _iterator.GetKeySpan() : _end ?? [byte.MaxValue], ticks);
+            _kv?.NoteSlowMove(_iterator.Valid() ? _iterator.GetKeySpan() : _end ?? [byte.MaxValue], ticks);
     }
 
     // An iterator that meets a bad block just turns invalid: without this check damage would read as the end of the data.

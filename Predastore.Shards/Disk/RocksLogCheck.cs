@@ -18,7 +18,7 @@ internal static class RocksLogCheck
     /// <exception cref="KvException">A record has a type that is never written here.</exception>
     public static void RequireOwnRecords(string directory)
     {
-        foreach (var path in Directory.EnumerateFiles(directory, "*.log").Concat(Directory.EnumerateFiles(directory, "MANIFEST-*")))
+        foreach (var path in LogsIn(directory))
         {
             try
             {
@@ -31,6 +31,21 @@ internal static class RocksLogCheck
             }
         }
     }
+
+    /// <summary>Truncates each log before such a record, so that the rest can be read. For scratch copies only.</summary>
+    public static void CutAtForeignRecords(string directory)
+    {
+        foreach (var path in LogsIn(directory))
+        {
+            if (FindForeignRecord(path) is not { } offset)
+                continue;
+            using var file = File.OpenWrite(path);
+            file.SetLength(offset);
+        }
+    }
+
+    private static IEnumerable<string> LogsIn(string directory) => Directory.EnumerateFiles(directory, "*.log")
+        .Concat(Directory.EnumerateFiles(directory, "MANIFEST-*")).Where(path => !StrayFiles.IsStray(Path.GetFileName(path)));
 
     private static long? FindForeignRecord(string path)
     {

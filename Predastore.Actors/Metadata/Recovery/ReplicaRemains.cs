@@ -1,89 +1,171 @@
-using Google.Protobuf;
 using Predastore.Actors.Metadata.Replica;
+using Predastore.Actors.Metadata.Storage;
 using Predastore.Actors.Raft;
 using Predastore.Actors.Raft.Bootstrap;
 using Predastore.Actors.Raft.Core;
-using Predastore.Actors.Raft.Journal;
+using Predastore.Actors.Raft.Repair;
 using Predastore.Shards.Disk;
 
 namespace Predastore.Actors.Metadata.Recovery;
 
 /// <summary>
-/// A metadata replica that has stopped, read from its folder. Entries that its group may not have committed count as well: they may have been
-/// acknowledged, and nobody is left who knows.
+/// The newest metadata that can be read from the directories of stopped replicas, damaged or not. It may take the state of one
+/// and the journal of another. Entries that the group may not have committed count as well: they may have been acknowledged, and
+/// nobody is left who knows.
 /// </summary>
 public sealed class ReplicaRemains : IDisposable
 {
-    private const int BatchEntries = 256;
+    private static readonly OrderedKvOptions NoLog = new(WriteAheadLog: false);
 
-    private readonly MetadataMachine _machine;
+    private readonly List<string> _losses = [];
+    private readonly MetadataStore _store;
 
-    private ReplicaRemains(MetadataMachine machine, DiskIdentity identity, RaftLog log)
+    private ReplicaRemains(IOrderedKvFactory databases, List<DirectoryRemains> directories, string scratch)
     {
-        _machine = machine;
-        (ClusterId, Id) = (identity.ClusterId, new ReplicaId(identity.Number, identity.Incarnation));
-        (Last, Members) = (new LogPosition(log.LastIndex, log.LastTerm), log.Membership);
-        for (ulong index = log.LastIndex; index > log.BaseIndex && NewestMs == 0; index--)
-            NewestMs = log.At(index) is { Kind: EntryKind.EntryCommand, Data: { IsEmpty: false } data } ? Command.Parser.ParseFrom(data).TimeMs : 0;
+        JournalRemains[] journals = [.. directories.SelectMany(directory => directory.Journals)];
+        StateRemains[] states = [.. directories.SelectMany(directory => directory.States)];
+        (StateRemains? state, JournalRemains journal) = Choose(states, journals);
+        (Id, Members) = (directories.First(directory => directory.Journals.Contains(journal)).Id, journal.Members);
+        SoundVoters = [.. directories.Where(one => one.CanStart && Members.IsVoter(one.Id)).Select(one => one.Id.Node).Distinct()];
+        JournalDamage = journal.Damage;
+        if (state is { IsSound: false })
+            Salvage(databases, scratch, state, states, journal);
+        state?.Dispose();
+        _store = new MetadataStore(databases.Open(state is { IsSound: true } ? state.Directory : scratch, NoLog));
+        try
+        {
+            Replay(journal);
+            using IKvView view = _store.View();
+            ClusterId = new Guid(RequireCluster(view).ClusterId.Span, bigEndian: true);
+        }
+        catch
+        {
+            _store.Dispose();
+            throw;
+        }
+
+        NewestMs = journals.Max(one => one.TimeMsAt(Last.Index));
+        if (journals.Select(one => one.Last).MaxBy(Order) is var known && Order(known).CompareTo(Order(Last)) > 0)
+            _losses.Add($"The changes after entry {Last.Index} are lost; the journal went on to entry {known.Index}.");
     }
 
     /// <summary>The cluster.</summary>
     public Guid ClusterId { get; }
 
-    /// <summary>Which replica it was.</summary>
+    /// <summary>The replica whose journal was used; none if its identity is damaged.</summary>
     public ReplicaId Id { get; }
 
-    /// <summary>Its newest entry: of several replicas the one with the highest term, then index, knows most.</summary>
-    public LogPosition Last { get; }
+    /// <summary>The newest entry that the rows hold.</summary>
+    public LogPosition Last => new(_store.AppliedIndex, _store.AppliedTerm);
 
-    /// <summary>The group as it knew it.</summary>
+    /// <summary>The group as that replica knew it.</summary>
     public Membership Members { get; }
+
+    /// <summary>The nodes of the voters whose directories could start without a restore.</summary>
+    public IReadOnlyList<uint> SoundVoters { get; }
 
     /// <summary>When the newest change was proposed, in Unix milliseconds; 0 if that is not known.</summary>
     public long NewestMs { get; }
 
-    /// <summary>Reads a folder.</summary>
-    /// <param name="disk">Its files.</param>
-    /// <param name="databases">Its databases.</param>
-    /// <param name="path">A copy: opening databases changes files.</param>
-    /// <exception cref="IOException">It is no replica, or lacks a part.</exception>
-    /// <exception cref="InvalidDataException">Its rows cannot be read.</exception>
-    public static ReplicaRemains Open(IDisk disk, IOrderedKvFactory databases, string path)
-    {
-        if (IdentityFile.TryRead(disk, path) is not { Kind: IdentityKind.Replica } identity)
-            throw new IOException("it is not the folder of a metadata replica");
-        var fold = new JournalFold(ReplicaFolder.InitialOf(disk, databases, path));
-        using (var journal = new JournalStore(databases, ReplicaFolder.JournalOf(path), disk))
-        {
-            foreach (JournalRecord record in journal.ReadAsync(reader => reader.Events(RaftActor.JournalId)).GetAwaiter().GetResult())
-                fold.Add(JournalEvent.Parser.ParseFrom(record.Payload));
-        }
+    /// <summary>Why the journal may have had entries after <see cref="Last"/>; null if it is complete.</summary>
+    public string? JournalDamage { get; }
 
-        RaftLog log = fold.State.Log;
-        var machine = new MetadataMachine(ReplicaFolder.StateOf(path), disk, databases);
+    /// <summary>What could not be read, one sentence each.</summary>
+    public IReadOnlyList<string> Losses => _losses;
+
+    /// <summary>True if a directory has a journal, a state or a quarantine.</summary>
+    public static bool IsAt(IDisk disk, string path) => disk.Exists(ReplicaFolder.JournalOf(path))
+        || disk.Exists(ReplicaFolder.StateOf(path)) || new Quarantine(disk, path).Entries.Any();
+
+    /// <summary>Reads directories of one cluster.</summary>
+    /// <param name="disk">Their files.</param>
+    /// <param name="databases">Their databases.</param>
+    /// <param name="paths">Copies: opening databases changes files.</param>
+    /// <exception cref="IOException">The disk fails.</exception>
+    /// <exception cref="InvalidDataException">Too little can be read.</exception>
+    /// <exception cref="ArgumentException">They belong to different clusters.</exception>
+    public static ReplicaRemains Open(IDisk disk, IOrderedKvFactory databases, params IReadOnlyList<string> paths)
+    {
+        List<DirectoryRemains> directories = [];
         try
         {
-            machine.Open(fold.Folder);
-            if (machine.Applied.Index < log.BaseIndex)
-                throw new IOException("its state is lost, and the other replicas had it");
-            for (ulong from = machine.Applied.Index + 1; from <= log.LastIndex; from += BatchEntries)
-            {
-                machine.Apply([.. log.Slice(from, Math.Min(log.LastIndex, from + BatchEntries - 1), long.MaxValue).Select(
-                    entry => new CommittedEntry(new LogPosition(entry.Index, entry.Term), entry.Kind == EntryKind.EntryCommand, entry.Data.Memory))]);
-            }
-
-            return new ReplicaRemains(machine, identity, log);
+            foreach (string path in paths)
+                directories.Add(new DirectoryRemains(disk, databases, path));
+            if (directories.Select(directory => directory.Identity?.ClusterId).OfType<Guid>().Distinct().Count() > 1)
+                throw new ArgumentException("the folders belong to different clusters; name those of one cluster");
+            string scratch = Path.Combine(paths[0], "salvaged");
+            databases.Delete(scratch);
+            return new ReplicaRemains(databases, directories, scratch);
         }
-        catch
+        finally
         {
-            machine.Dispose();
-            throw;
+            directories.ForEach(directory => directory.Dispose());
         }
     }
 
     /// <summary>Its rows, with every entry of its log.</summary>
-    public ISnapshotSource TakeState() => _machine.TakeSnapshot();
+    public ISnapshotSource TakeState() => new SnapshotSource(_store.View(), static () => { }, static _ => { });
 
     /// <inheritdoc/>
-    public void Dispose() => _machine.Dispose();
+    public void Dispose() => _store.Dispose();
+
+    private static (ulong Term, ulong Index) Order(LogPosition position) => (position.Term, position.Index);
+
+    // The pair that reaches furthest, and of those the least damaged. A journal that was never cut needs no state.
+    private static (StateRemains? State, JournalRemains Journal) Choose(StateRemains[] states, JournalRemains[] journals) => (
+        from state in states.Append(null)
+        from journal in journals
+        let start = state is null ? default : state.Position ?? journal.Last
+        let end = journal.After(start).Select(JournalRemains.PositionOf).LastOrDefault(start)
+        orderby Order(end) descending, state is { Position: null }, state is { IsRebuilt: true }, state?.Gaps,
+            journal.Damage is not null, start.Index descending
+        select (state, journal)).First();
+
+    private static ClusterRow RequireCluster(IKvView view)
+        => new MetadataReader(view) is var rows && rows.Cluster() is { } cluster && rows.Ring(cluster.Epoch) is not null
+            ? cluster
+            : throw new InvalidDataException("the records of the cluster itself cannot be read. Name the directories of other "
+                + "replicas too, or use --from-disks or a backup");
+
+    private void Salvage(
+        IOrderedKvFactory databases, string scratch, StateRemains state, StateRemains[] others, JournalRemains journal)
+    {
+        using IOrderedKv database = databases.Open(scratch, NoLog);
+        List<KeyGap> gaps = state.CopyTo(database, others);
+        using (IKvView view = database.View())
+        {
+            byte[] schema = SchemaVersions.ToBytes(RequireCluster(view).FeatureLevel);
+            database.Write(new KvBatch().Put(KeySchema.SchemaVersion, schema), sync: false);
+            _losses.AddRange(gaps.Select(gap => LostRows.Describe(view, gap)).Distinct());
+            if (state.Position is null)
+            {
+                // Applying an entry twice would do more harm than leaving it out.
+                database.Write(new MetadataWriter(view).ToBatch(journal.Last.Index, journal.Last.Term), sync: false);
+                _losses.Add($"The position of the state is unreadable, so changes after entry {journal.Base.Index} may be lost.");
+            }
+        }
+
+        if (state.IsRebuilt)
+        {
+            _losses.Add("The state was put together from the table files that are sound. If one was missing or damaged, "
+                + "any record may be lost or outdated, and deleted objects may be listed again.");
+        }
+
+        if (_losses.Count > 0)
+            _losses.AddRange(LostRows.Reconcile(database));
+        database.Flush();
+    }
+
+    private void Replay(JournalRemains journal)
+    {
+        try
+        {
+            foreach (Entry entry in journal.After(Last))
+                _store.Apply([new(entry.Index, entry.Term, entry.Kind == EntryKind.EntryCommand ? entry.Data.Memory : default)]);
+        }
+        catch (Exception error) when (_losses.Count > 0 && error is not (IOException or UnknownCommandException))
+        {
+            _losses.Add($"Entry {Last.Index + 1} of the journal needs a record that is lost.");
+        }
+    }
 }

@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Predastore.Actors.Raft;
 using Predastore.Actors.Raft.Core;
+using Predastore.Actors.Raft.Repair;
 using Predastore.Shards.Disk;
 
 namespace Predastore.Actors.Metadata.Replica;
@@ -12,22 +13,26 @@ namespace Predastore.Actors.Metadata.Replica;
 /// </summary>
 public sealed class MetadataMachine : IStateMachine
 {
-    private const string Prefix = "state-";
-    private const string First = Prefix + "0";
-
     private readonly string _root;
     private readonly IDisk _disk;
     private readonly IOrderedKvFactory _databases;
     private readonly Lock _lock = new();
-    private Lease? _current;
-    private volatile string? _damaged;
+    private readonly Quarantine _quarantine;
+    private readonly StateDirectories _states;
+    private StateLease? _current;
+
+    // The state that was in use before the last Open. Queries and snapshots may still hold it.
+    private StateLease? _previous;
 
     /// <summary>A machine that is not open yet.</summary>
     /// <param name="root">The replica's folder; created if missing.</param>
     /// <param name="disk">Its files.</param>
     /// <param name="databases">Opens databases on the same disk.</param>
-    public MetadataMachine(string root, IDisk disk, IOrderedKvFactory databases)
+    /// <param name="quarantineIn">The directory that gets the quarantine; null for <paramref name="root"/>.</param>
+    public MetadataMachine(string root, IDisk disk, IOrderedKvFactory databases, string? quarantineIn = null)
     {
+        _quarantine = new Quarantine(disk, quarantineIn ?? root);
+        _states = new StateDirectories(root, disk, databases, _quarantine);
         _root = root;
         _disk = disk;
         _databases = databases;
@@ -35,6 +40,9 @@ public sealed class MetadataMachine : IStateMachine
 
     /// <summary>Called, from any thread, when rows cannot be read any more: the replica has to open the machine anew.</summary>
     public event Action<string>? Damaged;
+
+    /// <summary>Called with the reason when a state has gone into the quarantine.</summary>
+    public event Action<string>? Quarantined;
 
     /// <summary>Called when an outbox has changed, on the thread that applies: it must return at once.</summary>
     public event Action? OutboxChanged;
@@ -54,36 +62,62 @@ public sealed class MetadataMachine : IStateMachine
     /// <summary>What was applied, in brief; null while the machine is closed.</summary>
     public MetadataNews? News => Volatile.Read(ref _current)?.Store.News;
 
-    /// <summary>True if the last <see cref="Open"/> found a damaged database and began an empty one.</summary>
-    public bool WasDamaged { get; private set; }
+    /// <summary>True if the last open found a damaged database and began an empty one.</summary>
+    public bool WasDamaged => Damage is not null;
+
+    /// <inheritdoc/>
+    public string? Damage { get; private set; }
+
+    /// <summary>The directory name of the open state.</summary>
+    internal string Name => Current().Name;
+
+    /// <summary>True after a restore or a rollback, until the administrator has accepted what it lost.</summary>
+    internal bool MayBeOutdated => Answer(new Query { GetCluster = new GetCluster() }).Holds is { KeepsUnknownShards: true };
 
     /// <summary>Feature level of the cluster's commands; 0 before it was initialised.</summary>
     public uint ClusterFeatureLevel { get; private set; }
 
     /// <inheritdoc/>
-    public void Open(string folder)
+    public void Open(string folder) => Open(folder, 0);
+
+    /// <inheritdoc/>
+    public void Open(string folder, ulong needed)
     {
         Close();
         _disk.CreateDirectory(_root);
-        string name = folder.Length == 0 ? First : folder;
-        foreach (string other in _disk.List(_root))
-            if (other.StartsWith(Prefix, StringComparison.Ordinal) && (other != name || other == _damaged)) Delete(other);
-        WasDamaged = _damaged == name;
-        _damaged = null;
-        Lease lease;
+        string name = StateDirectories.NameOf(folder);
+        foreach (string other in _states.Others(name))
+            SetAside(other, $"the journal does not name {PathOf(other)}", wasInUse: false);
+        bool isNew = false;
+        Damage = _previous?.Name == name ? _previous.Damage : null;
         try
         {
-            lease = Start(name);
+            if (Damage is null)
+            {
+                Use(Start(name, (path, view) =>
+                {
+                    isNew = view?.Get(Storage.KeySchema.SchemaVersion) is not null && StateDirectories.AppliedOf(view) == 0;
+                    StateDirectories.RequireApplied(path, view, needed);
+                }));
+                return;
+            }
         }
-        catch (KvException e) when (e.Failure == KvFailure.Damaged)
+        catch (KvException error) when (error.Failure == KvFailure.Damaged)
         {
-            // Start with an empty database. Nothing is lost, because the log or a snapshot of a peer restores the rows.
-            Delete(name);
-            lease = Start(name);
-            WasDamaged = true;
+            Damage = error.Message;
         }
 
-        Use(lease);
+        // An open database would go on writing and deleting files under its old path.
+        if (_previous is { IsClosed: false })
+            throw new KvException(KvFailure.Locked, $"{PathOf(name)} is damaged, and still being read: {Damage}");
+
+        // The empty state of an earlier try has one table, with the schema version.
+        if (isNew && _states.Tables(name) == 1)
+            Delete(name);
+        else
+            Damage = SetAside(name, Damage, wasInUse: true);
+        _previous = null;
+        Use(Start(name));
     }
 
     /// <inheritdoc/>
@@ -98,7 +132,7 @@ public sealed class MetadataMachine : IStateMachine
                 throw new UnknownCommandException($"log entry {entry.Position.Index} is a command of no bytes");
         }
 
-        Lease lease = Current();
+        StateLease lease = Current();
         CommandResult[] results = Watch(lease, () => lease.Store.Apply(batch));
         Applied = new LogPosition(lease.Store.AppliedIndex, lease.Store.AppliedTerm);
         var bytes = new ReadOnlyMemory<byte>[entries.Length];
@@ -115,7 +149,7 @@ public sealed class MetadataMachine : IStateMachine
     /// <inheritdoc/>
     public ReplicaStart StartOf(ReplicaId replica)
     {
-        Lease lease = Current();
+        StateLease lease = Current();
         ReplicaRow? row = Watch(lease, () =>
         {
             using IKvView view = lease.Store.View();
@@ -128,7 +162,7 @@ public sealed class MetadataMachine : IStateMachine
     public void Flush()
     {
         // A snapshot may replace the state meanwhile.
-        Lease lease = Rent();
+        StateLease lease = Rent();
         try
         {
             Watch(lease, () =>
@@ -150,7 +184,7 @@ public sealed class MetadataMachine : IStateMachine
     /// <exception cref="InvalidOperationException">The machine is not open.</exception>
     public QueryResult Answer(Query query, ulong readIndex = 0)
     {
-        Lease lease = Rent();
+        StateLease lease = Rent();
         try
         {
             if (lease.Store.AppliedIndex < readIndex)
@@ -166,7 +200,7 @@ public sealed class MetadataMachine : IStateMachine
     /// <inheritdoc/>
     public ISnapshotSource TakeSnapshot()
     {
-        Lease lease = Rent();
+        StateLease lease = Rent();
         IKvView? view = null;
         try
         {
@@ -184,7 +218,7 @@ public sealed class MetadataMachine : IStateMachine
     /// <inheritdoc/>
     public ISnapshotSink ReceiveSnapshot(LogPosition position)
     {
-        string name = NextName();
+        string name = _states.NextName();
 
         // After a power loss an old database may exist under this name. Delete it, so that its rows do not mix with the new ones.
         _databases.Delete(PathOf(name));
@@ -208,12 +242,15 @@ public sealed class MetadataMachine : IStateMachine
         // Do not open a missing folder. RocksDB would create an empty database, as if everything had been deleted.
         if (!_disk.Exists(PathOf(folder)))
             throw new IOException($"the received state {folder} is gone from {_root}");
-        Lease next = Start(folder);
-        Lease? old;
+        StateLease next = Start(folder);
+        StateLease? old;
         lock (_lock) old = _current;
         Use(next);
         Listeners?.Skip();
         old?.Retire(() => Delete(old.Name));
+
+        // The snapshot was verified, and the journal continues it.
+        if (_quarantine.Entries.Any() && !MayBeOutdated) _quarantine.Trim();
     }
 
     /// <inheritdoc/>
@@ -222,8 +259,22 @@ public sealed class MetadataMachine : IStateMachine
     /// <inheritdoc/>
     public void Dispose() => Close();
 
-    // A query has found a damaged block. Its rows are still in the log or on a peer, and until they are restored nothing may be read.
-    private T Watch<T>(Lease lease, Func<T> use)
+    /// <summary>Reports damage that was found in the files of a state, if that state is still in use.</summary>
+    internal void ReportDamage(string name, string damage)
+    {
+        if (Current() is var lease && lease.Name == name) Report(lease, new KvException(KvFailure.Damaged, damage));
+    }
+
+    private string SetAside(string name, string why, bool wasInUse)
+    {
+        if (_states.SetAside(name, wasInUse) is not { } entry) return why;
+        why = $"{why} (its files are now in {entry})";
+        Quarantined?.Invoke(why);
+        return why;
+    }
+
+    // A query has found a damaged block. Until the state is rebuilt nothing may be read.
+    private T Watch<T>(StateLease lease, Func<T> use)
     {
         try
         {
@@ -236,24 +287,24 @@ public sealed class MetadataMachine : IStateMachine
         }
     }
 
-    private void Report(Lease lease, KvException error)
+    private void Report(StateLease lease, KvException error)
     {
         lock (_lock)
         {
-            if (_current != lease || _damaged is not null) return;
-            _damaged = lease.Name;
+            if (_current != lease || lease.Damage is not null) return;
+            lease.Damage = error.Message;
         }
 
         Damaged?.Invoke($"the metadata database {PathOf(lease.Name)} is damaged: {error.Message}");
     }
 
-    private Lease Start(string name)
-        => new(name, new MetadataStore(OpenDatabase(name)) { OutboxChanged = () => OutboxChanged?.Invoke(), Listeners = Listeners });
+    private StateLease Start(string name, Action<string, IKvView?>? precheck = null) => new(name,
+        new MetadataStore(OpenDatabase(name, precheck)) { OutboxChanged = () => OutboxChanged?.Invoke(), Listeners = Listeners });
 
-    private IOrderedKv OpenDatabase(string name)
+    private IOrderedKv OpenDatabase(string name, Action<string, IKvView?>? precheck = null)
     {
         _disk.CreateDirectory(PathOf(name));
-        return _databases.Open(PathOf(name), new OrderedKvOptions(WriteAheadLog: false));
+        return _databases.Open(PathOf(name), new OrderedKvOptions(WriteAheadLog: false) { Precheck = precheck });
     }
 
     // The leader sends again after a failure, and each try would leave another folder.
@@ -270,88 +321,51 @@ public sealed class MetadataMachine : IStateMachine
         }
     }
 
-    private void Use(Lease lease)
+    private void Use(StateLease lease)
     {
-        using (IKvView view = lease.Store.View())
+        try
+        {
+            using IKvView view = lease.Store.View();
             ClusterFeatureLevel = new Storage.MetadataReader(view).Cluster()?.FeatureLevel ?? 0;
+        }
+        catch
+        {
+            lease.Return();
+            throw;
+        }
+
         Applied = new LogPosition(lease.Store.AppliedIndex, lease.Store.AppliedTerm);
         lock (_lock) _current = lease;
     }
 
     private void Close()
     {
-        Lease? old;
+        StateLease? old;
         lock (_lock)
         {
             old = _current;
-            _current = null;
+            (_previous, _current) = (old ?? _previous, null);
         }
 
         old?.Retire(static () => { });
     }
 
-    private Lease Current()
+    private StateLease Current()
     {
         lock (_lock) return _current ?? throw new InvalidOperationException("the metadata machine is not open");
     }
 
-    private Lease Rent()
+    private StateLease Rent()
     {
         lock (_lock)
         {
-            Lease lease = _current ?? throw new InvalidOperationException("the metadata machine is not open");
+            StateLease lease = _current ?? throw new InvalidOperationException("the metadata machine is not open");
             lease.Rent();
             return lease;
         }
     }
 
-    private string NextName()
-    {
-        int last = 0;
-        foreach (string name in _disk.List(_root))
-            if (name.StartsWith(Prefix, StringComparison.Ordinal) && int.TryParse(name.AsSpan(Prefix.Length), out int n)) last = Math.Max(last, n);
-        return Prefix + (last + 1).ToString(System.Globalization.CultureInfo.InvariantCulture);
-    }
+    private void Delete(string name) => _states.Delete(name);
 
-    private void Delete(string name)
-    {
-        _databases.Delete(PathOf(name));
-        _disk.DeleteDirectory(PathOf(name));
-    }
-
-    private string PathOf(string name) => Path.Combine(_root, name);
-
-    // An open database with its users; it closes when it is retired and the last of them is done.
-    private sealed class Lease(string name, MetadataStore store)
-    {
-        private readonly Lock _sync = new();
-        private int _users = 1;
-        private Action? _then;
-
-        public string Name => name;
-
-        public MetadataStore Store => store;
-
-        public void Rent()
-        {
-            lock (_sync) _users++;
-        }
-
-        public void Retire(Action then)
-        {
-            lock (_sync) _then = then;
-            Return();
-        }
-
-        public void Return()
-        {
-            lock (_sync)
-            {
-                if (--_users > 0) return;
-            }
-
-            store.Dispose();
-            _then?.Invoke();
-        }
-    }
+    private string PathOf(string name) => _states.PathOf(name);
 }

@@ -1,3 +1,4 @@
+using Predastore.Actors.Raft.Journal;
 using Predastore.Shards.Disk;
 
 namespace Predastore.Actors.Raft.Bootstrap;
@@ -46,7 +47,7 @@ internal sealed class FolderWatch(IDisk disk, IOrderedKvFactory databases, strin
         if (replica.Refused.IsCompleted)
             return replica.Group.Status.Reason;
         string? gone = IdentityFile.WhyGone(disk, folder, found => found.Incarnation == identity.Id.Incarnation)
-            ?? (disk.Exists(path) ? null : $"{path} is gone");
+            ?? (Exists(path) ? null : $"{path} is gone");
         string? why = gone is not null
             ? $"the metadata folder has vanished while the node ran ({gone}): mount it, or restore it, and start the node again"
             : IsAlone && replica.Group.Status.Members.All.Any(member => member.Node != identity.Id.Node)
@@ -56,6 +57,10 @@ internal sealed class FolderWatch(IDisk disk, IOrderedKvFactory databases, strin
             replica.Refuse(why);
         return why;
     }
+
+    // While a damaged journal is replaced, only its successor exists for a moment.
+    private bool Exists(string path)
+        => disk.Exists(path) || disk.Exists(JournalRewrite.NextOf(ReplicaFolder.JournalOf(folder))) || disk.Exists(path);
 
     private sealed class Journal(FolderWatch watch, IOrderedKv inner, string mark) : IOrderedKv
     {

@@ -33,11 +33,11 @@ public sealed class ReplicaFolder
     private const int HeaderBytes = 16;
     private const int FileBytesMax = 64 << 10;
 
-    private const string Replace = "empty the folder, start the node with --new-replica, and run 's3d admin replica replace'";
-
     private readonly IDisk _disk;
     private readonly IOrderedKvFactory _databases;
     private readonly string _path;
+    private readonly Lock _writing = new();
+    private DiskIdentity? _written;
 
     private ReplicaFolder(IDisk disk, IOrderedKvFactory databases, string path, uint node)
     {
@@ -85,7 +85,7 @@ public sealed class ReplicaFolder
     {
         var folder = new ReplicaFolder(disk, databases, path, node);
         disk.CreateDurableDirectory(path);
-        if (IdentityFile.TryRead(disk, path) is { } found)
+        if (ReadIdentity(disk, path) is { } found)
             folder.OpenMember(found);
         else
             folder.OpenEmpty();
@@ -101,15 +101,10 @@ public sealed class ReplicaFolder
             throw new InvalidOperationException($"{_path} already belongs to cluster {Identity.ClusterId}.");
         _disk.CreateDurableDirectory(JournalPath);
         JournalMarker.Write(_databases, JournalPath, Self.Incarnation);
-        Write(ClusterName, new BootstrapAnswer
-        {
-            From = Self.ToWire(),
-            ClusterId = ByteString.CopyFrom(clusterId.ToByteArray(bigEndian: true)),
-            Configuration = initial.ToWire(),
-        });
+        WriteCluster(clusterId, initial);
 
         // This write makes the replica a member, so everything that a member needs was made durable before.
-        IdentityFile.Write(_disk, _path, new DiskIdentity(
+        IdentityFile.Write(_disk, _path, _written = new DiskIdentity(
             clusterId, IdentityKind.Replica, Node, Guid.NewGuid(), Self.Incarnation, Boots: 1));
         Identity = new ReplicaIdentity(clusterId, Self, initial, Boots: 1);
         return Identity;
@@ -119,11 +114,80 @@ public sealed class ReplicaFolder
     /// <exception cref="IdentityException">The folder is another's by now, or damaged.</exception>
     public ReplicaIdentity Count()
     {
-        ReplicaIdentity identity = Identity ?? throw new InvalidOperationException($"{_path} belongs to no cluster yet.");
-        DiskIdentity found = IdentityFile.TryRead(_disk, _path, identity.ClusterId, IdentityKind.Replica, Node)
-            ?? throw Lost($"{_path} lacks the file '{IdentityFile.Name}': put it back, or {Replace}");
-        return Identity = identity with { Boots = IdentityFile.CountBoot(_disk, _path, found with { Boots = identity.Boots }).Boots };
+        lock (_writing)
+        {
+            ReplicaIdentity identity = Identity ?? throw new InvalidOperationException($"{_path} belongs to no cluster yet.");
+            RequireOwn(identity);
+            _written = IdentityFile.CountBoot(_disk, _path, _written!);
+            return Identity = identity with { Boots = _written.Boots };
+        }
     }
+
+    /// <summary>Writes the small files again if a copy has wrong ones, and returns what was wrong. Thread-safe.</summary>
+    /// <param name="disk">The disk itself, not a mirror.</param>
+    /// <param name="copies">The directories that hold the replica.</param>
+    internal string? RepairFiles(IDisk disk, IEnumerable<string> copies)
+    {
+        lock (_writing)
+        {
+            if (Identity is not { } identity || copies.Select(DamageOf).FirstOrDefault(found => found is not null) is not { } damage)
+                return null;
+            RequireOwn(identity);
+            WriteCluster(identity.ClusterId, identity.Initial);
+            IdentityFile.Write(_disk, _path, _written!);
+            return damage;
+        }
+
+        string? DamageOf(string copy)
+        {
+            try
+            {
+                _ = InitialOf(disk, _databases, copy);
+                return ReadIdentity(disk, copy) == _written ? null : $"the identity in {copy} is missing or outdated";
+            }
+            catch (IdentityException error)
+            {
+                return error.Message;
+            }
+        }
+    }
+
+    private static DiskIdentity? ReadIdentity(IDisk disk, string path)
+    {
+        try
+        {
+            return IdentityFile.TryRead(disk, path);
+        }
+        catch (IdentityException error) when (error.Fault == IdentityFault.Damaged)
+        {
+            // The advice of that error is meant for a data disk.
+            throw Lost($"{Path.Combine(path, IdentityFile.Name)} is damaged");
+        }
+    }
+
+    // Nothing may be written into an empty mount point, or into the directory of another replica.
+    private void RequireOwn(ReplicaIdentity identity)
+    {
+        try
+        {
+            if (IdentityFile.TryRead(_disk, _path, identity.ClusterId, IdentityKind.Replica, Node) is not null)
+                return;
+        }
+        catch (IdentityException error) when (error.Fault == IdentityFault.Damaged)
+        {
+            // The caller replaces the file.
+            return;
+        }
+
+        throw Lost($"{_path} lacks the file '{IdentityFile.Name}': mount its disk, or put the file back");
+    }
+
+    private void WriteCluster(Guid clusterId, Membership initial) => Write(ClusterName, new BootstrapAnswer
+    {
+        From = Self.ToWire(),
+        ClusterId = ByteString.CopyFrom(clusterId.ToByteArray(bigEndian: true)),
+        Configuration = initial.ToWire(),
+    });
 
     private void OpenMember(DiskIdentity found)
     {
@@ -132,11 +196,11 @@ public sealed class ReplicaFolder
         if (!HasJournalOf(found.Incarnation))
         {
             throw Lost($"{_path} has an identity, but its journal is missing or was emptied. The replica has forgotten its votes, so it must not vote "
-                + $"again. Put the journal back, or {Replace}");
+                + "again. Put the journal back if you have it");
         }
 
-        BootstrapAnswer cluster = Read(ClusterName) ?? throw Lost($"{_path} lacks the file '{ClusterName}': put it back, or {Replace}");
-        DiskIdentity counted = IdentityFile.CountBoot(_disk, _path, found);
+        BootstrapAnswer cluster = Read(ClusterName) ?? throw Lost($"{_path} lacks the file '{ClusterName}'");
+        DiskIdentity counted = _written = IdentityFile.CountBoot(_disk, _path, found);
         _disk.DeleteFile(Path.Combine(_path, BootstrapName));
         Self = new ReplicaId(Node, found.Incarnation);
         Identity = new ReplicaIdentity(found.ClusterId, Self, Membership.From(cluster.Configuration), counted.Boots);
@@ -160,8 +224,12 @@ public sealed class ReplicaFolder
     private void OpenEmpty()
     {
         // The journal has only its mark. So the program ended while it joined, before it could vote.
-        if (_disk.Exists(JournalPath) && _disk.List(JournalPath).Count > 0 && !JournalMarker.IsUnused(_databases, JournalPath))
-            throw Lost($"{_path} has a journal but no identity: put the file '{IdentityFile.Name}' back, or {Replace}");
+        if (_disk.Exists(JournalPath) && _disk.List(JournalPath).Count > 0 && !IsJournalUnused())
+            throw Lost($"{_path} has a journal but no identity: put the file '{IdentityFile.Name}' back if you have it");
+
+        // A replica opens its state only after it has joined.
+        if (_disk.Exists(StateOf(_path)) && _disk.List(StateOf(_path)).Count > 0)
+            throw Lost($"{_path} has a state, but no identity and no journal");
 
         if (Read(BootstrapName) is { } told)
         {
@@ -178,6 +246,18 @@ public sealed class ReplicaFolder
         // A peer may put this number into the first configuration, so it must survive a crash.
         Self = new ReplicaId(Node, RandomIncarnation());
         Write(BootstrapName, new BootstrapAnswer { From = Self.ToWire() });
+    }
+
+    private bool IsJournalUnused()
+    {
+        try
+        {
+            return JournalMarker.IsUnused(_databases, JournalPath);
+        }
+        catch (KvException error) when (error.Failure == KvFailure.Damaged)
+        {
+            return false;
+        }
     }
 
     private static ulong RandomIncarnation()
@@ -208,7 +288,7 @@ public sealed class ReplicaFolder
         int end = bytes.Length - SHA256.HashSizeInBytes;
         if (end < HeaderBytes || !bytes.AsSpan(0, 8).SequenceEqual(Magic)
             || !SHA256.HashData(bytes.AsSpan(0, end)).AsSpan().SequenceEqual(bytes.AsSpan(end)))
-            throw Lost($"{path} is damaged: {Replace}");
+            throw Lost($"{path} is damaged");
         uint format = BinaryPrimitives.ReadUInt32BigEndian(bytes.AsSpan(8));
         if (format != Format)
         {

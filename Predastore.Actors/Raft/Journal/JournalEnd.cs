@@ -41,28 +41,38 @@ internal sealed class JournalEnd : IDisposable
     public static JournalEnd Open(IDisk disk, string folder, long batches)
     {
         string path = Path.Combine(folder, FileName);
+        Require(disk, folder, batches, Read(disk, folder));
         if (!disk.Exists(path))
         {
-            if (batches > 0)
-                throw new JournalDamagedException($"{path} is missing; it records how much of the journal was synced");
             byte[] slots = new byte[Slots * SlotBytes];
             for (int slot = 0; slot < Slots; slot++)
                 Encode(0, slots.AsSpan(slot * SlotBytes));
             disk.ReplaceFile(path, slots);
         }
 
-        IDiskFile file = disk.Open(path, DiskOpenMode.Existing);
-        try
+        return new JournalEnd(disk.Open(path, DiskOpenMode.Existing));
+    }
+
+    /// <summary>How many batches of a journal were synced; null if the file is missing or damaged.</summary>
+    public static long? Read(IDisk disk, string folder)
+    {
+        string path = Path.Combine(folder, FileName);
+        if (!disk.Exists(path))
+            return null;
+        using IDiskFile file = disk.Open(path, DiskOpenMode.ReadOnly);
+        return Read(file);
+    }
+
+    /// <exception cref="JournalDamagedException">The database holds less than was synced, or nobody can tell.</exception>
+    public static void Require(IDisk disk, string folder, long batches, long? synced)
+    {
+        string path = Path.Combine(folder, FileName);
+        if (batches < synced)
+            throw new JournalDamagedException($"it ends after batch {batches}, but {synced} batches were synced");
+        if (synced is null && disk.Exists(path) is var exists && (exists || batches > 0))
         {
-            long synced = Read(file) ?? throw new JournalDamagedException($"{path} is damaged; it records how much of the journal was synced");
-            return batches >= synced
-                ? new JournalEnd(file)
-                : throw new JournalDamagedException($"it ends after batch {batches}, but {synced} batches were synced");
-        }
-        catch
-        {
-            file.Dispose();
-            throw;
+            throw new JournalDamagedException(
+                $"{path} is {(exists ? "damaged" : "missing")}; it records how much of the journal was synced");
         }
     }
 

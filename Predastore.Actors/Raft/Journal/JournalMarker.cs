@@ -39,5 +39,5 @@ internal static class JournalMarker
     }
 
     private static IOrderedKv Open(IOrderedKvFactory databases, string folder)
-        => databases.Open(folder, new OrderedKvOptions(WriteAheadLog: true));
+        => databases.Open(folder, JournalCheck.Options);
 }

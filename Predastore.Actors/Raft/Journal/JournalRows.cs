@@ -91,6 +91,10 @@ internal static class JournalRows
         return true;
     }
 
+    /// <summary>The payload of an event whose chain cannot be checked, because the event before it may be lost.</summary>
+    public static ReadOnlySpan<byte> PayloadOf(ReadOnlySpan<byte> value)
+        => value[(FixedBytes + BinaryPrimitives.ReadUInt16BigEndian(value[(ChainBytes + 4)..]))..];
+
     private static byte[] Chain(ReadOnlySpan<byte> before, ReadOnlySpan<byte> rest)
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
@@ -126,6 +130,8 @@ internal sealed record JournalHead(long Highest, byte[] HighestChain, long Delet
 }
 
 /// <summary>The journal does not hold what was written to it. The replica must not speak before it was replaced.</summary>
-public sealed class JournalDamagedException(string what) : IOException(
-    $"The Raft journal is damaged: {what}. Replace this replica: empty its folder, start the node with --new-replica, and run "
-    + "'s3d admin replica replace'.");
+public sealed class JournalDamagedException(string what) : IOException($"The Raft journal is damaged: {what}.")
+{
+    /// <summary>The damage alone.</summary>
+    public string What => what;
+}

@@ -39,6 +39,9 @@ internal sealed class JournalStore : IDisposable
     /// <summary>Syncs done, for tests and metrics.</summary>
     public long Syncs { get; private set; }
 
+    /// <summary>Hands out a pending replacement of the journal, once.</summary>
+    public Func<JournalRewrite?>? TakeRewrite { get; init; }
+
     /// <summary>Appends events; durable when the task ends.</summary>
     public Task WriteAsync(string persistenceId, IReadOnlyList<JournalRecord> records)
         => EnqueueAsync(new Write(persistenceId, records));
@@ -109,6 +112,9 @@ internal sealed class JournalStore : IDisposable
         {
             switch (work)
             {
+                case Write { Records: [{ IsComplete: true }, ..] } write when TryRewrite(write, batch, written):
+                    kv = _kv!;
+                    break;
                 case Write write:
                     _writer.Append(kv, batch, write.PersistenceId, write.Records);
                     written.Add(write);
@@ -131,10 +137,24 @@ internal sealed class JournalStore : IDisposable
 
     private void Open()
     {
-        _kv = _factory.Open(_folder, new OrderedKvOptions(WriteAheadLog: true) { SweepsDeletions = false });
+        _kv = _factory.Open(_folder, _disk is null ? JournalCheck.Options with { Precheck = null } : JournalCheck.Options);
         _batches = JournalRows.BatchesOf(_kv.Get(JournalRows.BatchesKey));
         if (_disk is not null)
             _end = JournalEnd.Open(_disk, _folder, _batches);
+    }
+
+    private bool TryRewrite(Write write, KvBatch batch, List<Work> written)
+    {
+        if (TakeRewrite?.Invoke() is not { } rewrite)
+            return false;
+        Sync(batch, written);
+        if (!rewrite.TryWrite(write.PersistenceId, write.Records, _batches + 1))
+            return false;
+        Close();
+        rewrite.Swap();
+        Open();
+        write.Done.TrySetResult();
+        return true;
     }
 
     private void Answer(Read read)
@@ -193,7 +213,11 @@ internal sealed class JournalStore : IDisposable
 }
 
 /// <summary>An event on its way into the journal, or out of it.</summary>
-internal sealed record JournalRecord(long SequenceNr, int SerializerId, string Manifest, byte[] Payload);
+internal sealed record JournalRecord(long SequenceNr, int SerializerId, string Manifest, byte[] Payload)
+{
+    /// <summary>True if the event repeats all that is still needed of the earlier ones.</summary>
+    public bool IsComplete { get; init; }
+}
 
 /// <summary>Reads of one moment.</summary>
 internal sealed class JournalReader(IKvView view)

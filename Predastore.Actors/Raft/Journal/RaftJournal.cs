@@ -19,6 +19,9 @@ public sealed class JournalSetup(IOrderedKvFactory factory, string folder, IDisk
 
     /// <summary>The disk of the folder; null for a database that is not on one.</summary>
     public IDisk? Disk => disk;
+
+    /// <inheritdoc cref="JournalStore.TakeRewrite"/>
+    internal Func<JournalRewrite?>? TakeRewrite { get; init; }
 }
 
 /// <summary>The Akka.Persistence plugin over <see cref="JournalStore"/>.</summary>
@@ -39,7 +42,7 @@ public sealed class RaftJournal : AsyncWriteJournal
             ? given.Value
             : throw new ConfigurationException("The ActorSystem has no JournalSetup.");
         _serialization = Context.System.Serialization;
-        _store = new JournalStore(setup.Factory, setup.Folder, setup.Disk);
+        _store = new JournalStore(setup.Factory, setup.Folder, setup.Disk) { TakeRewrite = setup.TakeRewrite };
     }
 
     /// <inheritdoc/>
@@ -89,6 +92,9 @@ public sealed class RaftJournal : AsyncWriteJournal
     {
         Serializer serializer = _serialization.FindSerializerFor(message.Payload);
         string manifest = serializer is SerializerWithStringManifest named ? named.Manifest(message.Payload) : "";
-        return new JournalRecord(message.SequenceNr, serializer.Identifier, manifest, serializer.ToBinary(message.Payload));
+        return new JournalRecord(message.SequenceNr, serializer.Identifier, manifest, serializer.ToBinary(message.Payload))
+        {
+            IsComplete = message.Payload is JournalEvent { Installed: not null },
+        };
     }
 }

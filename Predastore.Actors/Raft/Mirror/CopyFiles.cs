@@ -1,3 +1,4 @@
+using Predastore.Actors.Raft.Repair;
 using Predastore.Shards.Disk;
 
 namespace Predastore.Actors.Raft.Mirror;
@@ -50,8 +51,9 @@ internal static class CopyFiles
         }
     }
 
-    private static IEnumerable<string> Entries(IDisk disk, MirrorPlace place) => disk.List(place.Folder)
-        .Where(name => name is not (LockName or MountPointEntry)
+    /// <summary>The files and folders that make up the copy.</summary>
+    public static IEnumerable<string> Entries(IDisk disk, MirrorPlace place) => disk.List(place.Folder)
+        .Where(name => name is not (LockName or Quarantine.DirectoryName or MountPointEntry)
             && !name.StartsWith(MirrorSettings.SetAsidePrefix, StringComparison.Ordinal)
             && !name.StartsWith(CopyStamp.FileName, StringComparison.Ordinal));
 }

@@ -18,11 +18,15 @@ internal sealed class MirrorDatabases(MirrorSet set, IOrderedKvFactory databases
 
     /// <summary>
     /// Drops a member whose database has failed, and returns what to throw. While there is another member that is never damage,
-    /// because the replica would delete a damaged state, and stop for good at a damaged journal.
+    /// because the replica would give up a damaged state, and stop for good at a damaged journal.
     /// </summary>
-    public static KvException Failed(MirrorSet set, MirrorPlace place, KvException error) => set.Drop(place, error.Message)
-        ? new KvException(KvFailure.Io, $"the copy of the metadata in {place.Folder} has failed: {error.Message}", error)
-        : error;
+    public static KvException Failed(MirrorSet set, MirrorPlace place, KvException error)
+    {
+        place.IsSuspect |= error.Failure == KvFailure.Damaged;
+        return set.Drop(place, error.Message)
+            ? new KvException(KvFailure.Io, $"the copy of the metadata in {place.Folder} has failed: {error.Message}", error)
+            : error;
+    }
 
     public IOrderedKv Open(string directory, OrderedKvOptions options)
     {

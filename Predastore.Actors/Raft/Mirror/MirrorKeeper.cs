@@ -51,7 +51,7 @@ internal sealed class MirrorKeeper(MirrorSet set, MirrorDatabases databases, Tim
         }
 
         if (set.Members.Count == wish.Copies)
-            Tidy(used);
+            Tidy(used, wish, cancel);
     }
 
     private void Look(MirrorPlace place, bool hasCluster)
@@ -99,7 +99,7 @@ internal sealed class MirrorKeeper(MirrorSet set, MirrorDatabases databases, Tim
     {
         if (wish.Cluster is null)
         {
-            if (Run(place, patience, () => CopyFiles.Clear(Disk, place, null)))
+            if (Run(place, patience, () => Clear(place, wish, null, null)))
                 Join(place, null);
             return;
         }
@@ -107,8 +107,9 @@ internal sealed class MirrorKeeper(MirrorSet set, MirrorDatabases databases, Tim
         if (databases.States is not [var state] || state.Place != set.Primary || !IsFree(place))
             return;
         Count(place);
+        OldCopies.VerifySuccessor(state, cancel);
         // The first pass copies nearly everything while the replica goes on flushing.
-        if (!Run(place, RetryMax, () => CopyFiles.Clear(Disk, place, state.Name)) || !CopyState())
+        if (!Run(place, RetryMax, () => Clear(place, wish, state, state.Name)) || !CopyState())
             return;
         lock (state.FlushGate)
         {
@@ -148,20 +149,40 @@ internal sealed class MirrorKeeper(MirrorSet set, MirrorDatabases databases, Tim
     }
 
     // All wanted copies are there, so the rest is of no use.
-    private void Tidy(MirrorPlace[] used)
+    private void Tidy(MirrorPlace[] used, MirrorWish wish, CancellationToken cancel)
     {
+        MirroredState? verified = null;
         foreach (MirrorPlace place in set.Places.Except(set.Members).Where(place => place.Id != 0 && IsFree(place)))
         {
-            if (used.Contains(place))
-            {
-                Run(place, RetryMax, () => CopyFiles.Clear(Disk, place, null));
+            bool hasCopy = false;
+            if (!Run(place, patience, () => hasCopy = OldCopies.IsAt(Disk, place)))
                 continue;
+            if (hasCopy && verified is null)
+            {
+                if (databases.States is not [var state] || state.Place != set.Primary || !IsDue(place))
+                    continue;
+                Count(place);
+                OldCopies.VerifySuccessor(state, cancel);
+                verified = state;
             }
 
+            if (!Run(place, RetryMax, () => Clear(place, wish, verified, null)) || used.Contains(place))
+                continue;
             lock (set.Gate)
                 place.Id = 0;
-            Run(place, RetryMax, () => Disk.DeleteDirectory(place.Folder));
+            Run(place, RetryMax, () =>
+            {
+                Disk.DeleteFile(place[CopyStamp.FileName]);
+                if (!Disk.List(place.Folder).Any(name => Directory.Exists(place[name])))
+                    Disk.DeleteDirectory(place.Folder);
+            });
         }
+    }
+
+    private void Clear(MirrorPlace place, MirrorWish wish, MirroredState? verified, string? keptState)
+    {
+        OldCopies.Preserve(Disk, place, wish.Replica, verified);
+        CopyFiles.Clear(Disk, place, keptState);
     }
 
     private bool IsFree(MirrorPlace place) => !place.IsStuck && databases.States.All(state => state.Place != place);

@@ -24,6 +24,9 @@ internal sealed class MirrorPlace(string folder, string? disk) : IDisposable
     /// <summary>Why it has lost its copy, or got none; null while it has one.</summary>
     public string? Trouble { get; set; }
 
+    /// <summary>True if its copy is damaged or has lost its stamp. It is then quarantined before it is rebuilt.</summary>
+    public bool IsSuspect { get; set; }
+
     /// <summary>Tables of its state that are known to equal those of the primary.</summary>
     public HashSet<string> SameTables { get; set; } = [];
 

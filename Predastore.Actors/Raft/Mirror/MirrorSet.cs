@@ -152,6 +152,26 @@ internal sealed class MirrorSet : IDisposable
         }
     }
 
+    /// <summary>Begins a new epoch if a place has a damaged or outdated stamp.</summary>
+    public void RepairStamps()
+    {
+        lock (Gate)
+        {
+            if (_stamp is null)
+                return;
+            Check(place =>
+            {
+                if (CopyStamp.Read(Disk, place.Folder)?.Epoch == _stamp.Epoch)
+                    return;
+                _isStampOld = true;
+
+                // The mount point of a disk that is gone must get no stamp.
+                if (!Disk.Exists(place[CopyStamp.FileName]) && !Disk.Exists(place[IdentityFile.Name]))
+                    throw new IOException($"{place.Folder} has vanished");
+            });
+        }
+    }
+
     public void Dispose()
     {
         foreach (MirrorPlace place in Places)

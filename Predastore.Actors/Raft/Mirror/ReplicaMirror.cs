@@ -1,4 +1,5 @@
 using Predastore.Actors.Raft.Bootstrap;
+using Predastore.Actors.Raft.Journal;
 using Predastore.Shards.Disk;
 
 namespace Predastore.Actors.Raft.Mirror;
@@ -53,7 +54,10 @@ internal sealed class ReplicaMirror : IDisposable
             [.. places.Select(place => (place.Folder, CopyStamp.Read(disk, place.Folder)))];
         CopyStamp? newest = CopyChoice.Newest(found, IdentityOf(disk, databases, places[0])?.Incarnation, settings.DeclaredLost);
         foreach ((MirrorPlace place, (_, CopyStamp? stamp)) in places.Zip(found))
+        {
             place.Id = stamp is not null && stamp.Replica == newest?.Replica ? stamp.Self : 0;
+            place.IsSuspect = stamp is null && newest is not null;
+        }
 
         _set = new MirrorSet(disk, places, newest, settings.Patience);
         _databases = new MirrorDatabases(_set, databases, settings.Patience);
@@ -83,6 +87,20 @@ internal sealed class ReplicaMirror : IDisposable
     /// <summary>Why places have no copy.</summary>
     public IEnumerable<string> Troubles => _set.Places.Select(place => place.Trouble).OfType<string>();
 
+    /// <summary>The directories of the current copies.</summary>
+    public string[] MemberDirectories => [.. _set.Members.Select(place => place.Folder)];
+
+    /// <summary>Drops a damaged copy, so that it is rebuilt from a sound one. False if it is the last.</summary>
+    public bool Reject(string directory, string damage)
+    {
+        MirrorPlace place = _set.Places.First(one => one.Folder == directory);
+        place.IsSuspect = true;
+        return _set.Drop(place, damage);
+    }
+
+    /// <inheritdoc cref="MirrorSet.RepairStamps"/>
+    public void RepairStamps() => _set.RepairStamps();
+
     /// <summary>Looks at the copies once, and makes those that are missing. That takes as long as the disks need.</summary>
     public void Keep(MirrorWish wish, CancellationToken cancel)
     {
@@ -109,9 +127,13 @@ internal sealed class ReplicaMirror : IDisposable
     private void Level(IDisk disk, IOrderedKvFactory databases)
     {
         MirrorPlace source = _set.Members.MaxBy(place => IdentityOf(disk, databases, place)?.Boots ?? 0)!;
-        string[] names = _set.Members.Count > 1 ? [.. CopyFiles.Small(disk, source)] : [];
+
+        // If every member has a damaged file, none may overwrite the files that are sound on the others.
+        bool isSound = IdentityOf(disk, databases, source) is not null || !disk.Exists(source[CopyFiles.State]);
+        string[] names = _set.Members.Count > 1 && isSound ? [.. CopyFiles.Small(disk, source)] : [];
         _set.Each(place =>
         {
+            JournalRewrite.Resume(disk, place[CopyFiles.Journal]);
             foreach (string name in place == _set.Primary ? [MirroredState.Outgoing] : CopyFiles.Caches(disk, place))
                 disk.DeleteDirectory(place[name]);
             foreach (string name in place == source ? [] : names)

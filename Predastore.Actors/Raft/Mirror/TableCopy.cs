@@ -5,6 +5,7 @@ namespace Predastore.Actors.Raft.Mirror;
 /// <summary>
 /// Turns the closed database of a place into a checkpoint, on a thread of its own. It copies only the tables that the place
 /// lacks, and the files that name them last. So after a crash the database opens as the old one or as the new one.
+/// A table is copied only if it has the checksum that it was written with, so damage does not spread.
 /// </summary>
 internal sealed class TableCopy
 {
@@ -63,16 +64,25 @@ internal sealed class TableCopy
             throw new IOException($"{_place.Folder} has vanished");
         _disk.CreateDurableDirectory(_target);
         IReadOnlyList<string> names = [];
-        AtSource(() => names = _disk.List(_source));
+        Dictionary<string, uint?> checksums = [];
+        AtSource(() =>
+        {
+            names = _disk.List(_source);
+            using RocksReader checkpoint = RocksReader.Open(_source, opensTables: false)
+                ?? throw new IOException($"{_source} has vanished");
+            checksums = checkpoint.Tables();
+            if (!checksums.Keys.ToHashSet().SetEquals(names.Where(IsTable)))
+                throw new KvException(KvFailure.Damaged, $"the manifest in {_source} does not name the tables in use");
+        });
         HashSet<string> present = [.. _disk.List(_target)], same = _place.SameTables;
         foreach (string table in names.Where(IsTable))
         {
             bool has = present.Contains(table);
-            if (has && (same.Contains(table) || IsSame(table)))
+            if (has && (same.Contains(table) || (IsSame(table) && (isMember || IsSound(table, checksums[table])))))
                 continue;
             if (has && isMember)
                 throw new IOException($"{_target} has other tables than the copy that is in use");
-            Copy(table);
+            Copy(table, checksums[table]);
         }
 
         string current = Path.GetFileName(RocksKvFactory.MarkOf(_target));
@@ -101,6 +111,14 @@ internal sealed class TableCopy
         return length == wanted.Length && tail.AsSpan().SequenceEqual(wanted.Tail);
     }
 
+    // The scrub reads the tables of a member. Nobody has read those that a former member has left.
+    private bool IsSound(string name, uint? written)
+    {
+        if (written is null)
+            AtSource(() => written = RocksVerifier.ChecksumOf(_disk, Path.Combine(_source, name), _ => Step()));
+        return RocksVerifier.ChecksumOf(_disk, Path.Combine(_target, name), _ => Step()) == written;
+    }
+
     private (long Length, byte[] Tail) EndOf(string path)
     {
         using IDiskFile file = _disk.Open(path, DiskOpenMode.ReadOnly);
@@ -109,7 +127,7 @@ internal sealed class TableCopy
         return (file.Length, tail);
     }
 
-    private void Copy(string name)
+    private void Copy(string name, uint? written = null)
     {
         string temporary = Path.Combine(_target, "incoming");
         IDiskFile? from = null;
@@ -120,15 +138,18 @@ internal sealed class TableCopy
             using IDiskFile to = _disk.Open(temporary, DiskOpenMode.CreateNew);
             byte[] chunk = new byte[Math.Clamp(from!.Length, 1, ChunkBytes)];
             int count = chunk.Length;
+            uint checksum = 0;
             for (long at = 0; count == chunk.Length; at += count)
             {
                 Step();
                 AtSource(() => count = from.Read(at, chunk));
+                checksum = Crc32C.Append(checksum, chunk.AsSpan(0, count));
                 to.Write(at, chunk.AsSpan(0, count));
                 if (at / ChunkBytes % ChunksPerSync == ChunksPerSync - 1)
                     to.Sync();
             }
 
+            RocksVerifier.Require(Path.Combine(_source, name), written, checksum);
             to.Sync();
         }
         finally

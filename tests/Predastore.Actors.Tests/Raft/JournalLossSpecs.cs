@@ -22,7 +22,7 @@ public sealed class JournalLossSpecs
         for (int i = 0; i < 2; i++)
         {
             IdentityException refused = Assert.Throws<IdentityException>(() => Open(folder.Path));
-            Assert.Contains("--new-replica", refused.Message, StringComparison.Ordinal);
+            Assert.Contains("must not vote again", refused.Message, StringComparison.Ordinal);
             Assert.DoesNotContain("\n", refused.Message, StringComparison.Ordinal);
         }
     }

@@ -1,0 +1,72 @@
+using System.Globalization;
+using Predastore.Actors.Metadata.Storage;
+using Predastore.Actors.Raft.Journal;
+using Predastore.Actors.Raft.Repair;
+using Predastore.Shards.Disk;
+
+namespace Predastore.Actors.Metadata.Replica;
+
+/// <summary>The directories <c>state-N</c> of a replica, of which its journal names one.</summary>
+internal sealed class StateDirectories(string root, IDisk disk, IOrderedKvFactory databases, Quarantine quarantine)
+{
+    private const string Prefix = "state-";
+
+    /// <summary>The directory that a journal means by a name, which is empty before the first snapshot.</summary>
+    public static string NameOf(string folder) => folder.Length == 0 ? Prefix + "0" : folder;
+
+    /// <summary>The N of <c>state-N</c>; -1 for any other name.</summary>
+    public static int NumberOf(string name) => name.StartsWith(Prefix, StringComparison.Ordinal)
+        && int.TryParse(name.AsSpan(Prefix.Length), CultureInfo.InvariantCulture, out int number) ? number : -1;
+
+    /// <summary>The last log entry that a state holds; 0 if there is no state.</summary>
+    public static ulong AppliedOf(IKvView? view) => view is null ? 0 : new MetadataReader(view).Applied().Index;
+
+    /// <exception cref="KvException">The state lacks entries that the journal has dropped.</exception>
+    public static void RequireApplied(string path, IKvView? view, ulong needed)
+    {
+        if (AppliedOf(view) is var applied && applied < needed)
+        {
+            throw new KvException(KvFailure.Damaged, (applied == 0 ? $"{path} is missing or empty" : $"{path} ends at entry {applied}")
+                + $", and the journal begins only after entry {needed}");
+        }
+    }
+
+    public string PathOf(string name) => Path.Combine(root, name);
+
+    public string NextName()
+        => Prefix + (Names().Select(NumberOf).Append(0).Max() + 1).ToString(CultureInfo.InvariantCulture);
+
+    /// <summary>All directories but the one that the journal names.</summary>
+    /// <exception cref="JournalDamagedException">They show that the journal is an older copy.</exception>
+    public string[] Others(string name)
+    {
+        // A state is deleted only after the journal has named its successor.
+        string[] others = [.. Names().Where(other => other != name)];
+        return !disk.Exists(PathOf(name)) && Array.Find(others, other => NumberOf(other) > NumberOf(name) && Tables(other) > 0) is { } newer
+            ? throw new JournalDamagedException($"it is outdated, because it names {name}, which {PathOf(newer)} has replaced")
+            : others;
+    }
+
+    /// <summary>How many files with rows a directory has.</summary>
+    public int Tables(string name)
+        => disk.Exists(PathOf(name)) ? disk.List(PathOf(name)).Count(file => Path.GetExtension(file) == ".sst") : 0;
+
+    /// <summary>Quarantines a directory, and returns where it is now. One without any rows is deleted.</summary>
+    /// <param name="name">The directory.</param>
+    /// <param name="wasInUse">False if it may be half a snapshot, which a restore must not take for a state.</param>
+    public string? SetAside(string name, bool wasInUse)
+    {
+        if (Tables(name) > 0 && !name.EndsWith(RocksKvFactory.DeletingSuffix, StringComparison.Ordinal))
+            return quarantine.Add([PathOf(name)], wasInUse ? "" : "unused");
+        Delete(name);
+        return null;
+    }
+
+    public void Delete(string name)
+    {
+        databases.Delete(PathOf(name));
+        disk.DeleteDirectory(PathOf(name));
+    }
+
+    private IEnumerable<string> Names() => disk.List(root).Where(name => name.StartsWith(Prefix, StringComparison.Ordinal));
+}

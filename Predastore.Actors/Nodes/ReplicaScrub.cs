@@ -1,0 +1,126 @@
+using Predastore.Actors.Hosting;
+using Predastore.Actors.Maintenance;
+using Predastore.Actors.Maintenance.Wire;
+using Predastore.Actors.Metadata.Replica;
+using Predastore.Actors.Raft;
+using Predastore.Actors.Raft.Bootstrap;
+using Predastore.Actors.Raft.Journal;
+using Predastore.Actors.Raft.Mirror;
+using Predastore.Actors.Raft.Repair;
+using Predastore.Shards.Disk;
+
+namespace Predastore.Actors.Nodes;
+
+/// <summary>
+/// Verifies every copy of this node's replica on disk, and starts the repair of a damaged one. Its job fails, and so the status
+/// warns, until a pass has found all copies sound.
+/// </summary>
+internal sealed class ReplicaScrub(
+    RaftReplica replica, MetadataMachine machine, ReplicaMirror? mirror, IDisk disk, IOrderedKvFactory databases, TimeProvider time)
+{
+    public const string JobName = "scrub of the metadata";
+
+    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(2), RetryMax = TimeSpan.FromMinutes(10);
+
+    // All objects depend on the metadata, and it is small beside them. So it is read more often than the shards.
+    private static readonly TimeSpan PeriodMax = TimeSpan.FromDays(1);
+
+    private readonly CursorFile<ScrubState> _file = new(replica.Settings.Disk, replica.Settings.DataPath, "scrub");
+    private long? _verifiedMs;
+    private (string What, int Count, long At)? _fault;
+    private int _isRequested;
+
+    private long NowMs => time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    /// <summary>Asks for a pass. Thread-safe.</summary>
+    public void BeginNow() => Volatile.Write(ref _isRequested, 1);
+
+    public Job JobOf(MaintenanceSettings settings) => new(JobName, JobEffects.None, Pause, async round =>
+    {
+        if (replica.Group.Status is { Phase: RaftPhase.Running, Readable: true } && IsDue(settings))
+        {
+            await Task.Factory.StartNew(() => Run(settings, round), round.Cancel, TaskCreationOptions.LongRunning,
+                TaskScheduler.Default).ConfigureAwait(false);
+        }
+
+        if (_fault is { } fault)
+            throw new ExpectedFault(fault.What);
+    });
+
+    private bool IsDue(MaintenanceSettings settings)
+    {
+        if (Interlocked.Exchange(ref _isRequested, 0) == 1)
+            return true;
+        if (_fault is { } fault)
+            return time.GetElapsedTime(fault.At).TotalSeconds >= Math.Min(RetryMax.TotalSeconds, Math.Pow(3, fault.Count - 1));
+        _verifiedMs ??= _file.Read().EndedMs;
+        return Math.Abs(NowMs - _verifiedMs.Value) >= Math.Min(PeriodMax.TotalMilliseconds, settings.ScrubPeriod.TotalMilliseconds);
+    }
+
+    private void Run(MaintenanceSettings settings, JobRound round)
+    {
+        string? fault;
+        try
+        {
+            string[] copies = mirror?.MemberDirectories ?? [replica.Settings.DataPath];
+            fault = VerifyAndRepair(copies, bytes =>
+            {
+                round.Cancel.WaitHandle.WaitOne(TimeSpan.FromSeconds((double)bytes / settings.ScrubBytesPerSecondMax));
+                round.Cancel.ThrowIfCancellationRequested();
+            });
+            if (fault is null)
+                Finish(copies, round);
+        }
+        catch (Exception error) when (error is IOException or InvalidDataException or InvalidOperationException)
+        {
+            fault = $"the metadata could not be verified: {error.Message}";
+        }
+
+        _fault = fault is null ? null : (fault, (_fault?.Count ?? 0) + 1, time.GetTimestamp());
+    }
+
+    private string? VerifyAndRepair(string[] copies, Action<int> read)
+    {
+        ReplicaCheck[] damaged = [.. copies.Select(copy => ReplicaCheck.Of(copy, Expected, read)).Where(check => check.Damage is not null)];
+
+        // The last member cannot be dropped. It should be one with a sound state, because the journal is in memory too.
+        foreach (ReplicaCheck check in damaged.OrderBy(check => check.State is null))
+        {
+            if (mirror?.Reject(check.Directory, check.Damage!) == true)
+                continue;
+
+            // The repair of a state reads the journal again, so it waits for the pass after that of the journal.
+            if (check.Journal is not null)
+                replica.Rewrite(new JournalRewrite(disk, databases, ReplicaFolder.JournalOf(check.Directory), replica.Self.Incarnation));
+            else
+                machine.ReportDamage(check.StateName, check.State!);
+        }
+
+        mirror?.RepairStamps();
+        string? found = replica.Folder.RepairFiles(disk, mirror?.MemberDirectories ?? copies) ?? damaged.FirstOrDefault()?.Damage;
+        return found is null ? null : $"a copy of the metadata is damaged, and is being repaired: {found}";
+    }
+
+    private (string Name, ulong BaseIndex) Expected()
+    {
+        // In this order, because a snapshot may replace the state in between.
+        RaftStatus status = replica.Group.Status;
+        return (machine.Name, Math.Min(status.BaseIndex, status.Applied));
+    }
+
+    private void Finish(string[] copies, JobRound round)
+    {
+        _verifiedMs = NowMs;
+        if (replica.Group.Status is { Readable: true, Leader: not null } && !machine.MayBeOutdated)
+            Array.ForEach(copies, copy => new Quarantine(disk, copy).Trim());
+        round.Progress = new($"{(copies.Length == 1 ? "1 copy" : $"{copies.Length} copies")} verified at {time.GetUtcNow():u}");
+        try
+        {
+            _file.Write(new ScrubState { EndedMs = NowMs });
+        }
+        catch (DiskFullException)
+        {
+            // Without the file, the next start only verifies once more.
+        }
+    }
+}

@@ -1,0 +1,62 @@
+using System.Globalization;
+using Predastore.Shards.Disk;
+
+namespace Predastore.Actors.Raft.Repair;
+
+/// <summary>
+/// Keeps damaged and unexplained parts of a replica in <c>quarantine/NUMBER/</c>, where <c>s3d restore</c> can still read them.
+/// </summary>
+/// <param name="disk">Has the directory.</param>
+/// <param name="parent">The directory of the replica.</param>
+internal sealed class Quarantine(IDisk disk, string parent)
+{
+    public const string DirectoryName = "quarantine";
+    public const int EntriesMax = 2;
+
+    // Below this share of free space the replica refuses uploads.
+    private const double FreeShareMin = 0.05;
+
+    private readonly string _root = Path.Combine(parent, DirectoryName);
+
+    /// <summary>The directories of the entries, the oldest first.</summary>
+    public IEnumerable<string> Entries => Numbers().Select(PathOf);
+
+    /// <summary>Moves files and directories into a directory, durably.</summary>
+    public static void Move(IDisk disk, IEnumerable<string> paths, string target)
+    {
+        disk.CreateDurableDirectory(target);
+        foreach (string path in paths)
+        {
+            disk.Rename(path, Path.Combine(target, Path.GetFileName(path)));
+            disk.SyncDirectory(target);
+            disk.SyncDirectory(Path.GetDirectoryName(path)!);
+        }
+    }
+
+    /// <summary>Moves files and directories into a new entry, and returns its directory. It deletes nothing.</summary>
+    public string Add(string[] paths, string subdirectory = "")
+    {
+        string entry = Path.Combine(PathOf(Numbers().LastOrDefault() + 1), subdirectory);
+        Move(disk, paths, entry);
+        return entry;
+    }
+
+    /// <summary>
+    /// Deletes all but the newest entries, and those too while the disk is nearly full. The caller must have verified a complete
+    /// and current state just now: without one, any entry may be the last copy.
+    /// </summary>
+    public void Trim()
+    {
+        var entries = new Queue<string>(Entries);
+        while (entries.Count > EntriesMax || (entries.Count > 0 && IsNearlyFull()))
+            disk.DeleteDirectory(entries.Dequeue());
+    }
+
+    private bool IsNearlyFull() => disk.Space(_root) is var space && space.FreeBytes < space.TotalBytes * FreeShareMin;
+
+    private IEnumerable<int> Numbers() => !disk.Exists(_root) ? [] : disk.List(_root)
+        .Select(name => int.TryParse(name, NumberStyles.None, CultureInfo.InvariantCulture, out int number) ? number : 0)
+        .Where(number => number > 0).Order();
+
+    private string PathOf(int number) => Path.Combine(_root, number.ToString(CultureInfo.InvariantCulture));
+}

@@ -1,0 +1,40 @@
+namespace Predastore.Actors.Raft.Repair;
+
+/// <summary>Tells the operator what to run when a replica cannot repair itself. It never advises deleting anything.</summary>
+/// <param name="Node">The node of the replica.</param>
+public sealed record RecoveryAdvice(uint Node)
+{
+    /// <summary>The options of <c>s3d restore</c> that name this node's directories and keys; null if unknown.</summary>
+    public string? Target { get; init; }
+
+    /// <summary>Finds the directories that hold the replica or a mirror of it.</summary>
+    public Func<IEnumerable<string>> Directories { get; init; } = static () => [];
+
+    /// <summary>True if the data disks have a copy of the metadata.</summary>
+    public Func<bool> HasCopyOnDisks { get; init; } = static () => false;
+
+    /// <summary>The commands that restore the metadata, the best first, as a clause that begins with "run".</summary>
+    public string Restore
+    {
+        get
+        {
+            string target = Target ?? $"--config FILE --node {Node}";
+            string sources = string.Join(' ', Directories().Select(Quote).DefaultIfEmpty("DIRECTORY"));
+            return "run "
+                + (HasCopyOnDisks() ? $"'s3d restore --from-disks {target}' to rebuild it from the data disks, or " : "")
+                + $"'s3d restore --from {sources} {target} --replace-metadata' to save what is readable. "
+                + "To restore a backup instead, name it after --from";
+        }
+    }
+
+    /// <summary>A path as one word of a shell command.</summary>
+    public static string Quote(string path) => path.All(letter => char.IsLetterOrDigit(letter) || "/._-+:@=,".Contains(letter))
+        ? path
+        : $"\"{string.Concat(path.Select(letter => "\"$`\\".Contains(letter) ? $"\\{letter}" : $"{letter}"))}\"";
+
+    /// <summary>The damage, and what to do about it.</summary>
+    public string For(string damage, bool isSoleVoter) => $"{damage.TrimEnd('.')}. " + (isSoleVoter
+        ? $"No other node has the metadata, and nothing was deleted. Keep all files, and {Restore}"
+        : "If the other replicas have a leader, move this node's metadata directory aside, start the node with --new-replica, "
+            + $"and run 's3d admin replica replace --node {Node}'. If most of them are damaged, stop all nodes and {Restore}");
+}
