@@ -18,6 +18,9 @@ internal sealed class RestoreFeed(ReadOnlyMemory<byte> first, TimeProvider time)
     private ReadOnlyMemory<byte> _left = first;
     private long _fed = first.Length;
 
+    /// <summary>True if the sender asks again when it is told that the node still works.</summary>
+    public bool Polls { get; set; }
+
     public static byte[] Frame(IMessage message)
     {
         byte[] bytes = [0, 0, 0, 0, .. message.ToByteArray()];
@@ -30,7 +33,10 @@ internal sealed class RestoreFeed(ReadOnlyMemory<byte> first, TimeProvider time)
         => Interlocked.CompareExchange(ref _fed, offset + chunk.Length, offset) == offset && _chunks.Writer.TryWrite(chunk);
 
     /// <summary>Ends when the reader has taken all that was fed, and wants more.</summary>
-    public Task HungerAsync(CancellationToken cancel) => _hunger.Reader.ReadAsync(cancel).AsTask();
+    public Task HungerAsync(CancellationToken cancel) => _hunger.Reader.WaitToReadAsync(cancel).AsTask();
+
+    /// <summary>True once for each time that the reader wants more.</summary>
+    public bool TakeHunger() => _hunger.Reader.TryRead(out _);
 
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {

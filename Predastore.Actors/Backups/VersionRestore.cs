@@ -6,9 +6,9 @@ namespace Predastore.Actors.Backups;
 
 /// <summary>
 /// Decides how one version of a backup comes back. It replaces and hides nothing that the bucket has, unless it is told to make
-/// the version current. A repeat changes nothing. For one use.
+/// the version current. It repairs a version that is there and unreadable. A repeat changes nothing. For one use.
 /// </summary>
-internal sealed class VersionRestore(IObjectStore store, KeyCache keys, RestoreHead head, RestoreFeed feed)
+internal sealed class VersionRestore(ILinkStore store, KeyCache keys, RestoreHead head, RestoreFeed feed)
 {
     private readonly VersionRow _version = head is { Bucket: not null, Version.Position: not null }
         ? head.Version : throw new InvalidDataException("the request is not that of a restore");
@@ -33,8 +33,20 @@ internal sealed class VersionRestore(IObjectStore store, KeyCache keys, RestoreH
             current = head.WasCurrent ? await FindAsync("").ConfigureAwait(false) : current;
         }
 
-        if (!head.WasCurrent || IsSame(current.Version))
+        var repair = new VersionRepair(store, keys, head, feed, bucket);
+        if (answer.Outcome == RestoreOutcome.WasThere && holder is not null)
+            (answer.Repaired, answer.Verified) = (await repair.RunAsync(holder).ConfigureAwait(false), true);
+        if (!head.WasCurrent)
             return answer;
+        if (IsSame(current.Version))
+        {
+            if (current.Version.Position.Equals(_version.Position)
+                || await repair.IsReadableAsync(current.Version).ConfigureAwait(false))
+                return answer;
+            if (!head.MakeCurrent)
+                throw new InvalidDataException("the current version is a later copy of it, and unreadable; add --make-current");
+        }
+
         (answer.OnTop, answer.Hidden) = (head.MakeCurrent, !head.MakeCurrent);
         if (!head.MakeCurrent)
             return answer;

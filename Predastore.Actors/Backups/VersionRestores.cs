@@ -9,9 +9,15 @@ namespace Predastore.Actors.Backups;
 /// <summary>
 /// The versions that this node takes from a backup now. One whose sender falls silent ends by itself. Thread-safe.
 /// </summary>
-public sealed class VersionRestores(IObjectStore store, MasterKeys masters, TimeProvider time)
+public sealed class VersionRestores(ILinkStore store, MasterKeys masters, TimeProvider time)
 {
+    /// <summary>The offset of a chunk that only asks for the answer.</summary>
+    public const long PollOffset = -1;
+
     private const int RestoresMax = 64;
+
+    // Reading a large version takes longer than a request may.
+    private static readonly TimeSpan PollAfter = TimeSpan.FromSeconds(10), AnswerKept = TimeSpan.FromMinutes(1);
 
     private readonly Dictionary<Guid, (RestoreFeed Feed, Task<RestoreAnswer> Work)> _open = [];
 
@@ -27,7 +33,7 @@ public sealed class VersionRestores(IObjectStore store, MasterKeys masters, Time
             var feed = new RestoreFeed(chunk, time);
             ChangeScope? asked = ChangeScope.Current;
             _open[id] = (feed, Task.Run(() => RunAsync(id, feed, asked), CancellationToken.None));
-            return AnswerAsync(feed, _open[id].Work, cancel);
+            return AnswerAsync(id, feed, _open[id].Work, cancel);
         }
     }
 
@@ -36,16 +42,35 @@ public sealed class VersionRestores(IObjectStore store, MasterKeys masters, Time
     {
         lock (_open)
         {
-            return _open.TryGetValue(id, out var open) && open.Feed.TryFeed(offset, chunk)
-                ? AnswerAsync(open.Feed, open.Work, cancel)
+            return _open.TryGetValue(id, out var open) && (offset == PollOffset || open.Feed.TryFeed(offset, chunk))
+                ? AnswerAsync(id, open.Feed, open.Work, cancel)
                 : throw new StoreException(StoreFailure.Unavailable, "This node does not wait for these bytes.");
         }
     }
 
-    private static async Task<RestoreAnswer> AnswerAsync(RestoreFeed feed, Task<RestoreAnswer> work, CancellationToken cancel)
+    private async Task<RestoreAnswer> AnswerAsync(Guid id, RestoreFeed feed, Task<RestoreAnswer> work, CancellationToken cancel)
     {
-        await (await Task.WhenAny(work, feed.HungerAsync(cancel)).ConfigureAwait(false)).ConfigureAwait(false);
-        return work.IsCompleted ? await work.ConfigureAwait(false) : new RestoreAnswer();
+        Task news = Task.WhenAny(work, feed.HungerAsync(cancel));
+        await news.WaitAsync(PollAfter, time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!feed.Polls)
+            await news.ConfigureAwait(false);
+        cancel.ThrowIfCancellationRequested();
+        if (!work.IsCompleted)
+            return new RestoreAnswer { Outcome = feed.TakeHunger() ? RestoreOutcome.WantsMore : RestoreOutcome.Working };
+        Forget(id);
+        return await work.ConfigureAwait(false);
+    }
+
+    private async Task ForgetLaterAsync(Guid id)
+    {
+        await Task.Delay(AnswerKept, time).ConfigureAwait(false);
+        Forget(id);
+    }
+
+    private void Forget(Guid id)
+    {
+        lock (_open)
+            _open.Remove(id);
     }
 
     private async Task<RestoreAnswer> RunAsync(Guid id, RestoreFeed feed, ChangeScope? asked)
@@ -55,6 +80,7 @@ public sealed class VersionRestores(IObjectStore store, MasterKeys masters, Time
             // The rows come from the caller, so their keys stay out of the node's cache.
             using var keys = new KeyCache(masters);
             RestoreHead head = await feed.ReadAsync(RestoreHead.Parser, CancellationToken.None).ConfigureAwait(false);
+            feed.Polls = head.Polls;
 
             // The change of the first request ends with its answer, and a large version is committed later.
             using ChangeScope? change = asked is null ? null : ChangeScope.Begin(command =>
@@ -73,8 +99,8 @@ public sealed class VersionRestores(IObjectStore store, MasterKeys masters, Time
         }
         finally
         {
-            lock (_open)
-                _open.Remove(id);
+            // The work may end between two polls.
+            _ = ForgetLaterAsync(id);
         }
     }
 }

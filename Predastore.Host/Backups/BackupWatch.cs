@@ -36,7 +36,8 @@ internal sealed class BackupWatch : IDisposable
         // The status has a line for a job that fails, so say more only when that has gone on for too long.
         var backup = new ScheduledBackup(file, table, node, log, time);
         node.Reports.AddWarnings(
-            () => node.Replica?.Role == RaftRole.Leader && (!backup.HasFailed || _seen?.State != BackupSchedule.On)
+            () => node.Replica?.Role == RaftRole.Leader
+            && (!backup.HasFailed || _seen is not { State: BackupSchedule.On, LacksMigration: false })
             && WarningOf(_seen) is { } text ? [text] : []);
         var watch = new Job("watch of backups", JobEffects.None, TimeSpan.FromSeconds(10), async round
             => _seen = await ScheduleState.StatusAsync(node.Store, table, time.GetUtcNow(), round.Cancel))
@@ -54,8 +55,10 @@ internal sealed class BackupWatch : IDisposable
     {
         { State: BackupSchedule.Upgrading }
             => "Scheduled backups wait for the end of the upgrade: run 's3d admin upgrade finish'.",
-        { State: BackupSchedule.Paused } => "Scheduled backups are paused since the restore: run 's3d admin backup resume' "
-            + "if no other cluster uses the repository.",
+        { State: BackupSchedule.Paused } => "Scheduled backups are paused since the restore or rollback: "
+            + "run 's3d admin backup resume' if no other cluster uses the repository.",
+        { LacksMigration: true } => "A migration has ended, and no backup has its objects yet: keep the source until one has."
+            + (schedule.LastFault is { } fault ? $" The last attempt: {fault}." : ""),
         { State: BackupSchedule.Overdue, LastGood: var good } =>
             (good is null ? "No scheduled backup has succeeded yet" : $"The last good backup is of {good:yyyy-MM-dd HH:mm} UTC")
             + (schedule.LastFault is { } fault ? $": {fault}." : ", which is too long: 's3d status' shows how far the job is."),
@@ -66,5 +69,5 @@ internal sealed class BackupWatch : IDisposable
     public void Dispose() => _meter.Dispose();
 
     private IEnumerable<Measurement<double>> Age(DateTimeOffset now)
-        => _seen is { } seen ? [new(Math.Max(0, (now - (seen.LastGood ?? seen.Since ?? _started)).TotalSeconds))] : [];
+        => _seen is { } seen ? [new(Math.Abs((now - (seen.LastGood ?? seen.Since ?? _started)).TotalSeconds))] : [];
 }

@@ -17,6 +17,10 @@ internal sealed partial class ScheduledBackup(
 {
     private static readonly TimeSpan LookAfter = TimeSpan.FromSeconds(10), RetryAfter = TimeSpan.FromMinutes(5);
 
+    private readonly RepositoryOwner _owner = new();
+    private (long At, string Accepted)? _tried;
+    private string? _failure;
+
     public Job Job => new(
         "scheduled backup", JobEffects.DeletesData | JobEffects.ContactsOthers | JobEffects.PausesItself, LookAfter, RoundAsync)
     {
@@ -26,7 +30,7 @@ internal sealed partial class ScheduledBackup(
     };
 
     /// <summary>True if the last attempt of this node has failed.</summary>
-    public bool HasFailed { get; private set; }
+    public bool HasFailed => _failure is not null;
 
     private static bool IsExpected(Exception error) => error is RepositoryException or StartupException or StoreException
         or IOException or UnauthorizedAccessException or InvalidDataException or TextFileException;
@@ -42,52 +46,85 @@ internal sealed partial class ScheduledBackup(
         if (state is null)
             await (state = new ScheduleState(table.Repository, time.GetUtcNow())).WriteAsync(node.Store, round.Cancel);
 
-        // A clock that was far ahead must not put off all backups.
+        await ScheduleState.ForgetHoldAsync(node.Store, round.Cancel);
+        string accepted = await ScheduleOwnership.AcceptedAsync(node.Store, round.Cancel);
+        bool isRecent = _tried is { } tried && tried.Accepted == accepted
+            && time.GetElapsedTime(tried.At) < (table.Every < RetryAfter ? table.Every : RetryAfter);
+        if (isRecent && _failure is not null)
+            throw new ExpectedFault(_failure);
+        Migrations migrations = await Migrations.ReadAsync(node.Store, round.Cancel);
+        ScheduledStore store = await ScheduleOwnership.ReadAsync(node.Store, state, round.Cancel);
         DateTimeOffset now = time.GetUtcNow();
-        if (state.Last is { } last && now < table.DueAfter(last) && last < now + table.Every)
+        bool isDue = state.DueAt(table, migrations, now) <= now || store.AcceptsLoss || HasFailed;
+        if (isRecent && !isDue)
             return;
+        await AttemptAsync(state, store, isDue ? migrations : null, accepted, round);
+    }
+
+    // Without "due" it only compares the repository, so that a clone is found before its first backup.
+    private async Task AttemptAsync(ScheduleState state, ScheduledStore store, Migrations? due, string accepted, JobRound round)
+    {
         try
         {
-            await RunAsync(state, round);
-            HasFailed = false;
+            using IRepositoryFiles files = RepositoryPlace.Open(table, time);
+            var cluster = new OwnCluster(file, node, text => LogWarning(log, text), time);
+            Repository repository = await _owner.OpenAsync(files, store, cluster, renews: due is not null, round.Cancel);
+
+            // The earlier backups may not be in the accepted repository.
+            if (store.AcceptsLoss)
+                await (state = new ScheduleState(table.Repository, state.Since)).WriteAsync(node.Store, round.Cancel);
+            if (due is { } migrations)
+                await RunAsync(files, repository, cluster, state, migrations, round);
+            _failure = null;
+        }
+        catch (Exception error) when (due is null && !_owner.HasRival && IsExpected(error))
+        {
+            // The disk of the repository may be attached only when a backup is due.
         }
         catch (Exception error) when (!round.Cancel.IsCancellationRequested)
         {
-            string why = RepositoryPlace.ForTable(error.Message);
-            (round.Pause, round.Progress, HasFailed) = (table.Every < RetryAfter ? table.Every : RetryAfter, null, true);
-            await (state with { Fault = why }).WriteAsync(node.Store, round.Cancel);
+            (round.Progress, _failure) = (null, RepositoryPlace.ForTable(error.Message));
+            await (state with { Fault = _failure }).WriteAsync(node.Store, round.Cancel);
             if (IsExpected(error))
-                throw new ExpectedFault(why);
+                throw new ExpectedFault(_failure);
             throw;
+        }
+        finally
+        {
+            _tried = (time.GetTimestamp(), accepted);
         }
     }
 
-    private async Task RunAsync(ScheduleState state, JobRound round)
+    private async Task RunAsync(
+        IRepositoryFiles files, Repository repository, OwnCluster cluster, ScheduleState state, Migrations migrations, JobRound round)
     {
-        using IRepositoryFiles files = RepositoryPlace.Open(table, time);
-        Repository repository = await Repository.CreateAsync(files, round.Cancel);
-        var cluster = new OwnCluster(file, node, text => LogWarning(log, text), time);
         var backup = new RepositoryBackup(repository, cluster, time)
         {
             Reached = (done, total) => round.Progress = new("copies data", Math.Min(1, done / (total + 1.0))),
         };
         SnapshotNote note = await cluster.HoldingAsync(backup.RunAsync, round.Cancel);
+
+        // A clone may have started meanwhile. Then neither may prune.
+        ScheduledStore store = await ScheduleOwnership.ReadAsync(node.Store, state, round.Cancel);
+        if (!store.TakesOver)
+            await _owner.OpenAsync(files, store, cluster, renews: false, round.Cancel);
         string written = StatusTable.Bytes(note.WrittenBytes);
         LogDone(log, note.Number, table.Repository, written);
         round.Progress = new($"snapshot {note.Number} is finished");
-        round.Fault = note.Unreadable == 0 ? null
-            : $"snapshot {note.Number} lacks {note.Unreadable} objects or parts that could not be read; see 's3d admin census'";
+        round.Fault = note.Unreadable > 0 ? $"snapshot {note.Number} lacks {note.Lacks}; see 's3d admin census'"
+            : note.Remote > 0 ? $"snapshot {note.Number} lacks {note.Lacks}; keep the source until a later one has them"
+            : migrations.IsListing ? $"snapshot {note.Number} lacks the objects that a migration has not listed yet"
+            : null;
         state = state with
         {
             Last = note.Began,
-            LastGood = note.Unreadable == 0
-                ? note.Began
-                : state.LastGood,
+            LastGood = round.Fault is null ? note.Began : state.LastGood,
+            MigratedMs = migrations.EndedMs,
             Snapshot = note.Number,
             Fault = round.Fault,
         };
         await state.WriteAsync(node.Store, round.Cancel);
-        if (await PruneAsync(repository, round.Cancel) is not { } fault)
+        if (store.TakesOver || await PruneAsync(repository, round.Cancel) is not { } fault)
             return;
         LogWarning(log, fault);
         await (state with { Fault = round.Fault ??= fault }).WriteAsync(node.Store, round.Cancel);
@@ -99,8 +136,13 @@ internal sealed partial class ScheduledBackup(
         var rule = new KeepRule(table.Keep.Last, table.Keep.Daily, table.Keep.Weekly, table.Keep.Monthly);
         try
         {
-            return !rule.IsEmpty
-                && await new RepositoryPrune(repository, time).RunAsync(rule, cancel) is { Damaged: [var pack, ..] }
+            // After a jump of the clock, the date of the new snapshot must not decide which others stay.
+            Counters counters = (await ScheduleState.ClusterAsync(node.Store, cancel)).Counters;
+            long nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
+            if (rule.IsEmpty || counters.IsClockAhead(nowMs) || counters.IsClockBehind(nowMs)
+                || await ScheduleState.IsPausedAsync(node.Store, cancel))
+                return null;
+            return await new RepositoryPrune(repository, time).RunAsync(rule, cancel) is { Damaged: [var pack, ..] }
                 ? $"{pack} is damaged; run 's3d admin backup verify'" : null;
         }
         catch (Exception error) when (IsExpected(error))

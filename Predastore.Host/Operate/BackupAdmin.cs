@@ -4,6 +4,7 @@ using Predastore.Actors.Backups;
 using Predastore.Actors.Backups.Repositories;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Nodes;
+using Predastore.Actors.Objects;
 using Predastore.Host.Backups;
 using Predastore.Host.Config;
 using Predastore.Http.Admin;
@@ -35,7 +36,8 @@ internal sealed class BackupAdmin(BackupTable? schedule, ClusterNode node)
         BackupActions.RestoreData.By((chunk, output, cancel)
             => AnswerAsync(_restores.FeedAsync(chunk.Id, chunk.Offset, chunk.Bytes, cancel), output, cancel)),
         BackupActions.Status.By(StatusAsync),
-        BackupActions.Resume.By(ResumeAsync),
+        BackupActions.Resume.By(cancel => ChangeAsync(ScheduleState.ResumeAsync, cancel)),
+        BackupActions.Accept.By(AcceptAsync),
     ];
 
     private static async Task AnswerAsync(Task<RestoreAnswer> answer, Stream output, CancellationToken cancel)
@@ -63,12 +65,16 @@ internal sealed class BackupAdmin(BackupTable? schedule, ClusterNode node)
     private Task<BackupSchedule> StatusAsync(CancellationToken cancel)
         => ScheduleState.StatusAsync(node.Store, schedule, TimeProvider.System.GetUtcNow(), cancel);
 
-    private async Task<BackupSchedule> ResumeAsync(CancellationToken cancel)
+    private Task<BackupSchedule> AcceptAsync(CancellationToken cancel) => schedule is null
+        ? throw new AdminException(AdminFault.Refused, "There is no backup schedule. Add [backup] to the cluster file first.")
+        : ChangeAsync(ScheduleOwnership.AcceptAsync, cancel);
+
+    private async Task<BackupSchedule> ChangeAsync(Func<IObjectStore, CancellationToken, Task> change, CancellationToken cancel)
     {
         if (node.Store.FeatureLevel < Feature.JobCursors)
             throw new AdminException(
                 AdminFault.Refused, "Scheduled backups need the end of the upgrade. Run 's3d admin upgrade finish' first.");
-        await ScheduleState.ResumeAsync(node.Store, cancel);
+        await change(node.Store, cancel);
         return await StatusAsync(cancel);
     }
 

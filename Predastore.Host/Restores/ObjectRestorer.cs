@@ -22,7 +22,7 @@ internal sealed class ObjectRestorer(StatusTarget cluster, WantedObjects wanted,
 
     private readonly AdminSession _session = new(cluster, context.Time, AdminClient.ActionTimeout);
     private readonly Dictionary<RestoreOutcome, long> _counts = [];
-    private long _onTop, _hidden, _unlocked, _toldAt = context.Time.GetTimestamp();
+    private long _onTop, _hidden, _unlocked, _repaired, _unread, _toldAt = context.Time.GetTimestamp();
 
     public async Task<ExitCode> RunAsync(Repository repository, SnapshotNote note, CancellationToken cancel)
     {
@@ -90,6 +90,12 @@ internal sealed class ObjectRestorer(StatusTarget cluster, WantedObjects wanted,
                     var chunk = new RestoreChunk(id, offset, bytes[at..Math.Min(bytes.Length, at + ChunkBytes)]);
                     RestoreAnswer answer = RestoreAnswer.Parser.ParseFrom(
                         await _session.AskAsync(offset == 0 ? BackupActions.Restore : BackupActions.RestoreData, chunk, cancel));
+                    while (answer.Outcome == RestoreOutcome.Working)
+                    {
+                        var poll = new RestoreChunk(id, VersionRestores.PollOffset, default);
+                        answer = RestoreAnswer.Parser.ParseFrom(await _session.AskAsync(BackupActions.RestoreData, poll, cancel));
+                    }
+
                     if (answer.Outcome != RestoreOutcome.WantsMore)
                         return answer;
                     offset += chunk.Bytes.Length;
@@ -109,13 +115,16 @@ internal sealed class ObjectRestorer(StatusTarget cluster, WantedObjects wanted,
     private async Task CountAsync((VersionRow Version, Task<RestoreAnswer> Answer) sent)
     {
         RestoreAnswer answer = await sent.Answer;
-        long count = _counts[answer.Outcome] = _counts.GetValueOrDefault(answer.Outcome) + 1;
+        _counts[answer.Outcome] = _counts.GetValueOrDefault(answer.Outcome) + 1;
         (_onTop, _hidden, _unlocked) = (
             _onTop + (answer.OnTop ? 1 : 0), _hidden + (answer.Hidden ? 1 : 0), _unlocked + (answer.Unlocked ? 1 : 0));
-        if (answer.Outcome == RestoreOutcome.Failed && count <= NamedMax)
+        _repaired += answer.Repaired ? 1 : 0;
+        _unread += answer is { Outcome: RestoreOutcome.WasThere, Verified: false } ? 1 : 0;
+        if (answer.Outcome == RestoreOutcome.Failed)
         {
             context.Error.WriteLine(SafeText.Line(
-                $"s3d: warning: version {VersionId.Format(sent.Version)} of {sent.Version.Key} is not back: {answer.Message}"));
+                $"s3d: warning: version {VersionId.Format(sent.Version)} of {sent.Version.Key} "
+                + $"in bucket {wanted.Target} is not back: {answer.Message}"));
         }
 
         if (answer.Hidden && _hidden <= NamedMax)
@@ -141,7 +150,9 @@ internal sealed class ObjectRestorer(StatusTarget cluster, WantedObjects wanted,
         (long Count, string Text)[] lines =
         [
             (_counts.GetValueOrDefault(RestoreOutcome.Merged), "Versions that are back with their ids and times"),
-            (_counts.GetValueOrDefault(RestoreOutcome.WasThere), "Versions that the bucket had already"),
+            (_counts.GetValueOrDefault(RestoreOutcome.WasThere) - _repaired, "Versions that the bucket had already"),
+            (_unread, "Of these, versions that the node did NOT read (repeat the command once all nodes are upgraded)"),
+            (_repaired, "Versions that were unreadable, and are repaired"),
             (_counts.GetValueOrDefault(RestoreOutcome.NoPlace),
                 "Versions that have no place beside the newer one, because the bucket has no versioning"),
             (_counts.GetValueOrDefault(RestoreOutcome.WouldHide),

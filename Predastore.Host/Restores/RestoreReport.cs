@@ -9,17 +9,24 @@ internal sealed class RestoreReport(TextWriter output, RestoreTarget target, Res
 {
     private const string Check = "'s3d admin storage scrub', and then 's3d admin census'";
 
-    /// <summary>One line of the list of objects that were not recovered.</summary>
-    public static string LineOf(LostVersion lost)
+    /// <summary>Prints a line for each version, and returns their number.</summary>
+    public static long List(TextWriter output, IEnumerable<LostVersion> versions)
     {
-        string why = lost.Kind switch
+        long count = 0;
+        foreach (LostVersion lost in versions)
         {
-            LossKind.NotMigrated => "Only in the migration source",
-            LossKind.Unconfirmed => "Shards missing on this node",
-            _ => "Unreadable",
-        };
-        string version = lost.Version is null ? "unfinished multipart upload" : $"version {lost.Version}";
-        return SafeText.Line($"{why}: bucket {lost.Bucket}, {version}, key {lost.Key}");
+            string why = lost.Kind switch
+            {
+                LossKind.NotMigrated => "Only in the migration source",
+                LossKind.Unconfirmed => "Shards missing on this node",
+                _ => "Unreadable",
+            };
+            string version = lost.Version is null ? "unfinished multipart upload" : $"version {lost.Version}";
+            output.WriteLine(SafeText.Line($"{why}: bucket {lost.Bucket}, {version}, key {lost.Key}"));
+            count++;
+        }
+
+        return count;
     }
 
     public void TellPlan(List<FoundDisk> disks)
@@ -51,13 +58,7 @@ internal sealed class RestoreReport(TextWriter output, RestoreTarget target, Res
     public ExitCode TellResult(DiskRestore shards)
     {
         // A migration that was running a moment ago still has its source. That of a backup may be long gone.
-        long count = 0;
-        foreach (LostVersion lost in shards.Lost.Versions(rows).Where(one => one.Kind > LossKind.NotMigrated || !input.IsCurrent))
-        {
-            output.WriteLine(LineOf(lost));
-            count++;
-        }
-
+        long count = List(output, shards.Lost.Versions(rows).Where(one => one.Kind > LossKind.NotMigrated || !input.IsCurrent));
         TellShards(shards);
         if (target.Node == input.Founder)
             output.WriteLine($"{target.MetadataFolder} is the metadata folder of node {target.Node} now.");

@@ -22,6 +22,9 @@ public sealed class AuditSpecs(ITestOutputHelper output)
         // It sends an event, and changes nothing.
         "events/test",
 
+        // It needs a schedule. BackupScheduleSpecs looks for this row.
+        "backup/accept",
+
         // They need a backup or a restore. RepositorySpecs looks for these rows.
         "backup/restore", "backup/resume", "events/resume",
 

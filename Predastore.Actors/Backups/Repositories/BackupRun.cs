@@ -29,9 +29,13 @@ internal sealed class BackupRun(RepositoryBackup backup, long number)
         var rows = new BackupRows(snapshot);
         ClusterRow cluster = rows.Cluster();
         string id = Convert.ToHexStringLower(cluster.ClusterId.Span);
-        if (parent is not null && parent.ClusterId != id)
-            throw new RepositoryException(
-                $"{_files.Name} has the backups of another cluster ({parent.ClusterId}); name another place");
+        _repository.RequireCluster(parent, id);
+        if (parent is not null)
+        {
+            await new LostHistory(_repository).PinAsync(parent, cluster, snapshot.Position.Index, backup.Source, cancel)
+                .ConfigureAwait(false);
+        }
+
         parent = backup.CopiesAll ? null : parent;
         RowsKey key = await ChooseBaseAsync(parent, cancel).ConfigureAwait(false);
         var note = new SnapshotNote
@@ -141,11 +145,13 @@ internal sealed class BackupRun(RepositoryBackup backup, long number)
     {
         if (await IsOvertakenAsync(cancel).ConfigureAwait(false))
             return false;
+        if (!await Repository.IsAtAsync(_files, cancel).ConfigureAwait(false))
+            throw new RepositoryException($"{_files.Name} vanished during the backup; mount its disk, and run the backup again");
         using var limit = new CancellationTokenSource(RepositoryPrune.ClaimAgeMax / 2, backup.Time);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancel, limit.Token);
         try
         {
-            await _files.WriteAsync(RepositoryNames.Claims + _name, "\n"u8.ToArray(), ending.Token).ConfigureAwait(false);
+            await _repository.MarkAsync(RepositoryNames.Claims + _name, ending.Token).ConfigureAwait(false);
             if (await IsOvertakenAsync(ending.Token).ConfigureAwait(false))
                 return false;
             await _files.WriteAsync(RepositoryNames.Snapshots + _name, NoteFormat.Write(note), ending.Token)

@@ -8,19 +8,42 @@ namespace Predastore.Actors.Backups.Repositories;
 /// </summary>
 public sealed record KeepRule(int Last = 0, int Daily = 0, int Weekly = 0, int Monthly = 0)
 {
+    private static readonly TimeSpan ClockSkewMax = TimeSpan.FromHours(1);
+
     /// <summary>True if it names nothing to keep.</summary>
     public bool IsEmpty => this == new KeepRule();
 
     /// <summary>The names to keep, of notes that come oldest first. The newest are always among them.</summary>
-    public HashSet<string> Choose(IReadOnlyList<SnapshotNote> notes)
+    public HashSet<string> Choose(IReadOnlyList<SnapshotNote> notes, DateTimeOffset now)
     {
         SnapshotNote[] newestFirst = [.. notes.Reverse()];
+
+        // A wrongly dated snapshot must not take the place of another. If two dates contradict their order, either clock may
+        // have been wrong, so keep what each reading keeps. Dates in the future count by themselves.
+        ILookup<bool, SnapshotNote> isFuture = newestFirst.ToLookup(note => note.Began - now > ClockSkewMax);
         IEnumerable<SnapshotNote> kept = newestFirst.Where(note => note.Number == newestFirst[0].Number)
             .Concat(newestFirst.Take(Last))
-            .Concat(Each(Daily, day => (day.Year, day.DayOfYear)))
+            .Concat(isFuture.SelectMany(some => ByPeriod([.. Rising(some, note => -note.BeganMs)])
+                .Concat(ByPeriod([.. Rising(some.Reverse(), note => note.BeganMs).Reverse()]))));
+        return [.. kept.Select(note => note.Name)];
+    }
+
+    private static IEnumerable<SnapshotNote> Rising(IEnumerable<SnapshotNote> notes, Func<SnapshotNote, long> timeMs)
+    {
+        long highest = long.MinValue;
+        foreach (SnapshotNote note in notes)
+        {
+            highest = Math.Max(highest, timeMs(note));
+            if (highest - timeMs(note) <= ClockSkewMax.TotalMilliseconds)
+                yield return note;
+        }
+    }
+
+    private IEnumerable<SnapshotNote> ByPeriod(SnapshotNote[] newestFirst)
+    {
+        return Each(Daily, day => (day.Year, day.DayOfYear))
             .Concat(Each(Weekly, day => (ISOWeek.GetYear(day), ISOWeek.GetWeekOfYear(day))))
             .Concat(Each(Monthly, day => (day.Year, day.Month)));
-        return [.. kept.Select(note => note.Name)];
 
         IEnumerable<SnapshotNote> Each(int count, Func<DateTime, (int, int)> period)
             => newestFirst.DistinctBy(note => period(note.Began.UtcDateTime)).Take(count);

@@ -27,6 +27,9 @@ public sealed class OpenSnapshot
     /// <summary>Empty if the backup had none.</summary>
     public ReadOnlyMemory<byte> ClusterFile => _frame.ClusterFile.Memory;
 
+    /// <summary>The log index of its metadata.</summary>
+    internal ulong Index => new SnapshotFile(new MemoryStream(_frame.Header.ToByteArray())).Position.Index;
+
     internal Table Rows { get; }
 
     internal Table Places { get; }

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Predastore.Actors.Metadata.Recovery;
+using Predastore.Shards.Disk;
 
 namespace Predastore.Actors.Backups.Repositories;
 
@@ -42,7 +42,7 @@ public sealed class Repository
     {
         // Another run may begin the repository at this moment, so look for the marker after the listing.
         StoredFile? other = await files.ListAsync("", cancel).FirstOrDefaultAsync(
-            file => file.Name != ReplicaSeed.MountPointEntry
+            file => !StrayFiles.IsInPath(file.Name)
                 && !file.Name.StartsWith(RepositoryNames.Marker + '~', StringComparison.Ordinal),
             cancel).ConfigureAwait(false);
         if (other is null)
@@ -53,12 +53,7 @@ public sealed class Repository
     }
 
     /// <summary>The names of the snapshots, the oldest first.</summary>
-    public async Task<List<string>> NamesAsync(CancellationToken cancel) =>
-    [
-        .. (await ListAsync(RepositoryNames.Snapshots, cancel).ConfigureAwait(false))
-            .Select(file => RepositoryNames.Last(file.Name))
-            .Where(RepositoryNames.IsRun).OrderBy(RepositoryNames.NumberOf).ThenBy(name => name, StringComparer.Ordinal),
-    ];
+    public Task<List<string>> NamesAsync(CancellationToken cancel) => RunsInAsync(RepositoryNames.Snapshots, cancel);
 
     /// <exception cref="InvalidDataException">The note is missing or damaged.</exception>
     public async Task<SnapshotNote> NoteAsync(string name, CancellationToken cancel)
@@ -104,6 +99,27 @@ public sealed class Repository
 
     internal static long NewestOf(List<string> names) => names.Count == 0 ? 0 : RepositoryNames.NumberOf(names[^1])!.Value;
 
+    /// <summary>The names in a folder whose files are named like runs, the lowest number first.</summary>
+    internal async Task<List<string>> RunsInAsync(string folder, CancellationToken cancel) =>
+    [
+        .. (await ListAsync(folder, cancel).ConfigureAwait(false)).Select(file => RepositoryNames.Last(file.Name))
+            .Where(RepositoryNames.IsRun).OrderBy(RepositoryNames.NumberOf).ThenBy(name => name, StringComparer.Ordinal),
+    ];
+
+    /// <summary>Null if the note is missing or damaged.</summary>
+    internal async Task<SnapshotNote?> TryNoteAsync(string name, CancellationToken cancel)
+        => await Files.ReadAsync(RepositoryNames.Snapshots + name, cancel).ConfigureAwait(false) is { } bytes
+            ? NoteFormat.ReadNote(bytes) : null;
+
+    /// <summary>Writes a file whose name says everything.</summary>
+    internal Task MarkAsync(string file, CancellationToken cancel) => Files.WriteAsync(file, "\n"u8.ToArray(), cancel);
+
+    internal void RequireCluster(SnapshotNote? newest, string clusterId)
+    {
+        if (newest is not null && newest.ClusterId != clusterId)
+            throw new RepositoryException($"{Name} has the backups of another cluster ({newest.ClusterId}); name another place");
+    }
+
     internal ValueTask<List<StoredFile>> ListAsync(string prefix, CancellationToken cancel)
-        => Files.ListAsync(prefix, cancel).ToListAsync(cancel);
+        => Files.ListAsync(prefix, cancel).Where(file => !StrayFiles.IsInPath(file.Name)).ToListAsync(cancel);
 }

@@ -33,8 +33,7 @@ public sealed class RepositoryCheck(Repository repository)
             {
                 foreach (PackExtent extent in NoteFormat.ReadPlace(row.Value.Span).Extents)
                 {
-                    PackUse sound = await SoundSlotsAsync(extent.Pack, cancel).ConfigureAwait(false);
-                    if (!Enumerable.Range(extent.Slot, extent.Count).All(sound.Has))
+                    if (!await IsIntactAsync(extent, cancel).ConfigureAwait(false))
                         lacking[extent.Pack] = lacking.GetValueOrDefault(extent.Pack) + 1;
                 }
             }
@@ -48,6 +47,13 @@ public sealed class RepositoryCheck(Repository repository)
             $"{repository.Name}/{RepositoryNames.Packs}{pack.Key} is missing or damaged, "
             + $"which costs {pack.Value} objects or parts")];
     }
+
+    /// <summary>True if every piece that a place names fits its checksum.</summary>
+    internal ValueTask<bool> IsIntactAsync(DataPlace place, CancellationToken cancel)
+        => place.Extents.ToAsyncEnumerable().AllAsync(IsIntactAsync, cancel);
+
+    private async ValueTask<bool> IsIntactAsync(PackExtent extent, CancellationToken cancel)
+        => Enumerable.Range(extent.Slot, extent.Count).All((await SoundSlotsAsync(extent.Pack, cancel).ConfigureAwait(false)).Has);
 
     private async Task<string?> FaultOfAsync(string name, TableFile file, CancellationToken cancel)
     {

@@ -13,6 +13,8 @@ namespace Predastore.Actors.Backups.Repositories;
 /// progress/RUN-N              a TableSet with the table files that an unfinished run has written
 /// claims/RUN                  the run is about to write its note
 /// snapshots/RUN               the SnapshotNote, written last
+/// pins/RUN                    a prune keeps this snapshot; see LostHistory
+/// owners/TOKEN                which copy of the store runs the schedule; see RepositoryOwner. A token looks like a RUN
 ///
 /// RUN = the number of the newest snapshot + 1, a hyphen, and 16 random hex digits
 /// </code>
@@ -20,7 +22,7 @@ namespace Predastore.Actors.Backups.Repositories;
 internal static partial class RepositoryNames
 {
     public const string Marker = "repository", Packs = "packs/", Tables = "tables/", Progress = "progress/";
-    public const string Claims = "claims/", Snapshots = "snapshots/";
+    public const string Claims = "claims/", Snapshots = "snapshots/", Pins = "pins/", Owners = "owners/";
 
     public static string NewRun(long number) => $"{number:d6}-{RandomNumberGenerator.GetHexString(16, lowercase: true)}";
 

@@ -6,7 +6,11 @@ namespace Predastore.Actors.Backups.Repositories;
 /// <param name="FreedBytes">By which the repository shrinks.</param>
 /// <param name="Damaged">Packs that it has left as they are.</param>
 public sealed record PruneResult(
-    IReadOnlyList<SnapshotNote> Kept, IReadOnlyList<SnapshotNote> Removed, long FreedBytes, IReadOnlyList<string> Damaged);
+    IReadOnlyList<SnapshotNote> Kept, IReadOnlyList<SnapshotNote> Removed, long FreedBytes, IReadOnlyList<string> Damaged)
+{
+    /// <summary>Why a snapshot stays although the rule does not keep it, by its name.</summary>
+    public required IReadOnlyDictionary<string, string> Spared { get; init; }
+}
 
 /// <summary>
 /// Removes snapshots, and then what no other one names. It needs no key, and may be killed at any step. For one use.
@@ -24,7 +28,11 @@ public sealed class RepositoryPrune(Repository repository, TimeProvider time, bo
 
     private readonly Dictionary<string, PackUse> _uses = [];
     private readonly List<string> _damaged = [];
+    private readonly Dictionary<string, string> _spared = [];
     private long _freedBytes;
+
+    /// <summary>True to release the snapshots of a <see cref="LostHistory"/> to the rule.</summary>
+    public bool Unpins { get; init; }
 
     /// <exception cref="RepositoryException">A backup is about to end, or what a kept snapshot needs is not known.</exception>
     public async Task<PruneResult> RunAsync(KeepRule rule, CancellationToken cancel)
@@ -32,8 +40,10 @@ public sealed class RepositoryPrune(Repository repository, TimeProvider time, bo
         List<string> names = await repository.NamesAsync(cancel).ConfigureAwait(false);
         long newest = Repository.NewestOf(names);
         StoredFile[] claims = await SettledAsync(RepositoryNames.Claims, newest, cancel).ConfigureAwait(false);
-        if (claims.Where(claim => !names.Contains(RepositoryNames.Last(claim.Name))).Max(claim => (DateTimeOffset?)claim.Written)
-            + ClaimAgeMax is { } end && end > time.GetUtcNow())
+
+        // A claim that a wrong clock has dated far ahead would block every prune until then.
+        if (claims.Where(claim => !names.Contains(RepositoryNames.Last(claim.Name)) && claim.Written < time.GetUtcNow().AddDays(1))
+            .Max(claim => (DateTimeOffset?)claim.Written) + ClaimAgeMax is { } end && end > time.GetUtcNow())
             throw new RepositoryException(
                 $"a backup may be writing its last file; prune when it has ended, or after {end:HH:mm} UTC");
 
@@ -54,7 +64,16 @@ public sealed class RepositoryPrune(Repository repository, TimeProvider time, bo
                 .ConfigureAwait(false);
         }
 
-        return new PruneResult(kept, removed, _freedBytes, _damaged);
+        if (Unpins)
+        {
+            await DeleteAsync(await SettledAsync(RepositoryNames.Pins, newest, cancel).ConfigureAwait(false), cancel)
+                .ConfigureAwait(false);
+        }
+
+        long owner = Repository.NewestOf(await repository.RunsInAsync(RepositoryNames.Owners, cancel).ConfigureAwait(false));
+        await DeleteAsync(await SettledAsync(RepositoryNames.Owners, owner - 1, cancel).ConfigureAwait(false), cancel)
+            .ConfigureAwait(false);
+        return new PruneResult(kept, removed, _freedBytes, _damaged) { Spared = _spared };
     }
 
     private static IEnumerable<string> TablesOf(SnapshotNote note)
@@ -73,7 +92,7 @@ public sealed class RepositoryPrune(Repository repository, TimeProvider time, bo
             List<SnapshotNote> notes = [];
             foreach (string name in names)
                 notes.Add(await repository.NoteAsync(name, cancel).ConfigureAwait(false));
-            HashSet<string> kept = rule.Choose(notes);
+            HashSet<string> kept = await ChooseAsync(notes, rule, cancel).ConfigureAwait(false);
             ILookup<bool, SnapshotNote> isKept = notes.ToLookup(note => kept.Contains(note.Name));
 
             // A damaged snapshot must not take the place of older ones that are whole.
@@ -86,7 +105,27 @@ public sealed class RepositoryPrune(Repository repository, TimeProvider time, bo
         catch (InvalidDataException error)
         {
             throw new RepositoryException($"{error.Message}, so nothing was removed; find the damaged snapshots with "
-                + $"'s3d admin backup verify', and delete their files in {RepositoryNames.Snapshots}");
+                + $"'s3d admin backup verify', and move their files out of {RepositoryNames.Snapshots} "
+                + "once a newer snapshot verifies");
+        }
+    }
+
+    private async Task<HashSet<string>> ChooseAsync(List<SnapshotNote> notes, KeepRule rule, CancellationToken cancel)
+    {
+        HashSet<string> pinned = Unpins ? [] : await new LostHistory(repository).PinnedAsync(cancel).ConfigureAwait(false);
+        List<SnapshotNote> own = notes.FindAll(note => !pinned.Contains(note.Name));
+        HashSet<string> kept = rule.Choose(own, time.GetUtcNow());
+        Spare(pinned, "it is pinned, because it may have changes that a restore or rollback has lost (--unpin releases it)");
+        Spare(own.Where(note => note.IsComplete).TakeLast(1).Select(note => note.Name), "it is the newest complete snapshot");
+        HashSet<string> needed = [.. kept];
+        await new LastCopies(repository).KeepAsync(notes, needed, cancel).ConfigureAwait(false);
+        Spare(needed, "it has data that is missing or damaged in the other snapshots");
+        return kept;
+
+        void Spare(IEnumerable<string> names, string why)
+        {
+            foreach (string name in names.Where(kept.Add))
+                _spared[name] = why;
         }
     }
 

@@ -8,4 +8,14 @@ public sealed partial class SnapshotNote
 
     /// <summary>Whatever was acknowledged before is in the snapshot.</summary>
     public DateTimeOffset Began => DateTimeOffset.FromUnixTimeMilliseconds(BeganMs);
+
+    /// <summary>True if it has the data of every object that it lists. Only such a snapshot is a good backup.</summary>
+    public bool IsComplete => Unreadable == 0 && Remote == 0;
+
+    /// <summary>What an incomplete snapshot lacks, for messages.</summary>
+    public string Lacks => string.Join(" and ", ((string?[])
+    [
+        Unreadable == 0 ? null : $"{Unreadable} objects or parts that could not be read",
+        Remote == 0 ? null : $"{Remote} versions that were still in the source of a migration",
+    ]).OfType<string>());
 }

@@ -43,6 +43,7 @@ public sealed class SnapshotObjects(OpenSnapshot snapshot) : IDisposable
                 Version = version,
                 Target = wanted.Target,
                 WasCurrent = version.Key != before && !version.DeleteMarker,
+                Polls = true,
                 MakeCurrent = wanted.MakesCurrent,
                 ChecksumAlgorithm = upload?.ChecksumAlgorithm ?? default,
                 ChecksumType = upload?.ChecksumType ?? default,

@@ -62,7 +62,11 @@ internal static class BackupCommand
     {
         context.Out.WriteLine($"It is worth nothing without the master key {string.Join(" and ", keys)}, which is not in it. Keep a copy of the key elsewhere.");
         if (remote > 0)
-            context.Out.WriteLine($"It has no bytes of {remote} versions that are still in the store you move from. Keep that store until a later backup has them.");
+        {
+            context.Out.WriteLine($"The backup is incomplete. It has no bytes of {remote} versions that are still in the store "
+                + "you move from. Keep that store until a later backup has them.");
+        }
+
         return unreadable == 0 ? ExitCode.Ok
             : throw new StartupException($"the backup lacks {unreadable} objects or parts that the cluster could not read; look at 's3d admin census'", ExitCode.Failed);
     }

@@ -26,7 +26,12 @@ internal static class CodeCommands
         {
             Options = [data, parity, fewer],
             Read = result => new CodeChange(result.GetValue(data), result.GetValue(parity), result.GetValue(fewer)),
-            Show = Show,
+            Show = (console, code) =>
+            {
+                Show(console, code);
+                console.WriteLine("Older metadata-only backups become useless, because re-encoding replaces the shards that "
+                    + "they refer to. Make a new backup when all objects are re-encoded.");
+            },
         };
     }
 

@@ -41,11 +41,12 @@ internal static class RepositoryCommands
         {
             List<string> names = await repository.NamesAsync(cancel);
             List<SnapshotLine> lines = [];
+            HashSet<string> pinned = await new LostHistory(repository).PinnedAsync(cancel);
             foreach (string name in names)
             {
                 try
                 {
-                    lines.Add(SnapshotLine.Of(await repository.NoteAsync(name, cancel)));
+                    lines.Add(SnapshotLine.Of(await repository.NoteAsync(name, cancel)) with { Pinned = pinned.Contains(name) });
                 }
                 catch (InvalidDataException error)
                 {
@@ -74,6 +75,14 @@ internal static class RepositoryCommands
         }
 
         console.Write(lines.Count > 0 ? table : new Text("The repository has no finished snapshot.\n"));
+        if (lines is [.., { Complete: false }])
+        {
+            console.WriteLine("The newest snapshot is incomplete. " + (lines.FindLast(one => one.Complete) is { } good
+                ? $"The newest complete one is {good.Number}." : "There is no complete one."));
+        }
+
+        if (lines.Where(one => one.Pinned).Select(one => one.Number).ToArray() is [_, ..] pinned)
+            console.WriteLine($"Pinned since a restore or rollback, until a prune with --unpin: {string.Join(", ", pinned)}.");
     }
 
     private static Command Prune(CommandContext context)
@@ -84,9 +93,10 @@ internal static class RepositoryCommands
             Keep("weekly", "weeks: the last snapshot of each"), Keep("monthly", "months: the last snapshot of each"),
         ];
         Option<bool> dry = new("--dry-run") { Description = "Only say what would be removed." };
+        Option<bool> unpin = new("--unpin") { Description = "Release the snapshots that were pinned after a restore or rollback." };
         var command = new Command("prune", "Remove the snapshots that no flag keeps, and the data that only they need.")
         {
-            keep[0], keep[1], keep[2], keep[3], dry,
+            keep[0], keep[1], keep[2], keep[3], dry, unpin,
         };
         return Verb(context, command, async (repository, flags, cancel) =>
         {
@@ -95,11 +105,13 @@ internal static class RepositoryCommands
                 throw new StartupException(
                     "say what to keep with numbers above 0, like --keep-daily 7 --keep-monthly 12", ExitCode.Usage);
             bool isDry = flags.GetValue(dry);
-            PruneResult done = await new RepositoryPrune(repository, context.Time, isDry)
+            PruneResult done = await new RepositoryPrune(repository, context.Time, isDry) { Unpins = flags.GetValue(unpin) }
                 .RunAsync(new KeepRule(counts[0], counts[1], counts[2], counts[3]), cancel);
             string verb = isDry ? "would be" : "is";
             foreach (SnapshotNote note in done.Removed)
                 context.Out.WriteLine($"Snapshot {note.Number} of {note.Began:yyyy-MM-dd HH:mm:ss} UTC {verb} removed.");
+            foreach (SnapshotNote note in done.Kept.Where(note => done.Spared.ContainsKey(note.Name)))
+                context.Out.WriteLine($"Snapshot {note.Number} stays: {done.Spared[note.Name]}.");
             context.Out.WriteLine(
                 $"Snapshots that stay: {done.Kept.Count}. The repository {verb} {StatusTable.Bytes(done.FreedBytes)} smaller.");
             return done.Damaged is [var pack, ..]
@@ -138,8 +150,10 @@ internal static class RepositoryCommands
                 IReadOnlyList<string> faults = await check.FaultsAsync(name, cancel);
                 damaged += faults.Count > 0 ? 1 : 0;
                 context.Out.WriteLine(
-                    faults.Count == 0 ? $"Snapshot {name} is whole."
-                    : $"Snapshot {name} has {RedundancyLines.Count(faults.Count, "damaged file")}:");
+                    faults.Count > 0 ? $"Snapshot {name} has {RedundancyLines.Count(faults.Count, "damaged file")}:"
+                    : await repository.NoteAsync(name, cancel) is { IsComplete: false } note
+                        ? $"Snapshot {name} is incomplete: it lacks {note.Lacks}."
+                        : $"Snapshot {name} is whole.");
                 foreach (string fault in faults.Take(FaultsShownMax))
                     context.Out.WriteLine($"  {fault}");
             }
@@ -149,23 +163,25 @@ internal static class RepositoryCommands
                 throw new StartupException(
                     $"damage was found in {RedundancyLines.Count(damaged, "snapshot")}; "
                     + "run 's3d admin backup' once with --copy-all", ExitCode.Failed);
-            return masters is null ? ExitCode.Ok
-                : await TryAsync(context, RestoreSource.Open(repository, await repository.NoteAsync(names[^1], cancel), masters),
-                    masters, cancel);
+            SnapshotNote last = await repository.NoteAsync(names[^1], cancel);
+            long lacking = masters is null ? 0
+                : await TryAsync(context, RestoreSource.Open(repository, last, masters), masters, cancel);
+            return last.IsComplete && lacking == 0 ? ExitCode.Ok : throw new StartupException(
+                $"snapshot {last.Number} lacks {(last.IsComplete ? $"{lacking} versions" : last.Lacks)}; "
+                + "back up again when the store has them", ExitCode.Failed);
         });
     }
 
-    private static async Task<ExitCode> TryAsync(
+    // Lists the versions that the snapshot lacks, and returns their number.
+    private static async Task<long> TryAsync(
         CommandContext context, OpenSnapshot snapshot, MasterKeys masters, CancellationToken cancel)
     {
         await using FileStream file = PrivateFile.CreateTemporary();
         using SnapshotFile rows = await snapshot.FetchAsync(file, cancel);
         await using IBackupData data = snapshot.Data(_ => { }, _ => { }, cancel);
-        long lacking = await TrialRestore.RunAsync(new BackupRows(rows), data, masters, cancel);
+        long lacking = RestoreReport.List(context.Out, await TrialRestore.RunAsync(new BackupRows(rows), data, masters, cancel));
         context.Out.WriteLine($"The master key opens the rows and the data of snapshot {snapshot.Note.Number}.");
-        return lacking == 0 ? ExitCode.Ok
-            : throw new StartupException(
-                $"snapshot {snapshot.Note.Number} lacks the data of {lacking} objects or parts", ExitCode.Failed);
+        return lacking;
     }
 }
 
@@ -175,6 +191,10 @@ internal sealed record SnapshotLine(
         long WrittenBytes,
     long Unreadable, long Remote, IReadOnlyList<string> MasterKeys)
 {
+    public bool Complete => Unreadable == 0 && Remote == 0;
+
+    public bool Pinned { get; init; }
+
     public static SnapshotLine Of(SnapshotNote note) => new(
         note.Number, note.Name, note.Cluster, note.Began, DateTimeOffset.FromUnixTimeMilliseconds(note.EndedMs), note.Rows,
         note.DataBytes, note.WrittenBytes, note.Unreadable, note.Remote, note.MasterKeys);

@@ -8,7 +8,7 @@ using Spectre.Console;
 
 namespace Predastore.Host.Commands.Admin;
 
-/// <summary><c>s3d admin backup status</c> and <c>resume</c>: the backups that the cluster makes by itself.</summary>
+/// <summary><c>s3d admin backup status</c>, <c>resume</c> and <c>accept</c>: scheduled backups.</summary>
 internal static class ScheduleCommands
 {
     public static IEnumerable<Command> Create(CommandContext context) =>
@@ -20,6 +20,12 @@ internal static class ScheduleCommands
         }.Create(context),
         new AdminVerb<NoArguments,
             BackupSchedule>(BackupActions.Resume) { Read = _ => new NoArguments(), Show = Show }.Create(context),
+        new AdminVerb<NoArguments, BackupSchedule>(BackupActions.Accept)
+        {
+            Read = _ => new NoArguments(),
+            Show = (console, schedule) => console.WriteLine(
+                $"The schedule uses what is at {schedule.Repository} now. 's3d admin backup status' shows its next backup."),
+        }.Create(context),
     ];
 
     private static void Show(IAnsiConsole console, BackupSchedule schedule)

@@ -36,6 +36,10 @@ public static class BackupActions
     public static readonly AdminContract<NoArguments, BackupSchedule> Resume = new(
         "backup/resume", AdminEffect.Converges, NoArguments.Form, BackupActionJson.Default.BackupSchedule,
         "Let a restored cluster make its scheduled backups again.");
+
+    public static readonly AdminContract<NoArguments, BackupSchedule> Accept = new(
+        "backup/accept", AdminEffect.Converges, NoArguments.Form, BackupActionJson.Default.BackupSchedule,
+        "Let the schedule use a repository that is empty, is older, or was used by another copy of this store.");
 }
 
 /// <summary>Names the key of the rows of a snapshot.</summary>
@@ -48,7 +52,7 @@ public sealed record BackupKey(string MasterKey, ReadOnlyMemory<byte> Key);
 
 /// <summary>Some bytes of the stream that brings one version back.</summary>
 /// <param name="Id">The same for all chunks of the version.</param>
-/// <param name="Offset">Of these bytes in the stream.</param>
+/// <param name="Offset">Of these bytes in the stream; -1 asks for an answer that was not ready.</param>
 /// <param name="Bytes">Without any, the version is given up.</param>
 public sealed record RestoreChunk(Guid Id, long Offset, ReadOnlyMemory<byte> Bytes);
 
@@ -71,6 +75,9 @@ public sealed record BackupSchedule(string? Repository, string State)
     public long? LastSnapshot { get; init; }
 
     public DateTimeOffset? Due { get; init; }
+
+    /// <summary>True from the end of a migration until the next backup.</summary>
+    public bool LacksMigration { get; init; }
 
     /// <summary>Null if the last attempt had no trouble.</summary>
     public string? LastFault { get; init; }

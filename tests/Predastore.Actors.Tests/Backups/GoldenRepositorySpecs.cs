@@ -41,7 +41,7 @@ public sealed class GoldenRepositorySpecs : IDisposable
         var snapshot = new OpenSnapshot(repository, note, RowsKey.Derive(masters, note.Tables.MasterKey, note.Tables.Salt.Span)!);
         using SnapshotFile rows = await snapshot.FetchAsync(new MemoryStream(), default);
         await using IBackupData data = snapshot.Data(Assert.Fail, _ => { }, default);
-        Assert.Equal(0, await TrialRestore.RunAsync(new BackupRows(rows), data, masters, default));
+        Assert.Empty(await TrialRestore.RunAsync(new BackupRows(rows), data, masters, default));
         using var objects = new SnapshotObjects(snapshot);
         List<VersionRow> found = await objects.FindAsync(new WantedObjects("gold", null, "", "gold", false), default)
             .Select(head => head.Version).ToListAsync();

@@ -33,6 +33,8 @@ internal sealed class ModelCluster(int seed = 1) : IBackupSource
 
     public byte MasterKey { get; set; } = 1;
 
+    public ulong Index { get; set; }
+
     public HashSet<int> Lost { get; } = [];
 
     public long FetchedBytes => _fetchedBytes;
@@ -66,6 +68,9 @@ internal sealed class ModelCluster(int seed = 1) : IBackupSource
 
     public void PutRow(byte[] key, IMessage row) => _rows[key] = row.ToByteArray();
 
+    public void Restore(long untilMs, long nowMs) => PutRow(KeySchema.Cluster,
+        new ClusterRow(ClusterRow.Parser.ParseFrom(_rows[KeySchema.Cluster])) { RestoredMs = nowMs, RestoredUntilMs = untilMs });
+
     public void Delete(int number)
     {
         if (_objects.Remove(number, out DataRow? row))
@@ -92,6 +97,7 @@ internal sealed class ModelCluster(int seed = 1) : IBackupSource
         foreach ((byte[] key, byte[] value) in _rows)
             new TableRow(key, value).WriteTo(rows);
         byte[] header = [.. SnapshotFormat.Magic, .. new byte[24]], end = [.. new byte[12], .. SHA256.HashData(rows.WrittenSpan)];
+        BinaryPrimitives.WriteUInt64BigEndian(header.AsSpan(12), Index);
         BinaryPrimitives.WriteUInt32BigEndian(header.AsSpan(28), Crc32C.Of(header.AsSpan(0, 28)));
         BinaryPrimitives.WriteInt64BigEndian(end.AsSpan(4), _rows.Count);
         var file = new MemoryStream();

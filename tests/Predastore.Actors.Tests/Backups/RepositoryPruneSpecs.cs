@@ -26,7 +26,8 @@ public sealed class RepositoryPruneSpecs
         Assert.Equal([2, 5, 6], Kept(new KeepRule(Weekly: 3)));
         Assert.Equal([1, 3, 5, 6], Kept(new KeepRule(Last: 1, Monthly: 12)));
 
-        long[] Kept(KeepRule rule) => [.. rule.Choose(notes).Select(name => RepositoryNames.NumberOf(name)!.Value).Order()];
+        long[] Kept(KeepRule rule)
+            => [.. rule.Choose(notes, notes[^1].Began).Select(name => RepositoryNames.NumberOf(name)!.Value).Order()];
     }
 
     [Fact]

@@ -2,6 +2,7 @@ using Amazon.S3;
 using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Maintenance;
+using Predastore.Cluster.Tests.Server;
 using Predastore.Cluster.Tests.Upgrades;
 using Predastore.Host.Backups;
 using Predastore.Host.Client;
@@ -92,6 +93,46 @@ public sealed class BackupSpecs(ITestOutputHelper output)
             await empty.KillAsync(1);
             await objects.ReadAllAsync([empty.Client(3)]);
         }));
+    }
+
+    [SkippableFact]
+    public async Task Three_nodes_should_be_repaired_and_restored_onto_their_damaged_disks()
+    {
+        ChaosOptions.RequireLong();
+        ClusterShape shape = ClusterShape.Three with { MoreToml = "[backup]\nrepository = 'auto'\nevery = '1m'\nkeep_last = 1\n" };
+        await using S3Cluster cluster = await S3Cluster.StartAsync(shape, output);
+        await cluster.RunAsync(async () =>
+        {
+            var admin = new Administrator(cluster);
+            (string full, string metadata) = (cluster.Files["full"], cluster.Files["metadata"]);
+            ObjectSet objects = await FillAsync(cluster, 10);
+            await WaitForAsync("The last good backup is of");
+            await admin.AdminAsync("backup", "--repository", full);
+            await admin.AdminAsync("backup", "--out", metadata, "--metadata-only");
+            SegmentDamage.Apply(cluster.Files.Path);
+            Assert.Equal(1, (await admin.TryAsync(["admin", "backup", "--repository", full, "--copy-all", .. admin.Target])).ExitCode);
+            await admin.RunAsync("admin", "backup", "prune", "--repository", full, "--keep-last", "1");
+            await admin.RunAsync(
+                ["restore", "object", "--from", full, "--at", "1", "--bucket", ObjectSet.Bucket, "--prefix", "", .. admin.Target]);
+            await objects.ReadAllAsync([cluster.Client(2)]);
+
+            Directory.Move(cluster.Files["auto"], cluster.Files["unmounted"]);
+            await WaitForAsync("mount its disk");
+            await cluster.KillAsync([.. cluster.Nodes]);
+            Directory.Delete(cluster.Files.NodeFolder(2), recursive: true);
+            CommandResult bare = await admin.TryAsync([.. Restore(metadata, cluster, 1), "--replace-metadata"]);
+            Assert.Equal(1, bare.ExitCode);
+            Assert.Matches($"(?s)Shards missing on this node.*{ObjectSet.Key(9)}.*other nodes were NOT checked", bare.Output);
+            foreach (int node in cluster.Nodes)
+                output.WriteLine(await admin.RunAsync([.. Restore(full, cluster, node), "--at", "1", "--replace-metadata"]));
+            await admin.StartRestoredAsync();
+            await cluster.KillAsync(1);
+            await objects.ReadAllAsync([cluster.Client(3)]);
+
+            Task WaitForAsync(string text) => S3Cluster.WaitUntilAsync(
+                async () => (await admin.TryAsync(["admin", "backup", "status", .. admin.Target])).Output.Contains(text),
+                Administrator.Limit, text);
+        });
     }
 
     private static async Task<ObjectSet> FillAsync(S3Cluster cluster, int count)

@@ -3,9 +3,6 @@ using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Events;
 using Predastore.Cluster.Tests.Harness;
-using Predastore.Host.Commands;
-using Predastore.Host.Nodes;
-using Predastore.Host.Terminal;
 using Xunit;
 
 namespace Predastore.Cluster.Tests.Server;
@@ -63,7 +60,7 @@ public sealed class RepositorySpecs : IDisposable
 
         await _server.Process.KillAsync();
         string[] words = [_server["new{1...3}"], "--encryption-key-file", _server["d1/_predastore/master.key"]];
-        await RunAsync(["restore", "--from", _server["repository"], "--accept-loss", "--server", .. words]);
+        await _server.RunAsync(["restore", "--from", _server["repository"], "--accept-loss", "--server", .. words]);
         await _server.StartAsync([.. words, "--config", _server["more.toml"]]);
         using AmazonS3Client restored = _server.Client();
         Assert.Equal(before, await PictureAsync(restored, "kept"));
@@ -77,6 +74,48 @@ public sealed class RepositorySpecs : IDisposable
             async () => (await hook.ReadAsync()).Any(one => one.Key == "later"), OneServer.Limit, "the event");
         Assert.DoesNotContain("paused", await AskAsync("admin backup resume"));
         Assert.Matches("(?s)admin backup/resume.*ResumeEvents|ResumeEvents.*admin backup/resume", await AskAsync("admin audit"));
+    }
+
+    [Fact]
+    public async Task Restore_of_objects_should_repair_unreadable_versions_from_the_snapshot_that_a_prune_has_spared()
+    {
+        await using Receiver hook = await Receiver.StartAsync("webhook");
+        await File.WriteAllTextAsync(_server["more.toml"], "[s3]\ncustomer_keys_over_http = true\n");
+        _server.Variables["S3D_BUCKETS"] = "kept,plain,other";
+        await _server.StartAsync(_server["d"], "--config", _server["more.toml"]);
+        using AmazonS3Client s3 = _server.Client();
+        await FillAsync(s3, hook, lastPartBytes: 9_000);
+        await s3.PutBucketAsync(new PutBucketRequest { BucketName = "locked", ObjectLockEnabledForBucket = true });
+        string id = (await s3.CopyObjectAsync("plain", "one", "locked", "one")).VersionId;
+        await s3.PutObjectLegalHoldAsync(new() { BucketName = "locked", Key = "one", LegalHold = new() { Status = "ON" } });
+        string[] before = await AllAsync(), place = ["--repository", _server["repository"]];
+        await AskAsync($"admin backup --repository {place[1]}");
+
+        // All but the first part, which the repair must skip.
+        SegmentDamage.Apply(_server["d"], bytesMax: 2 << 20);
+        await AskAsync($"admin backup --repository {place[1]} --copy-all", 1);
+        Assert.Contains("Snapshot 1 stays", await _server.RunAsync(["admin", "backup", "prune", .. place, "--keep-daily", "1"]));
+        Assert.Contains("is incomplete", await _server.RunAsync(["admin", "backup", "verify", .. place], 1));
+        Assert.Contains("newest complete one is 1", await _server.RunAsync(["admin", "backup", "list", .. place]));
+        Assert.Matches("Unreadable: bucket kept, version .*, key a/parts", await _server.RunAsync(
+            ["admin", "backup", "verify", .. place, "--encryption-key-file", _server["d/_predastore/master.key"]], 1));
+
+        string restore = $"restore object --from {place[1]} --bucket";
+        Assert.Contains("a/twice in bucket kept is not back", await AskAsync($"{restore} kept --prefix a/", 1));
+        Assert.Contains("are repaired", await AskAsync($"{restore} kept --prefix a/ --at 1"));
+        Assert.Contains("are repaired: 1.", await AskAsync($"{restore} locked --key one --at 1"));
+        Assert.Equal(before, await AllAsync());
+        await Assert.ThrowsAsync<AmazonS3Exception>(() => s3.DeleteObjectAsync("locked", "one", id));
+
+        // The current version has the same ETag, but is another write.
+        string hash = await HashAsync(s3, "plain", "one");
+        await AskAsync($"{restore} locked --key one --at 1 --to other --make-current");
+        SegmentDamage.Apply(_server["d"]);
+        await AskAsync($"{restore} locked --key one --at 1 --to other --make-current");
+        Assert.Equal(hash, await HashAsync(s3, "other", "one"));
+
+        async Task<string[]> AllAsync()
+            => [.. await PictureAsync(s3, "kept"), .. await PictureAsync(s3, "plain"), .. await PictureAsync(s3, "locked")];
     }
 
     private static async Task<string> HashAsync(AmazonS3Client s3, string bucket, string key, string? version = null)
@@ -104,7 +143,7 @@ public sealed class RepositorySpecs : IDisposable
 
     private static MemoryStream Noise(int bytes) => new(RandomNumberGenerator.GetBytes(bytes));
 
-    private async Task FillAsync(AmazonS3Client s3, Receiver hook)
+    private async Task FillAsync(AmazonS3Client s3, Receiver hook, int lastPartBytes = 100)
     {
         await s3.PutBucketVersioningAsync(
             new() { BucketName = "kept", VersioningConfig = new() { Status = VersionStatus.Enabled } });
@@ -133,7 +172,7 @@ public sealed class RepositorySpecs : IDisposable
         });
         string id = (await s3.InitiateMultipartUploadAsync("kept", "a/parts")).UploadId;
         var complete = new CompleteMultipartUploadRequest { BucketName = "kept", Key = "a/parts", UploadId = id };
-        foreach ((int number, int bytes) in ((int, int)[])[(1, 5 << 20), (4, 100)])
+        foreach ((int number, int bytes) in ((int, int)[])[(1, 5 << 20), (4, lastPartBytes)])
         {
             complete.AddPartETags(await s3.UploadPartAsync(
                 new() { BucketName = "kept", Key = "a/parts", UploadId = id, PartNumber = number, InputStream = Noise(bytes) }));
@@ -151,22 +190,5 @@ public sealed class RepositorySpecs : IDisposable
         });
     }
 
-    private Task<string> AskAsync(string line, int exit = 0) => RunAsync([.. line.Split(' '), "--endpoint", _server.Url], exit);
-
-    // In this process, which saves a start of the runtime for each command.
-    private async Task<string> RunAsync(string[] words, int exit = 0)
-    {
-        using var launcher = new NodeLauncher();
-        using var said = new StringWriter();
-        var context = new CommandContext
-        {
-            Out = said,
-            Error = said,
-            Environment = _server.Variables.GetValueOrDefault,
-            Launcher = launcher
-        };
-        Assert.True(
-            await CommandLine.RunAsync(words, context).WaitAsync(OneServer.Limit) == exit, $"{string.Join(' ', words)}: {said}");
-        return said.ToString();
-    }
+    private Task<string> AskAsync(string line, int exit = 0) => _server.TypeAsync(line, exit);
 }

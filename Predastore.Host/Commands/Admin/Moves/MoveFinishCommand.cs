@@ -43,6 +43,8 @@ internal static class MoveFinishCommand
             MoveReport report = await MoveCommands.WholeReportAsync(
                 page => AskAsync(MoveActions.Report, page), new ReportRequest(choice.Remote, choice.Buckets));
             Print(MoveActions.Report, report, MoveLines.Report);
+            if (failure is null && !flags.GetValue(json))
+                context.Out.WriteLine("Earlier backups may lack these objects. Keep the source until a new backup is complete.");
             return failure is null ? ExitCode.Ok : throw new StartupException(failure, ExitCode.Refused);
 
             Task<TAnswer> AskAsync<T, TAnswer>(AdminContract<T, TAnswer> action, T request)

@@ -1,0 +1,100 @@
+using Predastore.Actors.Client;
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Objects;
+using Predastore.Shards.Crypto;
+
+namespace Predastore.Actors.Backups;
+
+/// <summary>
+/// Reads a version that the bucket has, and replaces its unreadable data with that of the backup. The version itself does not
+/// change, so this works under Object Lock and on a standby, and needs no SSE key.
+/// </summary>
+internal sealed class VersionRepair(ILinkStore store, KeyCache keys, RestoreHead head, RestoreFeed feed, BucketRow bucket)
+{
+    private const int PartsPerPage = 64;
+
+    // The feed and the store have time limits of their own, and the work outlives the request that began it.
+    private static CancellationToken Cancel => CancellationToken.None;
+
+    public async Task<bool> IsReadableAsync(VersionRow version)
+        => !await DamagedAsync(version).AnyAsync(Cancel).ConfigureAwait(false);
+
+    /// <summary>Afterwards all of the version was read successfully. False if it needed no repair.</summary>
+    /// <exception cref="InvalidDataException">It is still unreadable.</exception>
+    public async Task<bool> RunAsync(VersionRow version)
+    {
+        bool repaired = false;
+        await foreach (Part damaged in DamagedAsync(version).ConfigureAwait(false))
+        {
+            RestoreBody body = await SkipToAsync(damaged.Row?.Number).ConfigureAwait(false);
+            if (body.Data?.Size != damaged.Data.Size || version.Etag != head.Version.Etag
+                || version.InnerSeal?.Salt != head.Version.InnerSeal?.Salt
+                || (body.Part?.Etag, body.Part?.InnerSalt) != (damaged.Row?.Etag, damaged.Row?.InnerSalt))
+                throw new InvalidDataException("it is unreadable, and the backup has other bytes under its id; use --to");
+            await ReplaceAsync(damaged.Data, body.Data).ConfigureAwait(false);
+            repaired = true;
+        }
+
+        return repaired;
+    }
+
+    private async Task ReplaceAsync(DataRow damaged, DataRow saved)
+    {
+        using DataKey key = keys.Unwrap(head.Bucket, saved.Keys);
+        using var bytes = new RestoredBytes(new BackupItem(saved, head.Bucket), key, feed);
+        CommandResult result = await store.ReplaceDataAsync(bucket, damaged, bytes, Cancel).ConfigureAwait(false);
+
+        // The read decides, because the repair of a copy that shares the data may have been first.
+        QueryResult now = await store.QueryAsync(new Query { GetData = new GetData { DataId = damaged.DataId } }, Cancel)
+            .ConfigureAwait(false);
+        if (now.Data is null || !await store.IsReadableAsync(bucket, now.Data, Cancel).ConfigureAwait(false))
+            throw new InvalidDataException($"it is still unreadable after its repair ({result.Code}); run the command again");
+    }
+
+    private async Task<RestoreBody> SkipToAsync(uint? number)
+    {
+        while (true)
+        {
+            RestoreBody body = await feed.ReadAsync(RestoreBody.Parser, Cancel).ConfigureAwait(false);
+            if (!(body.Part?.Number < number))
+                return body;
+            BackupItem? item = body.Data is null ? null : new BackupItem(body.Data, head.Bucket);
+            for (int piece = 0; piece < item?.Pieces; piece++)
+                await feed.ReadExactlyAsync(new byte[item.BytesOf(piece)], Cancel).ConfigureAwait(false);
+        }
+    }
+
+    // A version without parts gives one without a row.
+    private async IAsyncEnumerable<Part> DamagedAsync(VersionRow version)
+    {
+        if (version.DeleteMarker)
+            yield break;
+        var query = new GetVersion { Bucket = bucket.Name, Key = version.Key, VersionId = VersionId.Format(version), WithData = true };
+        QueryResult found = await store.QueryAsync(new Query { GetVersion = query }, Cancel).ConfigureAwait(false);
+        if (found.Version is not { } row || !row.Position.Equals(version.Position))
+            throw Changed();
+        if (await IsDamagedAsync(found.Data, row.Inline).ConfigureAwait(false))
+            yield return new Part { Data = found.Data };
+        for (ulong offset = 0; !row.UploadId.IsEmpty && offset < row.Size;)
+        {
+            var read = new ReadParts { UploadId = row.UploadId, Offset = offset, Limit = PartsPerPage };
+            QueryResult page = await store.QueryAsync(new Query { ReadParts = read }, Cancel).ConfigureAwait(false);
+            foreach (Part part in page.Parts.Count > 0 ? page.Parts : throw Changed())
+            {
+                offset = part.Row.Offset + part.Row.Size;
+                if (await IsDamagedAsync(part.Data, part.Row.Inline).ConfigureAwait(false))
+                    yield return part;
+            }
+        }
+
+        static InvalidDataException Changed() => new("it was deleted or overwritten meanwhile; run the command again");
+    }
+
+    private async Task<bool> IsDamagedAsync(DataRow? data, InlineData? inline)
+    {
+        // This throws at damage. Bytes inside the metadata cannot be replaced.
+        if (inline is not null)
+            store.Open(bucket, inline);
+        return data is not null && !await store.IsReadableAsync(bucket, data, Cancel).ConfigureAwait(false);
+    }
+}
