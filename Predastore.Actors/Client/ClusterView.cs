@@ -49,6 +49,9 @@ public sealed record ClusterView(
     /// <summary>When they were restored last, in Unix milliseconds; 0 for never.</summary>
     public long RestoredMs { get; init; }
 
+    /// <summary>The region that the cluster was created with.</summary>
+    public string Region { get; init; } = "";
+
     /// <summary>Fingerprint of the master key in force.</summary>
     public ReadOnlyMemory<byte> MasterKey { get; init; }
 
@@ -93,6 +96,7 @@ public sealed record ClusterView(
             answer.Storages.ToDictionary(storage => storage.Id))
         {
             FeatureLevel = cluster.FeatureLevel,
+            Region = cluster.Region,
             RestoredMs = cluster.RestoredMs,
             ClosedSessions = answer.Sessions.Where(session => session.Closed).Select(session => session.Id).ToHashSet(),
             MasterKey = cluster.KeyFingerprint.Memory,

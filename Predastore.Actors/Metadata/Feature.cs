@@ -156,6 +156,9 @@ public static class Feature
     /// <summary>The encrypted copy of the metadata and of the tail of its log on the data disks.</summary>
     public const uint MetadataOnDisks = 4;
 
+    /// <summary>Directories have a space reserve, and the key files of <c>s3d server</c> have spare copies.</summary>
+    public const uint SpareFiles = 4;
+
     /// <summary>A restore or a replication stream replaces the unreadable data of a version that exists.</summary>
     public const uint DataRepair = 4;
 

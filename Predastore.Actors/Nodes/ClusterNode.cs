@@ -34,7 +34,7 @@ public sealed class ClusterNode : IAsyncDisposable
     private readonly ClusterNodeSettings _settings;
     private readonly Config _hocon;
     private readonly ILogger _log;
-    private readonly IDisk _disk;
+    private readonly ReservingDisk _disk;
     private readonly NodeAddresses _addresses;
     private readonly ClusterTransport _transport;
     private readonly ActorSystemKeeper _keeper;
@@ -58,7 +58,9 @@ public sealed class ClusterNode : IAsyncDisposable
     {
         // A lower part reaches a higher one only through a delegate, which nobody calls before the node starts.
         NodePeers peers = null!;
-        _disk = settings.Disk;
+        _disk = new ReservingDisk(
+            settings.Disk, settings.StorageFolders.Values.Append(settings.ReplicaFolder).OfType<string>(),
+            () => _objects?.Store.FeatureLevel >= Feature.SpareFiles);
         _addresses = new NodeAddresses(settings);
         _settings = settings with
         {
@@ -93,6 +95,7 @@ public sealed class ClusterNode : IAsyncDisposable
         var databases = new RocksKvFactory
         {
             ReservesRoom = settings.System.Timing != TimingProfile.Alone,
+            ReserveOf = _disk.ReserveOf,
             MemoryBytes = _hocon.SizeOf("predastore.database-memory"),
         };
         _others = new RemoteMetadata(Topology, peers.SendAsync);
@@ -126,6 +129,7 @@ public sealed class ClusterNode : IAsyncDisposable
         {
             MayReplayTail = () => Store.FeatureLevel >= Feature.ReplayedRows,
             MayStoreTotals = () => Store.FeatureLevel >= Feature.SegmentTotals,
+            MayRecordSequence = () => Store.FeatureLevel >= Feature.RollbackDetection,
         };
         Disks = new NodeDisks(opener, service, Scrubs, Jobs, () => _keeper.Current, _log, _stopping.Token);
         DiskChanges = new DiskChanges(Disks, peers);

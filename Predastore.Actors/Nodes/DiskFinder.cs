@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Predastore.Shards.Disk;
+using Predastore.Shards.Segments;
 
 namespace Predastore.Actors.Nodes;
 
@@ -68,7 +69,7 @@ internal sealed class DiskFinder(IDisk disk, Guid clusterId, IReadOnlyDictionary
             {
                 throw new DiskAbsentException(
                     $"{paths[path].Folder} belongs to storage disk {other}, and so does {paths[twin].Folder}: "
-                    + $"mount the disk of storage {storageId} in the place of the older one, or empty that");
+                    + $"mount the disk of storage {storageId} in the place of the older one, or move that aside");
             }
 
             path = other;
@@ -91,7 +92,7 @@ internal sealed class DiskFinder(IDisk disk, Guid clusterId, IReadOnlyDictionary
     {
         try
         {
-            return IdentityFile.TryRead(disk, folder) is { Kind: IdentityKind.Storage } found && found.ClusterId == clusterId
+            return StorageIdentity.TryRead(disk, folder) is { Kind: IdentityKind.Storage } found && found.ClusterId == clusterId
                 ? found.Number
                 : null;
         }

@@ -19,6 +19,9 @@ internal sealed class DiskOpener(
     /// <inheritdoc cref="SegmentStoreOptions.MayStoreTotals"/>
     public Func<bool> MayStoreTotals { get; init; } = static () => false;
 
+    /// <inheritdoc cref="SegmentStoreOptions.MayRecordSequence"/>
+    public Func<bool> MayRecordSequence { get; init; } = static () => false;
+
     /// <summary>The entries of this node, by storage id. More may come while it runs.</summary>
     public LiveMap<DiskPath> Paths { get; } = new(settings.StorageFolders.ToDictionary(
         entry => entry.Key, entry => new DiskPath(entry.Key, entry.Value, settings.IndexFolders.GetValueOrDefault(entry.Key))));
@@ -98,9 +101,14 @@ internal sealed class DiskOpener(
     private DiskIdentity Identify(Guid clusterId, uint storageId, string folder)
     {
         disk.CreateDurableDirectory(folder);
-        DiskIdentity? known = IdentityFile.TryRead(disk, folder, clusterId, IdentityKind.Storage, storageId);
-        if (known is not null)
+        if (StorageIdentity.TryRead(disk, folder, databases) is { } known)
+        {
+            IdentityFile.Require(known, folder, clusterId, IdentityKind.Storage, storageId);
+            if (known.Boots == 0)
+                Log.IdentityRepaired(log, storageId, folder);
             return IdentityFile.CountBoot(disk, folder, known);
+        }
+
         if (disk.List(folder).Any(name => name is SegmentStore.SegmentsFolder or SegmentStore.IndexFolder))
         {
             throw new IOException(
@@ -118,6 +126,8 @@ internal sealed class DiskOpener(
         try
         {
             SegmentStore store = SegmentStore.Open(Measured(storageId), databases, options);
+            if (store.Opened.RecoveredShards > 0)
+                Log.ShardsRecovered(log, storageId, store.Opened.RecoveredShards);
             if (store.Opened.TailInDoubt)
             {
                 Log.TailInDoubt(log, storageId);
@@ -138,7 +148,7 @@ internal sealed class DiskOpener(
 
     private SegmentStore OpenAnew(string folder, StoreTrouble trouble)
     {
-        DiskIdentity identity = IdentityFile.TryRead(disk, folder)
+        DiskIdentity identity = StorageIdentity.TryRead(disk, folder)
             ?? throw new IOException($"the identity file of {folder} is missing");
         uint storageId = identity.Number;
         if (!trouble.IndexLost)
@@ -166,6 +176,7 @@ internal sealed class DiskOpener(
         => new SegmentStoreOptions(folder, identity.ClusterId, storageId, identity.DiskUuid)
         {
             WatchesFolder = true, PunchesWait = true, MayReplayTail = MayReplayTail, MayStoreTotals = MayStoreTotals,
+            MayRecordSequence = MayRecordSequence,
             IndexDirectory = IndexPlace.Settle(disk, databases, folder, Paths[storageId].IndexFolder),
         }.SizedFor(disk.Space(folder).TotalBytes);
 }

@@ -80,6 +80,13 @@ internal static partial class Log
     [LoggerMessage(24, LogLevel.Information, "Storage {StorageId} uses {Folder}, although the cluster file names {Named} for it")]
     public static partial void FoundElsewhere(ILogger log, uint storageId, string folder, string named);
 
+    [LoggerMessage(200, LogLevel.Warning,
+        "The identity file of storage {StorageId} in {Folder} is damaged or missing, and is rewritten from the disk's other files")]
+    public static partial void IdentityRepaired(ILogger log, uint storageId, string folder);
+
+    [LoggerMessage(201, LogLevel.Information, "Storage {StorageId} has recovered {Shards} complete shards that its index lacked")]
+    public static partial void ShardsRecovered(ILogger log, uint storageId, int shards);
+
     [LoggerMessage(25, LogLevel.Information,
         "The cluster file has the new storage {StorageId} in {Folder}. It gets shards after 's3d admin storage add'")]
     public static partial void DiskAdded(ILogger log, uint storageId, string folder);

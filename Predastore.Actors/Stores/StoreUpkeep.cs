@@ -18,6 +18,9 @@ internal sealed class StoreUpkeep(
     private const long ReopenBytesMin = 64L << 20;
     private const int ReopenPercentMin = 1;
 
+    // The reserve grows with the log of the index, so it is enough unless it is nearly used up.
+    private const long ReopenReserveBytesMin = 2L << 20;
+
     private readonly HashSet<ShardRow> _checks = [];
     private bool _checking;
     private bool _compacting;
@@ -70,7 +73,8 @@ internal sealed class StoreUpkeep(
         {
             // Do not close the store before there is enough space to open it again, because a closed store cannot even be read.
             DiskSpace disk = stats.Disk;
-            if (MayReopen && disk.FreeBytes >= Math.Min(ReopenBytesMin, disk.TotalBytes / 100 * ReopenPercentMin))
+            if (MayReopen && (disk.FreeBytes >= Math.Min(ReopenBytesMin, disk.TotalBytes / 100 * ReopenPercentMin)
+                || store.ReserveBytes >= ReopenReserveBytesMin))
                 AskReopen(new StoreTrouble(failure, IndexLost: false));
             return;
         }

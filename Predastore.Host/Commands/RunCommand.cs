@@ -52,6 +52,8 @@ internal static class RunCommand
         using var locks = new FolderLocks();
         foreach (NodeOptions node in nodes)
             await Preflight.CheckAsync(node, locks, cancellation);
+        foreach (string exposed in nodes.SelectMany(NodeFiles.WarningsOf).Distinct())
+            context.Error.WriteLine($"s3d: warning: {exposed}");
         foreach (string unknown in await Preflight.FindUnknownNamesAsync(nodes, ListenAddress.ResolveAsync, cancellation))
             context.Error.WriteLine($"s3d: warning: {unknown}");
 

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Predastore.Actors.Hosting;
+using Predastore.Actors.Nodes;
 
 namespace Predastore.Host.Config;
 
@@ -120,6 +121,9 @@ public sealed record NodeOptions
 
     /// <summary>Finds more buckets to create while the node runs; null if only the cluster file has some.</summary>
     public Func<IEnumerable<BucketEntry>>? FindBuckets { get; init; }
+
+    /// <summary>Makes the job that looks after the files of <c>s3d server</c>; null for a node of a cluster.</summary>
+    public Func<ClusterNode, Job>? StoreJob { get; init; }
 
     /// <summary>The folder of the disk that has the metadata too, in a store that <c>s3d server</c> has made; else null.</summary>
     public string? DiskOfDb => Storages.Select(storage => storage.Folder).FirstOrDefault(

@@ -1,5 +1,6 @@
 using Predastore.Host.Config;
 using Predastore.Shards.Crypto;
+using Predastore.Shards.Disk;
 using Predastore.Shards.Transport;
 
 namespace Predastore.Host.Files;
@@ -32,6 +33,11 @@ internal static class NodeFiles
             throw new StartupException($"TLS files of node {node} cannot be read: {e.Message}; correct their owner and rights");
         }
     }
+
+    /// <summary>A warning for each key file that is accepted only because its file system has no modes.</summary>
+    public static IEnumerable<string> WarningsOf(NodeOptions node)
+        => node.MasterKeyFiles.Append(node.Tls?.KeyFile).OfType<string>().Where(UnixModes.AreIgnoredFor).Select(file =>
+            $"other users can read the key {file}, because its file system has no Unix modes; keep it on another file system");
 
     /// <summary>Reads the master keys, and returns their ids.</summary>
     /// <exception cref="StartupException">A file is missing, open to others or no key.</exception>

@@ -14,7 +14,7 @@ namespace Predastore.Host.Files;
 /// </summary>
 internal static class Preflight
 {
-    /// <summary>Below this a database cannot be opened; a disk that merely fills up still starts, to delete.</summary>
+    /// <summary>Below this a database cannot be opened, unless its directory has a reserve.</summary>
     private const long FreeBytesMin = 16L << 20;
 
     // A name server that does not answer must not hold up a start.
@@ -31,7 +31,6 @@ internal static class Preflight
         NodeFiles.CheckMasterKeys(options.MasterKeyFiles);
         CheckMetadata(options);
         CheckFolder(options);
-        CheckRoom(options.NodeFolder);
         if (options.Db is { } db)
             CheckRoom(db.Folder);
         options = await DiskCheck.WithWorkingDisksAsync(options, CheckRoom);
@@ -122,6 +121,11 @@ internal static class Preflight
             {
             }
         }
+        catch (IOException) when (
+            Directory.Exists(options.NodeFolder) && new FileDisk().Space(options.NodeFolder).FreeBytes < FreeBytesMin)
+        {
+            // Some file systems refuse even an empty file when they are full. The check of the space decides.
+        }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             throw new StartupException($"cannot write to {options.NodeFolder}: {e.Message}; correct --base-path or the permissions of the folder");
@@ -135,7 +139,7 @@ internal static class Preflight
         while (!Directory.Exists(at) && Path.GetDirectoryName(at) is { } parent)
             at = parent;
         long free = new FileDisk().Space(at).FreeBytes;
-        if (free < FreeBytesMin)
+        if (free < FreeBytesMin && SpaceReserve.BytesIn(new FileDisk(), folder) == 0)
         {
             throw new StartupException(
                 $"no space for {folder}: its disk has {free >> 10} KiB free, and a node needs {FreeBytesMin >> 20} MiB to start; free some space or choose another disk");

@@ -27,6 +27,8 @@ internal static class NodeJobs
         }
 
         yield return new MasterKeyWatch(options.MasterKeyFiles, node.Masters.Keys, log, options.IsDevelopment).Job;
+        if (options.StoreJob is { } storeJob)
+            yield return storeJob(node);
 
         // Only a node with a replica can lead.
         if (node.LeaderRows is not { } rows)

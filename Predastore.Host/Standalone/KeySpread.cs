@@ -1,12 +1,10 @@
-using Predastore.Host.Config;
 using Predastore.Host.Files;
-using Predastore.Shards.Crypto;
 
 namespace Predastore.Host.Standalone;
 
 /// <summary>
-/// Keeps the note and the keys of a store in each of its folders, so that any disk may be lost. A file never loses a master key
-/// here, because nobody knows whether the disk that lacks it is the newer one.
+/// Keeps the note and the keys of a store in each of its folders, so that any disk may be lost. A file never loses a sound
+/// master key here, because nobody knows whether the disk that lacks it is the newer one.
 /// </summary>
 /// <param name="store">The folders.</param>
 /// <param name="named">Master key files that the operator has named. Their keys are not copied.</param>
@@ -52,40 +50,27 @@ internal sealed class KeySpread(StoreFolders store, IReadOnlyList<string> named)
         foreach (string name in (string[])[StoreKeys.MasterName, StoreKeys.RootName, StoreNote.FileName])
         {
             (string source, string target) = (Path.Combine(from, name), Path.Combine(to, name));
-            try
+            StoreFiles.Try(() =>
             {
-                if (File.Exists(source) && Merged(name, source, target) is { } bytes)
-                    PrivateFile.Replace(target, bytes);
-            }
-            catch (Exception error) when (error is IOException or UnauthorizedAccessException)
-            {
-                // The node reports a disk that fails, and the start reports a key that is missing.
-            }
+                if (File.Exists(source) && !StoreFiles.IsLink(source) && Merged(name, source, target) is [_, ..] bytes)
+                    StoreFiles.Write(target, bytes);
+            });
         }
     }
 
-    // What the target should hold; null if it stays.
-    private byte[]? Merged(string name, string source, string target)
+    // What the target should hold. A target that cannot be read stays, because it may have a key that no other file has.
+    private byte[] Merged(string name, string source, string target)
     {
-        // A link leads to a place that the operator has chosen, and the key must stay there.
-        if (new FileInfo(source).LinkTarget is not null || new FileInfo(target).LinkTarget is not null)
-            return null;
         byte[] has = File.Exists(target) ? File.ReadAllBytes(target) : [], offered = File.ReadAllBytes(source);
-        byte[] wanted = name switch
+        return name switch
         {
-            StoreKeys.MasterName => [.. KeysIn(has).Concat(KeysIn(offered).ExceptBy(Named(), Convert.ToHexString))
-                .DistinctBy(Convert.ToHexString).Take(MasterKeys.KeysMax).SelectMany(key => key)],
-            StoreKeys.RootName when File.GetLastWriteTimeUtc(source) > File.GetLastWriteTimeUtc(target) => offered,
-            StoreNote.FileName when StoreNote.TryRead(target) is null && StoreNote.TryRead(source) is not null => offered,
-            _ => has.Length > 0 ? has : offered,
+            StoreKeys.MasterName when !has.AsSpan().SequenceEqual(offered)
+                => new MasterKeyCopies(store.All, named).Merge(has, offered),
+            StoreKeys.RootName when !RootKeyCopies.IsDamaged(offered, has) && (StoreKeys.TryParseRoot(has) is null
+                || File.GetLastWriteTimeUtc(source) > File.GetLastWriteTimeUtc(target)) => offered,
+            StoreNote.FileName when StoreNote.TryDecode(has) is null && StoreNote.TryDecode(offered) is not null => offered,
+            _ => has,
         };
-        return wanted.Length == 0 || wanted.AsSpan().SequenceEqual(has) ? null : wanted;
-
-        IEnumerable<string> Named() => named.Where(file => file != OwnKey && File.Exists(file))
-            .SelectMany(file => KeysIn(File.ReadAllBytes(file))).Select(Convert.ToHexString);
-
-        static IEnumerable<byte[]> KeysIn(byte[] file) => file.Length % MasterKey.SizeBytes == 0
-            && file.AsSpan().ContainsAnyExceptInRange((byte)'\t', (byte)'~') ? file.Chunk(MasterKey.SizeBytes) : [];
     }
 
     private void Look()
@@ -100,7 +85,7 @@ internal sealed class KeySpread(StoreFolders store, IReadOnlyList<string> named)
                 Gather();
             Spread(isNew: false);
         }
-        catch (Exception error) when (error is IOException or UnauthorizedAccessException or StartupException)
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
             // The node reports a disk that fails, or that is another store's.
         }

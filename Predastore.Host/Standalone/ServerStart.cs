@@ -52,13 +52,15 @@ internal sealed record ServerStart(
         foreach (string folder in found.Disks.Prepend(node.Db!.Folder))
             FolderLocks.RequireFree(folder);
         await CheckAsync(node, cancel);
-        if (settings.MasterKeyFiles.Where(Path.Exists).ToArray() is [_, ..] there)
+        if (settings.MasterKeyFiles.Where(named => named != keys.MasterFile && Path.Exists(named)).ToArray() is [_, ..] there)
             NodeFiles.CheckMasterKeys(there);
 
         try
         {
             PrivateFile.CreateFolder(found.Home);
             var spread = new KeySpread(found, settings.MasterKeyFiles);
+            var spares = new StoreSpares(found, note, settings.MasterKeyFiles);
+            warnings.AddRange(spares.RepairKeys());
             spread.Gather();
             string[] masters = keys.Masters(settings.MasterKeyFiles, isNew: found.Note is null);
             warnings.AddRange(spread.Leftovers.Select(file => $"{file} opens the data for whoever steals that disk; delete it"));
@@ -71,6 +73,7 @@ internal sealed record ServerStart(
             node = node with
             {
                 MasterKeyFiles = masters,
+                StoreJob = spares.JobOf,
                 Cluster = file with { Auths = [StoreNote.AuthOf(root)] },
                 FindBuckets = () => settings.Folders.SelectMany(StoreFolders.BucketsIn)
                     .Select(name => new BucketEntry(name, note.Region, StoreNote.Account, Public: false, 1)),

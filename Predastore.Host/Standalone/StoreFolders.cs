@@ -3,6 +3,7 @@ using Predastore.Actors.Raft.Mirror;
 using Predastore.Host.Config;
 using Predastore.Http.Protocol;
 using Predastore.Shards.Disk;
+using Predastore.Shards.Segments;
 
 namespace Predastore.Host.Standalone;
 
@@ -15,6 +16,7 @@ namespace Predastore.Host.Standalone;
 /// DIR/_predastore/store          the StoreNote
 /// DIR/_predastore/master.key     unless it is kept elsewhere
 /// DIR/_predastore/root.key       unless variables give the key
+/// DIR/_predastore/*.spare        checksummed copies of these three
 /// </code>
 /// </summary>
 /// <param name="Home">The <c>_predastore</c> with the node's own folder.</param>
@@ -32,11 +34,17 @@ internal sealed partial record StoreFolders(string Home, IReadOnlyList<string> D
     /// <summary>The <c>_predastore</c> of each other folder.</summary>
     public IEnumerable<string> Others => Disks.Select(Parent).Where(own => own != Home);
 
+    /// <summary>Each <c>_predastore</c>, the home first.</summary>
+    public IReadOnlyList<string> All => [Home, .. Others];
+
     /// <summary>True if some folders have objects, and all with the metadata are lost.</summary>
     public bool LacksMetadata { get; private init; }
 
     /// <summary>True if the node has accepted the disk of a <c>_predastore</c>.</summary>
     public static bool HasDisk(string own) => File.Exists(Path.Combine(own, DiskName, IdentityFile.Name));
+
+    /// <summary>The cluster that the disk of a <c>_predastore</c> belongs to, or null.</summary>
+    public static Guid? ClusterOf(string own) => IdentityOf(Path.Combine(own, DiskName))?.ClusterId;
 
     /// <exception cref="StartupException">They are not those of one store, and cannot become one.</exception>
     public static StoreFolders Look(IReadOnlyList<string> folders)
@@ -64,18 +72,25 @@ internal sealed partial record StoreFolders(string Home, IReadOnlyList<string> D
     private static StoreNote? NoteOf(string[] owns, DiskIdentity?[] identities)
     {
         string[] files = [.. owns.Select(own => Path.Combine(own, StoreNote.FileName))];
-        (string Own, StoreNote? Note, Guid? Cluster)[] found =
+        (string Own, StoreNote? Note, bool IsChecked, Guid? Cluster)[] found =
         [
-            .. owns.Select((own, at) => (own, Note: StoreNote.TryRead(files[at]), Cluster: identities[at]?.ClusterId))
+            .. files.Select(StoreFiles.ReadSpare).Select((spare, at) => (owns[at],
+                    Note: StoreNote.TryDecode(spare ?? StoreFiles.Read(files[at])), spare is not null,
+                    Cluster: identities[at]?.ClusterId))
                 .Where(one => one.Note is not null).OrderBy(one => one.Cluster is null),
         ];
         if (found is not [var first, ..])
             return Array.Find(files, File.Exists) is { } damaged ? StoreNote.Parse(File.ReadAllText(damaged), damaged) : null;
-        string? other = Array.Find(found, one => one.Note != first.Note || (one.Cluster ?? first.Cluster) != first.Cluster).Own;
+
+        // Disks of one cluster are one store, so notes that differ among them are damaged.
+        StoreNote? best = found.Where(one => one.Cluster == first.Cluster).OrderByDescending(one => one.IsChecked)
+            .ThenByDescending(one => found.Count(same => same.Note == one.Note))
+            .ThenByDescending(one => one.Note == StoreNote.For(owns.Length, one.Note!.Region)).First().Note;
+        string? other = Array.Find(found, one => one.Cluster is null ? one.Note != best : one.Cluster != first.Cluster).Own;
         return other is not null
-            ? throw new StartupException(
-                $"{Parent(first.Own)} and {Parent(other)} are two stores; give each its own 's3d server'")
-            : first.Note;
+            ? throw new StartupException($"{Parent(Array.Find(found, one => one.Note == best).Own)} and {Parent(other)} "
+                + "are two stores; give each its own 's3d server'")
+            : best;
     }
 
     // An empty folder takes the place of a lost disk.
@@ -104,7 +119,7 @@ internal sealed partial record StoreFolders(string Home, IReadOnlyList<string> D
     {
         try
         {
-            return IdentityFile.TryRead(new FileDisk(), disk);
+            return StorageIdentity.TryRead(new FileDisk(), disk);
         }
         catch (Exception error) when (error is IOException or IdentityException)
         {

@@ -3,6 +3,7 @@ using System.Text;
 using Predastore.Host.Config;
 using Predastore.Host.Files;
 using Predastore.Shards.Crypto;
+using Predastore.Shards.Disk;
 
 namespace Predastore.Host.Standalone;
 
@@ -32,6 +33,8 @@ internal sealed class StoreKeys(string home)
         string[] files = Existing(named);
         if (files.Contains(MasterFile))
             MakePrivate(MasterFile);
+        if (StoreFiles.SpareOf(MasterFile) is var spare && File.Exists(spare))
+            StoreFiles.Try(() => MakePrivate(spare));
         return files;
     }
 
@@ -54,11 +57,30 @@ internal sealed class StoreKeys(string home)
             PrivateFile.WriteNew(RootFile, Encoding.UTF8.GetBytes($"{RootKey.User}={id}\n{RootKey.Password}={secret}\n"));
         }
 
-        ILookup<string, string> lines = File.ReadLines(RootFile).Select(line => line.Trim().Split('=', 2))
-            .ToLookup(pair => pair[0], pair => pair.ElementAtOrDefault(1) ?? "");
-        return RootKey.Find(name => lines[name].FirstOrDefault()) is { } key
+        return ParseRoot(File.ReadAllBytes(RootFile)) is { } key
             ? key with { Source = RootFile }
             : throw new StartupException($"{RootFile} has no key; delete it in each folder, and the store makes a new one");
+    }
+
+    /// <summary>The key in the bytes of a <c>root.key</c>; null if they hold no valid one.</summary>
+    public static RootKey? TryParseRoot(byte[] file)
+    {
+        try
+        {
+            return ParseRoot(file);
+        }
+        catch (StartupException)
+        {
+            return null;
+        }
+    }
+
+    private static RootKey? ParseRoot(byte[] file)
+    {
+        using var text = new StreamReader(new MemoryStream(file));
+        ILookup<string, string> lines = text.ReadToEnd().Split('\n', '\r').Select(line => line.Trim().Split('=', 2))
+            .ToLookup(pair => pair[0], pair => pair.ElementAtOrDefault(1) ?? "");
+        return RootKey.Find(name => lines[name].FirstOrDefault());
     }
 
     private string[] FilesOf(IReadOnlyList<string> named)
@@ -68,8 +90,11 @@ internal sealed class StoreKeys(string home)
     private static void MakePrivate(string file)
     {
         if (OperatingSystem.IsWindows() || new FileInfo(file).LinkTarget is not null
-            || (File.GetUnixFileMode(file) & ~Private) == 0)
+            || (File.GetUnixFileMode(file) & ~Private) == 0 || UnixModes.AreIgnoredFor(file))
             return;
-        PrivateFile.Replace(file, File.ReadAllBytes(file));
+
+        // Only the owner may change the mode. Anybody else has to write a new file, which a full disk refuses.
+        if (!UnixModes.TryMakePrivate(file))
+            PrivateFile.Replace(file, File.ReadAllBytes(file));
     }
 }

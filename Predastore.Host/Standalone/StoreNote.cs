@@ -28,33 +28,26 @@ internal sealed record StoreNote(int Disks, int Data, int Parity, string Region)
     }
 
     /// <exception cref="StartupException">The text is not that of a note.</exception>
-    public static StoreNote Parse(string text, string path)
-        => TryParse(text, path) ?? throw new StartupException($"{path} is damaged; put it back from a copy of the folder");
+    public static StoreNote Parse(string text, string path) => TryParse(text) ?? throw new StartupException(
+        text.Split(' ') is [Magic, not Format and var format, ..] && Number(format) > 0
+            ? $"a newer version of s3d has written {path}; install that version"
+            : $"{path} is damaged, and no directory has a sound copy; write the line "
+                + $"'{Magic} {Format} DISKS DATA PARITY REGION' into it, such as '{Magic} {Format} 1 1 0 us-east-1' for one directory");
 
-    /// <summary>The note in a file; null if that is missing or damaged.</summary>
-    /// <exception cref="StartupException">A newer program has written it.</exception>
-    public static StoreNote? TryRead(string path)
-    {
-        try
-        {
-            return File.Exists(path) ? TryParse(File.ReadAllText(path), path) : null;
-        }
-        catch (IOException)
-        {
-            return null;
-        }
-    }
+    /// <summary>The note in the bytes of a file; null if they are damaged, or of a newer format.</summary>
+    public static StoreNote? TryDecode(byte[] file) => TryParse(Encoding.UTF8.GetString(file).TrimStart('\uFEFF'));
 
-    private static StoreNote? TryParse(string text, string path) => text.Trim().Split(' ') switch
+    private static StoreNote? TryParse(string text) => text.Trim().Split(' ') switch
     {
         [Magic, Format, var disks, var data, var parity, var region] when (Number(disks), Number(data), Number(parity))
             is ( > 0 and var count, > 0 and var k, >= 0 and var m) && k + m <= count => new StoreNote(count, k, m, region),
-        [Magic, not Format, ..] => throw new StartupException($"a newer version of s3d has written {path}; install that version"),
         _ => null,
     };
 
-    public void Write(string path) => PrivateFile.WriteNew(
-        path, Encoding.UTF8.GetBytes(FormattableString.Invariant($"{Magic} {Format} {Disks} {Data} {Parity} {Region}\n")));
+    public byte[] Encode()
+        => Encoding.UTF8.GetBytes(FormattableString.Invariant($"{Magic} {Format} {Disks} {Data} {Parity} {Region}\n"));
+
+    public void Write(string path) => PrivateFile.WriteNew(path, Encode());
 
     /// <summary>The store as the cluster of one node that it is.</summary>
     /// <param name="source">What errors call it.</param>

@@ -7,7 +7,7 @@ namespace Predastore.Shards.Crypto;
 /// <summary>
 /// The master key file: exactly 32 raw bytes, that only its owner may read (mode 0600 or 0400; <see cref="KeyFileRights"/>). There is no
 /// override: a key that others have read protects nothing, and text in place of raw bytes has less entropy than it seems. While a cluster
-/// changes its key, the file may hold several, one after the other.
+/// changes its key, the file may hold several, one after the other. Only a file system without modes is exempt.
 /// </summary>
 public static class MasterKeyFile
 {
@@ -35,7 +35,7 @@ public static class MasterKeyFile
             CheckLength(path, new FileInfo(File.ResolveLinkTarget(path, returnFinalTarget: true)?.FullName ?? path).Length, keysMax);
 
             using SafeFileHandle file = File.OpenHandle(path);
-            if (!KeyFileRights.IsPrivate(file, out string mode))
+            if (!KeyFileRights.IsPrivate(file, out string mode) && !UnixModes.AreIgnoredFor(path))
                 throw new MasterKeyException($"Master key file {path} is open to group or others (mode {mode}): "
                     + $"run 'chmod 600 {path}', and replace the key if others may have read it.");
             int length = CheckLength(path, RandomAccess.GetLength(file), keysMax);

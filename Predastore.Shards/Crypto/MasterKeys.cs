@@ -51,6 +51,9 @@ public sealed class MasterKeys : IDisposable
     /// <summary>The key that wraps.</summary>
     public MasterKey Current => _held.Current;
 
+    /// <summary>Ids of the keys that the cluster needs; empty before <see cref="Follow"/>.</summary>
+    public IReadOnlySet<ulong> Needed => Volatile.Read(ref _needed);
+
     /// <summary>All keys, in the order in which they were given.</summary>
     public IReadOnlyList<MasterKey> All => _held.Keys;
 

@@ -89,9 +89,12 @@ public static class IdentityFile
     /// </summary>
     /// <exception cref="IdentityException">Damaged, or the disk is another one.</exception>
     public static DiskIdentity? TryRead(IDisk disk, string dataPath, Guid clusterId, IdentityKind kind, uint number)
+        => TryRead(disk, dataPath) is { } found ? Require(found, dataPath, clusterId, kind, number) : null;
+
+    /// <summary>Returns an identity if it is what the configuration expects in a data path.</summary>
+    /// <exception cref="IdentityException">The disk is another one.</exception>
+    public static DiskIdentity Require(DiskIdentity found, string dataPath, Guid clusterId, IdentityKind kind, uint number)
     {
-        if (TryRead(disk, dataPath) is not { } found)
-            return null;
         if (found.ClusterId != clusterId)
         {
             throw new IdentityException(IdentityFault.ForeignCluster,
@@ -169,7 +172,7 @@ public static class IdentityFile
         if (bytes.Length < 12 || !bytes[..8].SequenceEqual(Magic))
             throw Damaged(path, "it is not an identity file");
         var format = BinaryPrimitives.ReadUInt32BigEndian(bytes[8..]);
-        if (format > Format)
+        if (format > Format && !HasOnlyAnotherFormat(bytes))
         {
             throw new IdentityException(IdentityFault.UnknownFormat,
                 $"{path} has format {format}, but this version of s3d reads formats up to {Format}: install a newer version");
@@ -190,6 +193,10 @@ public static class IdentityFile
             BinaryPrimitives.ReadUInt64BigEndian(bytes[64..]));
     }
 
+    // A flipped bit in the format field must not pass for the file of a newer program.
+    private static bool HasOnlyAnotherFormat(ReadOnlySpan<byte> bytes) => bytes.Length == Bytes
+        && BinaryPrimitives.ReadUInt32BigEndian(bytes[72..]) == Crc32C.Of([.. Magic, 0, 0, 0, (byte)Format, .. bytes[12..72]]);
+
     private static byte[] ReadBytes(IDisk disk, string path)
     {
         try
@@ -205,5 +212,5 @@ public static class IdentityFile
     private static string Describe(IdentityKind kind) => kind == IdentityKind.Replica ? "metadata replica" : "storage disk";
 
     private static IdentityException Damaged(string path, string why) => new(IdentityFault.Damaged,
-        $"{path} is damaged ({why}): restore the disk from its own copy, or empty the path to have it rebuilt");
+        $"{path} is damaged ({why}): keep the directory, which may hold the only copy of its data, and see docs/recovery.md");
 }

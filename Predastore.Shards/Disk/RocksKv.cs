@@ -59,6 +59,8 @@ public sealed class RocksKv : IOrderedKv
     /// <inheritdoc/>
     public int Scale => _sizing.Sizes.Scale;
 
+    internal DatabaseSpace? Space { get; init; }
+
     internal RocksDb Db => _db;
 
     internal RocksSizing Sizing => _sizing;
@@ -99,6 +101,9 @@ public sealed class RocksKv : IOrderedKv
                     native.Put(key.AsSpan(), value.AsSpan());
                 }
             }
+            using var loan = Space?.ForWrite(batch, Scale);
+            if (loan is not null && Space!.IsFlushNear)
+                Flush();
             _db.Write(native, sync ? _syncedWrite : _plainWrite);
             _upkeep.Request();
         }
@@ -120,6 +125,7 @@ public sealed class RocksKv : IOrderedKv
         try
         {
             ThrowIfPoisoned();
+            using var loan = Space?.ForFlush(Scale);
             _db.Flush(_flush);
         }
         catch (RocksDbException e)

@@ -19,6 +19,7 @@ public sealed class RocksKvFactory : IOrderedKvFactory
     private const int BloomBitsPerKey = 10;
     private const double MemtableFilterShare = 0.01;
     private const ulong InfoLogBytesMax = 4 << 20;
+    private const long PreallocationFreeBytesMin = 1L << 30;
 
     private readonly IDisk _disk;
     private readonly KvBudget _budget = KvBudget.OfHost();
@@ -49,6 +50,9 @@ public sealed class RocksKvFactory : IOrderedKvFactory
         }
     }
 
+    /// <summary>Finds the reserve that lets the database in a directory work on a full disk; null for none.</summary>
+    public Func<string, SpaceReserve>? ReserveOf { get; init; }
+
     /// <summary>Times the upkeep of its databases.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
@@ -65,17 +69,24 @@ public sealed class RocksKvFactory : IOrderedKvFactory
             using var reader = RocksReader.Open(directory);
             check(directory, reader);
         }
+        var space = ReserveOf is null ? null : new DatabaseSpace(ReserveOf(directory), directory, options.MemtableBytes);
+        using var loan = space?.ForOpen();
         // RocksDB syncs its own directory but not the ones above it: without this a power cut loses the whole database.
         _disk.CreateDurableDirectory(directory);
         RocksLogCheck.RequireOwnRecords(directory);
         var (native, cache, parts) = NativeOptions(options);
-        Native.Instance.rocksdb_options_set_allow_fallocate(native.Handle, ReservesRoom ? (byte)1 : (byte)0);
+        // On a full disk, preallocation would use up what the reserve lends.
+        var preallocates = ReservesRoom && _disk.Space(directory).FreeBytes >= PreallocationFreeBytesMin;
+        Native.Instance.rocksdb_options_set_allow_fallocate(native.Handle, preallocates ? (byte)1 : (byte)0);
         RocksKvThreads.Enter();
         try
         {
             var db = RocksDb.Open(native, directory);
             var sweep = options.SweepsDeletions ? new RocksSweep(db, () => _disk.Space(directory).FreeBytes) : null;
-            return new RocksKv(db, options, parts, new RocksSizing(db, cache, options, _budget), sweep, Time);
+            return new RocksKv(db, options, parts, new RocksSizing(db, cache, options, _budget), sweep, Time)
+            {
+                Space = space,
+            };
         }
         catch (Exception e)
         {

@@ -5,7 +5,7 @@ namespace Predastore.Shards.Segments;
 
 /// <summary>
 /// Says where the index of a disk is, and moves it if the operator wants it elsewhere. An outdated index must never be opened,
-/// because the store deletes the segments that it does not name. So an index outside the disk's folder gets a name that is used
+/// because it lacks shards, and only a rebuild finds them all. So an index outside the disk's folder gets a name that is used
 /// once, and the file <c>index.place</c> on the disk has its path as one line. An index in the disk's own folder goes before that
 /// one, because a program that does not know the file may have made it.
 /// </summary>
@@ -55,11 +55,20 @@ public static class IndexPlace
 
     // A damaged note counts as none, and must never name a folder to delete.
     private static string? Read(IDisk disk, string note)
-        => disk.Exists(note) && Encoding.UTF8.GetString(disk.ReadFile(note, NoteBytesMax)).Split('\n') is [var path, ""]
-            && Path.IsPathRooted(path) && Path.GetFileName(path) is var name && name.StartsWith(Prefix, StringComparison.Ordinal)
-            && Guid.TryParseExact(name[Prefix.Length..], "N", out _)
-                ? path
-                : null;
+    {
+        try
+        {
+            return disk.Exists(note) && Encoding.UTF8.GetString(disk.ReadFile(note, NoteBytesMax)).Split('\n') is [var path, ""]
+                && Path.IsPathRooted(path) && !path.Contains('\0', StringComparison.Ordinal) && Path.GetFileName(path) is var name
+                && name.StartsWith(Prefix, StringComparison.Ordinal) && Guid.TryParseExact(name[Prefix.Length..], "N", out _)
+                    ? path
+                    : null;
+        }
+        catch (InvalidDataException)
+        {
+            return null;
+        }
+    }
 
     private static void DeleteOld(IOrderedKvFactory kv, string index)
     {
@@ -80,7 +89,7 @@ public static class IndexPlace
         disk.CreateDurableDirectory(partial);
         try
         {
-            foreach (string name in disk.List(from))
+            foreach (string name in disk.List(from).Where(name => !Directory.Exists(Path.Combine(from, name))))
                 CopyFile(disk, Path.Combine(from, name), Path.Combine(partial, name));
             disk.SyncDirectory(partial);
         }

@@ -40,6 +40,7 @@ public sealed partial class SegmentStore
         {
             ThrowIfFailed();
             StoreTotals();
+            RecordSequence();
             foreach (var segment in _segments.Values.OrderBy(s => s.Number))
                 segment.PunchPostponed();
             var damaged = new List<ShardRow>();
@@ -92,7 +93,8 @@ public sealed partial class SegmentStore
         lock (_lock)
         {
             // Close an active segment that is mostly dead, because nothing else would. Shards that are being written count as live.
-            if (_active is { Reservations: 0 } active && active.Tail >= _options.SegmentBytesMax / 4 && IsWorthIt(active))
+            if (_active is { Reservations: 0 } active && IsWorthIt(active)
+                && (active.Tail >= _options.SegmentBytesMax / 4 || _space == SpaceState.Full))
                 SealActive();
             var sources = _segments.Values
                 .Where(s => s.Sealed && s.Reservations == 0 && !s.Stuck && (s.Fence is null ? IsWorthIt(s) : fencedToo))

@@ -12,6 +12,8 @@ public sealed partial class SegmentStore
     public IReadOnlyList<DeleteOutcome> Delete(IReadOnlyList<ShardToDelete> shards)
     {
         ThrowIfFailed();
+        // Only the totals remember the commit of a deleted shard, which the next open would otherwise take for a lost one.
+        StoreTotals();
         var outcomes = new DeleteOutcome[shards.Count];
         var doomed = new Dictionary<(ShardKey, Guid), IndexRow>();
         lock (_indexLock)

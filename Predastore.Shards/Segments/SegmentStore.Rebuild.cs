@@ -39,6 +39,7 @@ public sealed partial class SegmentStore
         using (var found = new FoundExtents(kv, scratch))
             report = Fill(index, found, disk, options, verifier);
         kv.Delete(scratch);
+        new SequenceFile(disk, options.Directory).Delete();
         index.Write(new KvBatch().Put(StoreKey, StoreRow(options)), sync: true);
         return report;
     }
@@ -50,7 +51,7 @@ public sealed partial class SegmentStore
         var damaged = 0;
         try
         {
-            foreach (var (number, path) in ListSegments(disk, options))
+            foreach (var (number, path) in ListSegments(disk, options.Directory))
             {
                 var segment = segments[number] = new Segment(disk, number, path, disk.Open(path, DiskOpenMode.ReadOnly));
                 damaged += CheckHeader(segment, options) & Walk(segment, SegmentHeader.Bytes, long.MaxValue, found.Add) ? 0 : 1;
@@ -83,7 +84,7 @@ public sealed partial class SegmentStore
 
     private static bool CheckHeader(Segment segment, SegmentStoreOptions options)
     {
-        if (ReadHeader(segment) is not { } header)
+        if (ReadHeader(segment.File) is not { } header)
             return false;
         if (header != new SegmentHeader(options.ClusterId, options.StorageId, options.DiskUuid, segment.Number))
             throw new SegmentStoreException($"{segment.Path} belongs to another cluster, disk or storage id: move it out of this folder");
@@ -91,7 +92,7 @@ public sealed partial class SegmentStore
     }
 
     /// <summary>Finds the extents in a range of a segment. False if a block that may hold a header cannot be read.</summary>
-    private static bool Walk(Segment segment, long from, long to, Action<ExtentHeader, ExtentLocation> found)
+    internal static bool Walk(Segment segment, long from, long to, Action<ExtentHeader, ExtentLocation> found)
     {
         // A process with a large heap seldom collects, so it would keep one buffer for each segment.
         using var rented = MemoryPool<byte>.Shared.Rent(WalkBufferBytes);
@@ -186,7 +187,7 @@ public sealed partial class SegmentStore
     }
 
     /// <summary>The extents found of one attempt of one shard.</summary>
-    private sealed class Candidate(ExtentHeader first)
+    internal sealed class Candidate(ExtentHeader first)
     {
         private readonly Dictionary<uint, List<ExtentLocation>> _parts = [];
 

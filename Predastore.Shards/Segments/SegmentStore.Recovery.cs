@@ -5,8 +5,9 @@ using Predastore.Shards.Disk;
 namespace Predastore.Shards.Segments;
 
 /// <content>
-/// Opening. Once it has its tail back, the index is the authority: files without a row are deleted, what follows the last live extent of a file is cut
-/// off, and no file of an earlier run takes new extents. Doing it again after a crash in the middle gives the same.
+/// Opening. Once it has its tail back and has passed the <see cref="IndexAudit"/>, the index is the authority: files without a row
+/// are deleted, what follows the last live extent of a file is cut off, and no file of an earlier run takes new extents. Doing it
+/// again after a crash in the middle gives the same.
 /// </content>
 public sealed partial class SegmentStore
 {
@@ -21,7 +22,7 @@ public sealed partial class SegmentStore
     {
         Validate(options);
         disk.CreateDurableDirectory(Path.Combine(options.Directory, SegmentsFolder));
-        var files = ListSegments(disk, options);
+        var files = ListSegments(disk, options.Directory);
         var index = OpenIndex(kv, options, files.Count > 0);
         try
         {
@@ -50,19 +51,15 @@ public sealed partial class SegmentStore
         }
     }
 
-    private static SortedDictionary<uint, string> ListSegments(IDisk disk, SegmentStoreOptions options)
+    internal static SortedDictionary<uint, string> ListSegments(IDisk disk, string directory)
     {
-        var folder = Path.Combine(options.Directory, SegmentsFolder);
+        var folder = Path.Combine(directory, SegmentsFolder);
         var files = new SortedDictionary<uint, string>();
         foreach (var name in disk.List(folder))
         {
-            if (Path.GetExtension(name) != SegmentExtension
-                || !uint.TryParse(Path.GetFileNameWithoutExtension(name), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture,
-                    out var number))
-            {
-                throw new SegmentStoreException($"{Path.Combine(folder, name)} is not a segment: move it out of this folder");
-            }
-            if (number != TotalsMark)
+            if (Path.GetExtension(name) == SegmentExtension
+                && uint.TryParse(Path.GetFileNameWithoutExtension(name), NumberStyles.AllowHexSpecifier,
+                    CultureInfo.InvariantCulture, out var number) && number != TotalsMark)
                 files[number] = Path.Combine(folder, name);
         }
         return files;
@@ -124,11 +121,25 @@ public sealed partial class SegmentStore
         return row;
     }
 
+    /// <summary>The disk that an index names in its store row, or null.</summary>
+    internal static DiskIdentity? OwnerOf(IOrderedKv index) => index.Get(StoreKey) is { Length: StoreRowBytes } row
+        ? new DiskIdentity(
+            new Guid(row.AsSpan(4, 16), bigEndian: true), IdentityKind.Storage, BinaryPrimitives.ReadUInt32BigEndian(row.AsSpan(20)),
+            new Guid(row.AsSpan(24), bigEndian: true), 0, 0)
+        : null;
+
     private void Recover(SortedDictionary<uint, string> files)
     {
         try
         {
+            var sequence = SegmentTotals.TryRead(_index)?.CommitSequence;
             (_totals, var doubtful) = RecoverTotals(files);
+            var audit = new IndexAudit(_disk, _index, _totals, files);
+
+            // Before feature level 3 an index forgets the commits of deleted shards, so those would look like lost ones.
+            var recovered = sequence is not null || _disk.Exists(SegmentPath(TotalsMark)) || _options.MayStoreTotals()
+                ? Audit(audit, sequence ?? 0, tailInDoubt: doubtful is not null)
+                : 0;
             var live = _totals.Segments;
             var lengths = new Dictionary<uint, long>();
             int removed = 0, fenced = 0;
@@ -137,11 +148,13 @@ public sealed partial class SegmentStore
                 _nextSegment = Math.Max(_nextSegment, number + 1);
                 if (!live.TryGetValue(number, out var used))
                 {
+                    if (audit.Unreadable.Contains(number))
+                        continue;
                     _disk.DeleteFile(path);
                     removed++;
                     continue;
                 }
-                var segment = OpenSegment(number, path, used.LiveBytes, used.End);
+                var segment = OpenSegment(number, path, used.LiveBytes, used.End, mayCut: !audit.Unreadable.Contains(number));
                 if (number == doubtful)
                     segment.SetFence("its end could not be read or synced");
                 lengths[number] = segment.File.Length;
@@ -151,7 +164,7 @@ public sealed partial class SegmentStore
             foreach (var number in live.Keys)
                 _nextSegment = Math.Max(_nextSegment, number + 1);
             (_shards, _commitSequence) = (_totals.Shards, _totals.CommitSequence);
-            Opened = new OpenReport(_shards, CountBroken(lengths), removed, fenced, TailInDoubt: doubtful is not null);
+            Opened = new OpenReport(_shards, CountBroken(lengths), removed, fenced, TailInDoubt: doubtful is not null, recovered);
             RefreshSpace();
         }
         catch
@@ -160,6 +173,24 @@ public sealed partial class SegmentStore
                 segment.Retire(unlink: false);
             throw;
         }
+    }
+
+    // Returns the number of shards that the index has got back.
+    private int Audit(IndexAudit audit, ulong storedSequence, bool tailInDoubt)
+    {
+        _totals.Reach(storedSequence);
+        if (_sequenceFile.Read() is var reached && reached > _totals.CommitSequence && !tailInDoubt)
+            throw new InvalidDataException($"it ends at commit {_totals.CommitSequence}, but the disk had reached {reached}");
+        var lost = audit.Run(_totals.CommitSequence, _options.CountedShardsMax);
+        var batch = new KvBatch();
+        foreach (var row in lost)
+        {
+            PutRow(batch, row);
+            _totals.Add(row);
+        }
+        if (lost.Count > 0)
+            _index.Write(_totals.AddTo(batch), sync: true);
+        return lost.Count;
     }
 
     // Reads only the rows of segments that are missing or too short. A shard counts in the segment of its first broken extent.
@@ -174,12 +205,12 @@ public sealed partial class SegmentStore
     // The last extent of a file need not be padded to the full block.
     private static long DataEndMin(long end) => end - ExtentHeader.Alignment + 1;
 
-    private Segment OpenSegment(uint number, string path, long liveBytes, long end)
+    private Segment OpenSegment(uint number, string path, long liveBytes, long end, bool mayCut)
     {
         var file = _disk.Open(path, DiskOpenMode.Existing);
         var segment = new Segment(_disk, number, path, file) { Sealed = true, LiveBytes = liveBytes };
         _segments[number] = segment;
-        if (ReadHeader(segment) is not { } header)
+        if (ReadHeader(file) is not { } header)
         {
             segment.SetFence("its header is damaged");
         }
@@ -190,19 +221,19 @@ public sealed partial class SegmentStore
                 + $"{header.Number:x8}: move it back to its own folder");
         }
         // The rest is space that was reserved ahead, and extents that nobody committed. It is never used again.
-        if (file.Length > end)
+        if (mayCut && file.Length > end)
             file.SetLength(end);
         segment.Tail = segment.AllocatedEnd = Math.Max(end, SegmentHeader.Bytes);
         return segment;
     }
 
     /// <summary>Returns null if the header is damaged, because one unreadable sector must not cost the whole disk.</summary>
-    private static SegmentHeader? ReadHeader(Segment segment)
+    internal static SegmentHeader? ReadHeader(IDiskFile file)
     {
         var block = new byte[SegmentHeader.Bytes];
         try
         {
-            var read = segment.File.Read(0, block);
+            var read = file.Read(0, block);
             return SegmentHeader.TryDecode(block.AsSpan(0, read), out var header) ? header : null;
         }
         catch (IOException)

@@ -12,6 +12,9 @@ public sealed partial class SegmentStore
     private DiskSpace _lastSpace;
     private int _checksLeft;
 
+    /// <summary>Space that the index can use even on a full disk.</summary>
+    public long ReserveBytes => SpaceReserve.BytesIn(_disk, Path.GetDirectoryName(_options.IndexPath)!);
+
     /// <summary>Asks the file system how full it is.</summary>
     public SpaceState RefreshSpace()
     {

@@ -78,6 +78,16 @@ public sealed partial class SegmentStore
         }
     }
 
+    private void RecordSequence()
+    {
+        lock (_indexLock)
+        {
+            // The directory may hold another disk by now.
+            if (_totals.IsStored && _failure is null && _options.MayRecordSequence() && LookFor([]) is null)
+                _sequenceFile.Write(_totals.CommitSequence);
+        }
+    }
+
     private bool TryMarkTotals()
     {
         try

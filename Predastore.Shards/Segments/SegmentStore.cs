@@ -31,6 +31,7 @@ public sealed partial class SegmentStore : IDisposable
     private readonly WatchedIndex _index;
     private readonly SegmentStoreOptions _options;
     private readonly string _segmentsPath;
+    private readonly SequenceFile _sequenceFile;
     private readonly ConcurrentDictionary<uint, Segment> _segments = new();
 
     // Guards allocation, accounting and reservations. It is held briefly, except to create a segment or reserve blocks.
@@ -58,6 +59,7 @@ public sealed partial class SegmentStore : IDisposable
         _disk = disk;
         _index = new WatchedIndex(index);
         _options = options;
+        _sequenceFile = new SequenceFile(disk, options.Directory);
         _segmentsPath = Path.Combine(options.Directory, SegmentsFolder);
     }
 
@@ -123,6 +125,7 @@ public sealed partial class SegmentStore : IDisposable
         {
             CloseTail();
             FlushIndex();
+            RecordSequence();
             _failure ??= "the store is closed";
             foreach (var segment in _segments.Values)
                 segment.Retire(unlink: false);
@@ -159,7 +162,9 @@ public sealed partial class SegmentStore : IDisposable
 /// <param name="SegmentsRemoved">Files without a live extent, deleted.</param>
 /// <param name="SegmentsFenced">Files with a damaged header, to be copied out.</param>
 /// <param name="TailInDoubt">True if the disk failed during the replay, so that the newest shards may be missing.</param>
-public sealed record OpenReport(long Shards, long BrokenShards, int SegmentsRemoved, int SegmentsFenced, bool TailInDoubt = false);
+/// <param name="RecoveredShards">Complete shards that the index lacked, and has now.</param>
+public sealed record OpenReport(
+    long Shards, long BrokenShards, int SegmentsRemoved, int SegmentsFenced, bool TailInDoubt = false, int RecoveredShards = 0);
 
 /// <summary>Numbers of a store.</summary>
 /// <param name="Space">How full the disk is.</param>

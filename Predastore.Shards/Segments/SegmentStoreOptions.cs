@@ -25,6 +25,12 @@ public sealed record SegmentStoreOptions(string Directory, Guid ClusterId, uint 
     /// <summary>True once the store may keep the totals of its segments in the index.</summary>
     public Func<bool> MayStoreTotals { get; init; } = static () => false;
 
+    /// <summary>True once the store may keep a <see cref="SequenceFile"/>.</summary>
+    public Func<bool> MayRecordSequence { get; init; } = static () => false;
+
+    /// <summary>An index with no more shards is compared with its totals at every open, which finds a lost table.</summary>
+    public long CountedShardsMax { get; init; } = 100_000;
+
     /// <summary>Where the index is, if not in <see cref="Directory"/>; see <see cref="IndexPlace"/>.</summary>
     public string? IndexDirectory { get; init; }
 

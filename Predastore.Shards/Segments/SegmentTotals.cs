@@ -52,10 +52,13 @@ internal sealed class SegmentTotals
         return totals;
     }
 
+    /// <summary>Notes that commits up to this one have been made, even if their shards are deleted.</summary>
+    public void Reach(ulong sequence) => CommitSequence = Math.Max(CommitSequence, sequence);
+
     public void Add(IndexRow row)
     {
         Shards++;
-        CommitSequence = Math.Max(CommitSequence, row.CommitSequence);
+        Reach(row.CommitSequence);
         foreach (ExtentLocation extent in row.Extents)
             Count(extent, 1);
     }

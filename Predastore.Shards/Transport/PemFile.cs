@@ -1,6 +1,7 @@
 using System.Text;
 using Microsoft.Win32.SafeHandles;
 using Predastore.Shards.Crypto;
+using Predastore.Shards.Disk;
 
 namespace Predastore.Shards.Transport;
 
@@ -23,7 +24,7 @@ public static class PemFile
     {
         if (!File.Exists(path)) throw new FileNotFoundException($"key file {path} does not exist", path);
         using SafeFileHandle file = File.OpenHandle(path);
-        if (!KeyFileRights.IsPrivate(file, out _))
+        if (!KeyFileRights.IsPrivate(file, out _) && !UnixModes.AreIgnoredFor(path))
             throw new InvalidDataException($"key file {path} can be read by group or others; run: chmod 600 {path}");
     }
 

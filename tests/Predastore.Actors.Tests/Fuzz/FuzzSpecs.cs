@@ -5,6 +5,7 @@ using CsCheck;
 using Google.Protobuf;
 using Predastore.Actors.Backups.Repositories;
 using Predastore.Actors.Tests.Backups;
+using Predastore.Shards.Disk;
 using Predastore.Testing;
 using Xunit;
 
@@ -37,6 +38,15 @@ public sealed partial class FuzzSpecs
             return Task.FromResult(note is not null);
         });
     }
+
+    [Fact]
+    public Task Checksummed_file_should_give_its_content_or_be_refused() => FuzzAsync(ChecksummedFile.Encode("content"u8), bytes =>
+    {
+        Assert.True(ChecksummedFile.TryDecode(bytes) is not { } content || ChecksummedFile.Encode(content).SequenceEqual(bytes));
+        byte[]? fitting = ChecksummedFile.TryDecode(ChecksummedFile.Encode(bytes));
+        Assert.Equal(bytes, fitting ?? bytes);
+        return Task.FromResult(fitting is not null);
+    });
 
     [Fact]
     public Task Repository_place_should_name_possible_slots_or_be_refused()

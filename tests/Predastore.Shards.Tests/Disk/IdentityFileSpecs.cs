@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using Predastore.Shards.Disk;
 using Predastore.Testing.Disk;
 using Xunit;
@@ -79,6 +80,7 @@ public sealed class IdentityFileSpecs : IDisposable
     {
         var bytes = IdentityFile.Encode(Identity);
         bytes[11] = 2;
+        BinaryPrimitives.WriteUInt32BigEndian(bytes.AsSpan(72), Crc32C.Of(bytes.AsSpan(0, 72)));
         Assert.Equal(IdentityFault.UnknownFormat,
             Assert.Throws<IdentityException>(() => IdentityFile.Decode(bytes, "newer")).Fault);
     }

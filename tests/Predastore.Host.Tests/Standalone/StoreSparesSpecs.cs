@@ -1,0 +1,122 @@
+using System.Security.Cryptography;
+using Predastore.Host.Standalone;
+using Predastore.Shards.Crypto;
+using Predastore.Shards.Disk;
+
+namespace Predastore.Host.Tests.Standalone;
+
+/// <summary>Damage to the note or a key is repaired, and what the operator does to the keys is not undone.</summary>
+public sealed class StoreSparesSpecs : IDisposable
+{
+    private readonly TempFolder _temp = new();
+    private readonly Guid _cluster = Guid.NewGuid();
+    private readonly byte[] _key = RandomNumberGenerator.GetBytes(MasterKey.SizeBytes);
+    private string[] _directories = [];
+
+    private string Master => _temp["d1/_predastore/master.key"];
+
+    [Theory]
+    [InlineData(1, true, "d1", "store")]
+    [InlineData(1, true, "d1", "master.key")]
+    [InlineData(1, true, "d1", "master.key.spare")]
+    [InlineData(1, true, "d1", "root.key")]
+    [InlineData(2, true, "d2", "master.key")]
+    [InlineData(2, true, "d2", "root.key")]
+    [InlineData(2, false, "d1", "store")]
+    [InlineData(4, false, "d1", "store")]
+    [InlineData(4, false, "d2", "root.key")]
+    public void Damaged_file_should_be_repaired_and_spoil_no_other(int disks, bool hasSpares, string disk, string name)
+    {
+        Create(disks, hasSpares);
+        string path = _temp[$"{disk}/_predastore/{name}"];
+        byte[] sound = File.ReadAllBytes(path);
+        string[] before = Contents();
+        IEnumerable<byte[]> flips = Enumerable.Range(0, sound.Length - 1)
+            .Select(at => sound.Select((value, i) => (byte)(i == at ? value ^ (1 << (at % 8)) : value)).ToArray());
+
+        foreach (byte[] damaged in flips.Concat([[], sound[..^5], new byte[sound.Length]]))
+        {
+            File.WriteAllBytes(path, damaged);
+            Run(hasSpares ? _key : null);
+            Assert.Equal(before, Contents());
+        }
+
+        Assert.Equal(hasSpares, File.Exists(Master + ".spare"));
+    }
+
+    [Fact]
+    public void Rotation_should_drop_the_retired_key_and_survive_an_older_file()
+    {
+        Create(1, hasSpares: true);
+        byte[] next = RandomNumberGenerator.GetBytes(MasterKey.SizeBytes);
+        File.WriteAllBytes(Master, [.. _key, .. next]);
+        Run(next);
+        File.WriteAllBytes(Master, next);
+        Run(next);
+        Assert.DoesNotContain(Contents(), file => file.Contains(Convert.ToHexString(_key)));
+
+        File.WriteAllBytes(Master, _key);
+        Run(next);
+        Assert.Equal([.. next, .. _key], File.ReadAllBytes(Master));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Master_key_that_is_kept_elsewhere_should_leave_no_spare(bool isLinked)
+    {
+        Create(1, hasSpares: true);
+        File.Move(Master, _temp["safe.key"]);
+        if (isLinked)
+            File.CreateSymbolicLink(Master, _temp["safe.key"]);
+
+        Run(_key, isLinked ? [] : [_temp["safe.key"]]);
+
+        Assert.Equal(isLinked ? [Master] : [], Directory.GetFiles(_temp["d1/_predastore"], "master*"));
+    }
+
+    [Fact]
+    public void Deleted_root_key_should_not_come_back()
+    {
+        Create(1, hasSpares: true);
+        string path = _temp["d1/_predastore/root.key"], revoked = Convert.ToHexString(File.ReadAllBytes(path));
+        File.Delete(path);
+
+        Run(_key);
+
+        Assert.DoesNotContain(Contents(), file => file.Contains(revoked));
+    }
+
+    public void Dispose() => _temp.Dispose();
+
+    private void Create(int disks, bool hasSpares)
+    {
+        _directories = [.. Enumerable.Range(1, disks).Select(disk => _temp[$"d{disk}"])];
+        for (uint id = 1; id <= disks; id++)
+        {
+            var identity = new DiskIdentity(_cluster, IdentityKind.Storage, id, Guid.NewGuid(), 0, 1);
+            IdentityFile.Write(new FileDisk(), _temp[$"d{id}/_predastore/disk"], identity);
+        }
+
+        StoreNote.For(disks, null).Write(_temp["d1/_predastore/store"]);
+        File.WriteAllBytes(Master, _key);
+        Run(hasSpares ? _key : null);
+    }
+
+    // The steps of a start, and then one round of the running store. Without a key, the feature level allows no spares.
+    private void Run(byte[]? needed, params string[] named)
+    {
+        StoreFolders found = StoreFolders.Look(_directories);
+        var spares = new StoreSpares(found, found.Note!, named);
+        var spread = new KeySpread(found, named);
+        _ = spares.RepairKeys();
+        spread.Gather();
+        new StoreKeys(found.Home).Root();
+        spread.Spread(isNew: false);
+        using MasterKey? key = needed is null ? null : new MasterKey(needed);
+        spares.Confirm(_cluster, "us-east-1", key is null ? null : new HashSet<ulong> { key.Id });
+    }
+
+    private string[] Contents() => [.. Directory.GetFiles(_temp.Path, "*", SearchOption.AllDirectories).Order(StringComparer.Ordinal)
+        .Select(file => $"{Path.GetRelativePath(_temp.Path, file)} {Convert.ToHexString(File.ReadAllBytes(file))}")];
+}
