@@ -34,7 +34,7 @@ internal sealed class OneServer : IDisposable
     public void Launch(params string[] words)
     {
         _process?.Dispose();
-        _starts++;
+        _starts = (_starts % 100) + 1;
         _process = S3dProcess.Start(["server", .. words, "--address", $"{Host}:9000"], this["log"], Variables);
     }
 

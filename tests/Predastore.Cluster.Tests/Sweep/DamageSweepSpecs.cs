@@ -1,0 +1,87 @@
+using System.Diagnostics;
+using System.Text.RegularExpressions;
+using Predastore.Cluster.Tests.Chaos;
+using Predastore.Cluster.Tests.Harness;
+using Xunit.Abstractions;
+
+namespace Predastore.Cluster.Tests.Sweep;
+
+/// <summary>
+/// Damages every kind of file that a store writes, in every way. SWEEP_SEED chooses files, positions and the sample. The regular
+/// expressions SWEEP_LAYOUTS, SWEEP_KINDS and SWEEP_DAMAGES choose cases. SWEEP_REPORT names a file that gets each result at once.
+/// </summary>
+[Collection(Alone.Name)]
+public sealed class DamageSweepSpecs(ITestOutputHelper output)
+{
+    private static readonly string[] Layouts = [StoreLayout.OneDisk, StoreLayout.FourDisks, StoreLayout.ThreeNodes];
+
+    private readonly int _seed = TestVariables.Number("SWEEP_SEED", 1);
+    private readonly List<string> _failed = [];
+
+    [Fact]
+    public Task Sample_of_damaged_files_should_be_survived() => SweepAsync(TestVariables.Number("SWEEP_ROUNDS", 2));
+
+    [SkippableFact]
+    public Task Every_damage_of_every_kind_of_file_should_be_survived()
+    {
+        ChaosOptions.RequireLong();
+        return SweepAsync(int.MaxValue);
+    }
+
+    private static bool IsChosen(string variable, string value)
+        => Regex.IsMatch(value, Environment.GetEnvironmentVariable(variable) ?? "", RegexOptions.IgnoreCase);
+
+    private async Task SweepAsync(int roundsMax)
+    {
+        int[] counts = await Task.WhenAll(
+            Layouts.Where(layout => IsChosen("SWEEP_LAYOUTS", layout)).Select(layout => SweepAsync(layout, roundsMax)));
+
+        Assert.True(counts.Sum() > 0, "the variables choose no case");
+        Assert.True(_failed.Count == 0, $"SWEEP_SEED={_seed}\n{string.Join('\n', _failed)}");
+    }
+
+    private async Task<int> SweepAsync(string layout, int roundsMax)
+    {
+        await using StoreLayout store = await StoreLayout.CreateAsync(layout);
+        var image = new StoreImage(store);
+        await image.BuildAsync();
+        Random random = Seeded.From(_seed, store.Directories.Count);
+        DamageCase[] cases = [.. SweepPlan.CasesOf(image, random)
+            .Where(one => IsChosen("SWEEP_KINDS", one.Kind) && IsChosen("SWEEP_DAMAGES", $"{one.Damage}"))];
+        random.Shuffle(cases);
+        DamageCase[][] rounds = [.. SweepPlan.RoundsOf(cases, store.IsRedundant).Take(roundsMax)];
+        string[] kinds = [.. cases.Select(one => one.Kind).Distinct().Order(StringComparer.Ordinal)];
+        Say($"{layout}: {rounds.Sum(round => round.Length)} of {cases.Length} cases in {rounds.Length} rounds; "
+            + $"{kinds.Length} kinds: {string.Join(' ', kinds)}");
+        foreach (DamageCase[] round in rounds)
+        {
+            string name = $"{layout} [{string.Join("; ", round.AsEnumerable())}]";
+            long began = Stopwatch.GetTimestamp();
+            try
+            {
+                string outcome = await new SweepRound(store, image, round).RunAsync();
+                Say($"held {name}: {outcome} ({Stopwatch.GetElapsedTime(began).TotalSeconds:0} s)");
+            }
+            catch (Exception error)
+            {
+                Say($"FAILED {name}: {error.Message}\n{store.Log}");
+                lock (_failed)
+                    _failed.Add($"{name}: {error.Message}");
+            }
+
+            await store.KillAsync();
+        }
+
+        return cases.Length;
+    }
+
+    private void Say(string text)
+    {
+        output.WriteLine(text);
+        lock (_failed)
+        {
+            if (Environment.GetEnvironmentVariable("SWEEP_REPORT") is { Length: > 0 } report)
+                File.AppendAllLines(report, [text]);
+        }
+    }
+}

@@ -1,0 +1,113 @@
+using System.Text.RegularExpressions;
+using Predastore.Actors.Nodes;
+using Predastore.Cluster.Tests.Chaos;
+using Predastore.Cluster.Tests.Harness;
+using Predastore.Http.Admin;
+
+namespace Predastore.Cluster.Tests.Sweep;
+
+/// <summary>Damages a copy of the image, starts the store, and checks what is promised for its layout.</summary>
+internal sealed partial class SweepRound(StoreLayout store, StoreImage image, DamageCase[] cases)
+{
+    public static bool IsWhole(ClusterStatus status) => !ClusterHealth.IsAtLeast(status.Health, ClusterHealth.Degraded)
+        && !(status.Raft.Copies < status.Raft.CopiesWanted) && status.Nodes.All(node => ReplicaRoles.Votes(node.Replica?.Role));
+
+    /// <summary>Returns how the store got over the damage, and throws if it did not.</summary>
+    public async Task<string> RunAsync()
+    {
+        await image.ResetAsync();
+        byte[]?[] damaged = [.. cases.Select(one => one.Apply(store.Root))];
+        int mayLose = store.IsRedundant ? 0 : cases.Zip(damaged, ShardsHit).Sum();
+        Dictionary<string, string> before = store.IsRedundant ? [] : Irreplaceable();
+        string outcome = "started";
+        if (!await store.TryStartAsync())
+        {
+            Assert.False(store.IsRedundant, "a store with redundancy does not start");
+            await store.KillAsync();
+            Assert.Empty(before.ExceptBy(Irreplaceable().Values, file => file.Value).Select(file => $"{file.Key} is destroyed"));
+            outcome = await FollowAdviceAsync(mayLose);
+            Assert.True(await store.TryStartAsync(), $"no start: {outcome}");
+        }
+
+        await RequireReadableAsync(mayLose);
+        await image.PutAsync();
+        if (mayLose > 0)
+            return $"{outcome}, {mayLose} objects were in the damaged bytes";
+        await S3Cluster.WaitUntilAsync(
+            async () =>
+            {
+                long faults = await store.ScrubAsync();
+                await store.WaitForAsync(IsWhole, "full redundancy");
+                return faults == 0 && (await store.CensusAsync()).Complete;
+            },
+            StoreLayout.Limit, "a scrub without faults");
+        foreach ((DamageCase one, byte[]? bytes) in cases.Zip(damaged))
+            await S3Cluster.WaitUntilAsync(() => Task.FromResult(IsRepaired(one, bytes)), StoreLayout.Limit, $"repair of {one}");
+        await RequireReadableAsync(0);
+        return outcome;
+    }
+
+    [GeneratedRegex("'s3d (restore [^']+)'")]
+    private static partial Regex Advice();
+
+    private async Task<string> FollowAdviceAsync(int mayLose)
+    {
+        Match advice = Advice().Match(store.Log);
+        Assert.True(advice.Success, "the refusal names no command");
+        string[] words = advice.Groups[1].Value.Split(' ');
+        CommandResult result = await S3dProcess.RunAsync(words.Append("--accept-loss").Distinct());
+        Assert.True(result.ExitCode == 0 || mayLose > 0, $"{advice} ends with {result.ExitCode}: {result.Output}{result.Error}");
+        return $"refused, and recovered by restore {words[1]}";
+    }
+
+    private async Task RequireReadableAsync(int mayLose)
+    {
+        List<string> errors = await image.UnreadableAsync();
+        Assert.True(errors.Count <= mayLose, $"{errors.Count} objects are unreadable, {mayLose} may be: {errors.FirstOrDefault()}");
+    }
+
+    private int ShardsHit(DamageCase one, byte[]? damaged)
+    {
+        if (!one.IsSegment)
+            return 0;
+        string path = Path.Combine(image.Current, one.Name);
+        byte[] sound = File.ReadAllBytes(path);
+        return LiveExtents.Of(Path.GetDirectoryName(Path.GetDirectoryName(path))!).Count(extent => extent.File == path
+            && (damaged is null || damaged.Length < extent.End
+                || !sound.AsSpan((int)extent.Offset..(int)extent.End).SequenceEqual(damaged.AsSpan((int)extent.Offset..(int)extent.End))));
+    }
+
+    // Hashes by name. A refused start may move these files, and cut unused space off. RocksDB rewrites the journal when it opens.
+    private Dictionary<string, string> Irreplaceable() => SweepPlan.FilesIn(store.Directories[0])
+        .Where(name => name.EndsWith(".segment", StringComparison.Ordinal) || name.Contains("/metadata-copy/")
+            || name.Contains("/quarantine/") || (name.Contains("/state/") && name.EndsWith(".sst", StringComparison.Ordinal)))
+        .ToDictionary(
+            name => name, name => Content.Name(File.ReadAllBytes(Path.Combine(store.Directories[0], name)).AsSpan().TrimEnd((byte)0)));
+
+    private bool IsRepaired(DamageCase one, byte[]? damaged)
+    {
+        // Healed shards go into new segments, and the scrub has checked them.
+        if (one.HasNoData || one.IsSegment)
+            return true;
+        string path = Path.Combine(store.Root, one.Name);
+        byte[]? now = null;
+        try
+        {
+            now = File.ReadAllBytes(path);
+        }
+        catch (IOException)
+        {
+            // Deleted, or replaced by a file with another name.
+        }
+
+        if (now is null)
+            return one.Kind[(one.Kind.IndexOf('/') + 1)..].Contains('#');
+
+        // To delete the only root key is how an operator asks for a new one.
+        bool neverChanges = Path.GetFileName(path).Split('.')[0] is "store" or "master" or "root"
+            && (store.IsRedundant || one is not { Kind: "root.key", Damage: Damage.Delete });
+        return neverChanges
+            ? now.AsSpan().SequenceEqual(File.ReadAllBytes(Path.Combine(image.Current, one.Name)))
+            : damaged is null || !now.AsSpan().SequenceEqual(damaged);
+    }
+}
