@@ -72,7 +72,8 @@ internal sealed class RestoreTarget : IDisposable
         StoreNote note = found.Note ?? StoreNote.For(found.Disks.Count, null);
         if (!NamesKey(flags, environment))
         {
-            IEnumerable<string> own = found.Others.Prepend(found.Home).Select(home => new StoreKeys(home).MasterFile);
+            _ = new StoreSpares(found, note, []).RepairKeys();
+            IEnumerable<string> own = found.All.Select(home => new StoreKeys(home).MasterFile);
             flags = flags with { EncryptionKeyFiles = [.. own.Where(File.Exists).Take(1)] };
         }
 

@@ -1,3 +1,4 @@
+using Predastore.Actors.Raft.Repair;
 using Predastore.Host.Config;
 using Predastore.Host.Files;
 using Predastore.Host.Setup;
@@ -35,8 +36,11 @@ internal sealed record ServerStart(
         StoreFolders found = StoreFolders.Look(settings.Folders);
         if (found.LacksMetadata)
         {
+            IEnumerable<string> keyFlags = settings.MasterKeyFiles.SelectMany(key => new[] { "--encryption-key-file", key });
+            string target = string.Join(' ', settings.Folders.Concat(keyFlags).Select(RecoveryAdvice.Quote));
             throw new StartupException("these folders have objects, but none has the metadata; mount and name the other "
-                + "folders, or run 's3d restore --from BACKUP --server' with these folders");
+                + $"folders, or run 's3d restore --from-disks --server {target}'. "
+                + "To use a backup instead, run 's3d restore --from BACKUP --server' with these folders");
         }
 
         StoreNote note = found.Note ?? StoreNote.For(found.Disks.Count, settings.Region);

@@ -1,4 +1,5 @@
 using Predastore.Shards.Disk;
+using Predastore.Shards.Segments;
 
 namespace Predastore.Actors.Raft.Bootstrap;
 
@@ -12,7 +13,7 @@ public sealed record UsedDisk(string Folder, Guid ClusterId)
         {
             try
             {
-                if (IdentityFile.TryRead(disk, folder) is { } identity)
+                if (StorageIdentity.TryRead(disk, folder) is { } identity)
                     return new UsedDisk(folder, identity.ClusterId);
             }
             catch (IOException)

@@ -45,10 +45,10 @@ internal abstract class StoreLayout : IAsyncDisposable
         _ => throw new ArgumentException($"the layouts are {OneDisk}, {FourDisks} and {ThreeNodes}", nameof(name)),
     };
 
-    /// <summary>Starts the store. Returns false if a process ends instead.</summary>
+    /// <summary>Starts the store. Returns false if it, or its first node, refuses to start.</summary>
     public abstract Task<bool> TryStartAsync();
 
-    /// <summary>A client of the first node. It repeats no request.</summary>
+    /// <summary>A client of the first node that serves. It repeats no request.</summary>
     public abstract AmazonS3Client Client();
 
     public abstract ValueTask DisposeAsync();
@@ -94,7 +94,7 @@ internal abstract class StoreLayout : IAsyncDisposable
         {
             // Each question costs the nodes more than the repair that it waits for.
             await Task.Delay(status is null ? 0 : 250);
-            Assert.False(Processes.Any(process => process.HasExited), "a process has ended");
+            Assert.False(Processes.All(process => process.HasExited), "the store has ended");
             return wanted(status = await new StatusClient(TimeProvider.System).GetAsync(Target, default));
         }
     }
