@@ -22,16 +22,19 @@ public sealed partial class ClockRecord
     /// <summary>True if this time has passed already.</summary>
     public bool IsBehind(long nowMs) => nowMs < FloorMs - SkewMsMax;
 
+    /// <summary>True if this time is not believed.</summary>
+    public bool HasJumped(long nowMs) => IsAhead(nowMs) || IsBehind(nowMs);
+
     /// <summary>A record that believes a time, whatever was before.</summary>
     internal static ClockRecord At(long nowMs) => new() { LastMs = nowMs, FloorMs = nowMs };
 
     /// <summary>True if a believable time differs enough from the last one to be recorded.</summary>
-    internal bool IsDue(long nowMs) => !IsAhead(nowMs) && !IsBehind(nowMs) && Math.Abs(nowMs - LastMs) >= IntervalMs;
+    internal bool IsDue(long nowMs) => !HasJumped(nowMs) && Math.Abs(nowMs - LastMs) >= IntervalMs;
 
     /// <summary>The record after a time was seen.</summary>
     internal ClockRecord After(long nowMs)
     {
-        if (IsAhead(nowMs) || IsBehind(nowMs))
+        if (HasJumped(nowMs))
             return this;
         if (nowMs - LastMs > 2 * IntervalMs)
             return AfterGap(nowMs);

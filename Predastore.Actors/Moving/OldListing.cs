@@ -83,7 +83,8 @@ internal static class OldListing
             || Encoding.UTF8.GetByteCount(one.Id) is 0 or > TextBytesMax
             || one.Etag.Length > TextBytesMax || one.StorageClass.Length > TextBytesMax)
             throw Unsound(
-                $"has a version of '{one.Key}' whose key, id or ETag is empty or longer than S3 allows. Delete it there");
+                $"has a version of '{one.Key}' whose key, id or ETag is empty or longer than S3 allows. "
+                + "Copy it to a valid key in the source, and then delete that version there");
     }
 
     private static OldStoreException Unsound(string why) => new(OldStoreFault.Unusable, $"The listing of the old store {why}.");

@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using Predastore.Actors.Client;
 using Predastore.Actors.Maintenance;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Raft;
@@ -30,6 +31,8 @@ internal sealed class NodeMetrics(ClusterNode node, ClusterNodeSettings settings
             settings.System.Trust is { } trust
                 ? [new(new DateTimeOffset(trust.Certificate.NotAfter).ToUnixTimeSeconds(), new KeyValuePair<string, object?>("use", "node"))]
                 : Array.Empty<Measurement<double>>());
+        Gauge(meter, "predastore.recovery.waiting", null, "1 while work is paused after a restore, a rollback or a clock jump.", () =>
+            One(node.Reports.LastSeen is { } view && WaitsForAdministrator(view) ? 1 : 0));
         ObservePeers(meter);
         ObserveDisks(meter);
         ObserveMaintenance(meter);
@@ -42,6 +45,10 @@ internal sealed class NodeMetrics(ClusterNode node, ClusterNodeSettings settings
 
         return meter;
     }
+
+    private static bool WaitsForAdministrator(ClusterView view)
+        => view.Holds.PausesJobs || view.Holds.KeepsUnknownShards
+            || view.Counters.Clock?.HasJumped(TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds()) == true;
 
     private void ObservePeers(Meter meter)
     {

@@ -43,7 +43,7 @@ internal sealed class HostFolders(ClusterFolder cluster, CertificateFolder certi
                 && KeysIn(copy).Except(KeysIn(cluster.KeyFile)).Any())
             {
                 throw new StartupException(
-                    $"{copy} has a newer master key than {cluster.KeyFile}; copy it there, or delete it if it is wrong");
+                    $"{copy} has a newer master key than {cluster.KeyFile}; copy it there, or move it aside if it is wrong");
             }
         }
 

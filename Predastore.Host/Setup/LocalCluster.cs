@@ -63,13 +63,13 @@ internal sealed class LocalCluster
         {
             // Data without its key is lost. Do not hide that by starting with a new cluster.
             if (Directory.EnumerateDirectories(cluster._folder, "node-*").Any())
-                throw new StartupException($"{cluster.ConfigFile} is missing, but {cluster._folder} has data; put the file back or empty the folder");
+                throw new StartupException($"{cluster.ConfigFile} is missing, but {cluster._folder} has data; put the file back, or move the directory aside to start a new store");
             PrivateFile.WriteNew(cluster.ConfigFile, Encoding.UTF8.GetBytes(FileText()));
         }
         if (!File.Exists(cluster.KeyFile))
         {
             if (Directory.EnumerateDirectories(cluster._folder, "node-*").Any())
-                throw new StartupException($"{cluster.KeyFile} is missing, and only this key can open the data in {cluster._folder}; put the key back or empty the folder");
+                throw new StartupException($"{cluster.KeyFile} is missing, and only this key can open the data in {cluster._folder}; put the key back, or move the directory aside to start a new store");
             MasterKeyFile.Create(cluster.KeyFile);
         }
         cluster._certificates.Fill(ClusterFile.Load(cluster.ConfigFile), time);

@@ -29,7 +29,7 @@ internal static class RecoveryWarnings
     public static string? OfClock(ClockRecord? record, DateTimeOffset now)
     {
         long nowMs = now.ToUnixTimeMilliseconds();
-        if (record is null || !(record.IsAhead(nowMs) || record.IsBehind(nowMs)))
+        if (record is null || !record.HasJumped(nowMs))
             return null;
         string effect = record.IsAhead(nowMs)
             ? "Nothing expires, and no retention period ends"

@@ -59,7 +59,7 @@ internal static class StatusWarnings
         }
         else if (replica.Copies < 2)
         {
-            yield return $"The metadata has a single copy, on node {only.Node}, and no object can be read without it: "
+            yield return $"The metadata has a single copy, on node {only.Node}, and if that is lost the store is down until it is restored: "
                 + "keep its folder on mirrored disks and run 's3d admin backup' regularly"
                 + (file.IsAlone ? "." : ", or add metadata replicas on other hosts.");
         }

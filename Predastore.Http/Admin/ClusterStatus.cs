@@ -120,7 +120,7 @@ public static class NodeStates
 
 /// <summary>One background job on one node. Counts are since the job started there.</summary>
 /// <param name="Place"><c>each node</c>, <c>leader</c> or <c>one node</c>.</param>
-/// <param name="State"><c>idle</c>, <c>running</c>, <c>standby</c> (another node leads), <c>done</c> or <c>failing</c>.</param>
+/// <param name="State"><c>idle</c>, <c>running</c>, <c>standby</c> (another node leads), <c>paused</c>, <c>done</c> or <c>failing</c>.</param>
 /// <param name="Progress">How far it is, for people; null if it does not say.</param>
 /// <param name="Rounds">Rounds without a fault.</param>
 /// <param name="LastFault">Stays when the job works again; null if it had none.</param>

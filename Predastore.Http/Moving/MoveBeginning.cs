@@ -195,7 +195,7 @@ internal sealed class MoveBeginning(Gate gate, MoveStart asked, string account, 
                 "The remote seems to be this cluster: the bucket was made at the same time in both. Check its address.");
         var query = new Query { ListVersions = new ListVersions { Bucket = here.Name, AllVersions = true, Limit = 1 } };
         if ((await _moves.Rows.QueryAsync(query, cancel)).Entries.Count > 0)
-            throw Refusal("The bucket has objects here already. A move needs an empty bucket, so empty or delete it.");
+            throw Refusal("The bucket has objects here already. A move needs an empty bucket, so move them to another one.");
     }
 
     // Without versioning and object lock.

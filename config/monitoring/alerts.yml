@@ -137,6 +137,15 @@ groups:
           summary: "The last good backup is {{ $value | humanizeDuration }} old"
           description: "If the cluster is lost now, so is everything that was written since."
 
+      - alert: PredastoreRecoveryWaiting
+        expr: max by (job) (predastore_recovery_waiting) == 1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Work is paused after a restore, a rollback or a clock jump"
+          description: "Nothing may expire, replicate or be backed up until an administrator has looked."
+
       - alert: PredastoreReplicationLags
         expr: max by (job, remote) (predastore_replication_lag_seconds) > 600
         for: 5m

@@ -198,3 +198,17 @@ tests:
             value: 1
           - labels: '{alertname="PredastoreReplicationSilent", source="gone"}'
             value: 1
+
+  - name: one restored store was resumed in time, and the other is forgotten
+    interval: 1m
+    input_series:
+      - series: predastore_recovery_waiting{job="forgotten", instance="a"}
+        values: "1x30"
+      - series: predastore_recovery_waiting{job="resumed", instance="a"}
+        values: "1x5 0x25"
+    promql_expr_test:
+      - expr: count by (job) (ALERTS{alertstate="firing", alertname="PredastoreRecoveryWaiting"})
+        eval_time: 20m
+        exp_samples:
+          - labels: '{job="forgotten"}'
+            value: 1

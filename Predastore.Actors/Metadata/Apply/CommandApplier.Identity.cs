@@ -52,13 +52,14 @@ internal sealed partial class CommandApplier
                 return TakeBack(row, register);
             return Refuse(ResultCode.ResultRefused,
                 $"disk {uuid} was replaced as storage id {register.Id}: the node started with an empty disk in its place, which has its shards by "
-                + "now or gets them; empty this one to use it");
+                + "now or gets them; to use this one, move its files aside until all objects are healed");
         }
 
         if (!register.Empty)
         {
             return Refuse(ResultCode.ResultRefused,
-                $"disk {uuid} is not the disk of storage id {register.Id} and is not empty: empty it to use it there");
+                $"disk {uuid} is not the disk of storage id {register.Id} and is not empty: "
+                + "mount the right disk, or move these files aside and keep them until all objects are healed");
         }
 
         if (!register.Replaces && ReplacementRefusal(row) is { } refusal) return refusal;
