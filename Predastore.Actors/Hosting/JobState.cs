@@ -6,7 +6,10 @@ namespace Predastore.Actors.Hosting;
 public sealed record JobState(string Name, JobPlace Place)
 {
     /// <summary>The words of <see cref="State"/>. A job of the leader is on standby on the other nodes.</summary>
-    public const string Idle = "idle", Running = "running", Standby = "standby", Done = "done", Failing = "failing", Paused = "paused";
+    public const string Idle = "idle", Running = "running", Standby = "standby", Done = "done", Failing = "failing";
+
+    /// <summary>The state of a job that waits for an administrator after a restore or a rollback.</summary>
+    public const string Paused = "paused";
 
     private const int FaultCharsMax = 300;
 

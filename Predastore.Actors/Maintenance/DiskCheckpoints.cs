@@ -20,7 +20,7 @@ internal enum MetadataAge
 }
 
 /// <summary>
-/// Older metadata takes the shards of newer objects for orphans, and gives their names out again. So each disk keeps a checkpoint:
+/// Older metadata takes the shards of newer objects for orphans, and reuses their names. So each disk keeps a checkpoint:
 /// committed counters that never fall within one history of the metadata. It is compared before the disk is registered, because
 /// the registration would bring those counters up to date.
 /// </summary>

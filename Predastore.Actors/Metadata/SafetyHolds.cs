@@ -24,7 +24,7 @@ public sealed partial class SafetyHolds
 
     /// <summary>
     /// The commands that stop destructive work once the metadata is known to be an older copy or a clone. Below
-    /// <see cref="Feature.RollbackDetection"/> they only place the holds, and below <see cref="Feature.JobCursors"/> there are none.
+    /// <see cref="Feature.RollbackDetection"/> they only place holds, and below <see cref="Feature.JobCursors"/> there are none.
     /// </summary>
     /// <param name="reason">A clause for the status.</param>
     /// <param name="level">The feature level in force.</param>
@@ -34,7 +34,8 @@ public sealed partial class SafetyHolds
     {
         if (level < Feature.RollbackDetection)
             return level < Feature.JobCursors ? [] : [Place(ShardsName, reason), Place(JobsName, reason)];
-        var mark = new MarkRollback { Reason = reason, IfOrigin = origin, Origin = StampClock.NewOrigin(), WithDisks = withDisks };
+        uint next = StampClock.NewOrigin();
+        var mark = new MarkRollback { Reason = reason, IfOrigin = origin, Origin = next, WithDisks = withDisks };
         return [new Command { MarkRollback = mark }];
     }
 }

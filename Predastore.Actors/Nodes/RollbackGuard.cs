@@ -39,7 +39,8 @@ internal sealed partial class RollbackGuard(
         {
             string reason = $"disk {identity.Number} has seen changes that the metadata lacks";
             LogRollback(log, reason);
-            foreach (Command command in SafetyHolds.AfterRollback(reason, metadata.Cluster.FeatureLevel, metadata.Counters.Origin))
+            uint level = metadata.Cluster.FeatureLevel;
+            foreach (Command command in SafetyHolds.AfterRollback(reason, level, metadata.Counters.Origin))
                 await registrar.RegisterAsync(command, "the report of older metadata", cancel).ConfigureAwait(false);
             metadata = await registrar.ReadClusterAsync(cancel).ConfigureAwait(false);
         }

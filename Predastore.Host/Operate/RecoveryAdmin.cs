@@ -67,8 +67,8 @@ internal sealed class RecoveryAdmin(IObjectStore store, TimeProvider time, param
         {
             throw new AdminException(
                 AdminFault.Refused,
-                "Nothing was resumed, because these buckets have an unfinished migration, which deletes the objects that its source "
-                + $"no longer has: {string.Join(", ", status.PausedMigrations.Take(NamesMax))}. If the source was emptied or retired, "
+                "Nothing was resumed, because these buckets have an unfinished migration, which deletes what its source "
+                + $"no longer has: {string.Join(", ", status.PausedMigrations.Take(NamesMax))}. If the source was emptied, "
                 + "keep the objects with 's3d admin move cancel'. If it is still complete, add --migrations.");
         }
 
@@ -91,6 +91,6 @@ internal sealed class RecoveryAdmin(IObjectStore store, TimeProvider time, param
     private void RequireLevel(Command command)
     {
         if (store.FeatureLevel < CommandLevel.Of(command))
-            throw new AdminException(AdminFault.Refused, "This needs a higher feature level. Run 's3d admin upgrade finish' first.");
+            throw new AdminException(AdminFault.Refused, "The feature level is too low. Run 's3d admin upgrade finish' first.");
     }
 }

@@ -11,14 +11,15 @@ internal static class RecoveryWarnings
     {
         if (rows?.Holds is { PausesJobs: true, Jobs: var paused })
         {
-            yield return $"Background jobs that delete data or contact other systems are paused, because {paused}. Deleted objects "
-                + "free no space meanwhile. Review 's3d admin recovery status', then run 's3d admin recovery resume'.";
+            yield return $"Background jobs that delete data or contact other systems are paused, because {paused}. "
+                + "Deleted objects free no space. Review 's3d admin recovery status', then run 's3d admin recovery resume'.";
         }
 
         if (rows?.Holds is { KeepsUnknownShards: true, Shards: var kept })
         {
-            yield return $"Shards that the metadata does not know are kept, because {kept}. They may belong to newer objects, and "
-                + "'s3d admin census' counts them as orphans. If this is the right metadata, run 's3d admin recovery release-shards'.";
+            yield return $"Shards that the metadata does not know are kept, because {kept}. They may belong to newer objects: "
+                + "'s3d admin census' counts them as orphans. If this is the right metadata, "
+                + "run 's3d admin recovery release-shards'.";
         }
 
         if (OfClock(rows?.Counters?.Clock, now) is { } clock)

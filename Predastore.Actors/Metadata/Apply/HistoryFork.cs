@@ -17,7 +17,7 @@ internal static class HistoryFork
     public static CommandResult Apply(MetadataWriter rows, MarkRollback mark, long nowMs)
     {
         if (mark.Origin == 0 || mark.Reason.Length is 0 or > ReasonCharsMax)
-            return new CommandResult { Code = ResultCode.ResultInvalidArgument, Message = "a rollback needs an origin and a reason" };
+            return new() { Code = ResultCode.ResultInvalidArgument, Message = "a rollback needs an origin and a reason" };
         if (mark.IfOrigin == rows.Counters().Origin)
         {
             rows.Counters().Origin = mark.Origin;

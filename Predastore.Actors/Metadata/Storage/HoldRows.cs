@@ -34,7 +34,7 @@ internal static class HoldRows
         };
     }
 
-    /// <summary>Places all holds. Below <see cref="Feature.JobCursors"/> only a restore may, which retires all replicas.</summary>
+    /// <summary>Places all holds. Below <see cref="Feature.JobCursors"/> all replicas must have been retired.</summary>
     public static void Place(MetadataWriter rows, string reason)
     {
         if (rows.Cluster()!.FeatureLevel >= Feature.JobCursors)

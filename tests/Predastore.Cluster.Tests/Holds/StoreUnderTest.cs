@@ -12,7 +12,7 @@ using Predastore.Testing.Disk;
 
 namespace Predastore.Cluster.Tests.Holds;
 
-/// <summary>A single server or a cluster of three nodes behind one interface, with short timers and a clock that can be set.</summary>
+/// <summary>A single server or three nodes behind one interface, with short timers and a clock that can be set.</summary>
 internal sealed class StoreUnderTest : TimeProvider, IAsyncDisposable
 {
     public const string Bucket = "data";
@@ -71,7 +71,7 @@ internal sealed class StoreUnderTest : TimeProvider, IAsyncDisposable
 
     public Task StopAsync() => Task.WhenAll(Processes.Where(one => !one.HasExited).Select(one => one.KillAsync()));
 
-    /// <summary>Restarts all nodes with a clock that is so many days ahead. Commands and raw requests get that clock too.</summary>
+    /// <summary>Restarts all nodes with a clock that is so many days ahead. Commands and raw requests use it too.</summary>
     public async Task RestartAtAsync(int days)
     {
         await StopAsync();
@@ -161,11 +161,13 @@ internal sealed class StoreUnderTest : TimeProvider, IAsyncDisposable
         if (_cluster is null)
             RequestSigner.Sign(request, OneServer.User, OneServer.Password, "us-east-1", GetUtcNow(), []);
         else
-            RequestSigner.Sign(request, ClusterFolder.AccessKeyId, ClusterFolder.SecretAccessKey, ClusterFolder.Region, GetUtcNow(), []);
+            RequestSigner.Sign(
+                request, ClusterFolder.AccessKeyId, ClusterFolder.SecretAccessKey, ClusterFolder.Region, GetUtcNow(), []);
         return await http.SendAsync(request);
     }
 
-    public static Task WaitAsync(Func<Task<bool>> condition, string what) => S3Cluster.WaitUntilAsync(condition, OneServer.Limit, what);
+    public static Task WaitAsync(Func<Task<bool>> condition, string what)
+        => S3Cluster.WaitUntilAsync(condition, OneServer.Limit, what);
 
     public async ValueTask DisposeAsync()
     {
