@@ -193,6 +193,9 @@ internal enum PlantedBug
 
     /// <summary>The T of a primary does not wait for its settings.</summary>
     SettingsNotAwaited,
+
+    /// <summary>Two clusters do not compare their histories, so a rolled-back one continues as if nothing was lost.</summary>
+    RollbackNotDetected,
 }
 
 /// <summary>

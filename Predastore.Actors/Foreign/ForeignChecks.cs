@@ -31,7 +31,8 @@ internal sealed class ForeignChecks(IForeignStore other, TimeProvider time)
         string target = view.Link.Target, named = $"The bucket {target} of the remote {view.Remote.Name}";
         if (view.Link.Site)
             throw new LinkException(LinkFault.Role, $"The remote {view.Remote.Name} has no link key, so it cannot be a standby.");
-        if (!_buckets.TryGetValue(target, out (long At, ForeignBucket State) known) || time.GetElapsedTime(known.At) >= Lasts)
+        if (!_buckets.TryGetValue(target, out (long At, ForeignBucket State) known) || time.GetElapsedTime(known.At) >= Lasts
+            || view.Link.Error?.Fault == LinkFault.NoBucket)
             Keep(_buckets, target, known = (time.GetTimestamp(), await other.BucketAsync(target, cancel).ConfigureAwait(false)));
 
         return known.State switch

@@ -19,6 +19,7 @@ public sealed class ForeignTarget(ILinkStore store, IForeignStore other, ILinkKe
     private const int KeysAtOnce = 8;
 
     private readonly ForeignChecks _checks = new(other, time);
+    private readonly TargetProbe _probe = new(time);
 
     /// <inheritdoc/>
     public Task TestAsync(LinkView view, CancellationToken cancel) => _checks.TestAsync(view, cancel);
@@ -26,7 +27,7 @@ public sealed class ForeignTarget(ILinkStore store, IForeignStore other, ILinkKe
     /// <inheritdoc/>
     public async Task<PeerMark?> GreetAsync(LinkView view, CancellationToken cancel)
     {
-        await _checks.RequireAsync(view, cancel).ConfigureAwait(false);
+        await _probe.RunAsync(await OpenAsync(view, cancel).ConfigureAwait(false)).ConfigureAwait(false);
         return null;
     }
 

@@ -113,13 +113,14 @@ internal sealed class Deliveries(LinkRows rows, LinkMemo memo, TimeProvider time
 
     private async Task DeliverAsync(LinkRead read, List<DueVersion> some, IDisposable permit)
     {
+        Delivered delivered;
         using (permit)
-        {
-            Delivered delivered = await read.End.Target.DeliverAsync(read.View, some, _ending.Token).ConfigureAwait(false);
-            foreach (List<SettledRow> chunk in LinkRows.Chunks(delivered.Rows, row => row))
-                await rows.ChangeAsync(new ChangeLink { Peer = delivered.Peer, Settled = { chunk } }, _ending.Token)
-                    .ConfigureAwait(false);
-            memo.Sent();
-        }
+            delivered = await read.End.Target.DeliverAsync(read.View, some, _ending.Token).ConfigureAwait(false);
+
+        await delivered.ConfirmAsync(_ending.Token).ConfigureAwait(false);
+        foreach (List<SettledRow> chunk in LinkRows.Chunks(delivered.Rows, row => row))
+            await rows.ChangeAsync(new ChangeLink { Peer = delivered.Peer, Settled = { chunk } }, _ending.Token)
+                .ConfigureAwait(false);
+        memo.Sent();
     }
 }

@@ -26,7 +26,11 @@ public interface ILinkTarget
 /// <summary>What has arrived or has failed. A row that is not named stays due, and is read again.</summary>
 /// <param name="Rows">Made by <see cref="LinkView.Settle"/>.</param>
 /// <param name="Peer">Who has confirmed them; null if the target cannot say.</param>
-public sealed record Delivered(IReadOnlyList<SettledRow> Rows, PeerMark? Peer = null);
+public sealed record Delivered(IReadOnlyList<SettledRow> Rows, PeerMark? Peer = null)
+{
+    /// <summary>Must succeed before the rows are settled. It needs none of the memory of the delivery.</summary>
+    public Func<CancellationToken, Task> ConfirmAsync { get; init; } = static _ => Task.CompletedTask;
+}
 
 /// <summary>The versions that a link covers between two places, by key and newest first.</summary>
 /// <param name="After">Exclusive; empty for the beginning.</param>

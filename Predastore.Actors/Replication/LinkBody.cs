@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Security.Cryptography;
 using Predastore.Shards;
 using Predastore.Shards.Codec;
 
@@ -40,8 +41,10 @@ internal sealed class LinkBody(Stream bytes, Func<long, CancellationToken, Task>
 /// <summary>Stored bytes on their way in. It gives the last of them only if the checksum behind them is right.</summary>
 /// <param name="body">The caller disposes it.</param>
 /// <param name="size">Without the checksum.</param>
-internal sealed class CheckedLinkBody(Stream body, long size) : ForwardStream
+/// <param name="etag">If given, it must be the MD5 of the bytes too.</param>
+internal sealed class CheckedLinkBody(Stream body, long size, string? etag = null) : ForwardStream
 {
+    private readonly IncrementalHash? _md5 = etag is null ? null : IncrementalHash.CreateHash(HashAlgorithmName.MD5);
     private Crc _crc = Crc.Start(CrcKind.Crc64Nvme);
     private long _left = size;
 
@@ -51,10 +54,11 @@ internal sealed class CheckedLinkBody(Stream body, long size) : ForwardStream
             return 0;
         int read = await body.ReadAsync(buffer[..(int)Math.Min(buffer.Length, _left)], cancellationToken).ConfigureAwait(false);
         _crc.Append(buffer.Span[..read]);
+        _md5?.AppendData(buffer.Span[..read]);
         if (read > 0 && (_left -= read) > 0)
             return read;
         byte[] trailer = new byte[LinkBody.TrailerBytes];
-        bool isWhole = read > 0
+        bool isWhole = read > 0 && (_md5 is null || Convert.ToHexStringLower(_md5.GetCurrentHash()) == etag)
             && await body.ReadAtLeastAsync(trailer, trailer.Length, throwOnEndOfStream: false, cancellationToken)
                 .ConfigureAwait(false)
                 == trailer.Length;
@@ -63,4 +67,11 @@ internal sealed class CheckedLinkBody(Stream body, long size) : ForwardStream
 
     public static LinkException Damaged()
         => new(Metadata.LinkFault.Unreachable, "Bytes were damaged or cut off on their way to the target. Check the network.");
+
+    protected override void Dispose(bool disposing)
+    {
+        if (disposing)
+            _md5?.Dispose();
+        base.Dispose(disposing);
+    }
 }

@@ -22,6 +22,8 @@ internal static class LinkComparison
                 return;
             var range = new LinkedRange(after, read.Page.NextCursor, read.Page.Links.Versions, now.Deep);
             Compared compared = await read.End.Target.CompareAsync(read.View, range, cancel).ConfigureAwait(false);
+            if (read.View.Link.Site && compared.Findings.Any(IsExtra))
+                compared = await ConfirmExtrasAsync(rows, read, range, compared, cancel).ConfigureAwait(false);
             List<DueVersion> versions = [.. range.Versions.Where(one => IsWithin(one.Version, compared.Until))];
             List<Finding> findings = await ConfirmAsync(rows, query, versions, compared, cancel).ConfigureAwait(false);
 
@@ -45,6 +47,27 @@ internal static class LinkComparison
 
     public static bool IsWithin(VersionRow row, ByteString until)
         => until.IsEmpty || KeySchema.PlaceOf(row).AsSpan().SequenceCompareTo(until.Span) <= 0;
+
+    private static bool IsExtra(Finding finding) => finding.Kind == FindingKind.FindingExtra;
+
+    // Extra versions can block a switchover, so one whose deletion was merely on its way must not count.
+    private static async Task<Compared> ConfirmExtrasAsync(
+        LinkRows rows, LinkRead read, LinkedRange range, Compared first, CancellationToken cancel)
+    {
+        HashSet<Finding> extras = [];
+        foreach (Finding extra in first.Findings.Where(IsExtra))
+        {
+            var query = new Query { ListDue = new ListDue { Link = rows.Id, Key = extra.Key } };
+            LinkRead? due = await rows.ReadAsync(query, cancel).ConfigureAwait(false);
+            if (due?.Page.Links.Versions.Any(row => Equals(row.Due.Slot, extra.Slot)) != true)
+                extras.Add(extra);
+        }
+
+        Compared second = await read.End.Target.CompareAsync(read.View, range with { Deep = false }, cancel)
+            .ConfigureAwait(false);
+        extras.IntersectWith(second.Findings);
+        return first with { Findings = [.. first.Findings.Where(one => !IsExtra(one) || extras.Contains(one))] };
+    }
 
     // A version that was due, or has changed during the comparison, may differ.
     private static async Task<List<Finding>> ConfirmAsync(

@@ -18,8 +18,10 @@ public sealed class LinkReceiver(ILinkStore store, ILinkKeys keys)
     {
         try
         {
+            if (request.History is { } call)
+                return new() { History = await new HistoryTarget(store, key, cancel).AnswerAsync(call).ConfigureAwait(false) };
             LinkHead head = request.Test ?? request.Offer?.Head ?? request.Bytes?.Head ?? request.Compare?.Head
-                ?? throw Malformed("it has no call that this version knows");
+                ?? request.Repair?.Head ?? throw Malformed("it has no call that this version knows");
             head.KeyId = key.Id;
             if (request.Offer?.Items.Count > LinkLimits.ItemsMax
                 || request.Compare?.Items.Count + request.Compare?.Pieces.Count > LinkLimits.ItemsMax)
@@ -34,6 +36,7 @@ public sealed class LinkReceiver(ILinkStore store, ILinkKeys keys)
             {
                 LinkRequest.CallOneofCase.Offer => intake.TakeAsync(request.Offer!),
                 LinkRequest.CallOneofCase.Bytes => intake.TakeAsync(request.Bytes!, body, request.BodyBytes),
+                LinkRequest.CallOneofCase.Repair => ReplicaRepair.TakeAsync(store, key, bucket, request, body, cancel),
                 _ => new RangeComparer(store, bucket, request.Compare!, cancel).RunAsync(),
             }).ConfigureAwait(false);
             answer.Peer = target.Links.Peer;

@@ -1,4 +1,3 @@
-using Google.Protobuf;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
@@ -71,7 +70,7 @@ public sealed class LinkSender(ILinkStore store, Func<RemoteRow, ILinkTarget> op
         List<LinkRow> links;
         try
         {
-            links = await ListAsync(cancel).ConfigureAwait(false);
+            links = await HeldLinks.PauseAndListAsync(store, cancel).ConfigureAwait(false);
         }
         catch (StoreException) when (memos.Count > 0)
         {
@@ -104,19 +103,5 @@ public sealed class LinkSender(ILinkStore store, Func<RemoteRow, ILinkTarget> op
         running.ForEach(memo => memo.OthersWait = ready.Count > free);
         foreach ((LinkRow link, LinkMemo memo) in ready.OrderBy(one => one.Memo.BegunAt).Take(free))
             memo.Begin(() => new LinkTurn(this, link.Id, memo).RunAsync(link, cancel));
-    }
-
-    private async Task<List<LinkRow>> ListAsync(CancellationToken cancel)
-    {
-        List<LinkRow> links = [];
-        for (var page = new QueryResult { Truncated = true }; page.Truncated;)
-        {
-            ByteString after = page.NextCursor;
-            page = await store.QueryAsync(new Query { ListLinks = new ListLinks { After = after, Ended = true } }, cancel)
-                .ConfigureAwait(false);
-            links.AddRange(page.Links?.Links ?? []);
-        }
-
-        return links;
     }
 }

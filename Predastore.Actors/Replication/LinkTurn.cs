@@ -57,8 +57,11 @@ internal sealed class LinkTurn(LinkSender sender, ulong id, LinkMemo memo)
         catch (LinkException fault)
         {
             memo.Failed(link.Site);
+
+            // A bucket that comes back may be empty. Only a Predastore says whether it is still the same one.
+            bool isLost = fault.Error.Fault == LinkFault.NoBucket && link is { Peer: null, Site: false };
             if (!fault.Error.Equals(_error))
-                await _rows.ChangeAsync(new ChangeLink { Error = fault.Error }, cancel).ConfigureAwait(false);
+                await _rows.ChangeAsync(new ChangeLink { Error = fault.Error, WalkAgain = isLost }, cancel).ConfigureAwait(false);
         }
     }
 

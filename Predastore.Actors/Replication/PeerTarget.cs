@@ -42,6 +42,8 @@ public sealed class PeerTarget(ILinkStore store, ILinkPeer peer, ILinkKeys keys)
                 .ConfigureAwait(false);
         }
 
+        // A repaired part makes its version due, and a later finding about another part would then be dropped.
+        findings = [.. findings.OrderBy(one => one.Kind != FindingKind.FindingDamaged)];
         return new Compared([.. findings.DistinctBy(one => (one.Key, one.Slot, one.Kind))], until);
     }
 
@@ -52,6 +54,23 @@ public sealed class PeerTarget(ILinkStore store, ILinkPeer peer, ILinkKeys keys)
         => await peer.CallAsync(request, body, cancel).ConfigureAwait(false) is var answer && answer.Error is { } error
             ? throw new LinkException(error)
             : answer;
+
+    // Only a second comparison proves a repair.
+    private async Task<IEnumerable<Finding>> ComparePiecesAsync(LinkView view, List<LinkPiece> pieces, CancellationToken cancel)
+    {
+        var request = new LinkRequest { Compare = new LinkCompare { Head = view.Head, Pieces = { pieces } } };
+        LinkAnswer first = await CallAsync(peer, request, null, cancel).ConfigureAwait(false);
+        bool isRepaired = false;
+        foreach (LinkPiece piece in pieces.Intersect(first.Unreadable).DistinctBy(piece => (piece.Version, piece.Part)))
+            isRepaired |= await ReplicaRepair.SendAsync(store, peer, view, piece, cancel).ConfigureAwait(false);
+        if (!isRepaired)
+            return first.Findings;
+
+        const string Text = "The target could not read its bytes, and they were repaired.";
+        IList<Finding> left = (await CallAsync(peer, request, null, cancel).ConfigureAwait(false)).Findings;
+        return left.Concat(first.Findings.ExceptBy(left.Select(one => (one.Key, one.Slot)), one => (one.Key, one.Slot))
+            .Select(one => new Finding(one) { Kind = FindingKind.FindingMissing, Text = Text }));
+    }
 
     private async Task CompareBytesAsync(
         LinkView view, IEnumerable<VersionRow> versions, List<Finding> findings, CancellationToken cancel)
@@ -94,9 +113,8 @@ public sealed class PeerTarget(ILinkStore store, ILinkPeer peer, ILinkKeys keys)
 
         async Task SendAsync()
         {
-            var request = new LinkRequest { Compare = new LinkCompare { Head = view.Head, Pieces = { pieces } } };
             if (pieces.Count > 0)
-                findings.AddRange((await CallAsync(peer, request, null, cancel).ConfigureAwait(false)).Findings);
+                findings.AddRange(await ComparePiecesAsync(view, pieces, cancel).ConfigureAwait(false));
             (pieces, bytes) = ([], 0);
         }
     }

@@ -102,6 +102,8 @@ internal sealed class RangeComparer(ILinkStore store, BucketRow bucket, LinkComp
             catch (StoreException error) when (error.Failure == StoreFailure.Damaged)
             {
                 fault = "The target cannot read its bytes.";
+                if (store.FeatureLevel >= Feature.DataRepair)
+                    answer.Unreadable.Add(piece);
             }
             catch (VersionGoneException)
             {

@@ -4,13 +4,30 @@ using Predastore.Shards;
 
 namespace Predastore.Actors.Sites;
 
+/// <summary>What a former primary offers in a rejoin.</summary>
+internal enum RejoinScope
+{
+    /// <summary>Writes that the primary may never have had.</summary>
+    Backlog,
+
+    /// <summary>All its versions. Their age says whether the primary has had them.</summary>
+    Everything,
+
+    /// <summary>The versions of a standby, which the primary has all had.</summary>
+    Replicas,
+}
+
 /// <summary>Brings some due rows of one bucket from a former primary to where the primary wants them.</summary>
-internal sealed class RejoinBatch(SiteParts parts, SiteView view, SiteState primary, QueryResult page, CancellationToken cancel)
+internal sealed class RejoinBatch(
+    SiteParts parts, SiteView view, SiteState primary, QueryResult page, RejoinScope scope, CancellationToken cancel)
 {
     private readonly List<SiteNote> _notes = [];
 
     /// <summary>Why a version was not brought; empty if nothing failed.</summary>
     public string Problem { get; private set; } = "";
+
+    /// <summary>Notes of versions that both sites had all along. They would swamp the report.</summary>
+    public HashSet<SiteNote> Unchanged { get; } = [];
 
     /// <returns>A note for each row that is done.</returns>
     public async Task<IReadOnlyList<SiteNote>> BringAsync()
@@ -38,6 +55,10 @@ internal sealed class RejoinBatch(SiteParts parts, SiteView view, SiteState prim
             .ConfigureAwait(false))
             _notes.Add(new SiteNote(write.Note) { Text = $"{write.Note.Text} It is in the bucket {answer.LostAndFound.Name}." });
 
+        Unchanged.UnionWith(
+            from write in kinds[SiteNoteKind.SiteNoteArrived]
+            where write is { Row.Due.Again: > 0, Note.Again: false }
+            select write.IsDeletion ? write.Note : new SiteNote(write.Note) { Kind = SiteNoteKind.SiteNoteMerged });
         return _notes;
     }
 
@@ -55,6 +76,14 @@ internal sealed class RejoinBatch(SiteParts parts, SiteView view, SiteState prim
             DeleteMarker = row.Version is { DeleteMarker: true },
             Locked = row.Version is { LegalHold: true } or { Retention: not null },
         }));
+        foreach ((RejoinedWrite write, DueVersion row) in judge.Items.Zip(rows))
+        {
+            // What was written after the restore has never been sent, whatever the clocks say.
+            bool isNew = view.Row.Origin != view.Origin && view.Row.Inbox is null && write.Position?.Place == view.Origin;
+            if (scope != RejoinScope.Backlog && !isNew && row.Version is { } version)
+                write.WrittenMs = scope == RejoinScope.Replicas ? -1 : version.ModifiedMs;
+        }
+
         SiteAnswer answer = await parts.CallAsync(view, new SiteCall { Judge = judge }, cancel).ConfigureAwait(false);
         return (answer, [.. rows.Zip(answer.Verdicts, (row, verdict) => new Write(row, new SiteNote(verdict)
         {

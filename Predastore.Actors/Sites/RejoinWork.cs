@@ -15,6 +15,7 @@ internal sealed class RejoinWork(SiteParts parts, CancellationToken cancel)
 
     private string _problem = "";
     private bool _isLeft;
+    private RejoinScope _scope;
 
     /// <summary>What the other site must know of a bucket to merge into it.</summary>
     public static BucketRow Outline(BucketRow row)
@@ -24,10 +25,15 @@ internal sealed class RejoinWork(SiteParts parts, CancellationToken cancel)
     /// <exception cref="LinkException">The primary does not answer.</exception>
     public async Task<string> RunAsync(SiteView view)
     {
-        SiteState primary = (await parts.CallAsync(view, new SiteCall(), cancel).ConfigureAwait(false)).State;
+        SiteAnswer answer = await parts.CallAsync(view, new SiteCall(), cancel).ConfigureAwait(false);
+        SiteState primary = answer.State;
         if (primary is not { Role: SiteRole.SitePrimary, Rejoin: RejoinPhase.RejoinOpen } || primary.Era <= view.Row.Era)
             return "";
 
+        if (!await IsUnchangedAsync(view, primary).ConfigureAwait(false))
+            return "";
+
+        await WidenAsync(view, answer).ConfigureAwait(false);
         await parts.CallAsync(view, new SiteCall { Notes = new TakeNotes { Stamp = view.Result.Counters.Stamp } }, cancel)
             .ConfigureAwait(false);
         await ListSettingsAsync().ConfigureAwait(false);
@@ -43,10 +49,36 @@ internal sealed class RejoinWork(SiteParts parts, CancellationToken cancel)
         }
         while (page.Truncated);
 
-        if (!_isLeft)
+        if (!_isLeft && await IsUnchangedAsync(view, primary).ConfigureAwait(false))
             await parts.ChangeAsync(view, new ChangeSite { Rejoined = primary }, cancel).ConfigureAwait(false);
 
         return _problem;
+    }
+
+    // A primary that was rolled back learns it from the token, and then has another origin.
+    private async Task<bool> IsUnchangedAsync(SiteView view, SiteState primary)
+    {
+        await parts.HistoryOf(view).BeforeSendingAsync(view.Read, cancel).ConfigureAwait(false);
+        return (await parts.CallAsync(view, new SiteCall(), cancel).ConfigureAwait(false)).State.Origin == primary.Origin;
+    }
+
+    // After a restore the backlog no longer says how the sites differ. A restored primary may lack what it has confirmed, and
+    // its settings would drop the last copy of that. A restored former primary has versions that were deleted since.
+    private async Task WidenAsync(SiteView view, SiteAnswer answer)
+    {
+        bool isPrimaryRestored = answer.State.Origin != view.Row.PeerOrigin;
+        if (!isPrimaryRestored && !(answer.TracksHistory && (view.Row.Origin != view.Origin || view.IsOutdated)))
+            return;
+
+        _scope = !answer.TracksHistory ? RejoinScope.Backlog
+            : view.Row.Inbox is not null && !isPrimaryRestored ? RejoinScope.Replicas
+            : RejoinScope.Everything;
+        string rejoin = FormattableString.Invariant($"{view.Row.Era} {view.Row.SinceMs} {view.Origin} {answer.State.Origin}");
+        if (view.Flags.Rejoined == rejoin)
+            return;
+
+        await parts.ChangeLinksAsync(new ChangeLink { WalkAgain = true }, cancel).ConfigureAwait(false);
+        await parts.SetAsync(ReplicationFlags.RejoinedName, rejoin, cancel).ConfigureAwait(false);
     }
 
     private async Task ListSettingsAsync()
@@ -101,12 +133,18 @@ internal sealed class RejoinWork(SiteParts parts, CancellationToken cancel)
             if (page.Links.Versions.Any(row => row.Due.Born && row.Due.First > page.Links.Links[0].Taken))
                 return;
 
-            var batch = new RejoinBatch(parts, view, primary, page, cancel);
+            var batch = new RejoinBatch(parts, view, primary, page, _scope, cancel);
             IReadOnlyList<SiteNote> notes = await batch.BringAsync().ConfigureAwait(false);
             _isLeft |= notes.Count < page.Links.Versions.Count;
             _problem = _problem.Length > 0 ? _problem : batch.Problem;
-            await parts.CallAsync(view, new SiteCall { Notes = new TakeNotes { Items = { notes } } }, cancel)
-                .ConfigureAwait(false);
+            if (notes.Where(note => !batch.Unchanged.Contains(note)).ToList() is { Count: > 0 } news)
+            {
+                await parts.CallAsync(view, new SiteCall { Notes = new TakeNotes { Items = { news } } }, cancel)
+                    .ConfigureAwait(false);
+                if (!await IsUnchangedAsync(view, primary).ConfigureAwait(false))
+                    throw new LinkException(LinkFault.Role, "The primary was restored or rolled back during the rejoin.");
+            }
+
             var settle = new SettleRejoin { Link = query.Link, Items = { notes } };
             await parts.ChangeAsync(view, new ChangeSite { Settle = settle }, cancel).ConfigureAwait(false);
         }

@@ -1,5 +1,6 @@
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Replication;
+using Predastore.Shards;
 
 namespace Predastore.Actors.Sites;
 
@@ -9,9 +10,13 @@ internal sealed class SettingsSender(SiteParts parts)
     private const int MissesMax = 4;
     private static readonly TimeSpan Beat = TimeSpan.FromSeconds(1);
 
+    // Of two copies of a site, the one that makes the next token continues. So an idle primary keeps ahead of its snapshots.
+    private static readonly TimeSpan TokenAgeMax = TimeSpan.FromSeconds(10);
+
     private readonly Lock _lock = new();
     private Task<SiteState?> _running = Task.FromResult<SiteState?>(null);
-    private long? _beatAt;
+    private long? _beatAt, _advancedAt;
+    private HistorySource? _history;
 
     // The last read whose settings the standby has.
     private volatile SiteView? _sent;
@@ -45,7 +50,7 @@ internal sealed class SettingsSender(SiteParts parts)
 
     private static void RequireSending(SiteView view)
     {
-        if (view is not { Row: { Leads: true, Rejoin: RejoinPhase.RejoinNone }, IsRestored: false })
+        if (view is not { Row: { Leads: true, Rejoin: RejoinPhase.RejoinNone }, IsRestored: false, IsQuiet: false })
             throw new LinkException(LinkFault.Role, "This site has no standby now. 's3d admin site status' says why.");
     }
 
@@ -64,6 +69,7 @@ internal sealed class SettingsSender(SiteParts parts)
                     return null;
             }
 
+            await CompareHistoryAsync(view, cancel).ConfigureAwait(false);
             SettingsPage page = view.Page.Settings;
             SiteState peer = await SendAsync(view, page, cancel).ConfigureAwait(false);
             SettingsMark? staged = peer.Origin == view.Row.PeerOrigin && view.Row.Holds(peer.Staged) ? peer.Staged : null;
@@ -85,6 +91,21 @@ internal sealed class SettingsSender(SiteParts parts)
         throw new LinkException(LinkFault.Unreachable, "The standby does not take the settings.");
     }
 
+    private async Task CompareHistoryAsync(SiteView view, CancellationToken cancel)
+    {
+        if (!view.Page.Remote.Equals(_history?.Remote))
+            _history = parts.HistoryOf(view);
+
+        if (!view.Row.HasUnconfirmed && _advancedAt is { } last && parts.Time.GetElapsedTime(last) < TokenAgeMax)
+        {
+            await _history!.VerifyAsync(view.Origin, cancel).ConfigureAwait(false);
+            return;
+        }
+
+        await _history!.BeforeSendingAsync(view.Read, cancel).ConfigureAwait(false);
+        _advancedAt = parts.Time.GetTimestamp();
+    }
+
     private async Task GoOnAsync(SiteView view, SiteState peer, SettingsMark? staged, GetSite query, CancellationToken cancel)
     {
         if (staged is not null)
@@ -95,7 +116,10 @@ internal sealed class SettingsSender(SiteParts parts)
 
         // The standby has something that the changes here do not build on.
         query.ClearAfter();
-        await parts.ChangeAsync(view, new ChangeSite { Resend = new ResendSite { Peer = peer } }, cancel).ConfigureAwait(false);
+        if (!Planted.Has(PlantedBug.RollbackNotDetected))
+            await parts.RequireNotAheadAsync(peer, cancel).ConfigureAwait(false);
+
+        await parts.ResendAsync(view, peer, cancel).ConfigureAwait(false);
     }
 
     private async Task<SiteState> SendAsync(SiteView view, SettingsPage page, CancellationToken cancel)

@@ -51,6 +51,8 @@ public sealed partial class SiteControl
             throw;
         }
 
+        await parts.ClearFlagsAsync(view, cancel).ConfigureAwait(false);
+        await parts.AllowContactAsync(view, cancel).ConfigureAwait(false);
         var lead = new JoinSite { Remote = remote, Peer = answer.State, SessionKey = Wrapped(Random(32)) };
         await parts.ChangeAsync(view, new ChangeSite { Lead = lead }, cancel).ConfigureAwait(false);
     }

@@ -5,7 +5,7 @@ using Predastore.Actors.Replication;
 namespace Predastore.Actors.Sites;
 
 /// <summary>How a switch is begun.</summary>
-/// <param name="Force">Also if multipart uploads are open, or the standby lacks targets of events or remotes.</param>
+/// <param name="Force">Also with open multipart uploads, or a standby that lacks targets or remotes, or is unverified.</param>
 /// <param name="Seconds">Writes are refused for at most this long. Then the switch is given up.</param>
 public sealed record SiteSwitch(bool Force = false, uint Seconds = 60);
 
@@ -42,8 +42,19 @@ public sealed partial class SiteControl(SiteParts parts)
     /// <summary>Lets the former primary bring its writes to this one, and become its standby.</summary>
     /// <param name="givesUp">True to leave out versions that cannot be brought.</param>
     /// <param name="cancel">Ends the wait.</param>
-    public Task RejoinAsync(bool givesUp, CancellationToken cancel)
-        => ChangeAsync(new ChangeSite { OpenRejoin = new OpenRejoin { GivesUp = givesUp } }, cancel);
+    public async Task RejoinAsync(bool givesUp, CancellationToken cancel)
+    {
+        SiteView view = await parts.ReadAsync(new GetSite { Progress = true }, cancel).ConfigureAwait(false);
+        if (view is { Row.Role: SiteRole.SitePrimary, IsQuiet: false })
+        {
+            if (view.Row.Rejoin != RejoinPhase.RejoinNone)
+                await RequireNotWipedAsync(view, cancel).ConfigureAwait(false);
+            else if (view is { IsRestored: false, TracksHistory: true, Progress: { Comparing: 0, Extra: > 0 } })
+                await RecallStandbyAsync(view, cancel).ConfigureAwait(false);
+        }
+
+        await ChangeAsync(new ChangeSite { OpenRejoin = new OpenRejoin { GivesUp = givesUp } }, cancel).ConfigureAwait(false);
+    }
 
     /// <summary>A page of the account of the last rejoin: revoked keys, other settings, and then writes.</summary>
     public Task<SiteView> NotesAsync(ByteString after, CancellationToken cancel)
@@ -69,6 +80,38 @@ public sealed partial class SiteControl(SiteParts parts)
         => await parts.ChangeAsync(await parts.ReadAsync(new GetSite(), cancel).ConfigureAwait(false), change, cancel)
             .ConfigureAwait(false);
 
+    // The response makes this site await a rejoin, and another comparison follows that.
+    private async Task RecallStandbyAsync(SiteView view, CancellationToken cancel)
+    {
+        await AskAsync(() => CallVerifiedAsync(view, new SiteCall { Resign = true }, cancel)).ConfigureAwait(false);
+        await parts.SetAsync(ReplicationFlags.UnverifiedName, "1", cancel).ConfigureAwait(false);
+    }
+
+    private async Task<SiteAnswer> CallVerifiedAsync(SiteView view, SiteCall call, CancellationToken cancel)
+    {
+        await parts.HistoryOf(view).BeforeSendingAsync(view.Read, cancel).ConfigureAwait(false);
+        return await parts.CallAsync(view, call, cancel).ConfigureAwait(false);
+    }
+
+    private async Task RequireNotWipedAsync(SiteView view, CancellationToken cancel)
+    {
+        try
+        {
+            await parts.CallAsync(view, new SiteCall(), cancel).ConfigureAwait(false);
+        }
+        catch (LinkException error) when (error.Error.Fault is LinkFault.Denied or LinkFault.Role)
+        {
+            throw new SiteException(error.Error.Fault == LinkFault.Role
+                ? error.Message
+                : $"The cluster at {view.Address} does not know this site. If it was wiped, it has nothing to bring: run "
+                    + $"'s3d admin site leave' here, and join it as a new standby. Otherwise: {error.Message}");
+        }
+        catch (LinkException)
+        {
+            // A site that is offline rejoins when it is back.
+        }
+    }
+
     // Writes must not stop for a switch that cannot end.
     private async Task<string?> HindranceAsync(SiteView view, SiteSwitch asked, CancellationToken cancel)
     {
@@ -77,9 +120,13 @@ public sealed partial class SiteControl(SiteParts parts)
         if (view.Progress.Moving > 0)
             return "Buckets are being moved in. Finish the move first.";
 
-        SiteAnswer answer = await AskAsync(() => parts.CallAsync(view, new SiteCall { Needs = true }, cancel))
+        SiteAnswer answer = await AskAsync(() => CallVerifiedAsync(view, new SiteCall { Needs = true }, cancel))
             .ConfigureAwait(false);
-        if (view.UntilMs is not { } until || view.ReadMs - until > asked.Seconds * 1000L)
+        if (answer.State.Origin != view.Row.PeerOrigin)
+            return "The standby was restored or rolled back. Wait until 's3d admin site status' shows that it has caught up.";
+        if (!asked.Force && RecoveryWarnings.Unverified(view) is { } unverified)
+            return $"{unverified} With --force, deleted objects may come back.";
+        if ((view with { Flags = new() }).UntilMs is not { } until || view.ReadMs - until > asked.Seconds * 1000L)
             return "The standby is too far behind. Wait until 's3d admin site status' shows that it has caught up.";
         if (asked.Force)
             return null;

@@ -14,6 +14,9 @@ internal static class SiteLine
     /// <exception cref="LinkException">It does not answer, refuses, or is another cluster by now.</exception>
     public static async Task<SiteAnswer> CallAsync(this SiteParts parts, SiteView view, SiteCall call, CancellationToken cancel)
     {
+        if (view.IsQuiet)
+            throw new LinkException(LinkFault.Role, RecoveryWarnings.Quiet);
+
         SiteAnswer answer = await parts.CallAsync(view, view.Page.Remote, call, cancel).ConfigureAwait(false);
         if (answer.State.ClusterId != view.Row.PeerCluster || answer.State.Role == SiteRole.SiteNone)
         {
@@ -30,7 +33,7 @@ internal static class SiteLine
     public static async Task<SiteAnswer> CallAsync(
         this SiteParts parts, SiteView view, RemoteRow remote, SiteCall call, CancellationToken cancel)
     {
-        call.From = view.State;
+        (call.From, call.TracksHistory) = (view.State, view.HasLevel);
         bool isShort = call is { CallCase: SiteCall.CallOneofCase.None } or { Settings.Items.Count: 0 };
         using var limit = new CancellationTokenSource(isShort ? ShortCall : LongCall, parts.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancel, limit.Token);

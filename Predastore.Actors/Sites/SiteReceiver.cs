@@ -25,11 +25,13 @@ public sealed partial class SiteReceiver(SiteParts parts)
 
         try
         {
-            SiteView view = await parts.ReadAsync(new GetSite(), cancel).ConfigureAwait(false);
+            var query = new GetSite { HistoryKey = key.Id };
+            SiteView view = await parts.ReadAsync(query, cancel).ConfigureAwait(false);
+            await new CallerChecks(parts, view, cancel).RequireNoCloneAsync(call.From).ConfigureAwait(false);
             if (await parts.MeetAsync(view, call.From, cancel).ConfigureAwait(false))
-                view = await parts.ReadAsync(new GetSite(), cancel).ConfigureAwait(false);
+                view = await parts.ReadAsync(query, cancel).ConfigureAwait(false);
 
-            var answer = new SiteAnswer();
+            var answer = new SiteAnswer { TracksHistory = view.HasLevel };
             await RunAsync(view, key, call, answer, cancel).ConfigureAwait(false);
             answer.State = (await parts.ReadAsync(new GetSite(), cancel).ConfigureAwait(false)).State;
             return new LinkAnswer { Site = answer };
@@ -57,8 +59,15 @@ public sealed partial class SiteReceiver(SiteParts parts)
         if (!view.Row.Knows(call.From))
             return;
 
-        if (call.Settings is { } page)
-            await TakeAsync(view, call.From, page, secrets, cancel).ConfigureAwait(false);
+        // The other site reaches this one at its configured address, and an administrator has asked for a switch or a rejoin.
+        if (call.HandOver || call.From.Rejoin == RejoinPhase.RejoinOpen
+            || (view.Row.Rejoin == RejoinPhase.RejoinOpen && call.From.Role == SiteRole.SiteFormer))
+            await parts.AllowContactAsync(view, cancel).ConfigureAwait(false);
+
+        if (call.Settings is not null)
+            await TakeAsync(view, call, secrets, cancel).ConfigureAwait(false);
+        else if (call.Resign && view is { HasLevel: true, Row.Role: SiteRole.SiteStandby } && view.Row.Era == call.From.Era)
+            await parts.ChangeAsync(view, new ChangeSite { Resign = true }, cancel).ConfigureAwait(false);
         else if (call.Needs)
             answer.Needs.AddRange((await parts.ReadAsync(new GetSite { Needs = true }, cancel).ConfigureAwait(false)).Page.Needs);
         else if (call.HandOver && view.Row.Era < call.From.Era)
@@ -67,9 +76,11 @@ public sealed partial class SiteReceiver(SiteParts parts)
             await RejoinAsync(view, key, call, secrets, answer, cancel).ConfigureAwait(false);
     }
 
-    private async Task TakeAsync(SiteView view, SiteState from, SettingsPage page, SiteSecrets secrets, CancellationToken cancel)
+    private async Task TakeAsync(SiteView view, SiteCall call, SiteSecrets secrets, CancellationToken cancel)
     {
-        if (view.Row.Role != SiteRole.SiteStandby || from.Era != view.Row.Era || !view.Row.Takes(page))
+        (SiteState from, SettingsPage page) = (call.From, call.Settings);
+        if (view.Row.Role != SiteRole.SiteStandby || from.Era != view.Row.Era || !view.Row.Takes(page)
+            || !await new CallerChecks(parts, view, cancel).MayTakeAsync(call).ConfigureAwait(false))
             return;
 
         RequireLevel(view, from);

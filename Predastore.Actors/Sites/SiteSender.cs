@@ -49,6 +49,7 @@ public sealed class SiteSender(SiteParts parts)
         if (problem is not null && problem != view.Row.Problem)
             await parts.ChangeAsync(view, new ChangeSite { Problem = problem }, round.Cancel).ConfigureAwait(false);
 
+        await parts.ClearFlagsAsync(view, round.Cancel).ConfigureAwait(false);
         await SweepAsync(view, round).ConfigureAwait(false);
     }
 
@@ -56,6 +57,7 @@ public sealed class SiteSender(SiteParts parts)
     private async Task<string?> StepAsync(SiteView view, JobRound round) => view.Row switch
     {
         { Role: SiteRole.SiteDraining } => await DrainAsync(view, round).ConfigureAwait(false),
+        _ when view.IsQuiet => view.Row.Rejoin == RejoinPhase.RejoinOpen ? RecoveryWarnings.Quiet : "",
         { Role: SiteRole.SitePrimary } when view.IsRestored || view.Row.Rejoin != RejoinPhase.RejoinNone
             => await AwaitStandbyAsync(view, round).ConfigureAwait(false),
         { Role: SiteRole.SitePrimary } => await LeadAsync(round).ConfigureAwait(false),
@@ -76,8 +78,7 @@ public sealed class SiteSender(SiteParts parts)
         SiteState peer = (await parts.CallAsync(view, new SiteCall(), round.Cancel).ConfigureAwait(false)).State;
         if (!view.IsRestored && peer.Role == SiteRole.SiteStandby && peer.Era == view.Row.Era)
         {
-            await parts.ChangeAsync(view, new ChangeSite { Resend = new ResendSite { Peer = peer } }, round.Cancel)
-                .ConfigureAwait(false);
+            await parts.ResendAsync(view, peer, round.Cancel).ConfigureAwait(false);
             round.Pause = Hurry;
         }
 
@@ -120,13 +121,14 @@ public sealed class SiteSender(SiteParts parts)
     private async Task<string?> HandOverAsync(SiteView view, JobRound round)
     {
         round.Pause = Poll;
+        await parts.HistoryOf(view).BeforeSendingAsync(view.Read, round.Cancel).ConfigureAwait(false);
         await parts.CallAsync(view, new SiteCall { HandOver = true }, round.Cancel).ConfigureAwait(false);
         return "";
     }
 
     private async Task SweepAsync(SiteView view, JobRound round)
     {
-        if (view.Page.Dropped is not { } dropped || dropped.NextMs > view.ReadMs)
+        if (view.IsHeld || view.Page.Dropped is not { } dropped || dropped.NextMs > view.ReadMs)
             return;
 
         await parts.ChangeAsync(view, new ChangeSite { Sweep = dropped.BucketId }, round.Cancel).ConfigureAwait(false);

@@ -4,8 +4,8 @@ using Predastore.Actors.Replication;
 namespace Predastore.Actors.Sites;
 
 /// <summary>
-/// The question of a node that starts: has the other site become the primary meanwhile? Until the answer, the node takes no
-/// writes. Thread-safe.
+/// The question of a node that starts: has the other site become the primary meanwhile, or was this one rolled back? Until
+/// the answer, the node takes no writes. Thread-safe.
 /// </summary>
 public sealed class SiteStart(SiteParts parts)
 {
@@ -40,12 +40,18 @@ public sealed class SiteStart(SiteParts parts)
             return;
 
         using var patience = new CancellationTokenSource(Patience, parts.Time);
-        while (await parts.ReadAsync(new GetSite(), cancel).ConfigureAwait(false) is { Row.Leads: true } view)
+        while (await parts.ReadAsync(new GetSite(), cancel).ConfigureAwait(false) is { Row.Leads: true, IsQuiet: false } view)
         {
-            SiteAnswer answer;
             try
             {
-                answer = await parts.CallAsync(view, view.Page.Remote, new SiteCall(), patience.Token).ConfigureAwait(false);
+                SiteState peer = (await parts.CallAsync(view, view.Page.Remote, new SiteCall(), patience.Token)
+                    .ConfigureAwait(false)).State;
+                if (await parts.MeetAsync(view, peer, cancel).ConfigureAwait(false) || !view.Row.Knows(peer) || view.IsRestored)
+                    return;
+
+                await parts.HistoryOf(view).VerifyAsync(view.Origin, patience.Token).ConfigureAwait(false);
+                await parts.RequireNotAheadAsync(peer, cancel).ConfigureAwait(false);
+                return;
             }
             catch (Exception error) when (error is LinkException or OperationCanceledException)
             {
@@ -53,11 +59,7 @@ public sealed class SiteStart(SiteParts parts)
                     return;
 
                 await parts.Time.PauseAsync(Pause, cancel).ConfigureAwait(false);
-                continue;
             }
-
-            await parts.MeetAsync(view, answer.State, cancel).ConfigureAwait(false);
-            return;
         }
     }
 }

@@ -27,8 +27,17 @@ public sealed record SiteView(QueryResult Result, long ReadMs)
     /// <summary>What a client that writes is told; null if the site takes writes.</summary>
     public string? WhyReadOnly => Row.TakesWrites ? null : SiteGuard.WhyReadOnly(Row, Page.Remote);
 
-    /// <summary>True for a primary that comes from a backup, and sends nothing: it would overwrite what is newer.</summary>
-    public bool IsRestored => Row.Leads && Row.Origin != Result.Counters.Origin;
+    /// <summary>True for a restored or rolled-back primary. It sends nothing: the standby may be newer.</summary>
+    public bool IsRestored => Row.Leads && (Row.Origin != Origin || IsOutdated);
+
+    /// <summary>True while this may be a test copy, which must not call the other site.</summary>
+    public bool IsQuiet => IsHeld && Flags.Contact != ReplicationFlags.IdOfHold(Result);
+
+    /// <summary>True while a standby that has gone back in time is compared. It needs <see cref="GetSite.Progress"/>.</summary>
+    public bool IsComparing => IsStandbyUnverified && Progress.Comparing > 0;
+
+    /// <summary>The cluster id as the health check takes it.</summary>
+    public string Id => Convert.ToHexStringLower(Result.Cluster.ClusterId.Span);
 
     /// <summary>
     /// All that the primary acknowledged before this time is at the standby; null if that is not known. A primary needs
@@ -37,7 +46,8 @@ public sealed record SiteView(QueryResult Result, long ReadMs)
     public long? UntilMs => Row switch
     {
         { Follows: true, UntilMs: > 0 } => Row.UntilMs,
-        { Leads: true, Whole: false, Rejoin: RejoinPhase.RejoinNone } when !IsRestored && ObjectsUntilMs is { } objects
+        { Leads: true, Whole: false, Rejoin: RejoinPhase.RejoinNone }
+            when !IsRestored && !IsQuiet && ObjectsUntilMs is { } objects
             => Row.HasUnconfirmed && !Planted.Has(PlantedBug.SettingsNotAwaited)
                 ? Math.Min(objects, Row.ChangedSinceMs) : objects,
         _ => null,
@@ -51,9 +61,9 @@ public sealed record SiteView(QueryResult Result, long ReadMs)
             if (Row.Role == SiteRole.SiteFormer)
                 yield return "The other site is the primary now, so this one takes no writes. Run 's3d admin site rejoin' there.";
             if (IsRestored)
-                yield return "This primary was restored from a backup, and sends nothing. The standby may be newer, "
-                    + "so run 's3d admin site promote' and 's3d admin site rejoin' there. "
-                    + "If it is gone, run 's3d admin site leave' here.";
+                yield return "This primary was restored from a backup, rolled back or cloned, and sends nothing. "
+                    + "The standby may be newer, so run 's3d admin site promote' and 's3d admin site rejoin' there. "
+                    + "If it is gone, or if this is a test copy, run 's3d admin site leave' here.";
             if (Row is { Leads: true, Rejoin: RejoinPhase.RejoinAwaited })
                 yield return "This site has no standby now. When the other site is back, run 's3d admin site rejoin' here. "
                     + "If it has lost its data, run 's3d admin site leave', and join an empty cluster.";
@@ -63,19 +73,40 @@ public sealed record SiteView(QueryResult Result, long ReadMs)
                 yield return $"This standby has heard nothing from the primary since {TextOf(Row.HeardMs)}.";
             if (Row.Leads && Progress.Failing > 0)
                 yield return $"Versions that the standby does not get: {Progress.Failing}. {Progress.Error}".TrimEnd();
-            if (Row.Leads && Progress.Paused > 0)
+            if (Row.Leads && !IsRestored && Progress.Paused > 0)
                 yield return $"Buckets whose replication to the standby is paused: {Progress.Paused}. "
                     + "'s3d admin replication resume' ends the pause.";
-            foreach (string need in Page.Needs)
-                yield return need;
+            foreach (string warning in RecoveryWarnings.Of(this).Concat(Page.Needs))
+                yield return warning;
         }
     }
 
     internal SitePage Page { get; } = Result.Site ?? new SitePage();
 
+    internal ReplicationFlags Flags { get; init; } = Result.Site?.Flags ?? new ReplicationFlags();
+
+    internal uint Origin => Result.Counters.Origin;
+
+    internal string OriginText => Origin.ToString(CultureInfo.InvariantCulture);
+
+    internal LinkHead Read => new() { Origin = Origin, ReadIndex = Result.ReadIndex };
+
+    internal bool IsHeld => Result.Holds is { PausesJobs: true };
+
+    internal bool IsOutdated => Flags.Outdated == OriginText;
+
+    internal bool IsStandbyUnverified => Row.Leads && Flags.Unverified.Length > 0;
+
+    internal bool HasLevel => Result.Cluster.FeatureLevel >= Feature.RollbackDetection;
+
+    /// <summary>True if both sites detect rollbacks. It needs <see cref="GetSite.Progress"/>.</summary>
+    internal bool TracksHistory
+        => HistoryRows.Find(Page.History, Page.Remote?.KeyId ?? "", Origin, inbound: false).Token.TargetOrigin != 0;
+
     internal long? ObjectsUntilMs => Page.Progress switch
     {
         null or { Walking: > 0 } or { Moving: > 0 } => null,
+        _ when IsComparing || (IsStandbyUnverified && Progress.Extra > 0 && TracksHistory) => null,
         { Due: > 0 } due => Math.Min(ReadMs, due.OldestMs),
         _ => ReadMs,
     };
@@ -84,8 +115,12 @@ public sealed record SiteView(QueryResult Result, long ReadMs)
     internal SiteState State => new()
     {
         ClusterId = Result.Cluster.ClusterId,
-        Origin = Result.Counters.Origin,
-        Level = Result.Cluster.FeatureLevel,
+
+        // Feature level 3 cannot renew the origin, and only another origin makes the other site send everything again.
+        Origin = IsOutdated ? ~Origin : Origin,
+
+        // The level that the settings need. Level 4 adds nothing to them, so a standby of level 3 can follow.
+        Level = Result.Cluster.FeatureLevel == Feature.RollbackDetection ? Feature.Sites : Result.Cluster.FeatureLevel,
         Role = Row.Role,
         Era = Row.Era,
         Settings = Row.Settings,
@@ -95,6 +130,10 @@ public sealed record SiteView(QueryResult Result, long ReadMs)
         Problem = Row.Role == SiteRole.SiteFormer ? Row.Problem : "",
         PeerOrigin = Row.PeerOrigin,
     };
+
+    /// <summary>False if the other site was restored, and may lack what it once had from this one.</summary>
+    internal bool KnowsOrigin(uint origin) => origin == Row.PeerOrigin
+        || Flags.Rejoined.EndsWith(FormattableString.Invariant($" {origin}"), StringComparison.Ordinal);
 
     /// <summary>The view of an answer.</summary>
     public static SiteView Of(QueryResult result, long readMs) => new(result, readMs);

@@ -87,7 +87,7 @@ internal sealed class LinkDoor(Gate gate, LinkHandler? links, LinkHandler? site)
         {
             return request switch
             {
-                { Test.Target: "" } => new LinkAnswer(),
+                { Test.Target: "" } when request.History is null || links is null => new LinkAnswer(),
                 { Site: not null } when !key.Site => throw new LinkException(
                     LinkFault.Denied, "The key is for buckets. Issue one for a site with 's3d admin remote accept --site'."),
                 { Site: not null } when site is not null => await site(key, request, body, cancel),

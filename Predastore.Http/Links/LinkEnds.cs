@@ -30,6 +30,6 @@ public sealed class LinkEnds
     public LinkSender Sender { get; }
 
     private ILinkTarget Open(RemoteRow remote) => remote.Merges
-        ? _ofSite(new PeerTarget(_store, _peers.Of(remote), _keys))
+        ? _ofSite(new HistoryCheckedTarget(_store, remote, _peers.Of(remote), _keys, _gate.Time))
         : new ForeignTarget(_store, ForeignStore.Open(remote, _gate.Masters, _gate.Time), _keys, _gate.Time);
 }

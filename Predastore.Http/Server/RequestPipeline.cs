@@ -220,7 +220,9 @@ internal sealed class RequestPipeline
                 http.Response.StatusCode = _options.Health.TellReady() ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable;
                 return;
             case "/_/health/primary":
-                bool isPrimary = _options.Health.TellReady() && (_site is null || await _site.WantsClientsAsync(http.RequestAborted));
+                string? sites = http.Request.Query.TryGetValue("site", out var ids) ? ids.ToString() : null;
+                bool isPrimary = _options.Health.TellReady()
+                    && (_site is null ? sites is null : await _site.WantsClientsAsync(sites, http.RequestAborted));
                 http.Response.StatusCode = isPrimary ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable;
                 return;
             case "/_/health/stoppable":

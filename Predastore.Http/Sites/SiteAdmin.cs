@@ -12,6 +12,8 @@ namespace Predastore.Http.Sites;
 /// <summary>The actions of the area <c>site</c>.</summary>
 public sealed class SiteAdmin(Gate gate, SiteOptions options)
 {
+    private static readonly TimeSpan ComparisonWaitMax = TimeSpan.FromSeconds(20), Poll = TimeSpan.FromMilliseconds(250);
+
     private readonly AdminRows _rows = new(gate, Feature.Sites, "second site");
     private readonly SiteControl _control = new(options.PartsOf(gate));
 
@@ -23,7 +25,7 @@ public sealed class SiteAdmin(Gate gate, SiteOptions options)
         SiteActions.Switch.By((asked, cancel) => RunAsync(
             () => asked.Cancel
                 ? _control.CancelSwitchAsync(cancel)
-                : _control.SwitchAsync(new SiteSwitch(asked.Force, asked.DrainSeconds), cancel),
+                : SwitchAsync(new SiteSwitch(asked.Force, asked.DrainSeconds), cancel),
             cancel)),
         SiteActions.Promote.By(cancel => RunAsync(() => _control.PromoteAsync(cancel), cancel)),
         SiteActions.Rejoin.By((asked, cancel) => RunAsync(() => _control.RejoinAsync(asked.GiveUp, cancel), cancel)),
@@ -43,7 +45,21 @@ public sealed class SiteAdmin(Gate gate, SiteOptions options)
             throw new AdminException(AdminFault.Refused, error.Message);
         }
 
-        return SiteStatus.Of(await _control.ReadAsync(cancel));
+        SiteView view = await _control.ReadAsync(cancel);
+        string[] ids = view.Row.PeerCluster.IsEmpty ? [view.Id] : [view.Id, Convert.ToHexStringLower(view.Row.PeerCluster.Span)];
+        string path = $"/_/health/primary?site={string.Join(',', ids.Order(StringComparer.Ordinal))}";
+        return SiteStatus.Of(view) with { HealthCheck = options.Address()?.GetLeftPart(UriPartial.Authority) + path };
+    }
+
+    // Writes continue during this wait.
+    private async Task SwitchAsync(SiteSwitch asked, CancellationToken cancel)
+    {
+        long began = gate.Time.GetTimestamp();
+        while (!asked.Force && gate.Time.GetElapsedTime(began) < ComparisonWaitMax
+            && (await _control.ReadAsync(cancel)).IsComparing)
+            await Task.Delay(Poll, gate.Time, cancel);
+
+        await _control.SwitchAsync(asked, cancel);
     }
 
     private Task<QueryResult> RequireLevelAsync(CancellationToken cancel)

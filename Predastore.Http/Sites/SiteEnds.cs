@@ -72,12 +72,18 @@ public sealed class SiteEnds
     }
 
     /// <summary>True if clients should write here now. A restored primary may be older than its standby.</summary>
-    internal async Task<bool> WantsClientsAsync(CancellationToken cancel)
+    /// <param name="sites">Cluster ids, separated by commas. With them a wiped site or a test copy wants no clients.</param>
+    /// <param name="cancel">Ends the wait.</param>
+    internal async Task<bool> WantsClientsAsync(string? sites, CancellationToken cancel)
     {
         try
         {
-            return _start.HasAsked && await LookAsync(cancel).WaitAsync(WaitMax, _parts.Time, cancel)
-                is null or { Row.TakesWrites: true, IsRestored: false };
+            if (!_start.HasAsked)
+                return false;
+
+            SiteView? view = await LookAsync(cancel).WaitAsync(WaitMax, _parts.Time, cancel);
+            return view is null or { Row.TakesWrites: true, IsRestored: false } && (sites is null
+                || (view is { IsQuiet: false } && sites.Split(',').Contains(view.Id, StringComparer.OrdinalIgnoreCase)));
         }
         catch (Exception error) when (error is StoreException or TimeoutException)
         {

@@ -34,6 +34,7 @@ internal sealed partial class CommandApplier
         if (_rows.LinkKey(remove.Id) is null)
             return Refuse(ResultCode.ResultNotFound);
         _rows.Inlets().FindAll(inlet => inlet.KeyId == remove.Id).ForEach(ForgetInlet);
+        HistoryChain.ForgetSources(_rows, remove.Id);
         _rows.Delete(KeySchema.LinkKey(remove.Id));
         return Ok();
     }

@@ -129,7 +129,7 @@ internal sealed partial class CommandApplier
             return Refused(LinkFault.BucketState, NoLock().Message);
         VersionRow before = holder.Clone();
         bool waits = VersionMerge.TakeFields(
-            holder, _head!.Site ? offered : VersionMerge.WithoutAccounts(offered), TimeMs, _head.Site);
+            holder, _head!.Site ? offered : VersionMerge.WithoutAccounts(offered), ExpiryTimeMs, _head.Site);
         if (!holder.Equals(before))
         {
             MeetStamps(holder);
@@ -150,8 +150,9 @@ internal sealed partial class CommandApplier
         if (!key.Deletes && !key.Site && !Planted.Has(PlantedBug.ForbiddenDeletionTaken))
             return new MergeOutcome { Merged = Merged.Kept };
         VersionRow known = holder.Clone();
-        bool waits = holder.Position.Equals(tombstone.Position) && VersionMerge.TakeFields(known, tombstone, TimeMs, key.Site);
-        if (ObjectLocking.Holds(known, TimeMs, bypassGovernance: false) && !Planted.Has(PlantedBug.LinkIgnoresLock))
+        bool waits = holder.Position.Equals(tombstone.Position)
+            && VersionMerge.TakeFields(known, tombstone, ExpiryTimeMs, key.Site);
+        if (ObjectLocking.Holds(known, ExpiryTimeMs, bypassGovernance: false) && !Planted.Has(PlantedBug.LinkIgnoresLock))
         {
             // If the tombstone knew the lock, only the clocks differ.
             bool knew = !known.LegalHold && (waits || known.Retention.Equals(tombstone.Retention));
@@ -174,7 +175,7 @@ internal sealed partial class CommandApplier
         (row.Replica, row.Expired, row.Owner) = (true, false, bucket.Owner);
         VersionMerge.WithoutAccounts(row);
         if (!row.DeleteMarker)
-            row.Retention ??= ObjectLocking.Default(bucket, row.ModifiedMs);
+            row.Retention ??= DefaultRetention(bucket, row);
     }
 
     private void TellMerged(BucketRow bucket, VersionRow row)

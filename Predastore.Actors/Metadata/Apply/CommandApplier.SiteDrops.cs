@@ -47,7 +47,7 @@ internal sealed partial class CommandApplier
         foreach (VersionRow row in page.Select(one => VersionRow.Parser.ParseFrom(one.Value)))
         {
             // Nobody can lift any other lock here, and the primary could have lifted it.
-            if (row.Retention is { Mode: LockMode.LockCompliance, UntilMs: var untilMs } && untilMs > TimeMs)
+            if (row.Retention is { Mode: LockMode.LockCompliance, UntilMs: var untilMs } && untilMs > ExpiryTimeMs)
                 dropped.HeldUntilMs = dropped.HeldUntilMs == 0 ? untilMs : Math.Min(dropped.HeldUntilMs, untilMs);
             else
                 EraseVersion(bucket, row);

@@ -81,8 +81,31 @@ internal sealed partial class CommandApplier
             return Unfit("This site has not brought all its changes yet.");
 
         // The origin of the peer stays. If that was restored, it may lack what it had from here, and a promotion sends all again.
+        SiteInbox? kept = site.Inbox;
         BecomeStandby(site, SiteRole.SiteStandby, primary.Era);
-        site.Settings = null;
+
+        // Only a standby that has resigned has an inbox. Its era is the same as before, so the inbox must refuse late settings.
+        (site.Settings, site.Inbox) = (null, kept ?? site.Inbox);
+        return null;
+    }
+
+    private CommandResult? Resign(SiteRow site)
+    {
+        if (site.Role != SiteRole.SiteStandby || site.Era == 0)
+            return Unfit("This site is no standby.");
+
+        site.Settings ??= new SettingsMark { Series = NextStamp() };
+        (site.Confirmed, site.Origin, site.PeerEra) = (site.Settings.Number, 0, site.Era);
+        SetRole(site, SiteRole.SiteFormer, site.Era - 1);
+        foreach (BucketRow bucket in _rows.NamedBuckets())
+        {
+            ChangeBucket(bucket, () =>
+            {
+                LinkRow link = AddSiteLink(site, bucket);
+                (link.Paused, link.Walking) = (true, true);
+            });
+        }
+
         return null;
     }
 

@@ -49,6 +49,7 @@ internal sealed partial class CommandApplier
         SiteStep.Notes => Take(site, change.Notes),
         SiteStep.Settle => Settle(site, change.Settle),
         SiteStep.Rejoined => Rejoined(site, change.Rejoined),
+        SiteStep.Resign => Resign(site),
         SiteStep.Leave => Leave(site),
         SiteStep.Problem => SetProblem(site, change.Problem),
         SiteStep.Sweep => SweepDropped(change.Sweep),

@@ -154,6 +154,7 @@ internal sealed partial class CommandApplier
             Command.OpOneofCase.RemoveLinkKey => Remove(_command.RemoveLinkKey),
             Command.OpOneofCase.ChangeLink => Change(_command.ChangeLink),
             Command.OpOneofCase.MergeOffer => Merge(_command.MergeOffer),
+            Command.OpOneofCase.ChangeHistory => new HistoryChain(_rows, _index, TimeMs).Apply(_command.ChangeHistory),
             Command.OpOneofCase.ChangeSite => Change(_command.ChangeSite),
             Command.OpOneofCase.RecordClock => Record(_command.RecordClock),
             Command.OpOneofCase.MarkRollback => HistoryFork.Apply(_rows, _command.MarkRollback, TimeMs),

@@ -55,6 +55,8 @@ public sealed partial class MetadataQueries
         bool hasChanged = bucket.Links.Any(link => link.Site && _rows.Due(link.Id, write.Key, write.Slot) is not null);
         if (write.Slot is not null && hasChanged && write.Locked)
             return (Lost, "It was locked there, and has been deleted at the primary since.");
+        if (!hasChanged && write.HasWrittenMs && write.WrittenMs < _rows.Site()!.UntilMs)
+            return (Lost, "The primary has deleted or replaced it, and a restore or rollback has brought it back.");
         if (write.Slot is not null)
             return hasChanged ? (SiteNoteKind.SiteNoteDeletedSince, "") : (SiteNoteKind.SiteNoteMerged, "");
 

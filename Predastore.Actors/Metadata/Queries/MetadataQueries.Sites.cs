@@ -13,6 +13,9 @@ public sealed partial class MetadataQueries
     {
         var page = new SitePage { Row = _rows.Site(), Empty = query.Needs && _rows.IsEmptySite() };
         var result = new QueryResult { Site = page, Cluster = _rows.Cluster(), Counters = _rows.Counters() };
+        (result.Holds, page.Flags) = (HoldRows.Read(_rows), ReplicationFlags.Read(_rows));
+        if (query.Progress || query.HistoryKey.Length > 0)
+            AddHistory(page, query);
         if (page.Row is not { } site)
             return result;
 
@@ -40,6 +43,16 @@ public sealed partial class MetadataQueries
             Compare(theirs, page);
 
         return result;
+    }
+
+    private void AddHistory(SitePage page, GetSite query)
+    {
+        if (page.Row is { } site && _rows.Remote(site.Remote) is { } remote)
+            page.SiteKeys.AddRange(_rows.LinkKeys().Where(key => key.Site).Select(key => key.Id).Append(remote.KeyId));
+
+        page.History.AddRange(query.Progress
+            ? HistoryRows.Read(_rows)
+            : page.SiteKeys.Union([query.HistoryKey]).SelectMany(key => HistoryRows.Read(_rows, key)));
     }
 
     // A setting that changes again moves behind the others. So with the last page the standby has this view, however many views

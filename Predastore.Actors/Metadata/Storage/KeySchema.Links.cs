@@ -16,6 +16,7 @@ public static partial class KeySchema
     internal const byte InletTable = 0x97;
     internal const byte GraveTable = 0x98;
     internal const byte GraveIndexTable = 0x99;
+    internal const byte HistoryTable = 0x9A;
 
     /// <summary>The place of a version in its bucket. It is the same in every cluster.</summary>
     public static byte[] PlaceOf(VersionRow row) => VersionAt(0, row.Key, row.Position)[BucketBytes..];

@@ -54,6 +54,8 @@ public partial class MetadataReader
             sum.Failing += link.Failing;
             sum.Walking += link.Walking ? 1 : 0;
             sum.Paused += link.Paused ? 1 : 0;
+            sum.Comparing += link.Check is null ? 0 : 1;
+            sum.Extra += link.Checked?.Extra ?? 0;
             if (sum.Error.Length == 0 && (link.Error ?? FirstFailure(link)) is { } error)
                 sum.Error = $"Bucket {link.Bucket}: {error.Text}";
         }

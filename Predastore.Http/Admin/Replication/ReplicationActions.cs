@@ -27,7 +27,8 @@ public static class ReplicationActions
 
     public static readonly AdminContract<ReplicationChoice, ReplicationReport> Resend = new(
         "replication/resend", AdminEffect.Converges, ReplicationJson.Default.ReplicationChoice,
-        ReplicationJson.Default.ReplicationReport, "Offer all versions to the destination once more.");
+        ReplicationJson.Default.ReplicationReport,
+        "Offer all versions to the destination once more, and repair the copies that a Predastore cannot read.");
 
     public static readonly AdminContract<ReplicationChoice, ReplicationRemoved> Remove = new(
         "replication/remove", AdminEffect.Changes, ReplicationJson.Default.ReplicationChoice,

@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Replication;
 using Predastore.Http.Requests;
 
 namespace Predastore.Http.Admin.Replication;
@@ -101,6 +102,10 @@ public sealed partial class ReplicationAdmin(Gate gate)
     private async Task<ReplicationReport> ChangeAsync(
         ReplicationChoice asked, Func<LinkRow, bool> needs, ChangeLink change, string action, CancellationToken cancel)
     {
+        // Otherwise a safety hold could still pause a link that is resumed now.
+        if (change.HasPaused && gate.Store.FeatureLevel >= Feature.Links)
+            await HeldLinks.PauseAndListAsync(gate.Store, cancel);
+
         foreach (LinkRow[] some in (await ChosenAsync(asked, cancel)).Links.Where(needs).Chunk(ChangesAtOnce))
             await Task.WhenAll(some.Select(link => ChangeAsync(link, change, action, cancel)));
         return await StatusAsync(asked, cancel);
@@ -111,6 +116,10 @@ public sealed partial class ReplicationAdmin(Gate gate)
         try
         {
             var command = new Command { ChangeLink = new ChangeLink(change) { Link = link.Id } };
+
+            // A record at the target does not prove its bytes. A deep comparison with a Predastore repairs unreadable ones.
+            if (change.WalkAgain && link.Peer is not null)
+                command.ChangeLink.Check = new LinkCheck { Deep = true };
             await _rows.ChangeAsync(command, action, NameOf(link), cancel);
         }
         catch (AdminException gone) when (gone.Fault == AdminFault.NotFound)

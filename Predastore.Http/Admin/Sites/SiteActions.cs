@@ -45,7 +45,9 @@ public sealed record SiteJoin(
     string? Remote = null, string? Address = null, string? Ca = null, bool PlainHttp = false, bool AllowDifferences = false);
 
 /// <summary>Begins or cancels a switch.</summary>
-/// <param name="Force">Also if multipart uploads are open, or the standby lacks targets of events or remotes.</param>
+/// <param name="Force">
+/// Also if multipart uploads are open, the standby lacks targets of events or remotes, or it may hold deleted objects.
+/// </param>
 /// <param name="DrainSeconds">If the standby does not have everything by then, the primary takes writes again.</param>
 /// <param name="Cancel">Gives up the switch that is under way.</param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]

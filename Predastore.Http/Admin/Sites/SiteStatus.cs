@@ -24,6 +24,9 @@ public sealed record SiteStatus(
     string Role, ulong Era, string? Remote, string? Address, DateTimeOffset? CompleteUntil, long Due, long DueBytes, long Failing,
     long OpenUploads, string? Problem, string? Rejoin, string? SwitchGivenUp, IReadOnlyList<string> Warnings)
 {
+    /// <summary>The URL for a load balancer. It responds with 200 only at the primary of this pair of sites.</summary>
+    public string? HealthCheck { get; init; }
+
     internal static SiteStatus Of(SiteView view) => new(
         view.RoleName,
         view.Row.Era,

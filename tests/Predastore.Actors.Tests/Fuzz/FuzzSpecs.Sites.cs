@@ -19,6 +19,9 @@ public sealed partial class FuzzSpecs
     // A life takes as long as this many inputs of the other targets.
     private const int InputsPerLife = 100;
 
+    // Stands for the exchange of history tokens, which is no call of a site.
+    private const Kind Tokens = (Kind)1000;
+
     private static readonly Kind[] Kinds = Enum.GetValues<Kind>();
 
     [Fact]
@@ -33,14 +36,15 @@ public sealed partial class FuzzSpecs
         await LiveAsync(sound);
         Assert.Equal(Kinds, sound.Carried.Order());
 
-        await Gen.Select(Gen.Int[0, Kinds.Length - 1], FieldEdit.Any.Array[1, 3].Array[1, 16]).Seeded().SampleAsync(
-            input => LiveAsync(new DamagedLine(Kinds[input.Item1], new(input.Item2), damagesAnswers)),
+        await Gen.Select(Gen.Int[0, Kinds.Length], FieldEdit.Any.Array[1, 3].Array[1, 16]).Seeded().SampleAsync(
+            input => LiveAsync(new DamagedLine(Kinds.Append(Tokens).ElementAt(input.Item1), new(input.Item2), damagesAnswers)),
             iter: Seconds > 0 ? -1 : Math.Max(1, Inputs / InputsPerLife), time: Seconds > 0 ? Seconds : -1, threads: 1);
     }
 
     private static async Task LiveAsync(DamagedLine line)
     {
         using var pair = new SitePair();
+        pair.Upgrade();
         SiteParts[] parts = [.. new[] { pair.East, pair.West }.Select(
             site => site.Parts with { Open = remote => line.Around(site.Parts.Open(remote)) })];
         Job[] jobs = [.. parts.Select(one => new SiteSender(one).Job)];
@@ -60,14 +64,17 @@ public sealed partial class FuzzSpecs
         pair.East.Store.Run(new Command { CreateBucket = new CreateBucket { Name = "late", Owner = "me" } });
         await StepAsync(west.RejoinAsync(givesUp: false, default), 8);
         await StepAsync(west.SwitchAsync(new SiteSwitch(), default), 3);
+        if (pair.East.View is { Row.Leads: true } primary)
+            await StepAsync(parts[0].CallAsync(primary, new SiteCall { Resign = true }, default), 1, typeof(LinkException));
 
         // An administrator must still be able to see what is wrong.
         foreach (SiteControl control in (SiteControl[])[east, west])
             Assert.All((await control.ReadAsync(default)).Warnings, Assert.NotNull);
 
-        async Task StepAsync(Task command, int rounds)
+        async Task StepAsync(Task command, int rounds, Type? refusal = null)
         {
-            await RefusableAsync(command);
+            if ((await Record.ExceptionAsync(() => command))?.GetType() != refusal)
+                await RefusableAsync(command);
             for (; rounds > 0; rounds--)
             {
                 pair.Time.Advance(TimeSpan.FromSeconds(1));
@@ -92,6 +99,13 @@ public sealed partial class FuzzSpecs
 
         public Peer Around(ILinkPeer peer) => new(async (request, body, cancel) =>
         {
+            if (request.History is { } history && kind == Tokens && damages.TryDequeue(out FieldEdit[]? wrong))
+            {
+                if (damagesAnswers)
+                    return FieldEdit.Apply(await peer.CallAsync(request, body, cancel), wrong);
+                await peer.CallAsync(new LinkRequest(request) { History = FieldEdit.Apply(history, wrong) }, null, cancel);
+            }
+
             if (request.Site is not { } call)
                 return await peer.CallAsync(request, body, cancel);
             Carried.Add(call.CallCase);

@@ -9,10 +9,13 @@ namespace Predastore.Actors.Tests.Sites;
 /// <summary>Two clusters on one clock. East has a remote for west, with a key of a site.</summary>
 internal sealed class SitePair : IDisposable
 {
+    private readonly List<TestSite> _all;
+
     public SitePair()
     {
         const string KeyId = "LINK-SITE0000000000000001";
         (East, West) = (new TestSite(this, "east", 1), new TestSite(this, "west", 2));
+        _all = [East, West];
         West.Must(new Command
         {
             PutLinkKey = new()
@@ -31,9 +34,9 @@ internal sealed class SitePair : IDisposable
 
     public long NowMs => Time.GetUtcNow().ToUnixTimeMilliseconds();
 
-    public TestSite East { get; }
+    public TestSite East { get; private set; }
 
-    public TestSite West { get; }
+    public TestSite West { get; private set; }
 
     /// <summary>False loses a request.</summary>
     public Func<LinkRequest, bool> Carries { get; set; } = _ => true;
@@ -87,11 +90,35 @@ internal sealed class SitePair : IDisposable
         }
     }
 
-    public void Dispose()
+    /// <summary>Raises sites to feature level 4.</summary>
+    public void Upgrade(bool east = true, bool west = true)
     {
-        East.Dispose();
-        West.Dispose();
+        foreach (TestSite site in new[] { East, West }.Where(site => site == East ? east : west))
+            site.Must(new Command { RaiseLevel = new RaiseLevel { Level = 4 } });
     }
+
+    /// <summary>A copy of the disks of a site. It can call the other site, but nobody calls it.</summary>
+    public TestSite Copy(TestSite site)
+    {
+        var copy = new TestSite(this, site.Name, (byte)(site.Name == East.Name ? 1 : 2));
+        List<MetadataEntry> rest = site.Bench.Log[copy.Bench.Log.Count..];
+        copy.Bench.Store.Apply(rest);
+        copy.Bench.Log.AddRange(rest);
+        _all.Add(copy);
+        return copy;
+    }
+
+    /// <summary>A snapshot of a running site, with all that it has in memory.</summary>
+    public TestSite Suspend(TestSite site)
+    {
+        Use(Copy(site));
+        return site;
+    }
+
+    /// <summary>Gives a copy the address of its site.</summary>
+    public TestSite Use(TestSite copy) => copy.Name == East.Name ? East = copy : West = copy;
+
+    public void Dispose() => _all.ForEach(site => site.Dispose());
 
     private static IEnumerable<VersionRow> VersionsOf(TestSite site, string bucket)
         => site.Bench.Ask(new Query { ListVersions = new ListVersions { Bucket = bucket, AllVersions = true, Limit = 99 } })

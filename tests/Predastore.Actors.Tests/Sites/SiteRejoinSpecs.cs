@@ -1,7 +1,6 @@
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Replication;
-using Predastore.Actors.Tests.Golden;
 using Predastore.Actors.Tests.Metadata;
 
 namespace Predastore.Actors.Tests.Sites;
@@ -130,18 +129,12 @@ public sealed class SiteRejoinSpecs : IDisposable
         East.SetKey("AKIA2", "waits");
         await _pair.RunAsync();
 
-        Assert.Empty(Enum.GetValues<ChangeSite.StepOneofCase>().Except(
+        // SiteRollbackSpecs has the step of level 4.
+        Assert.Equal([ChangeSite.StepOneofCase.Resign], Enum.GetValues<ChangeSite.StepOneofCase>().Except(
             East.Bench.Log.Concat(West.Bench.Log)
                 .Select(entry => Command.Parser.ParseFrom(entry.Data.Span).ChangeSite?.StepCase ?? 0)));
-        foreach (TestSite site in (TestSite[])[East, West])
-        {
-            using var replay = new Bench(initialise: false);
-            replay.Store.Apply(site.Bench.Log);
-            Assert.Equal(GoldenLog.HashOf(site.Bench.Store), GoldenLog.HashOf(replay.Store));
-            if (Environment.GetEnvironmentVariable("GOLDEN_LOGS") is { } folder)
-                new GoldenLog(GoldenLog.HashOf(replay.Store), site.Bench.Log)
-                    .Write(Path.Combine(folder, $"level-3-{site.Name}.log.gz"));
-        }
+        East.WriteGoldenLog("level-3");
+        West.WriteGoldenLog("level-3");
     }
 
     [Fact]

@@ -4,6 +4,7 @@ using Predastore.Actors.Hosting;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Replication;
 using Predastore.Actors.Sites;
+using Predastore.Actors.Tests.Golden;
 using Predastore.Actors.Tests.Metadata;
 using Predastore.Shards.Crypto;
 
@@ -13,6 +14,7 @@ namespace Predastore.Actors.Tests.Sites;
 internal sealed class TestSite : ILinkPeer, IDisposable
 {
     private readonly SitePair _pair;
+    private ILinkTarget? _target;
 
     public TestSite(SitePair pair, string name, byte seed)
     {
@@ -139,8 +141,10 @@ internal sealed class TestSite : ILinkPeer, IDisposable
             LinkView view = LinkView.Of(page, page.Links.Links[0], page.Bucket, _pair.NowMs);
             try
             {
-                Delivered sent = await Sender.Ahead(new PeerTarget(Store, Parts.Open(view.Remote), Store))
-                    .DeliverAsync(view, page.Links.Versions, CancellationToken.None);
+                Delivered sent = await TargetOf(view.Remote).DeliverAsync(view, page.Links.Versions, CancellationToken.None);
+                Task confirmed = sent.ConfirmAsync(CancellationToken.None);
+                _pair.Time.Advance(TimeSpan.FromSeconds(confirmed.IsCompleted ? 0 : 1));
+                await confirmed;
                 Must(new Command { ChangeLink = new ChangeLink { Link = link.Id, Settled = { sent.Rows }, Peer = sent.Peer } });
             }
             catch (LinkException)
@@ -148,6 +152,24 @@ internal sealed class TestSite : ILinkPeer, IDisposable
                 // The rows stay due.
             }
         }
+
+        foreach (LinkRow link in Links().Where(one => one is { Site: true, Check: not null }))
+        {
+            var rows = new LinkRows(new LinkSender(Store, TargetOf, _pair.Time), link.Id);
+            Task step = LinkComparison.StepAsync(rows, link.Check, _pair.Time, CancellationToken.None);
+            if (await Record.ExceptionAsync(() => step) is not LinkException)
+                await step;
+        }
+    }
+
+    /// <summary>Checks that the log gives the same rows in one batch. With GOLDEN_LOGS=FOLDER it is written there.</summary>
+    public void WriteGoldenLog(string prefix)
+    {
+        using var replay = new Bench(initialise: false);
+        replay.Store.Apply(Bench.Log);
+        Assert.Equal(GoldenLog.HashOf(Bench.Store), GoldenLog.HashOf(replay.Store));
+        if (Environment.GetEnvironmentVariable("GOLDEN_LOGS") is { } folder)
+            new GoldenLog(GoldenLog.HashOf(replay.Store), Bench.Log).Write(Path.Combine(folder, $"{prefix}-{Name}.log.gz"));
     }
 
     public IList<LinkRow> Links() => Bench.Ask(new Query { ListLinks = new ListLinks() }).Links.Links;
@@ -166,6 +188,9 @@ internal sealed class TestSite : ILinkPeer, IDisposable
         Bench.Dispose();
         Masters.Dispose();
     }
+
+    private ILinkTarget TargetOf(RemoteRow remote)
+        => _target ??= Sender.Ahead(new HistoryCheckedTarget(Store, remote, Parts.Open(remote), Store, _pair.Time));
 
     private sealed class Line(SitePair pair, RemoteRow remote) : ILinkPeer
     {

@@ -113,6 +113,21 @@ public sealed class StandbyDoorSpecs : IAsyncLifetime
         Assert.Equal(200, (await health.SendAsync()).Status);
     }
 
+    [Fact]
+    public async Task Health_check_with_site_ids_should_fail_at_another_cluster_and_at_a_test_copy()
+    {
+        QueryResult own = await _door.Store.QueryAsync(new Query { GetCluster = new GetCluster() }, default);
+        string both = $"site=00ff,{Convert.ToHexStringLower(own.Cluster.ClusterId.Span)}";
+        await WatchAsync();
+        Assert.Equal((200, 503, 503), (await StatusAsync(both), await StatusAsync("site=00ff"), await StatusAsync("site=")));
+
+        await RunAsync(SafetyHolds.Place(SafetyHolds.JobsName, "restored"));
+        Assert.Equal((200, 503), (await StatusAsync(), await StatusAsync(both)));
+
+        async Task<int> StatusAsync(params string[] query)
+            => (await (_door.Call("GET", "/_/health/primary") with { Key = null, Query = query }).SendAsync()).Status;
+    }
+
     private static S3Call Unsent(S3Call call, long bytes)
         => call with { Body = [], Length = bytes, Payload = "UNSIGNED-PAYLOAD", Unsigned = [("Expect", "100-continue")] };
 

@@ -25,7 +25,7 @@ internal sealed class BucketLinkSimulation : TwoClusters
         _sendsDeletes = World.Random.Chance(_judge.TargetTakesDeletes ? 900 : 400);
         East.Observe = West.Observe = applied =>
         {
-            OwnWrites.Check(applied);
+            Check(applied);
             _judge.Observe(applied);
         };
         East.Jobs = node => [SenderOf(node, target => target).Job];
@@ -70,7 +70,8 @@ internal sealed class BucketLinkSimulation : TwoClusters
     {
         _judge.ReadLinks();
         InvariantException.Check(
-            cluster == West || LinksOf(East).Links.All(link => link.Paused || link.State == LinkState.LinkRemoved),
+            cluster == West || cluster.IsSecretlyBehind
+                || LinksOf(East).Links.All(link => link.Paused || link.State == LinkState.LinkRemoved),
             "A restored cluster sends");
         Soon(Mend);
     }
@@ -93,7 +94,11 @@ internal sealed class BucketLinkSimulation : TwoClusters
             SetKey();
         }
 
-        Await(Unsent);
+        Await(() =>
+        {
+            Resume();
+            return Unsent() ?? (Array.Exists(Both, cluster => cluster.IsSecretlyBehind) ? "a rollback is not noticed" : null);
+        });
         foreach (LinkRow link in LinksOf(East).Links)
             Change(new ChangeLink { Link = link.Id, Check = new LinkCheck { Deep = World.Random.Chance(300) } });
         Await(() => LinksOf(East).Links.FirstOrDefault(link => link.Check is not null) is { } link
@@ -195,6 +200,12 @@ internal sealed class BucketLinkSimulation : TwoClusters
                 (isPlain ? _east : _west).Set(isPlain ? plan.Source : plan.Target, Versioning.Enabled);
         }
 
+        Resume();
+    }
+
+    private void Resume()
+    {
+        East.ReleaseHold();
         foreach (LinkRow link in LinksOf(East).Links.Where(link => link.Paused))
             Change(new ChangeLink { Link = link.Id, Paused = false });
     }

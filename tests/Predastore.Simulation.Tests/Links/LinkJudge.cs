@@ -85,8 +85,8 @@ internal sealed partial class LinkJudge(SimCluster source, SimCluster target)
     private bool KnowsTarget(LinkRow link)
     {
         MetadataReader rows = target.Rows;
-        return link.Peer is null
-            || (link.Peer.Origin == rows.Counters().Origin && link.Peer.BucketId == rows.Bucket(link.Target)?.Id);
+        return !target.IsSecretlyBehind && (link.Peer is null
+            || (link.Peer.Origin == rows.Counters().Origin && link.Peer.BucketId == rows.Bucket(link.Target)?.Id));
     }
 
     private bool IsOf(InletRow inlet, LinkTerms terms) => inlet.Source == terms.Link.Bucket && inlet.Bucket == terms.Link.Target

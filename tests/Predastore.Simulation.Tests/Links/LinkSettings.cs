@@ -50,6 +50,12 @@ internal enum LinkTrouble
 
     /// <summary>Clients of the target write, lock and delete too.</summary>
     TargetClients,
+
+    /// <summary>A cluster goes back to a snapshot of its machines, and does not know it.</summary>
+    Rollbacks,
+
+    /// <summary>A snapshot of a cluster runs beside it for a while, and has clients of its own.</summary>
+    Clones,
 }
 
 /// <summary>What a seed of two clusters draws. Even seeds are sites, and odd ones have links between buckets.</summary>
@@ -87,6 +93,7 @@ internal sealed record LinkSettings(
             PlantedBug.LinkedMarkerExpiredEarly => [LinkTrouble.Lifecycle, LinkTrouble.Loss, LinkTrouble.Keys],
             PlantedBug.PendingVersionExpired => [LinkTrouble.Lifecycle],
             PlantedBug.ReplacedNullForgotten => [LinkTrouble.Cuts],
+            PlantedBug.RollbackNotDetected => [LinkTrouble.Rollbacks, LinkTrouble.Buckets],
             > PlantedBug.SwitchNotDrained => [LinkTrouble.Admin, LinkTrouble.Cuts],
             _ => [],
         };

@@ -49,6 +49,23 @@ internal sealed class SimCluster : IDisposable
             Must(new Command { RaiseLevel = new RaiseLevel { Level = level, Origin = StampClock.NewOrigin() } });
     }
 
+    /// <summary>A clone from a snapshot. It shares the stored bytes.</summary>
+    public SimCluster(SimCluster original, IKvView snapshot)
+    {
+        (_world, Name, Bytes, Original) = (original._world, $"clone of {original.Name}", original.Bytes, original);
+        (_rows, Nodes, Ledger) = (Load(snapshot), [new(_world, this), new(_world, this)], new Ledger(this));
+        Jobs = original.Jobs;
+    }
+
+    /// <summary>Null unless this is a clone.</summary>
+    public SimCluster? Original { get; }
+
+    /// <summary>True from a rollback until either cluster has had the chance to notice it.</summary>
+    public bool IsSecretlyBehind { get; set; }
+
+    /// <summary>Counts them. No connection survives one.</summary>
+    public int Rollbacks { get; private set; }
+
     public string Name { get; }
 
     public MemoryBytes Bytes { get; }
@@ -163,11 +180,44 @@ internal sealed class SimCluster : IDisposable
         };
     }
 
+    /// <summary>Takes a snapshot of all machines, and returns what rolls back to it.</summary>
+    public Action Snapshot()
+    {
+        (IKvView view, Action rollBack) = (_rows.View(), Ledger.Backup());
+        return () =>
+        {
+            _rows.Dispose();
+            (_rows, IsSecretlyBehind, Rollbacks) = (Load(view), true, Rollbacks + 1);
+            Restores++;
+            rollBack();
+            Crash(1);
+            Crash(0);
+        };
+    }
+
+    /// <summary>What <c>s3d admin recovery resume</c> does about the hold.</summary>
+    public void ReleaseHold()
+    {
+        if (HoldRows.Read(Rows).PausesJobs)
+            Must(SafetyHolds.Release(SafetyHolds.JobsName));
+    }
+
     public void Dispose()
     {
         _rows.Dispose();
         _database.Dispose();
         _term.Dispose();
+    }
+
+    private MetadataStore Load(IKvView view)
+    {
+        var batch = new KvBatch();
+        using IKvCursor cursor = view.Cursor();
+        for (cursor.Seek([]); cursor.Valid; cursor.Next())
+            batch.Put(cursor.Key.ToArray(), cursor.Value.ToArray());
+        _database = new WatchedKv(new MemoryKvFactory().Open("/state", NoLog));
+        _database.Write(batch, sync: false);
+        return new MetadataStore(_database);
     }
 
     private sealed class WatchedKv(IOrderedKv inner) : IOrderedKv

@@ -63,7 +63,14 @@ internal sealed class SimPeer(TwoClusters pair, SimNode from, string keyId) : IL
         _world.Digest.Add(head);
         _world.Trace(() => $"{from.Cluster.Name} sends {Brief.Of(request)}");
         var answer = new TaskCompletionSource<LinkAnswer>();
-        bool arrives = pair.LineFrom(from.Cluster).Carry(() => _world.Watch(ServeAsync(head, bytes, answer)), isRequest: true);
+        int rollbacks = _to.Rollbacks + from.Cluster.Rollbacks;
+        bool arrives = pair.LineFrom(from.Cluster).Carry(
+            () =>
+            {
+                if (rollbacks == _to.Rollbacks + from.Cluster.Rollbacks)
+                    _world.Watch(ServeAsync(head, bytes, answer));
+            },
+            isRequest: true);
         GiveUp(answer, arrives ? PatienceMs : _world.Random.Next(BreakMs));
         return await answer.Task.WaitAsync(cancel);
     }

@@ -98,6 +98,8 @@ internal sealed class SiteJudge(SimCluster east, SimCluster west)
     private void CheckChange(Applied applied, SiteRow row, SimCluster other, SlotChange change)
     {
         (SimCluster site, (Slot slot, SlotState? before, SlotState after)) = (applied.Cluster, change);
+        if (applied.Cause == Cause.Link && before is { IsLive: true, Row.DeleteMarker: false } && !after.IsLive)
+            CheckNotLastCopy(site, slot, before);
         Check(applied.Cause == Cause.Link || row.TakesWrites, $"{site.Name} is {row.Role}, and a client has changed {slot}");
         if (applied.Cause != Cause.Link || (before is not null && before.Row.BucketId != after.Row.BucketId))
             return;
@@ -122,6 +124,21 @@ internal sealed class SiteJudge(SimCluster east, SimCluster west)
             $"{site.Name} has removed {slot}, which nobody has deleted");
     }
 
+    // An operator's rollback may destroy a write, and a client may delete or replace it. The system itself must not.
+    private void CheckNotLastCopy(SimCluster site, Slot slot, SlotState removed)
+    {
+        SimCluster[] both = [east, west];
+        Check(
+            both.SelectMany(one => one.Ledger.Ever).Any(IsDeletion)
+                || both.Any(one => one.Ledger.Slots.Keys.Any(place => Held(one, place)?.Core == removed.Core)),
+            $"{site.Name} has destroyed the last copy of {slot}, which was {removed}");
+
+        // Without versioning, any later write or deletion of the key replaces the version.
+        bool IsDeletion(SlotChange change) => change.After.Cause != Cause.Link && change.After.Core != removed.Core
+            && (change.Before?.Core == removed.Core
+                || (change.Slot == slot && Stamp.IsBelow(removed.Row.Position, change.After.Row.Position)));
+    }
+
     // A restore may leave versions at the standby that the primary has deleted or lost. A comparison reports them.
     // That includes a deletion which a rejoin has undone, if the restore has lost the note of it.
     private bool IsForked(Slot slot)
@@ -143,9 +160,11 @@ internal sealed class SiteJudge(SimCluster east, SimCluster west)
     private void CheckPromise(SimCluster primary, SimCluster standby)
     {
         (SiteView view, SiteRow row) = (ViewOf(primary), standby.Rows.Site()!);
-        if (view.IsRestored || view.Row.Rejoin != RejoinPhase.RejoinNone || !row.Follows)
+        if (view.IsRestored || view.Row.Rejoin != RejoinPhase.RejoinNone || !row.Follows || primary.IsSecretlyBehind)
             return;
-        long promised = view.Row.PeerOrigin == standby.Rows.Counters().Origin ? view.UntilMs ?? 0 : 0;
+        long promised = view.Row.PeerOrigin == standby.Rows.Counters().Origin && !standby.IsSecretlyBehind
+            ? view.UntilMs ?? 0
+            : 0;
         (long untilMs, string who) = promised >= row.UntilMs ? (promised, primary.Name) : (row.UntilMs, standby.Name);
         List<(string Print, long AckedMs)> settings = _settings[primary];
         (int first, string has) = (settings.FindLastIndex(one => one.AckedMs < untilMs), SettingsOf(standby));

@@ -85,7 +85,9 @@ internal sealed class SiteSimulation : TwoClusters
     }
 
     private SiteParts PartsOf(SimNode node)
-        => new(node.Store, _masters[node.Cluster], node.Cluster.Bytes, remote => new SimPeer(this, node, remote.KeyId), node)
+        => new(
+            node.Store, _masters[node.Cluster.Original ?? node.Cluster], node.Cluster.Bytes,
+            remote => new SimPeer(this, node, remote.KeyId), node)
         {
             Administrator = SimClient.Owner,
         };
@@ -112,7 +114,7 @@ internal sealed class SiteSimulation : TwoClusters
 
     private void Observe(Applied applied)
     {
-        OwnWrites.Check(applied);
+        Check(applied);
         _judge.Observe(applied);
 
         // Each step of a switch or a rejoin is a row. A site dies just after some of them.
@@ -187,7 +189,9 @@ internal sealed class SiteSimulation : TwoClusters
             SiteView view = SiteJudge.ViewOf(site);
             if (view.IsRestored && Array.Find(Both, other => other.Rows.Site()!.Follows) is { } standby)
                 Promote(standby);
-            if (view.Row.Rejoin == RejoinPhase.RejoinAwaited)
+            if (view.IsQuiet && World.Random.Chance(500))
+                site.ReleaseHold();
+            if (view is { Row.Rejoin: RejoinPhase.RejoinAwaited } or { IsStandbyUnverified: true, Progress.Extra: > 0 })
                 Ask(site, "rejoin", control => control.RejoinAsync(false, default));
         }
 
@@ -206,6 +210,8 @@ internal sealed class SiteSimulation : TwoClusters
             return $"the sites are {string.Join(" and ", views.Select(view => Brief.Of(view.Page)))}";
         foreach (SimCluster site in Both)
         {
+            if (site.IsSecretlyBehind)
+                return $"the rollback of {site.Name} is not noticed";
             if (site.Rows.Links().Find(link => link is not { Due: 0, Check: null, State: LinkState.LinkActive }) is { } busy)
                 return $"a link of {site.Name} is not done: {Brief.Of(busy)}";
             if (site.Rows.Inlets().Find(inlet => inlet.Graves > 0) is { } inlet)

@@ -1,4 +1,5 @@
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Metadata.Storage;
 using Predastore.Actors.Replication;
 using Predastore.Simulation.Tests.Raft;
 
@@ -10,8 +11,12 @@ namespace Predastore.Simulation.Tests.Links;
 /// </summary>
 internal abstract class TwoClusters : IDisposable
 {
-    private const int RepairRoundsMax = 1_000;
+    private const int RepairRoundsMax = 1_000, OutageMs = 4_000;
 
+    private readonly List<SimCluster> _clones = [];
+
+    // Made since the last rollback. Whoever confirms one must have noticed it.
+    private readonly HashSet<ulong> _freshTokens = [];
     private readonly SimLine _fromEast;
     private readonly SimLine _fromWest;
 
@@ -52,9 +57,9 @@ internal abstract class TwoClusters : IDisposable
         }
     }
 
-    public SimCluster Other(SimCluster cluster) => cluster == East ? West : East;
+    public SimCluster Other(SimCluster cluster) => (cluster.Original ?? cluster) == East ? West : East;
 
-    public SimLine LineFrom(SimCluster cluster) => cluster == East ? _fromEast : _fromWest;
+    public SimLine LineFrom(SimCluster cluster) => (cluster.Original ?? cluster) == East ? _fromEast : _fromWest;
 
     /// <summary>What a gate does with a request whose signature is right.</summary>
     public virtual Task<LinkAnswer> AnswerAsync(SimNode gate, LinkKeyRow key, LinkRequest request, Stream body)
@@ -62,6 +67,7 @@ internal abstract class TwoClusters : IDisposable
 
     public virtual void Dispose()
     {
+        _clones.ForEach(clone => clone.Dispose());
         East.Dispose();
         West.Dispose();
         World.Dispose();
@@ -70,7 +76,10 @@ internal abstract class TwoClusters : IDisposable
     protected static LinkPage LinksOf(SimCluster cluster) => cluster.Answer(new Query { ListLinks = new ListLinks() }).Links;
 
     protected LinkSender SenderOf(SimNode node, Func<ILinkTarget, ILinkTarget> wrap) => new(
-        node.Store, remote => wrap(new PeerTarget(node.Store, new SimPeer(this, node, remote.KeyId), node.Cluster.Bytes)), node);
+        node.Store,
+        remote => wrap(
+            new HistoryCheckedTarget(node.Store, remote, new SimPeer(this, node, remote.KeyId), node.Cluster.Bytes, node)),
+        node);
 
     /// <summary>Sets the clusters up, and starts the clients and the troubles of this kind of simulation.</summary>
     protected abstract void Start();
@@ -80,6 +89,22 @@ internal abstract class TwoClusters : IDisposable
 
     /// <summary>A cluster has just gone back to a backup.</summary>
     protected abstract void Restored(SimCluster cluster);
+
+    /// <summary>Checks what holds for sites and for links of buckets alike.</summary>
+    protected void Check(Applied applied)
+    {
+        OwnWrites.Check(applied);
+        bool isAlarm = applied.Command.MarkRollback is not null
+            || applied.Command.ChangeHistory?.Confirm is { TargetBehindMs: not 0 };
+        InvariantException.Check(
+            !isAlarm || East.Rollbacks + West.Rollbacks > 0
+                || (applied.Command.MarkRollback is null && World.Settings.Has(LinkTrouble.Keys)),
+            $"{applied.Cluster.Name} reports a rollback, and there was none");
+        if (applied.Command.ChangeHistory?.Begin is { } begun)
+            _freshTokens.Add(begun.Nonce);
+        if (applied.Command.ChangeHistory?.Confirm is { } confirmed && _freshTokens.Contains(confirmed.Nonce))
+            East.IsSecretlyBehind = West.IsSecretlyBehind = false;
+    }
 
     protected void Every(LinkTrouble trouble, int meanMs, Action action)
     {
@@ -136,6 +161,8 @@ internal abstract class TwoClusters : IDisposable
             World.Clock.After(World.Random.Next(5_000), () => cluster.Bytes.KeyringIsAway = false);
         }));
         Every(LinkTrouble.Restores, 25_000, () => At(AnyCluster, "takes a backup", Restore));
+        Every(LinkTrouble.Rollbacks, 20_000, () => At(AnyCluster, "gets a snapshot", RollBack));
+        Every(LinkTrouble.Clones, 15_000, () => At(AnyCluster, "gets a snapshot for a clone", Clone));
     }
 
     private void At(SimCluster cluster, string what, Action<SimCluster> action)
@@ -162,6 +189,61 @@ internal abstract class TwoClusters : IDisposable
         World.Note($"{cluster.Name} is {cluster.OffsetMs} ms ahead");
     }
 
+    private void RollBack(SimCluster cluster)
+    {
+        (Action rollBack, int restores) = (cluster.Snapshot(), cluster.Restores);
+        World.Clock.After(World.Random.Next(10_000), () =>
+        {
+            // Machines take longer to come back than a request waits.
+            LineFrom(East).Cut(OutageMs + World.Random.Next(3_000));
+            LineFrom(West).Cut(OutageMs + World.Random.Next(3_000));
+            World.Clock.After(OutageMs, () =>
+            {
+                if (World.Calm || cluster.Restores != restores)
+                    return;
+                World.Note($"{cluster.Name} is rolled back");
+                StopClones();
+                _freshTokens.Clear();
+                rollBack();
+                Restored(cluster);
+            });
+        });
+    }
+
+    // Nothing tells a clone from its original until one of them has made another token. So it starts after that.
+    private void Clone(SimCluster original)
+    {
+        (MetadataReader snapshot, int restores) = (original.Rows, East.Restores + West.Restores);
+        World.Clock.After(World.Random.Next(10_000), () =>
+        {
+            uint origin = snapshot.Counters().Origin;
+            string key = snapshot.Remotes().FirstOrDefault()?.KeyId ?? "";
+            if (World.Calm || restores != East.Restores + West.Restores
+                || NumberIn(Other(original).Rows, inbound: true) <= NumberIn(snapshot, inbound: false))
+                return;
+            World.Note($"a clone of {original.Name} starts");
+            var clone = new SimCluster(original, snapshot.View);
+            _clones.Add(clone);
+            foreach (BucketRow bucket in snapshot.NamedBuckets())
+            {
+                var delete = new DeleteVersions { Bucket = bucket.Name, BypassGovernance = true };
+                delete.Items.AddRange(original.Ledger.Live(bucket)
+                    .Select(state => new DeleteItem { Key = state.Row.Key, VersionId = VersionId.Format(state.Row) }));
+                clone.Apply(new Command { DeleteVersions = delete });
+                if (World.Random.Chance(500))
+                    clone.Apply(new Command { DeleteBucket = new DeleteBucket { Name = bucket.Name } });
+            }
+
+            clone.Lead();
+            World.Clock.After(4_000, StopClones);
+
+            ulong NumberIn(MetadataReader rows, bool inbound)
+                => HistoryRows.Find(HistoryRows.Read(rows), key, origin, inbound).Token.Number;
+        });
+    }
+
+    private void StopClones() => _clones.ForEach(clone => Array.ForEach(clone.Nodes, node => node.Alive = false));
+
     private void Restore(SimCluster cluster)
     {
         (Action restore, int restores) = (cluster.Backup(), cluster.Restores);
@@ -170,6 +252,7 @@ internal abstract class TwoClusters : IDisposable
             if (World.Calm || cluster.Restores != restores)
                 return;
             World.Note($"{cluster.Name} is restored");
+            StopClones();
             restore();
             Restored(cluster);
         });

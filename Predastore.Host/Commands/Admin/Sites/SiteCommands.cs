@@ -45,7 +45,9 @@ internal static class SiteCommands
     private static Command Switch(CommandContext context)
     {
         Option<bool> force = MoveFlags.Switch(
-            "--force", "Switch although multipart uploads are open, or the standby lacks targets of events or remotes.");
+            "--force",
+            "Switch although multipart uploads are open, the standby lacks targets of events or remotes, "
+            + "or it was restored and may hold deleted objects.");
         Option<uint> seconds = new("--drain-seconds")
         {
             Description = "Take writes again if the standby does not have everything after this time.",

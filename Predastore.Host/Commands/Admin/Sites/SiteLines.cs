@@ -32,6 +32,8 @@ internal static class SiteLines
             output.WriteLine("A rejoin is running. 's3d admin site report' shows how far it is.");
         if (site.SwitchGivenUp is { } why)
             output.WriteLine($"The last switch was given up. {SafeText.Line(why)}");
+        if (site is { Role: not "none", HealthCheck: { } url })
+            output.WriteLine($"Health check for a load balancer, with the same path at both sites: {url}");
 
         foreach (string warning in site.Warnings)
             output.WriteLine($"Warning: {SafeText.Line(warning)}");

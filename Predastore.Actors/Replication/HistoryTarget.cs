@@ -1,0 +1,46 @@
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Metadata.Storage;
+using Predastore.Actors.Objects;
+
+namespace Predastore.Actors.Replication;
+
+/// <summary>The target's half of <c>history.proto</c>. For one use.</summary>
+internal sealed class HistoryTarget(IObjectStore store, LinkKeyRow key, CancellationToken cancel)
+{
+    private const string Reason = "the other site has seen a later state of this site, which was rolled back or cloned";
+
+    /// <returns>The token that this cluster holds afterwards; null if it lacks the feature level.</returns>
+    public async Task<HistoryToken?> AnswerAsync(HistoryCall call)
+    {
+        HistoryToken token = call.Token ?? throw LinkReceiver.Malformed("it has no token");
+        token.KeyId = key.Id;
+        (QueryResult page, HistoryToken held) = await ReadAsync(token).ConfigureAwait(false);
+        (uint level, uint origin) = (page.Cluster.FeatureLevel, page.Counters.Origin);
+        if (level < Feature.RollbackDetection)
+            return null;
+
+        // A key for some buckets must not be able to pause the whole cluster.
+        List<Command> commands = [];
+        if (key.Site && (token.ProvesTargetBehind(held, origin) || call.Received.Any(one => IsForgotten(page, one))))
+            commands.AddRange(SafetyHolds.AfterRollback(Reason, level, origin, withDisks: true));
+        if (call.Forked || token.Replaces(held))
+            commands.Add(new Command { ChangeHistory = call.Forked ? new() { Fork = token } : new() { Accept = token } });
+
+        foreach (Command command in commands)
+            await store.ExecuteAsync(command, cancel).ConfigureAwait(false);
+
+        return commands.Count == 0 ? held : (await ReadAsync(token).ConfigureAwait(false)).Held;
+    }
+
+    // A site that was rolled back to a time before it was the primary makes no call that would show it.
+    private static bool IsForgotten(QueryResult page, HistoryToken sent) => sent.KeyId == page.Site.Remote?.KeyId
+        && HistoryRows.Find(page.Site.History, sent.KeyId, page.Counters.Origin, inbound: false).Token.ProvesSourceForked(sent);
+
+    private async Task<(QueryResult Page, HistoryToken Held)> ReadAsync(HistoryToken token)
+    {
+        var query = new Query { GetSite = new GetSite { HistoryKey = key.Id } };
+        QueryResult page = await store.QueryAsync(query, cancel).ConfigureAwait(false);
+        HistoryToken held = HistoryRows.Find(page.Site.History, key.Id, token.Origin, inbound: true).Token;
+        return (page, new HistoryToken(held) { TargetOrigin = page.Counters.Origin });
+    }
+}

@@ -1,0 +1,56 @@
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Objects;
+
+namespace Predastore.Actors.Replication;
+
+/// <summary>Replaces the bytes of a replica that the target cannot read. The version keeps its id and its locks.</summary>
+internal static class ReplicaRepair
+{
+    /// <summary>At the source: sends the object or part of a piece. True if the target can read it afterwards.</summary>
+    public static async Task<bool> SendAsync(
+        ILinkStore store, ILinkPeer peer, LinkView view, LinkPiece piece, CancellationToken cancel)
+    {
+        try
+        {
+            return await new StoredVersion(store, view.Bucket!, piece.Version)
+                .UseAsync(piece.Part, 0, long.MaxValue, StreamAsync, cancel).ConfigureAwait(false);
+        }
+        catch (Exception error) when (error is VersionGoneException or StoreException { Failure: StoreFailure.Damaged })
+        {
+            return false;
+        }
+
+        async Task<bool> StreamAsync(Stream bytes, long length, CancellationToken token)
+        {
+            using var body = new LinkBody(bytes, view.PaceAsync);
+            var repair = new LinkRepair { Head = view.Head, Piece = piece };
+            var request = new LinkRequest { Repair = repair, BodyBytes = (ulong)length + LinkBody.TrailerBytes };
+            return (await peer.CallAsync(request, body, token).ConfigureAwait(false)).Same;
+        }
+    }
+
+    /// <summary>At the target. It never replaces bytes that it can read.</summary>
+    public static async Task<LinkAnswer> TakeAsync(
+        ILinkStore store, LinkKeyRow key, BucketRow bucket, LinkRequest request, Stream body, CancellationToken cancel)
+    {
+        if (request.Repair.Piece is not { Version: { Position: not null } name } piece || store.FeatureLevel < Feature.DataRepair)
+            throw LinkReceiver.Malformed("it names no version to repair");
+
+        var query = new GetVersion { Bucket = bucket.Name, Key = name.Key, VersionId = VersionId.Format(name) };
+        (query.PartNumber, query.WithData) = (piece.Part, true);
+        QueryResult found = await store.QueryAsync(new Query { GetVersion = query }, cancel).ConfigureAwait(false);
+        Part? part = piece.Part > 0 ? found.Parts.FirstOrDefault() : null;
+        if (found is not { Code: ResultCode.ResultOk, Version: { } row } || found.Bucket.Id != bucket.Id
+            || !row.Position.Equals(name.Position) || !(row.Replica || key.Site)
+            || (part?.Data ?? found.Data) is not { } data || request.BodyBytes != data.Size + LinkBody.TrailerBytes)
+            return new LinkAnswer();
+        if (await store.IsReadableAsync(bucket, data, cancel).ConfigureAwait(false))
+            return new LinkAnswer { Same = true };
+
+        // Disks may only be offline. So a source that could not delete the version must prove that these are its bytes.
+        bool isTrusted = key.Site || (key.Deletes && row is { LegalHold: false, Retention: null });
+        using var bytes = new CheckedLinkBody(body, (long)data.Size, isTrusted ? null : part?.Row.Etag ?? row.Etag);
+        CommandResult result = await store.ReplaceDataAsync(bucket, data, bytes, cancel).ConfigureAwait(false);
+        return new LinkAnswer { Same = result.Code == ResultCode.ResultOk };
+    }
+}
