@@ -166,6 +166,16 @@ internal sealed class NodeReplica : IDisposable
         _raftMetrics.Dispose();
     }
 
+    /// <summary>The commands that recover the replica of a node.</summary>
+    public static RecoveryAdvice AdviceOf(ClusterNodeSettings settings, string folder) => new(settings.System.Node)
+    {
+        Target = settings.RestoreOptions,
+        Directories = () => settings.StorageFolders.Values.Select(MirrorSettings.CopyOn).Prepend(folder)
+            .Where(copy => Directory.Exists(ReplicaFolder.JournalOf(copy)) || Directory.Exists(ReplicaFolder.StateOf(copy))),
+        HasCopyOnDisks = () => settings.StorageFolders.Values.Select(disk => Path.Combine(disk, StoredCopy.RootName))
+            .Any(copies => Directory.Exists(copies) && StrayFiles.OtherNamesIn(copies).Any()),
+    };
+
     private static RaftReplica Open(RecoveryAdvice advice, RaftReplicaSettings settings)
     {
         try
@@ -177,15 +187,6 @@ internal sealed class NodeReplica : IDisposable
             throw new IdentityException(error.Fault, advice.For(error.Message, isSoleVoter: settings.DbNodes.Count == 1));
         }
     }
-
-    private static RecoveryAdvice AdviceOf(ClusterNodeSettings settings, string folder) => new(settings.System.Node)
-    {
-        Target = settings.RestoreOptions,
-        Directories = () => settings.StorageFolders.Values.Select(MirrorSettings.CopyOn).Prepend(folder)
-            .Where(copy => Directory.Exists(ReplicaFolder.JournalOf(copy)) || Directory.Exists(ReplicaFolder.StateOf(copy))),
-        HasCopyOnDisks = () => settings.StorageFolders.Values.Select(disk => Path.Combine(disk, StoredCopy.RootName))
-            .Any(copies => Directory.Exists(copies) && StrayFiles.OtherNamesIn(copies).Any()),
-    };
 
     private static string RoleOf(RaftStatus replica) => replica.Phase switch
     {

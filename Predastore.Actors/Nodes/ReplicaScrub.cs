@@ -16,7 +16,8 @@ namespace Predastore.Actors.Nodes;
 /// warns, until a pass has found all copies sound.
 /// </summary>
 internal sealed class ReplicaScrub(
-    RaftReplica replica, MetadataMachine machine, ReplicaMirror? mirror, IDisk disk, IOrderedKvFactory databases, TimeProvider time)
+    RaftReplica replica, MetadataMachine machine, ReplicaMirror? mirror, IDisk disk, IOrderedKvFactory databases,
+    TimeProvider time)
 {
     public const string JobName = "scrub of the metadata";
 
@@ -40,7 +41,7 @@ internal sealed class ReplicaScrub(
         if (replica.Group.Status is { Phase: RaftPhase.Running, Readable: true } && IsDue(settings))
         {
             await Task.Factory.StartNew(() => Run(settings, round), round.Cancel, TaskCreationOptions.LongRunning,
-                TaskScheduler.Default).ConfigureAwait(false);
+                TaskScheduler.Default).WaitAsync(round.Cancel).ConfigureAwait(false);
         }
 
         if (_fault is { } fault)
@@ -54,7 +55,8 @@ internal sealed class ReplicaScrub(
         if (_fault is { } fault)
             return time.GetElapsedTime(fault.At).TotalSeconds >= Math.Min(RetryMax.TotalSeconds, Math.Pow(3, fault.Count - 1));
         _verifiedMs ??= _file.Read().EndedMs;
-        return Math.Abs(NowMs - _verifiedMs.Value) >= Math.Min(PeriodMax.TotalMilliseconds, settings.ScrubPeriod.TotalMilliseconds);
+        return Math.Abs(NowMs - _verifiedMs.Value)
+            >= Math.Min(PeriodMax.TotalMilliseconds, settings.ScrubPeriod.TotalMilliseconds);
     }
 
     private void Run(MaintenanceSettings settings, JobRound round)
@@ -67,7 +69,7 @@ internal sealed class ReplicaScrub(
             {
                 round.Cancel.WaitHandle.WaitOne(TimeSpan.FromSeconds((double)bytes / settings.ScrubBytesPerSecondMax));
                 round.Cancel.ThrowIfCancellationRequested();
-            });
+            }, round.Cancel);
             if (fault is null)
                 Finish(copies, round);
         }
@@ -79,9 +81,13 @@ internal sealed class ReplicaScrub(
         _fault = fault is null ? null : (fault, (_fault?.Count ?? 0) + 1, time.GetTimestamp());
     }
 
-    private string? VerifyAndRepair(string[] copies, Action<int> read)
+    private string? VerifyAndRepair(string[] copies, Action<int> read, CancellationToken cancel)
     {
-        ReplicaCheck[] damaged = [.. copies.Select(copy => ReplicaCheck.Of(copy, Expected, read)).Where(check => check.Damage is not null)];
+        // This throws if the disk is not mounted, so that no repair writes into its mount point.
+        string? found = replica.Folder.RepairFiles(disk, copies);
+        ReplicaCheck[] damaged =
+            [.. copies.Select(copy => ReplicaCheck.Of(copy, Expected, read)).Where(check => check.Damage is not null)];
+        cancel.ThrowIfCancellationRequested();
 
         // The last member cannot be dropped. It should be one with a sound state, because the journal is in memory too.
         foreach (ReplicaCheck check in damaged.OrderBy(check => check.State is null))
@@ -91,14 +97,28 @@ internal sealed class ReplicaScrub(
 
             // The repair of a state reads the journal again, so it waits for the pass after that of the journal.
             if (check.Journal is not null)
-                replica.Rewrite(new JournalRewrite(disk, databases, ReplicaFolder.JournalOf(check.Directory), replica.Self.Incarnation));
+                RewriteJournal(check);
             else
                 machine.ReportDamage(check.StateName, check.State!);
         }
 
         mirror?.RepairStamps();
-        string? found = replica.Folder.RepairFiles(disk, mirror?.MemberDirectories ?? copies) ?? damaged.FirstOrDefault()?.Damage;
+        found ??= damaged.FirstOrDefault()?.Damage;
         return found is null ? null : $"a copy of the metadata is damaged, and is being repaired: {found}";
+    }
+
+    private void RewriteJournal(ReplicaCheck check)
+    {
+        // A disk that damages one journal after the other must not fill the quarantine.
+        if (check.State is null)
+            TrimQuarantine(check.Directory);
+        replica.Rewrite(new JournalRewrite(disk, databases, ReplicaFolder.JournalOf(check.Directory), replica.Self.Incarnation));
+    }
+
+    private void TrimQuarantine(string verified)
+    {
+        if (replica.Group.Status is { Readable: true, Leader: not null } && !machine.MayBeOutdated)
+            new Quarantine(disk, verified).Trim();
     }
 
     private (string Name, ulong BaseIndex) Expected()
@@ -111,8 +131,7 @@ internal sealed class ReplicaScrub(
     private void Finish(string[] copies, JobRound round)
     {
         _verifiedMs = NowMs;
-        if (replica.Group.Status is { Readable: true, Leader: not null } && !machine.MayBeOutdated)
-            Array.ForEach(copies, copy => new Quarantine(disk, copy).Trim());
+        Array.ForEach(copies, TrimQuarantine);
         round.Progress = new($"{(copies.Length == 1 ? "1 copy" : $"{copies.Length} copies")} verified at {time.GetUtcNow():u}");
         try
         {

@@ -41,7 +41,8 @@ internal sealed partial class ReplicaLoop
         if (_rewriteDue && Applied >= _node.Log.BaseIndex)
         {
             _rewriteDue = false;
-            _host.Persist(Compaction.Event(_node.Log, _node.Log.BaseIndex, _node.Term, _node.VotedFor, _folder), static () => { });
+            JournalEvent whole = Compaction.Event(_node.Log, _node.Log.BaseIndex, _node.Term, _node.VotedFor, _folder);
+            _host.Persist(whole, static () => { });
         }
 
         ulong? to = _settings.Compaction.Times(_state.Scale).Due(_node.Log, Applied, LastUnneededInMemory());

@@ -10,7 +10,8 @@ internal static class RestoreOptions
     {
         IEnumerable<string> target = node is { Cluster.IsAlone: true, DiskOfDb: not null }
             ? ["--server", .. node.Storages.Select(storage => Parent(Parent(storage.Folder)))]
-            : ["--config", Path.GetFullPath(node.Cluster.Source), "--node", $"{node.Node}", "--base-path", Parent(node.NodeFolder)];
+            : ["--config", Path.GetFullPath(node.Cluster.Source), "--node", $"{node.Node}",
+                "--base-path", Parent(node.NodeFolder)];
         IEnumerable<string> keys = node.MasterKeyFiles.SelectMany(file => new[] { "--encryption-key-file", file });
         return string.Join(' ', target.Concat(keys).Select(RecoveryAdvice.Quote));
     }

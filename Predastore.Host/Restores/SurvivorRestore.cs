@@ -22,9 +22,14 @@ internal static class SurvivorRestore
             OtherNodes = RestoreInput.MoveOthersAway,
         };
         ExitCode code = await restorer.RunAsync(target, input, cancel);
-        return best.Losses.Count == 0 ? code : throw new StartupException(
-            "the store can start, but the metadata listed above could not be recovered. Check users, policies and bucket "
-            + "settings. The damaged files were kept, and a restore with --from-disks or from a backup is still possible");
+        if (best is { Losses.Count: 0, JournalDamage: null })
+            return code;
+        string loss = best.Losses.Count > 0
+            ? "the metadata listed above could not be recovered. Check users, policies and bucket settings"
+            : "its journal was damaged, so the newest acknowledged changes may be missing";
+        throw new StartupException(
+            $"the store can start, but {loss}. The damaged files were kept, and a restore with --from-disks or from a backup "
+            + "is still possible", ExitCode.Failed);
     }
 
     private static IEnumerable<string> Describe(ReplicaRemains best)

@@ -54,13 +54,23 @@ internal sealed class Survivors : IDisposable
         _copies.ForEach(one => new FileDisk().DeleteDirectory(one.Copy));
     }
 
+    // A restore moves a replica into a subdirectory, and a mirror member beside its directory.
+    private static string[] SetAsideFrom(string folder)
+    {
+        string path = Path.TrimEndingDirectorySeparator(Path.GetFullPath(folder));
+        return [.. Find(path, ""), .. Find(Path.GetDirectoryName(path), Path.GetFileName(path) + "-")];
+
+        static string[] Find(string? parent, string name)
+            => Directory.Exists(parent) ? Directory.GetDirectories(parent, $"{name}{MirrorSettings.SetAsidePrefix}*") : [];
+    }
+
     private static void Copy(string from, string to)
     {
         PrivateFile.CreateFolder(to);
 
         // The history can have many GiB, and a restore does not read it.
-        foreach (string name in new FileDisk().List(from).Where(
-            name => name != HistorySettings.FolderName && !name.StartsWith(MirrorSettings.SetAsidePrefix, StringComparison.Ordinal)))
+        foreach (string name in new FileDisk().List(from).Where(name => name != HistorySettings.FolderName
+            && !name.StartsWith(MirrorSettings.SetAsidePrefix, StringComparison.Ordinal)))
         {
             (string source, string target) = (Path.Combine(from, name), Path.Combine(to, name));
             if (Directory.Exists(source))
@@ -111,6 +121,13 @@ internal sealed class Survivors : IDisposable
 
     private void Add(string folder, string copy)
     {
+        if (!ReplicaRemains.IsAt(new FileDisk(), folder) && SetAsideFrom(folder) is [_, ..] moved)
+        {
+            throw new StartupException(
+                $"an earlier restore has moved the metadata of {folder}; name {string.Join(" or ", moved)} instead",
+                ExitCode.Usage);
+        }
+
         if (!Directory.Exists(folder))
         {
             throw new StartupException(
@@ -134,7 +151,8 @@ internal sealed class Survivors : IDisposable
     // A sole voter may be restored from a sound directory too: that is how an outdated one is accepted.
     private void RequireLoss()
     {
-        if (Best is not { Members: { Voters.Length: > 1 and int voters } members, SoundVoters: var here } || here.Count < members.Quorum)
+        (int voters, IReadOnlyList<uint> here) = (Best.Members.Voters.Length, Best.SoundVoters);
+        if (voters <= 1 || here.Count < Best.Members.Quorum)
             return;
         throw new StartupException(
             $"{here.Count} of {voters} voters are here and sound, so nothing is lost: start node "

@@ -26,7 +26,8 @@ public sealed class ReplicaRemains : IDisposable
         StateRemains[] states = [.. directories.SelectMany(directory => directory.States)];
         (StateRemains? state, JournalRemains journal) = Choose(states, journals);
         (Id, Members) = (directories.First(directory => directory.Journals.Contains(journal)).Id, journal.Members);
-        SoundVoters = [.. directories.Where(one => one.CanStart && Members.IsVoter(one.Id)).Select(one => one.Id.Node).Distinct()];
+        SoundVoters = [.. directories.Where(one => one.CanStart && Members.IsVoter(one.Id))
+            .Select(one => one.Id.Node).Distinct()];
         JournalDamage = journal.Damage;
         if (state is { IsSound: false })
             Salvage(databases, scratch, state, states, journal);

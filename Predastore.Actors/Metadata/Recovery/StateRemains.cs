@@ -104,5 +104,6 @@ internal sealed class StateRemains : IDisposable
         }
     }
 
-    private bool HidesTables() => _view is not null && _view.Tables().Count < System.IO.Directory.GetFiles(Directory, "*.sst").Length;
+    private bool HidesTables()
+        => _view is not null && _view.Tables().Count < System.IO.Directory.GetFiles(Directory, "*.sst").Length;
 }

@@ -26,8 +26,8 @@ internal sealed class StateDirectories(string root, IDisk disk, IOrderedKvFactor
     {
         if (AppliedOf(view) is var applied && applied < needed)
         {
-            throw new KvException(KvFailure.Damaged, (applied == 0 ? $"{path} is missing or empty" : $"{path} ends at entry {applied}")
-                + $", and the journal begins only after entry {needed}");
+            string what = applied == 0 ? "is missing or empty" : $"ends at entry {applied}";
+            throw new KvException(KvFailure.Damaged, $"{path} {what}, and the journal begins only after entry {needed}");
         }
     }
 
@@ -42,7 +42,8 @@ internal sealed class StateDirectories(string root, IDisk disk, IOrderedKvFactor
     {
         // A state is deleted only after the journal has named its successor.
         string[] others = [.. Names().Where(other => other != name)];
-        return !disk.Exists(PathOf(name)) && Array.Find(others, other => NumberOf(other) > NumberOf(name) && Tables(other) > 0) is { } newer
+        return !disk.Exists(PathOf(name))
+            && Array.Find(others, other => NumberOf(other) > NumberOf(name) && Tables(other) > 0) is { } newer
             ? throw new JournalDamagedException($"it is outdated, because it names {name}, which {PathOf(newer)} has replaced")
             : others;
     }

@@ -130,7 +130,7 @@ public sealed class ReplicaFolder
     {
         lock (_writing)
         {
-            if (Identity is not { } identity || copies.Select(DamageOf).FirstOrDefault(found => found is not null) is not { } damage)
+            if (Identity is not { } identity || copies.Select(DamageOf).OfType<string>().FirstOrDefault() is not { } damage)
                 return null;
             RequireOwn(identity);
             WriteCluster(identity.ClusterId, identity.Initial);
@@ -170,7 +170,7 @@ public sealed class ReplicaFolder
     {
         try
         {
-            if (IdentityFile.TryRead(_disk, _path, identity.ClusterId, IdentityKind.Replica, Node) is not null)
+            if (IdentityFile.TryRead(_disk, _path, identity.ClusterId, IdentityKind.Replica, Node)?.Incarnation == Self.Incarnation)
                 return;
         }
         catch (IdentityException error) when (error.Fault == IdentityFault.Damaged)
@@ -179,7 +179,7 @@ public sealed class ReplicaFolder
             return;
         }
 
-        throw Lost($"{_path} lacks the file '{IdentityFile.Name}': mount its disk, or put the file back");
+        throw Lost($"{_path} lacks this replica's file '{IdentityFile.Name}': mount its disk, or put the file back");
     }
 
     private void WriteCluster(Guid clusterId, Membership initial) => Write(ClusterName, new BootstrapAnswer

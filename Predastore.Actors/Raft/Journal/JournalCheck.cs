@@ -32,6 +32,9 @@ internal static class JournalCheck
     // Checks all events, and returns those of the replica.
     private static List<JournalRecord> Events(string directory, IKvView? view, long? synced)
     {
+        // An empty journal made here would displace the complete one that is about to take this name.
+        if (view is null && Directory.Exists(JournalRewrite.NextOf(directory)))
+            throw new KvException(KvFailure.Io, $"the replacement of {directory} was not finished: restart the node");
         try
         {
             JournalEnd.Require(new FileDisk(), directory, JournalRows.BatchesOf(view?.Get(JournalRows.BatchesKey)), synced);

@@ -46,7 +46,8 @@ internal static class StateRebuild
             byte[] buffer = new byte[BufferBytes];
             while (source.Read(buffer) is > 0 and int count)
                 sink.Write(buffer.AsSpan(0, count));
-            return new() { Index = index, Term = term, Configuration = log.MembershipAt(index).ToWire(), Folder = sink.Complete() };
+            Configuration members = log.MembershipAt(index).ToWire();
+            return new SnapshotMeta { Index = index, Term = term, Configuration = members, Folder = sink.Complete() };
         }
     }
 }

@@ -90,8 +90,8 @@ public sealed class ReplicaFileSpecs(ITestOutputHelper output)
             sink.Write(BytesOf(remains.TakeState()));
             machine.Install(sink.Complete());
             QueryResult[] found = [.. Enumerable.Range(0, StoredReplica.Objects)
-                .Select(key => machine.Answer(new Query { GetVersion = new() { Bucket = "b", Key = $"k{key:000}", WithData = true } }))
-                .Where(result => result.Code == ResultCode.ResultOk)];
+                .Select(key => new Query { GetVersion = new() { Bucket = "b", Key = $"k{key:000}", WithData = true } })
+                .Select(query => machine.Answer(query)).Where(result => result.Code == ResultCode.ResultOk)];
 
             output.WriteLine($"{share:0.00}: {found.Length} objects. {string.Join(' ', remains.Losses.Take(2))}");
             Assert.InRange(found.Length, StoredReplica.Objects - (remains.Losses.Count == 0 ? 0 : 50), StoredReplica.Objects);

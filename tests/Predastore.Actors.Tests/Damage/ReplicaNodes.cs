@@ -12,7 +12,7 @@ using Xunit;
 
 namespace Predastore.Actors.Tests.Damage;
 
-/// <summary>Whole nodes in this process, whose journals are cut early. Node 1 has two disks, and the others are witnesses.</summary>
+/// <summary>Nodes in this process whose journals are cut early. Node 1 has two disks, and the others are witnesses.</summary>
 internal sealed class ReplicaNodes(int count, bool mirrors = false) : IAsyncDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
@@ -40,7 +40,8 @@ internal sealed class ReplicaNodes(int count, bool mirrors = false) : IAsyncDisp
                 System = _cluster.Settings(node) with { StorageNodes = first.System.StorageNodes },
                 DataEndpoint = new IPEndPoint(IPAddress.Parse($"{_cluster.Net}.{node}"), _cluster.Port + 1),
                 DataHost = $"{_cluster.Net}.{node}",
-                Peers = _cluster.Nodes.Keys.ToDictionary(one => one, one => new Peer(one, $"{_cluster.Net}.{one}", _cluster.Port + 1)),
+                Peers = _cluster.Nodes.Keys
+                    .ToDictionary(one => one, one => new Peer(one, $"{_cluster.Net}.{one}", _cluster.Port + 1)),
                 Hub = _hub,
                 ReplicaFolder = this[$"db-{node}"],
                 StorageFolders = node == 1 ? first.StorageFolders : new Dictionary<uint, string>(),
@@ -70,7 +71,7 @@ internal sealed class ReplicaNodes(int count, bool mirrors = false) : IAsyncDisp
     {
         await StartAsync();
         await UntilAsync("the first scrub, and a copy on the disks", () => _nodes.All(node => ScrubOf(node) is not null)
-            && this[1].Jobs.States.Any(job => job.Progress?.Text.Contains("current on storage 1, 2", StringComparison.Ordinal) == true));
+            && this[1].Jobs.States.Any(job => job.Progress?.Text.Contains("current on storage 1, 2") == true));
         while (_buckets < 45)
             await WriteAsync();
         await UntilAsync("cut journals", () => _nodes.All(node => IsCut(this[$"db-{node.Node}/journal"])));
@@ -85,6 +86,7 @@ internal sealed class ReplicaNodes(int count, bool mirrors = false) : IAsyncDisp
     /// <summary>Scrubs as the admin command does, and waits until every node has found all its copies sound.</summary>
     public async Task ScrubAsync()
     {
+        await UntilAsync("the job", () => _nodes.All(node => node.Jobs.States.Any(job => job.Name == ReplicaScrub.JobName)));
         string?[] before = [.. _nodes.Select(ScrubOf)];
         await this[1].Scrubs.BeginAsync([], default);
         await UntilAsync("a clean scrub", () => _nodes.Zip(before).All(one => ScrubOf(one.First) != one.Second

@@ -45,6 +45,13 @@ public sealed class ReplicaRepairSpecs
     {
         await using var nodes = new ReplicaNodes(1, mirrors: true);
         await nodes.FillAsync();
+
+        // If no member is sound, the state comes from the copy on the data disks.
+        string[] members = ["db-1", "disk-1/metadata", "disk-2/metadata"];
+        Array.ForEach(members, nodes.FlipState);
+        await nodes.ScrubAsync();
+        await nodes.StartAsync();
+
         nodes.FlipState("disk-1/metadata");
         nodes.FlipState("disk-2/metadata");
         await nodes.ScrubAsync();
@@ -73,7 +80,8 @@ public sealed class ReplicaRepairSpecs
         await nodes.LaunchAsync();
         await nodes.UntilAsync("advice", () => all.All(db => nodes.HasLogged($"--from {nodes[db]} "))
             && Enumerable.Range(1, 3).All(node => nodes[node].Reports.Own().Replica.Reason.Contains("s3d restore")));
-        Assert.All(all, db => Assert.NotEmpty(Directory.GetDirectories(nodes[$"{db}/quarantine"], "state-*", SearchOption.AllDirectories)));
+        Assert.All(all, db => Assert.NotEmpty(
+            Directory.GetDirectories(nodes[$"{db}/quarantine"], "state-*", SearchOption.AllDirectories)));
 
         await nodes.StopAsync();
         File.Delete(nodes["disk-1/metadata-copy"]);

@@ -150,7 +150,8 @@ internal sealed class StoredReplica : IDisposable
     public void Keep() => Mirror.Keep(
         new MirrorWish(_folder.Self.Incarnation, Cluster, _disks.Length, _disks.Length - 1), CancellationToken.None);
 
-    public string? DamageOf(int disk) => ReplicaCheck.Of(this[disk], () => ("state-0", _fold.State.Log.BaseIndex), _ => { }).Damage;
+    public string? DamageOf(int disk)
+        => ReplicaCheck.Of(this[disk], () => ("state-0", _fold.State.Log.BaseIndex), _ => { }).Damage;
 
     /// <summary>Reads copies of all directories, as a restore does.</summary>
     public ReplicaRemains Salvage()

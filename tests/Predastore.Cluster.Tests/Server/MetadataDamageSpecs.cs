@@ -1,0 +1,98 @@
+using Amazon.S3;
+using Amazon.S3.Model;
+using Predastore.Cluster.Tests.Chaos;
+using Predastore.Cluster.Tests.Harness;
+using Xunit.Abstractions;
+
+namespace Predastore.Cluster.Tests.Server;
+
+/// <summary>Where damaged metadata cannot repair itself, the command in the message recovers the store as printed.</summary>
+public sealed class MetadataDamageSpecs(ITestOutputHelper output)
+{
+    private const string Bucket = "kept", FromDirectory = "'s3d restore --from /";
+
+    private static readonly string Body = new('x', 50_000);
+
+    [Fact]
+    public async Task Sole_voter_should_exit_and_name_a_restore_that_works()
+    {
+        using var server = new OneServer();
+        string data = server["data"], db = server["data/_predastore/node-1/db"];
+        await server.StartAsync(data);
+        await WriteAsync(server.Client());
+        await server.Process.TerminateAsync();
+
+        File.WriteAllBytes(Path.Combine(db, "journal/synced"), new byte[1024]);
+        await server.RunAsync(CommandIn(await RefusalAsync(), "'s3d restore --from-disks"));
+
+        // A sound directory is accepted too, which is how an operator goes back to an older one.
+        await server.RunAsync(["restore", "--from", db, "--server", data, "--replace-metadata", "--accept-loss"]);
+
+        Directory.Delete(server["data/_predastore/disk/metadata-copy"], recursive: true);
+        File.Delete(Path.Combine(db, "state/state-1/CURRENT"));
+        string refusal = await RefusalAsync();
+        Assert.DoesNotContain("--from-disks", refusal);
+        string said = await server.RunAsync(CommandIn(refusal, FromDirectory), exit: 1);
+        output.WriteLine(said);
+        Assert.Contains("put together from the table files", said);
+        await server.StartAsync(data);
+        await ReadAsync(server.Client());
+
+        async Task<string> RefusalAsync()
+        {
+            server.Launch(data);
+            await server.Process.WaitForExitAsync();
+            output.WriteLine(server.Process.Tail);
+            Assert.Equal(1, server.Process.ExitCode);
+            return server.Process.Tail;
+        }
+    }
+
+    [SkippableFact]
+    public async Task Cluster_whose_journals_are_all_damaged_should_name_a_restore_that_works()
+    {
+        ChaosOptions.RequireLong();
+        await using S3Cluster cluster = await S3Cluster.StartAsync(ClusterShape.Three, output);
+        await cluster.RunAsync(async () =>
+        {
+            await WriteAsync(cluster.Client());
+            await cluster.KillAsync([.. cluster.Nodes]);
+            foreach (int node in cluster.Nodes)
+                File.Delete(Path.Combine(cluster.Files.DbFolder(node), "journal/CURRENT"));
+            cluster.StartNode(1);
+            string said = "";
+            await S3Cluster.WaitUntilAsync(
+                () => Task.FromResult((said = cluster.Process(1).Tail).Contains(FromDirectory)), OneServer.Limit, "the advice");
+            await cluster.KillAsync(1);
+
+            var admin = new Administrator(cluster);
+            CommandResult restore = await admin.TryAsync(CommandIn(said, FromDirectory));
+            Assert.Contains("changes may be missing", restore.Error);
+            Assert.Equal(1, restore.ExitCode);
+            foreach (int node in cluster.Nodes.Skip(1))
+                Directory.Move(cluster.Files.DbFolder(node), cluster.Files[$"old-{node}"]);
+            await admin.StartRestoredAsync();
+            await ReadAsync(cluster.Client(3));
+        });
+    }
+
+    private static string[] CommandIn(string message, string start)
+    {
+        Assert.Contains(start, message);
+        string command = message[message.LastIndexOf(start, StringComparison.Ordinal)..].Split('\'')[1];
+        return [.. command.Split(' ')[1..], "--accept-loss"];
+    }
+
+    private static async Task WriteAsync(AmazonS3Client s3)
+    {
+        await s3.PutBucketAsync(Bucket);
+        await s3.PutObjectAsync(new PutObjectRequest { BucketName = Bucket, Key = "key", ContentBody = Body });
+    }
+
+    private static async Task ReadAsync(AmazonS3Client s3)
+    {
+        using GetObjectResponse response = await s3.GetObjectAsync(Bucket, "key");
+        using var reader = new StreamReader(response.ResponseStream);
+        Assert.Equal(Body, await reader.ReadToEndAsync());
+    }
+}
