@@ -7,6 +7,8 @@ internal sealed class ObservedMachine(IStateMachine inner, Action<CommittedEntry
 {
     public LogPosition Applied => inner.Applied;
 
+    public string? Damage => inner.Damage;
+
     public ReadOnlyMemory<byte>[] Apply(ReadOnlySpan<CommittedEntry> entries)
     {
         ReadOnlyMemory<byte>[] results = inner.Apply(entries);
@@ -16,6 +18,8 @@ internal sealed class ObservedMachine(IStateMachine inner, Action<CommittedEntry
     }
 
     public void Open(string folder) => inner.Open(folder);
+
+    public void Open(string folder, ulong needed) => inner.Open(folder, needed);
 
     public void Flush() => inner.Flush();
 

@@ -50,6 +50,9 @@ internal sealed class SimHost
     /// <summary>The event with which an empty journal begins after a restore.</summary>
     public JournalEvent? RestoredJournal { get; set; }
 
+    /// <summary>Set while the state of the replica is damaged on purpose.</summary>
+    public IStateCopy? RepairSource { get; set; }
+
     /// <summary>Nothing starts here before this time.</summary>
     public long AwayUntil { get; set; }
 

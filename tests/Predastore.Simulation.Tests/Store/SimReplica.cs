@@ -63,6 +63,7 @@ internal sealed class SimReplica : IObservedReplica, IReplicaHost, IRaftPeers
             new ObservedMachine(Machine, (entry, result) => simulation.ObserveApply(this, entry, result.Span)), this, seed)
         {
             Core = raft,
+            Copy = host.RepairSource,
             Time = process.Time,
             Compaction = new Compaction(simulation.Settings.CompactEntries, simulation.Settings.CompactTail, long.MaxValue, long.MaxValue),
 
@@ -84,7 +85,9 @@ internal sealed class SimReplica : IObservedReplica, IReplicaHost, IRaftPeers
             throw new InvariantException($"{Id} cannot start: {damaged.Message}");
         }
 
-        InvariantException.Check(!Node.AwaitsState, $"{Id} starts with its machine at {Applied} and its log after {Node.Log.BaseIndex}");
+        InvariantException.Check(
+            !Node.AwaitsState || host.RepairSource is not null,
+            $"{Id} starts with its machine at {Applied} and its log after {Node.Log.BaseIndex}");
         Tick();
     }
 

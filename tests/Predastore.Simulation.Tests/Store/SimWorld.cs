@@ -124,6 +124,7 @@ internal abstract class SimWorld : IDisposable
         Entropy.Seed(null);
         Planted.Set(PlantedBug.None);
         Masters.Dispose();
+        GC.SuppressFinalize(this);
     }
 
     /// <summary>Limits of a store: small, so that segments fill, grow in steps and are compacted.</summary>

@@ -12,17 +12,20 @@ internal sealed class MetadataBackup
 {
     private readonly RecoverySimulation _store;
     private readonly AcknowledgedWrite[] _known;
-    private readonly LogPosition _position;
     private readonly List<byte> _rows = [];
 
     public MetadataBackup(RecoverySimulation store)
     {
         using ISnapshotSource source = store.Newest()!.Machine.TakeSnapshot();
-        (_store, _known, _position) = (store, [.. store.Ledger.Known], source.Position);
+        (_store, _known, Position) = (store, [.. store.Ledger.Known], source.Position);
         byte[] buffer = new byte[4096];
         for (int read; (read = source.Read(buffer)) > 0;)
             _rows.AddRange(buffer.AsSpan(0, read));
     }
+
+    public LogPosition Position { get; }
+
+    public ISnapshotSource Open() => new Source(Position, [.. _rows]);
 
     /// <summary>Replaces the metadata of the stopped store. Every replica gets the result, as if it had rejoined.</summary>
     public void Restore()
@@ -31,7 +34,7 @@ internal sealed class MetadataBackup
 
         // The seed waits for the thread of its journal, so that thread changes nothing in the order of the run.
         using (ExecutionContext.SuppressFlow())
-        using (var source = new Source(_position, _rows.ToArray()))
+        using (ISnapshotSource source = Open())
             ReplicaSeed.Make(disk, databases, path, 1, source, _store.TrueTimeMs);
         using IOrderedKv journal = databases.Open(ReplicaFolder.JournalOf(path), new OrderedKvOptions(WriteAheadLog: true));
         using IKvView view = journal.View();

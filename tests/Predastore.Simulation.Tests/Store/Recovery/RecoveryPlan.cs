@@ -29,6 +29,9 @@ internal enum OperatorAction
     /// <summary>The store is switched off for a month.</summary>
     MonthOff,
 
+    /// <summary>The state database of one replica is damaged.</summary>
+    DamageState,
+
     /// <summary>Resumes the paused jobs.</summary>
     Resume,
 

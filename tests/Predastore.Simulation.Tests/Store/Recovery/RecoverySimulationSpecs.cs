@@ -26,4 +26,22 @@ public sealed class RecoverySimulationSpecs(ITestOutputHelper output)
         output.WriteLine($"{seeds} seeds, digest {digest:x16}, {writes} writes, CPU {Environment.CpuUsage.TotalTime - before}");
         Assert.True(seeds < SeedsInTests || writes > seeds * 12, "the simulation hardly writes anything");
     }
+
+    /// <summary>Fresh seeds may leave an action out.</summary>
+    [Theory]
+    [InlineData(1, 2, 1)]
+    [InlineData(3, 1, 2)]
+    public void Every_action_in_turn_should_lose_nothing(int nodes, int disks, int dataShards) => SeedRunner.Run(() =>
+    {
+        ClusterSettings store = RecoveryPlan.Draw(1).Store with
+        {
+            Nodes = nodes,
+            Replicas = nodes,
+            DisksPerNode = disks,
+            DataShards = dataShards,
+            ParityShards = 1,
+        };
+        OperatorAction[] actions = Enum.GetValues<OperatorAction>();
+        Assert.True(RecoverySimulation.Run(new RecoveryPlan(store, actions)).Writes > actions.Length);
+    });
 }

@@ -51,6 +51,7 @@ internal sealed class SimOperator(RecoverySimulation store, SimRandom random)
             case OperatorAction.ClockAhead: SetClocksWrong(YearMs); break;
             case OperatorAction.ClockBehind: SetClocksWrong(-YearMs); break;
             case OperatorAction.MonthOff: SwitchOffForAMonth(); break;
+            case OperatorAction.DamageState: DamageState(); break;
             case OperatorAction.Resume when store.Cluster.Holds.PausesJobs: Resume(); break;
             case OperatorAction.Release when store.Cluster.Holds.KeepsUnknownShards: Release(); break;
         }
@@ -207,6 +208,17 @@ internal sealed class SimOperator(RecoverySimulation store, SimRandom random)
         store.Start();
         AwaitClockRecord();
         store.Await("lifecycle after a month off", () => holds.PausesJobs || !store.Client.HasExpiredObjects);
+    }
+
+    private void DamageState()
+    {
+        // The copy on the data disks is missing, lags or is current.
+        MetadataBackup? copy = random.Pick<MetadataBackup?>([null, _backups[^1], new MetadataBackup(store)]);
+        SimHost host = store.Hosts[random.Next(store.Settings.Replicas)];
+        if (new StateDamage(store, host, store.Settings.Replicas == 1 ? copy : null).TryRepair())
+            return;
+        _backups[^1].Restore();
+        StartRestored();
     }
 
     private void Resume() => store.Execute(SafetyHolds.Release(SafetyHolds.JobsName));
