@@ -24,17 +24,20 @@ public sealed class PlantedBugSpecs(ITestOutputHelper output)
     /// <summary>Where a search begins, if not at 1. An outdated hint only costs time.</summary>
     private static readonly Dictionary<string, ulong> Hints = new()
     {
-        [nameof(RaftFault.HeartbeatCommitUnbounded)] = 45,
-        [nameof(RaftFault.OverlappingMembership)] = 74,
-        [nameof(RaftFault.LeaseRead)] = 71,
+        [nameof(RaftFault.HeartbeatCommitUnbounded)] = 51,
+        [nameof(RaftFault.OverlappingMembership)] = 79,
+        [nameof(RaftFault.LeaseRead)] = 75,
         [nameof(RaftFault.MembershipBeforeOwnTerm)] = 511,
-        [nameof(PlantedBug.ClosedSessionApplied)] = 2,
-        [nameof(PlantedBug.NonceKept)] = 2,
-        [nameof(PlantedBug.CopyWithOldKey)] = 5,
+        [nameof(PlantedBug.ClosedSessionApplied)] = 16,
+        [nameof(PlantedBug.NonceKept)] = 6,
+        [nameof(PlantedBug.CopyWithOldKey)] = 23,
         [nameof(PlantedBug.HeadersNotReadAgain)] = 6,
         [nameof(PlantedBug.UnknownLockIgnored)] = 2,
-        [nameof(PlantedBug.StaleListingMerged)] = 31,
-        [nameof(PlantedBug.HealedUnseen)] = 66,
+        [nameof(PlantedBug.StaleListingMerged)] = 47,
+        [nameof(PlantedBug.HealedUnseen)] = 69,
+        [nameof(PlantedBug.LoneMarkerExpiredEarly)] = 7,
+        [nameof(PlantedBug.FailedSyncIgnored)] = 12,
+        [nameof(PlantedBug.CopyNotCounted)] = 3,
     };
 
     private static readonly Dictionary<string, ulong> LinkHints = new()
