@@ -30,7 +30,8 @@ internal sealed class StateDamage(RecoverySimulation store, SimHost host, Metada
         if (canRepair)
         {
             store.Start();
-            store.Await("the repair", () => host.Process!.Replica!.Door.Status.Readable);
+            ulong applied = store.Newest()!.Applied;
+            store.Await("the repair", () => host.Process!.Replica!.Applied >= applied);
         }
         else
         {
