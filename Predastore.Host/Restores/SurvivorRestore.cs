@@ -15,7 +15,10 @@ internal static class SurvivorRestore
         using Survivors survivors = Survivors.Read(sources, folder);
         ReplicaRemains best = survivors.Best;
         using ISnapshotSource rows = best.TakeState();
-        var input = new RestoreInput(rows, best.NewestMs, survivors.WithOwnPaths(string.Join('\n', Describe(best))))
+
+        // Lost rows may be of any age, so every earlier backup may hold the last copy of an object.
+        long untilMs = best.Losses.Count == 0 ? best.NewestMs : 0;
+        var input = new RestoreInput(rows, untilMs, survivors.WithOwnPaths(string.Join('\n', Describe(best))))
         {
             IsCurrent = true,
             Founder = target.Node,
