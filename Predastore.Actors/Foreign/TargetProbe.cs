@@ -63,6 +63,7 @@ internal sealed class TargetProbe(TimeProvider time)
     }
 
     // After an outage the target may be another one.
-    private bool IsDue(LinkRow row) => row.Error is not null || !_last.TryGetValue(row.Id, out (long At, bool Resent) last)
+    private bool IsDue(LinkRow row) => !_last.TryGetValue(row.Id, out (long At, bool Resent) last)
+        || (row.Error is not null && !last.Resent)
         || time.GetElapsedTime(last.At) >= (last.Resent ? PauseAfterResend : Pause);
 }

@@ -95,7 +95,7 @@ internal sealed class HistorySource(IObjectStore store, RemoteRow remote, ILinkP
             {
                 (page, row) = await ReadAsync().ConfigureAwait(false);
                 if (row.Token.ProvesSourceForked(held))
-                    throw await StopAsync(row.Token, page.Cluster.FeatureLevel).ConfigureAwait(false);
+                    throw await StopAsync(row.Token, page).ConfigureAwait(false);
             }
             else if (sent.Number == 0 || (sent.Confirmed && !isNews))
             {
@@ -142,11 +142,22 @@ internal sealed class HistorySource(IObjectStore store, RemoteRow remote, ILinkP
         return null;
     }
 
-    private async Task<LinkException> StopAsync(HistoryToken own, uint level)
+    private async Task<LinkException> StopAsync(HistoryToken own, QueryResult page)
     {
         // The target cannot tell an outdated copy from a late request, so it warns only if it is told.
         await ((Task)CallAsync(new HistoryCall { Token = own, Forked = true }))
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+        // A new origin forces a failover, so only the standby may cause one. The target of a bucket may have met a clone.
+        if (page.Site.Row is { Leads: true } site && site.Remote != remote.Name)
+        {
+            return new LinkException(
+                LinkFault.Denied,
+                $"The remote {remote.Name} has seen another copy of this site. Check 's3d admin site status', shut any clone "
+                + "down, and issue a new key there with 's3d admin remote accept'.");
+        }
+
+        uint level = page.Cluster.FeatureLevel;
         string reason = $"the remote {remote.Name} has seen a later state of this cluster, which was rolled back or cloned";
         foreach (Command command in SafetyHolds.AfterRollback(reason, level, own.Origin, withDisks: true))
             await store.ExecuteAsync(command, CancellationToken.None).ConfigureAwait(false);

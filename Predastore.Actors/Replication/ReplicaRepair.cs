@@ -47,9 +47,8 @@ internal static class ReplicaRepair
         if (await store.IsReadableAsync(bucket, data, cancel).ConfigureAwait(false))
             return new LinkAnswer { Same = true };
 
-        // Disks may only be offline. So a source that could not delete the version must prove that these are its bytes.
-        bool isTrusted = key.Site || (key.Deletes && row is { LegalHold: false, Retention: null });
-        using var bytes = new CheckedLinkBody(body, (long)data.Size, isTrusted ? null : part?.Row.Etag ?? row.Etag);
+        // Disks may only be offline, and locked versions in other buckets may share the data. So a bucket's key needs proof.
+        using var bytes = new CheckedLinkBody(body, (long)data.Size, key.Site ? null : part?.Row.Etag ?? row.Etag);
         CommandResult result = await store.ReplaceDataAsync(bucket, data, bytes, cancel).ConfigureAwait(false);
         return new LinkAnswer { Same = result.Code == ResultCode.ResultOk };
     }

@@ -276,6 +276,26 @@ public sealed class SiteRollbackSpecs : IDisposable
         AssertWarns(West, "This cluster was found rolled back");
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Target_of_a_bucket_should_pause_an_outdated_source_but_force_no_failover(bool isPrimary)
+    {
+        _pair.Upgrade();
+        TestSite target = _pair.Copy(West);
+        if (isPrimary)
+            await _pair.JoinAsync();
+
+        await SendAsync(_pair.Copy(East));
+        await Assert.ThrowsAsync<LinkException>(() => SendAsync(East));
+        Assert.Equal((false, !isPrimary), (East.View.IsRestored, East.View.IsHeld));
+        AssertWarns(target, "copy of a replication source");
+
+        Task SendAsync(TestSite source)
+            => new HistorySource(source.Store, new() { Name = "far", KeyId = "k" }, target, _pair.Time)
+                .BeforeSendingAsync(source.View.Read, default);
+    }
+
     [Fact]
     public async Task Repair_should_refuse_bytes_with_another_etag()
     {
