@@ -19,7 +19,17 @@ internal sealed class NodeJoin(ClusterNodeSettings settings, Registrar registrar
             return await LearnClusterAsync(cancel).ConfigureAwait(false);
         ReplicaIdentity identity = await replica.Identified.WaitAsync(cancel).ConfigureAwait(false);
         await InitClusterAsync(identity.ClusterId, cancel).ConfigureAwait(false);
-        await registrar.RegisterAsync(replica, identity, cancel).ConfigureAwait(false);
+        try
+        {
+            await registrar.RegisterAsync(replica, identity, cancel).ConfigureAwait(false);
+        }
+        catch (NodeRefusedException older)
+        {
+            string advice = NodeReplica.AdviceOf(settings, settings.ReplicaFolder!)
+                .For(older.Message, isSoleVoter: settings.System.DbNodes.Count == 1);
+            throw new NodeRefusedException(advice, older);
+        }
+
         return identity.ClusterId;
     }
 

@@ -66,8 +66,9 @@ internal sealed class KeySpread(StoreFolders store, IReadOnlyList<string> named)
         {
             StoreKeys.MasterName when !has.AsSpan().SequenceEqual(offered)
                 => new MasterKeyCopies(store.All, named).Merge(has, offered),
-            StoreKeys.RootName when !RootKeyCopies.IsDamaged(offered, has) && (StoreKeys.TryParseRoot(has) is null
-                || File.GetLastWriteTimeUtc(source) > File.GetLastWriteTimeUtc(target)) => offered,
+            StoreKeys.RootName when !RootKeyCopies.IsDamaged(offered, has)
+                && (has is [] || RootKeyCopies.IsDamaged(has, offered)
+                    || File.GetLastWriteTimeUtc(source) > File.GetLastWriteTimeUtc(target)) => offered,
             StoreNote.FileName when StoreNote.TryDecode(has) is null && StoreNote.TryDecode(offered) is not null => offered,
             _ => has,
         };

@@ -17,8 +17,6 @@ internal sealed class MasterKeyCopies(IReadOnlyList<string> directories, IReadOn
 
     private string HomeFile => FileIn(directories[0]);
 
-    private string DamagedFile => HomeFile + ".damaged";
-
     /// <summary>What a key file should hold: its sound keys, and those that are offered and not kept elsewhere.</summary>
     public byte[] Merge(byte[] has, byte[] offered)
         => Join(Split(has).Concat(NotElsewhere(Split(offered))).Where(key => !IsDamaged(key)));
@@ -30,10 +28,12 @@ internal sealed class MasterKeyCopies(IReadOnlyList<string> directories, IReadOn
         if (lacking.Length == 0 || StoreFiles.IsLink(HomeFile))
             return false;
 
-        // The spares may be outdated, so keep the file until the store has confirmed its keys.
-        if (File.Exists(HomeFile))
-            File.Move(HomeFile, DamagedFile, overwrite: true);
-        StoreFiles.Write(HomeFile, Join(Split(lacking).Concat(Split(has).Where(key => !IsDamaged(key)))));
+        // The spares lack retired keys, which older backups need. So keep a file whose keys cannot all be carried over.
+        byte[][] keys = [.. Split(lacking), .. Split(has).Where(key => !IsDamaged(key))];
+        if (keys.Length > MasterKeys.KeysMax
+            || (Split(has) is [] && new FileInfo(HomeFile) is { Exists: true, Length: >= MasterKey.SizeBytes }))
+            File.Move(HomeFile, $"{HomeFile}.damaged-{Guid.NewGuid():N}");
+        StoreFiles.Write(HomeFile, Join(keys));
         return true;
     }
 
@@ -42,8 +42,6 @@ internal sealed class MasterKeyCopies(IReadOnlyList<string> directories, IReadOn
     {
         byte[][] inHome = Split(StoreFiles.Read(HomeFile));
         StoreFiles.WriteSpare(FileIn(directory), Join(NotElsewhere(inHome.Concat(_confirmed)).Where(IsNeeded)));
-        if (File.Exists(DamagedFile))
-            File.Delete(DamagedFile);
 
         bool IsNeeded(byte[] bytes)
         {

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.RegularExpressions;
+using System.Text.Unicode;
 using Predastore.Host.Config;
 
 namespace Predastore.Host.Standalone;
@@ -13,13 +14,18 @@ internal sealed partial class RootKeyCopies(IReadOnlyList<string> directories)
 {
     private readonly string[] _files = [.. directories.Select(own => Path.Combine(own, StoreKeys.RootName))];
 
-    /// <summary>True if a file must not replace another: it has no key, or is a generated key with a flaw.</summary>
+    /// <summary>
+    /// True if a file is not text, or is a generated key that is truncated or has one wrong byte. Any other text is the
+    /// operator's, even if it is invalid: to repair it would bring a revoked key back.
+    /// </summary>
     public static bool IsDamaged(byte[] file, byte[] sound)
     {
-        if (StoreKeys.TryParseRoot(file) is not { } key)
+        RootKey? key = StoreKeys.TryParseRoot(file);
+        if (key is null && (file.Contains((byte)0) || !Utf8.IsValid(file)))
             return true;
-        return IsGenerated(sound) && key != StoreKeys.TryParseRoot(sound) && file.Length <= sound.Length
-            && file.Zip(sound).Count(pair => pair.First != pair.Second) <= 1;
+        return IsGenerated(sound) && key != StoreKeys.TryParseRoot(sound) && file.Length > 0 && (file.Length == sound.Length
+            ? file.Zip(sound).Count(pair => pair.First != pair.Second) == 1
+            : sound.AsSpan().StartsWith(file));
     }
 
     /// <summary>Repairs files from a spare, or from two that agree. Returns their paths.</summary>

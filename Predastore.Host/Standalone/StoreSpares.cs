@@ -10,7 +10,7 @@ namespace Predastore.Host.Standalone;
 /// <param name="named">Master key files that the operator has named.</param>
 internal sealed class StoreSpares(StoreFolders store, StoreNote note, IReadOnlyList<string> named)
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2), ReadyPoll = TimeSpan.FromMilliseconds(100);
 
     // Read once: later damage to the file must not reach its spares.
     private byte[]? _rootKey;
@@ -31,9 +31,14 @@ internal sealed class StoreSpares(StoreFolders store, StoreNote note, IReadOnlyL
     public Job JobOf(ClusterNode node) => new("spare copies of key files", JobEffects.None, Interval, round => Task.Run(
         () =>
         {
-            if (node.IsReady && node.Masters.Cluster is { } cluster)
-                Confirm(
-                    cluster.ClusterId, cluster.Region, cluster.FeatureLevel >= Feature.SpareFiles ? node.Masters.Keys.Needed : null);
+            if (!node.IsReady || node.Masters.Cluster is not { } cluster)
+            {
+                round.Pause = ReadyPoll;
+                return;
+            }
+
+            bool mayWriteSpares = cluster.FeatureLevel >= Feature.SpareFiles;
+            Confirm(cluster.ClusterId, cluster.Region, mayWriteSpares ? node.Masters.Keys.Needed : null);
         },
         round.Cancel).WaitAsync(round.Cancel))
     { FirstPause = TimeSpan.Zero };

@@ -44,7 +44,7 @@ internal sealed partial record DamageCase(string Name, Damage Damage, double Sha
         if (Damage == Damage.Flip)
             bytes[bit / 8] ^= (byte)(1 << (int)(bit % 8));
         else if (Damage == Damage.Truncate)
-            bytes = bytes[..(int)(bit / 8)];
+            bytes = bytes[..(int)Math.Max(1, bit / 8)];
         else if (Damage == Damage.Zero)
             Array.Clear(bytes);
         File.WriteAllBytes(path, bytes);

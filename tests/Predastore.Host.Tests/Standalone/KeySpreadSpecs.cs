@@ -61,12 +61,12 @@ public sealed class KeySpreadSpecs : IDisposable
     public void Newer_root_key_should_win(int daysNewer, string winner)
     {
         foreach (string own in Owns[..2])
-            File.WriteAllText(_folder[$"{own}/{StoreKeys.RootName}"], $"S3D_ROOT_USER={own}\nS3D_ROOT_PASSWORD=long-secret\n");
+            File.WriteAllText(_folder[$"{own}/{StoreKeys.RootName}"], own);
         File.SetLastWriteTimeUtc(_folder[$"second/{StoreKeys.RootName}"], DateTime.UtcNow.AddDays(daysNewer));
 
         Spread().Gather();
 
-        Assert.Equal(winner, new StoreKeys(_folder["home"]).Root().Id);
+        Assert.Equal(winner, File.ReadAllText(_folder[$"home/{StoreKeys.RootName}"]));
     }
 
     [Fact]

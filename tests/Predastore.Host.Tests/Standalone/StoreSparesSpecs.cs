@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Predastore.Host.Config;
 using Predastore.Host.Standalone;
 using Predastore.Shards.Crypto;
 using Predastore.Shards.Disk;
@@ -34,7 +35,7 @@ public sealed class StoreSparesSpecs : IDisposable
         IEnumerable<byte[]> flips = Enumerable.Range(0, sound.Length - 1)
             .Select(at => sound.Select((value, i) => (byte)(i == at ? value ^ (1 << (at % 8)) : value)).ToArray());
 
-        foreach (byte[] damaged in flips.Concat([[], sound[..^5], new byte[sound.Length]]))
+        foreach (byte[] damaged in flips.Concat([sound[..1], sound[..^5], new byte[sound.Length]]))
         {
             File.WriteAllBytes(path, damaged);
             Run(hasSpares ? _key : null);
@@ -85,6 +86,32 @@ public sealed class StoreSparesSpecs : IDisposable
         Run(_key);
 
         Assert.DoesNotContain(Contents(), file => file.Contains(revoked));
+    }
+
+    [Theory]
+    [InlineData(1, "")]
+    [InlineData(1, "S3D_ROOT_USER=new\nS3D_ROOT_PASSWORD=short\n")]
+    [InlineData(4, "S3D_ROOT_USER=new\nS3D_ROOT_PASSWORD=short\n")]
+    public void Invalid_edit_should_be_refused_and_not_bring_the_old_root_key_back(int disks, string text)
+    {
+        Create(disks, hasSpares: true);
+        string path = _temp.Write("d1/_predastore/root.key", text);
+        File.SetLastWriteTimeUtc(path, DateTime.UtcNow.AddMinutes(1));
+
+        Assert.Throws<StartupException>(() => Run(_key));
+    }
+
+    [Fact]
+    public void Truncated_file_with_a_retired_key_should_be_kept()
+    {
+        Create(1, hasSpares: true);
+        byte[] truncated = [.. RandomNumberGenerator.GetBytes(MasterKey.SizeBytes), .. _key[..9]];
+        File.WriteAllBytes(Master, truncated);
+
+        Run(_key);
+
+        Assert.Equal(_key, File.ReadAllBytes(Master));
+        Assert.Contains(Contents(), file => file.Contains(Convert.ToHexString(truncated)));
     }
 
     public void Dispose() => _temp.Dispose();
