@@ -81,7 +81,7 @@ internal static partial class Log
     public static partial void FoundElsewhere(ILogger log, uint storageId, string folder, string named);
 
     [LoggerMessage(200, LogLevel.Warning,
-        "The identity file of storage {StorageId} in {Folder} is damaged or missing, and is rewritten from the disk's other files")]
+        "The identity file of storage {StorageId} in {Folder} is damaged or missing, and is rewritten from other files")]
     public static partial void IdentityRepaired(ILogger log, uint storageId, string folder);
 
     [LoggerMessage(201, LogLevel.Information, "Storage {StorageId} has recovered {Shards} complete shards that its index lacked")]

@@ -32,7 +32,8 @@ internal sealed record StoreNote(int Disks, int Data, int Parity, string Region)
         text.Split(' ') is [Magic, not Format and var format, ..] && Number(format) > 0
             ? $"a newer version of s3d has written {path}; install that version"
             : $"{path} is damaged, and no directory has a sound copy; write the line "
-                + $"'{Magic} {Format} DISKS DATA PARITY REGION' into it, such as '{Magic} {Format} 1 1 0 us-east-1' for one directory");
+                + $"'{Magic} {Format} DISKS DATA PARITY REGION' into it, "
+                + $"such as '{Magic} {Format} 1 1 0 us-east-1' for one directory");
 
     /// <summary>The note in the bytes of a file; null if they are damaged, or of a newer format.</summary>
     public static StoreNote? TryDecode(byte[] file) => TryParse(Encoding.UTF8.GetString(file).TrimStart('\uFEFF'));

@@ -1,6 +1,6 @@
 namespace Predastore.Shards.Disk;
 
-/// <summary>Estimates the disk space that each step of a RocksDB database needs, and gets it from a reserve. Thread-safe.</summary>
+/// <summary>Estimates the space that each step of a RocksDB database needs, and gets it from a reserve. Thread-safe.</summary>
 internal sealed class DatabaseSpace(SpaceReserve reserve, string directory, long memtableBytes)
 {
     private const int RowOverheadBytes = 32;
@@ -18,7 +18,8 @@ internal sealed class DatabaseSpace(SpaceReserve reserve, string directory, long
         var files = new DirectoryInfo(directory);
         try
         {
-            return reserve.Prepare(directory, OpenBytes + (files.Exists ? files.EnumerateFiles("*.log").Sum(log => log.Length) : 0));
+            long logBytes = files.Exists ? files.EnumerateFiles("*.log").Sum(log => log.Length) : 0;
+            return reserve.Prepare(directory, OpenBytes + logBytes);
         }
         catch (UnauthorizedAccessException error)
         {

@@ -1,6 +1,6 @@
 namespace Predastore.Shards.Disk;
 
-/// <summary>Recognises file systems that ignore <c>chmod</c>, such as exFAT, CIFS and the Windows drives of WSL and Docker.</summary>
+/// <summary>Recognises file systems that ignore <c>chmod</c>, such as exFAT, CIFS and the Windows drives of WSL.</summary>
 public static class UnixModes
 {
     private const UnixFileMode Private = UnixFileMode.UserRead | UnixFileMode.UserWrite;

@@ -111,7 +111,8 @@ internal sealed class IndexAudit(IDisk disk, IOrderedKv index, SegmentTotals tot
         for (long at = extent.Offset; at < end; at += buffer.Length)
         {
             Span<byte> piece = buffer.AsSpan(0, (int)Math.Min(buffer.Length, end - at));
-            if (file.Read(at, piece) < piece.Length || piece[(at == extent.Offset ? ExtentHeader.Bytes : 0)..].IndexOf(zeros) >= 0)
+            if (file.Read(at, piece) < piece.Length
+                || piece[(at == extent.Offset ? ExtentHeader.Bytes : 0)..].IndexOf(zeros) >= 0)
                 return true;
 
             // The last sector may hold too few bytes for a run.

@@ -5,9 +5,9 @@ using Predastore.Shards.Disk;
 namespace Predastore.Shards.Segments;
 
 /// <content>
-/// Opening. Once it has its tail back and has passed the <see cref="IndexAudit"/>, the index is the authority: files without a row
-/// are deleted, what follows the last live extent of a file is cut off, and no file of an earlier run takes new extents. Doing it
-/// again after a crash in the middle gives the same.
+/// Opening. Once it has its tail back and has passed the <see cref="IndexAudit"/>, the index is the authority: files without
+/// a row are deleted, what follows the last live extent of a file is cut off, and no file of an earlier run takes new extents.
+/// Doing it again after a crash in the middle gives the same.
 /// </content>
 public sealed partial class SegmentStore
 {
@@ -124,8 +124,8 @@ public sealed partial class SegmentStore
     /// <summary>The disk that an index names in its store row, or null.</summary>
     internal static DiskIdentity? OwnerOf(IOrderedKv index) => index.Get(StoreKey) is { Length: StoreRowBytes } row
         ? new DiskIdentity(
-            new Guid(row.AsSpan(4, 16), bigEndian: true), IdentityKind.Storage, BinaryPrimitives.ReadUInt32BigEndian(row.AsSpan(20)),
-            new Guid(row.AsSpan(24), bigEndian: true), 0, 0)
+            new Guid(row.AsSpan(4, 16), bigEndian: true), IdentityKind.Storage,
+            BinaryPrimitives.ReadUInt32BigEndian(row.AsSpan(20)), new Guid(row.AsSpan(24), bigEndian: true), 0, 0)
         : null;
 
     private void Recover(SortedDictionary<uint, string> files)

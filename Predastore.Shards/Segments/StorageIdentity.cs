@@ -2,13 +2,13 @@ using Predastore.Shards.Disk;
 
 namespace Predastore.Shards.Segments;
 
-/// <summary>Identifies a data disk even if its identity file is damaged or missing: segments and index name the disk too.</summary>
+/// <summary>Identifies a data disk even if its identity file is damaged or missing: segments and index name it too.</summary>
 public static class StorageIdentity
 {
-    /// <summary>The identity of a directory, or null if it has none. One that is not from the file has a boot count of 0.</summary>
+    /// <summary>The identity of a directory, or null. One that is not from the file has a boot count of 0.</summary>
     /// <param name="disk">The files.</param>
     /// <param name="directory">The directory of a data disk.</param>
-    /// <param name="databases">Opens the index of a closed store that has no segments; null to change nothing on the disk.</param>
+    /// <param name="databases">Opens the index of a closed store that has no segments; null to change nothing.</param>
     /// <exception cref="IOException">The file cannot be used, and nothing else names the disk.</exception>
     public static DiskIdentity? TryRead(IDisk disk, string directory, IOrderedKvFactory? databases = null)
     {

@@ -40,7 +40,7 @@ public sealed partial class FuzzSpecs
     }
 
     [Fact]
-    public Task Checksummed_file_should_give_its_content_or_be_refused() => FuzzAsync(ChecksummedFile.Encode("content"u8), bytes =>
+    public Task Checksummed_file_should_be_exact_or_refused() => FuzzAsync(ChecksummedFile.Encode("content"u8), bytes =>
     {
         Assert.True(ChecksummedFile.TryDecode(bytes) is not { } content || ChecksummedFile.Encode(content).SequenceEqual(bytes));
         byte[]? fitting = ChecksummedFile.TryDecode(ChecksummedFile.Encode(bytes));

@@ -8,7 +8,7 @@ namespace Predastore.Cluster.Tests.Sweep;
 
 /// <summary>
 /// Damages every kind of file that a store writes, in every way. SWEEP_SEED chooses files, positions and the sample. The regular
-/// expressions SWEEP_LAYOUTS, SWEEP_KINDS and SWEEP_DAMAGES choose cases. SWEEP_REPORT names a file that gets each result at once.
+/// expressions SWEEP_LAYOUTS, SWEEP_KINDS and SWEEP_DAMAGES choose cases. SWEEP_REPORT names a file for the results.
 /// </summary>
 [Collection(Alone.Name)]
 public sealed class DamageSweepSpecs(ITestOutputHelper output)
@@ -45,10 +45,9 @@ public sealed class DamageSweepSpecs(ITestOutputHelper output)
         await using StoreLayout store = await StoreLayout.CreateAsync(layout);
         var image = new StoreImage(store);
         await image.BuildAsync();
-        Random random = Seeded.From(_seed, store.Directories.Count);
-        DamageCase[] cases = [.. SweepPlan.CasesOf(image, random)
-            .Where(one => IsChosen("SWEEP_KINDS", one.Kind) && IsChosen("SWEEP_DAMAGES", $"{one.Damage}"))];
-        random.Shuffle(cases);
+        DamageCase[] cases = [.. SweepPlan.CasesOf(image, _seed)
+            .Where(one => IsChosen("SWEEP_KINDS", one.Kind) && IsChosen("SWEEP_DAMAGES", $"{one.Damage}"))
+            .OrderBy(one => SweepPlan.RandomFor(_seed, $"{layout} {one.Kind} {one.Damage}").Next())];
         DamageCase[][] rounds = [.. SweepPlan.RoundsOf(cases, store.IsRedundant).Take(roundsMax)];
         string[] kinds = [.. cases.Select(one => one.Kind).Distinct().Order(StringComparer.Ordinal)];
         Say($"{layout}: {rounds.Sum(round => round.Length)} of {cases.Length} cases in {rounds.Length} rounds; "

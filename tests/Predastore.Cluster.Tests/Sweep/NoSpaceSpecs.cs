@@ -7,7 +7,7 @@ using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Sweep;
 
-/// <summary>Another program takes the last block of every disk, again and again, and leaves its files in every directory.</summary>
+/// <summary>Another program takes the last block of every disk, again and again, and leaves stray files everywhere.</summary>
 public sealed class NoSpaceSpecs(ITestOutputHelper output)
 {
     private const int Kept = 10;

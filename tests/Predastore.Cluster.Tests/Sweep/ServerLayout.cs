@@ -31,7 +31,7 @@ internal sealed class ServerLayout : StoreLayout
     {
         _server.Launch([.. Directories, "--console-address", "off"]);
         await S3Cluster.WaitUntilAsync(
-            () => Task.FromResult(_server.Process.HasExited || Log.Contains("To try it", StringComparison.Ordinal)), Limit, "ready");
+            () => Task.FromResult(_server.Process.HasExited || Log.Contains("To try it")), Limit, "ready");
         return !_server.Process.HasExited;
     }
 

@@ -88,7 +88,8 @@ internal sealed class StoreImage(StoreLayout store)
         async () =>
         {
             using AmazonS3Client s3 = store.Client();
-            var put = new PutObjectRequest { BucketName = Bucket, Key = $"{number}", InputStream = new MemoryStream(BytesOf(number)) };
+            using var body = new MemoryStream(BytesOf(number));
+            var put = new PutObjectRequest { BucketName = Bucket, Key = $"{number}", InputStream = body };
             return await Record.ExceptionAsync(() => s3.PutObjectAsync(put)) is null;
         },
         StoreLayout.Limit, "the store takes a write");
@@ -106,7 +107,8 @@ internal sealed class StoreImage(StoreLayout store)
     // Deletions of absent keys fill the journal, and leave the state small. The state gets its first table at the cut.
     private Task CutJournalAsync(AmazonS3Client s3)
     {
-        List<KeyVersion> absent = [.. Enumerable.Range(0, 200).Select(key => new KeyVersion { Key = $"{key}".PadLeft(1000, 'x') })];
+        List<KeyVersion> absent =
+            [.. Enumerable.Range(0, 200).Select(key => new KeyVersion { Key = $"{key}".PadLeft(1000, 'x') })];
         string state = Directory.GetDirectories(store.Directories[0], "state", SearchOption.AllDirectories)[0];
         return S3Cluster.WaitUntilAsync(
             async () =>

@@ -1,6 +1,5 @@
 using Amazon.S3;
 using Predastore.Actors.Maintenance;
-using Predastore.Actors.Metadata;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Host.Client;
 using Predastore.Http.Admin;
@@ -56,7 +55,7 @@ internal abstract class StoreLayout : IAsyncDisposable
     public async Task StartAsync()
     {
         Assert.True(await TryStartAsync(), Log);
-        await WaitForAsync(status => status.FeatureLevel == FeatureLevels.Max, "the feature level");
+        await WaitForAsync(status => status.FeatureLevel == status.Nodes.Max(node => node.LevelMax), "the feature level");
     }
 
     public Task KillAsync() => Task.WhenAll(Processes.Select(process => process.KillAsync()));
@@ -73,7 +72,8 @@ internal abstract class StoreLayout : IAsyncDisposable
                 == Directories.Count,
             Limit, "the scrub begins");
         ClusterStatus done = await WaitForAsync(
-            status => status.Storages.All(disk => disk.Scrub is { Percent: null } scrub && scrub.Ended >= asked), "the scrub ends");
+            status => status.Storages.All(disk => disk.Scrub is { Percent: null } scrub && scrub.Ended >= asked),
+            "the scrub ends");
         return done.Storages.Sum(disk => disk.Scrub!.Faults);
     }
 

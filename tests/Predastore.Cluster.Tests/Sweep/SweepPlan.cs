@@ -1,10 +1,12 @@
+using Predastore.Cluster.Tests.Harness;
+
 namespace Predastore.Cluster.Tests.Sweep;
 
-/// <summary>Finds the kinds of file in an image, and packs every damage of each kind into as few starts as hide nothing.</summary>
+/// <summary>Finds the kinds of file in an image, and packs every damage of each kind into few starts.</summary>
 internal static class SweepPlan
 {
     /// <summary>A damage that would leave the file as it is has no case.</summary>
-    public static IEnumerable<DamageCase> CasesOf(StoreImage image, Random random)
+    public static IEnumerable<DamageCase> CasesOf(StoreImage image, int seed)
     {
         foreach (IGrouping<string, string> kind in FilesIn(image.Current).GroupBy(DamageCase.KindOf))
         {
@@ -12,6 +14,7 @@ internal static class SweepPlan
             string[] files = [.. kind.GroupBy(name => name.Split('/')[0]).First()];
             foreach (Damage damage in Enum.GetValues<Damage>())
             {
+                Random random = RandomFor(seed, $"{kind.Key} {damage}");
                 random.Shuffle(files);
                 double share = random.NextDouble();
                 IEnumerable<DamageCase> possible = files.Select(
@@ -31,6 +34,9 @@ internal static class SweepPlan
         .GroupBy(one => one.Index, one => one.Item).Select(round => round.ToArray())
         .Concat(cases.Where(one => one.HasNoData).GroupBy(one => one.Damage).Select(round => round.ToArray()));
 
+    /// <summary>Each case has its own source, so that a file that only some runs write does not change the others.</summary>
+    public static Random RandomFor(int seed, string name) => Seeded.From([seed, .. name.Select(letter => (long)letter)]);
+
     public static IEnumerable<string> FilesIn(string root) => Directory.GetFiles(root, "*", SearchOption.AllDirectories)
         .Select(path => Path.GetRelativePath(root, path)).Order(StringComparer.Ordinal);
 
@@ -40,7 +46,7 @@ internal static class SweepPlan
         ["db", ..] or [_, "db", ..] => "replica",
         [_, "metadata", ..] => "mirror",
         [_, "metadata-copy", ..] or [_, "checkpoint"] => isRedundant ? "copy" : "replica",
-        [_] or ["node-#", _] => "keys",
+        [_] or ["node-#", _] or [_, "scrub" or "orphans"] => "small files",
         _ => "disk",
     };
 

@@ -70,7 +70,7 @@ internal sealed partial class SweepRound(StoreLayout store, StoreImage image, Da
     private async Task RequireReadableAsync(int mayLose)
     {
         List<string> errors = await image.UnreadableAsync();
-        Assert.True(errors.Count <= mayLose, $"{errors.Count} objects are unreadable, {mayLose} may be: {errors.FirstOrDefault()}");
+        Assert.True(errors.Count <= mayLose, $"{errors.Count} are unreadable, {mayLose} may be: {errors.FirstOrDefault()}");
     }
 
     private int ShardsHit(DamageCase one, byte[]? damaged)
@@ -81,7 +81,8 @@ internal sealed partial class SweepRound(StoreLayout store, StoreImage image, Da
         byte[] sound = File.ReadAllBytes(path);
         return LiveExtents.Of(Path.GetDirectoryName(Path.GetDirectoryName(path))!).Count(extent => extent.File == path
             && (damaged is null || damaged.Length < extent.End
-                || !sound.AsSpan((int)extent.Offset..(int)extent.End).SequenceEqual(damaged.AsSpan((int)extent.Offset..(int)extent.End))));
+                || !sound.AsSpan((int)extent.Offset..(int)extent.End)
+                    .SequenceEqual(damaged.AsSpan((int)extent.Offset..(int)extent.End))));
     }
 
     // Hashes by name. A refused start may move these files, and cut unused space off. RocksDB rewrites the journal when it opens.
@@ -89,7 +90,8 @@ internal sealed partial class SweepRound(StoreLayout store, StoreImage image, Da
         .Where(name => name.EndsWith(".segment", StringComparison.Ordinal) || name.Contains("/metadata-copy/")
             || name.Contains("/quarantine/") || (name.Contains("/state/") && name.EndsWith(".sst", StringComparison.Ordinal)))
         .ToDictionary(
-            name => name, name => Content.Name(File.ReadAllBytes(Path.Combine(store.Directories[0], name)).AsSpan().TrimEnd((byte)0)));
+            name => name,
+            name => Content.Name(File.ReadAllBytes(Path.Combine(store.Directories[0], name)).AsSpan().TrimEnd((byte)0)));
 
     private bool IsRepaired(DamageCase one, byte[]? damaged)
     {

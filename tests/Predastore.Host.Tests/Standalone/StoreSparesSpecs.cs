@@ -144,6 +144,6 @@ public sealed class StoreSparesSpecs : IDisposable
         spares.Confirm(_cluster, "us-east-1", key is null ? null : new HashSet<ulong> { key.Id });
     }
 
-    private string[] Contents() => [.. Directory.GetFiles(_temp.Path, "*", SearchOption.AllDirectories).Order(StringComparer.Ordinal)
+    private string[] Contents() => [.. Directory.GetFiles(_temp.Path, "*", SearchOption.AllDirectories).Order()
         .Select(file => $"{Path.GetRelativePath(_temp.Path, file)} {Convert.ToHexString(File.ReadAllBytes(file))}")];
 }
