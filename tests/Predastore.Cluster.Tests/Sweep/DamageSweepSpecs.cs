@@ -31,6 +31,13 @@ public sealed class DamageSweepSpecs(ITestOutputHelper output)
     private static bool IsChosen(string variable, string value)
         => Regex.IsMatch(value, Environment.GetEnvironmentVariable(variable) ?? "", RegexOptions.IgnoreCase);
 
+    // SWEEP_RESUME names the report of an interrupted run.
+    private static IEnumerable<(string Damage, string Kind)> HeldBefore(string layout)
+        => (Environment.GetEnvironmentVariable("SWEEP_RESUME") is { Length: > 0 } report ? File.ReadAllLines(report) : [])
+            .Where(line => line.StartsWith($"held {layout} ", StringComparison.Ordinal))
+            .SelectMany(line => line.Split('[', ']')[1].Split("; ")).Select(one => one.Split(' '))
+            .Select(words => (words[0], DamageCase.KindOf(words[1])));
+
     private async Task SweepAsync(int roundsMax)
     {
         int[] counts = await Task.WhenAll(
@@ -47,6 +54,7 @@ public sealed class DamageSweepSpecs(ITestOutputHelper output)
         await image.BuildAsync();
         DamageCase[] cases = [.. SweepPlan.CasesOf(image, _seed)
             .Where(one => IsChosen("SWEEP_KINDS", one.Kind) && IsChosen("SWEEP_DAMAGES", $"{one.Damage}"))
+            .ExceptBy(HeldBefore(layout), one => ($"{one.Damage}", one.Kind))
             .OrderBy(one => SweepPlan.RandomFor(_seed, $"{layout} {one.Kind} {one.Damage}").Next())];
         DamageCase[][] rounds = [.. SweepPlan.RoundsOf(cases, store.IsRedundant).Take(roundsMax)];
         string[] kinds = [.. cases.Select(one => one.Kind).Distinct().Order(StringComparer.Ordinal)];
