@@ -95,8 +95,9 @@ internal sealed partial class SweepRound(StoreLayout store, StoreImage image, Da
 
     private bool IsRepaired(DamageCase one, byte[]? damaged)
     {
-        // Healed shards go into new segments, and the scrub has checked them.
-        if (one.HasNoData || one.IsSegment)
+        // Healed shards go into new segments, and the scrub has checked them. The Raft history only saves a snapshot: it is
+        // checked when it is read, and expires within hours.
+        if (one.HasNoData || one.IsSegment || one.Kind.Contains("/history/"))
             return true;
         string path = Path.Combine(store.Root, one.Name);
         byte[]? now = null;
