@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using Microsoft.Extensions.Logging;
 using Predastore.Actors.Client;
 using Predastore.Actors.Hosting;
@@ -22,6 +23,9 @@ internal sealed partial class RollbackGuard(
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
 
+    // Metadata from before an upgrade has a lower feature level than the checkpoints. Stale ones would raise false alarms.
+    private volatile bool _foundCheckpoint;
+
     /// <summary>False in the simulation, which has only one thread.</summary>
     public bool UsesDiskThreads { get; init; } = true;
 
@@ -34,7 +38,7 @@ internal sealed partial class RollbackGuard(
         QueryResult metadata = await registrar.ReadClusterAsync(cancel).ConfigureAwait(false);
         MetadataAge age = DiskCheckpoints.Compare(seen, identity, metadata);
         if (age == MetadataAge.Older && !settings.AcceptsOlderMetadata && !hasStarted())
-            throw new NodeRefusedException(Refusal(directory)) { IsAboutMetadata = true };
+            throw new NodeRefusedException(Refusal(directory, seen)) { IsAboutMetadata = true };
         if (age != MetadataAge.Current)
         {
             string reason = $"disk {identity.Number} has seen changes that the metadata lacks";
@@ -55,7 +59,9 @@ internal sealed partial class RollbackGuard(
             cluster.Current = ClusterView.From(metadata, cluster.Current);
 
         StorageRow row = await register().ConfigureAwait(false);
-        if (metadata.Cluster.FeatureLevel >= Feature.RollbackDetection)
+        if (seen.Origin != 0)
+            _foundCheckpoint = true;
+        if (WritesAt(metadata.Cluster.FeatureLevel))
         {
             DiskCheckpoint now = DiskCheckpoints.Of(metadata.Cluster.RestoredMs, metadata.Counters, row, metadata.Sessions);
             await OnDiskAsync(() => TryWrite(directory, now)).ConfigureAwait(false);
@@ -68,15 +74,16 @@ internal sealed partial class RollbackGuard(
     public Job JobOf(uint id, Func<uint, string?> directoryOf)
     {
         DiskCheckpoint? written = null;
+        ByteString? writtenTo = null;
         return new Job($"checkpoint of storage {id}", JobEffects.None, Interval, async round =>
         {
-            if (cluster.Current is not { FeatureLevel: >= Feature.RollbackDetection } view
+            if (cluster.Current is not { } view || !WritesAt(view.FeatureLevel)
                 || !view.Storages.TryGetValue(id, out StorageRow? row) || directoryOf(id) is not { } directory)
                 return;
             DiskCheckpoint next = DiskCheckpoints.Of(view.RestoredMs, view.Counters, row, view.Sessions);
-            if ((written is null || DiskCheckpoints.Advances(written, next))
-                && await OnDiskAsync(() => TryAdvance(directory, next)).WaitAsync(round.Cancel).ConfigureAwait(false))
-                written = next;
+            if ((written is null || writtenTo != row.DiskUuid || DiskCheckpoints.Advances(written, next))
+                && await OnDiskAsync(() => TryAdvance(directory, row, next)).WaitAsync(round.Cancel).ConfigureAwait(false))
+                (written, writtenTo) = (next, row.DiskUuid);
         });
     }
 
@@ -84,19 +91,36 @@ internal sealed partial class RollbackGuard(
         Level = LogLevel.Warning, Message = "The metadata may be an older copy: {Reason}. Run 's3d admin recovery status'")]
     private static partial void LogRollback(ILogger log, string reason);
 
-    private string Refusal(string directory)
+    private bool WritesAt(uint level) => level >= Feature.RollbackDetection || _foundCheckpoint;
+
+    // Checkpoints and copies of the metadata begin at the same feature level.
+    private string Refusal(string directory, DiskCheckpoint seen)
         => $"the metadata is an older copy: the disk {directory} has seen later changes. Nothing was deleted. Put the newest "
-            + $"metadata directory back, or rebuild it with 's3d restore --from-disks {settings.RestoreOptions}'. "
+            + "metadata directory back"
+            + (seen.Origin == 0 ? ". " : $", or rebuild it with 's3d restore --from-disks {settings.RestoreOptions}'. ")
             + "To give up the later changes, start once with --accept-older-metadata";
 
     private Task<T> OnDiskAsync<T>(Func<T> call) => UsesDiskThreads ? DiskThread.Start(call) : Task.FromResult(call());
 
     private CursorFile<DiskCheckpoint> FileIn(string directory) => new(disk, directory, DiskCheckpoints.FileName);
 
-    // The mount point of a disk that has vanished must stay empty.
-    private bool TryAdvance(string directory, DiskCheckpoint next)
-        => disk.Exists(Path.Combine(directory, IdentityFile.Name))
-            && (!DiskCheckpoints.Advances(FileIn(directory).Read(), next) || TryWrite(directory, next));
+    private bool TryAdvance(string directory, StorageRow row, DiskCheckpoint next)
+        => HasDisk(directory, row) && (!DiskCheckpoints.Advances(FileIn(directory).Read(), next) || TryWrite(directory, next));
+
+    // The mount point of a disk that has vanished must stay empty. And a cached view may still have the row of a replaced disk,
+    // whose higher boot count would make the next start refuse the metadata.
+    private bool HasDisk(string directory, StorageRow row)
+    {
+        try
+        {
+            return IdentityFile.TryRead(disk, directory) is { } identity
+                && row.DiskUuid == ByteString.CopyFrom(identity.DiskUuid.ToByteArray(bigEndian: true));
+        }
+        catch (IOException)
+        {
+            return false;
+        }
+    }
 
     private bool TryWrite(string directory, DiskCheckpoint checkpoint)
     {
