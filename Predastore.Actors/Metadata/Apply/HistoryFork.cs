@@ -51,7 +51,8 @@ internal static class HistoryFork
     {
         foreach (OutboxRow outbox in rows.Outboxes())
         {
-            outbox.Error = OutboxRow.Paused;
+            // The result of a delivery in progress would overwrite the pause, so it must be refused as outdated.
+            (outbox.Error, outbox.Changed) = (OutboxRow.Paused, outbox.Changed + 1);
             rows.PutOutbox(outbox);
         }
 

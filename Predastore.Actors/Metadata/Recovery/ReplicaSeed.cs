@@ -83,10 +83,6 @@ public static class ReplicaSeed
 
             StampClock.Renew(rows.Counters());
 
-            // The age of a backup is no jump of the clock.
-            if (rows.Counters().IsClockAhead(nowMs))
-                rows.Counters().Clock = rows.Counters().Clock.AfterGap(nowMs);
-
             // The replicas of the lost group must never speak in this one.
             foreach (ReplicaRow replica in rows.Replicas())
             {

@@ -120,6 +120,29 @@ public sealed class OutboxSpecs : IDisposable
         Assert.Equal(found.Renewed, Page.Outboxes[0].Target.Secrets);
     }
 
+    [Theory]
+    [InlineData(2, "")]
+    [InlineData(1, "timeout")]
+    public void Delivery_that_ends_after_a_rollback_was_detected_should_not_resume_its_target(uint sentBelow, string error)
+    {
+        _bench.Put(_bucket, "k");
+        var late = new SettleEvents { Target = "t", Changed = Outbox.Changed, SentBelow = sentBelow, Error = error };
+        Command[] commands =
+        [
+            new() { RaiseLevel = new() { Level = 3, Origin = 7 } },
+            new() { RaiseLevel = new() { Level = Feature.RollbackDetection } },
+            .. SafetyHolds.AfterRollback("it is a clone", Feature.RollbackDetection, origin: 7, withDisks: true),
+        ];
+        foreach (Command command in commands)
+        {
+            command.FeatureLevel = CommandLevel.Of(command);
+            Assert.Equal(ResultCode.ResultOk, _bench.Execute(command).Code);
+        }
+
+        Run(new Command { SettleEvents = late });
+        Assert.True(Outbox.IsPaused);
+    }
+
     private ResultCode Run(Command command)
     {
         Assert.Equal(2u, command.FeatureLevel = CommandLevel.Of(command));

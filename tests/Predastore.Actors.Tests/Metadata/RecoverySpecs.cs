@@ -104,6 +104,21 @@ public sealed class RecoverySpecs : IDisposable
         Assert.True(second.Answer(query).Counters.LastSession > first.Answer(query).Counters.LastSession + 500);
     }
 
+    [Theory]
+    [InlineData(31, false)]
+    [InlineData(365, true)]
+    public void Restore_should_not_accept_a_clock_that_a_start_would_doubt(long days, bool isDoubted)
+    {
+        using MetadataMachine original = Restored(Rows(3, out _, out _), "original");
+        Apply(original, new Command { RaiseLevel = new RaiseLevel { Level = Feature.ClockChecks } });
+        Command record = new() { RecordClock = new RecordClock(), TimeMs = Bench.Start };
+        Assert.Equal(ResultCode.ResultOk, Apply(original, record).Code);
+
+        long nowMs = Bench.Start + (days * TimeSpan.MillisecondsPerDay);
+        using MetadataMachine restored = Restored(Snapshots.Read(original), "restored", nowMs);
+        Assert.Equal(isDoubted, restored.Answer(new Query { GetCluster = new GetCluster() }).Counters.IsClockAhead(nowMs));
+    }
+
     [Fact]
     public void Damaged_or_cut_snapshot_should_be_refused()
     {
