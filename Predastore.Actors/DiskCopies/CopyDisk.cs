@@ -22,7 +22,7 @@ internal sealed class CopyDisk(CopyParts parts, DataDisk disk)
 
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(5);
 
-    private readonly ConcurrentDictionary<string, string> _scrubFindings = [];
+    private readonly ConcurrentDictionary<string, string> _damaged = [];
     private ImmutableList<KeptCopy> _copies = [];
     private Task _call = Task.CompletedTask, _hungSnapshot = Task.CompletedTask;
     private long? _calledAt;
@@ -58,10 +58,10 @@ internal sealed class CopyDisk(CopyParts parts, DataDisk disk)
         IReadOnlyList<StoredCopy> found = StoredCopy.On(parts.Disk, disk.Directory);
         foreach (StoredCopy copy in found.Where(copy => !copy.IsUnfinished))
         {
-            copy.Damage ??= _scrubFindings.GetValueOrDefault(copy.Name);
-            if (copy.RowsBytes + copy.Log.Bytes <= VerifiedAtStartBytesMax)
+            copy.Damage ??= _damaged.GetValueOrDefault(copy.Name);
+            if (_copies.IsEmpty && copy.RowsBytes + copy.Log.Bytes <= VerifiedAtStartBytesMax)
                 copy.Verify(CancellationToken.None);
-            if (copy.Damage is { } damage)
+            if (copy.Damage is { } damage && _damaged.TryAdd(copy.Name, damage))
                 Log.Damaged(parts.Log, copy.Directory, damage);
         }
 
@@ -72,14 +72,25 @@ internal sealed class CopyDisk(CopyParts parts, DataDisk disk)
     public Task AppendAsync(IEnumerable<KeptCopy> copies, List<LogBlock> blocks, CancellationToken cancel) => CallAsync(() =>
     {
         foreach (KeptCopy copy in copies)
-            copy.Stored.Log.Append(blocks);
+        {
+            try
+            {
+                copy.Stored.Log.Append(blocks);
+            }
+            catch (IOException error) when (error is not DiskFullException)
+            {
+                // After a failed sync, the page cache may show blocks that the disk lacks.
+                _damaged[copy.Stored.Name] = error.Message;
+                throw;
+            }
+        }
     }, cancel);
 
     public Task DeleteAsync(KeptCopy copy, CancellationToken cancel) => CallAsync(() =>
     {
         copy.State = CopyState.Stopped;
         copy.Stored.Delete();
-        _scrubFindings.TryRemove(copy.Stored.Name, out _);
+        _damaged.TryRemove(copy.Stored.Name, out _);
         ImmutableInterlocked.Update(ref _copies, copies => copies.Remove(copy));
     }, cancel);
 
@@ -90,7 +101,7 @@ internal sealed class CopyDisk(CopyParts parts, DataDisk disk)
         {
             copy.Stored.Verify(cancel);
             if (copy.Stored.Damage is { } damage && _copies.Contains(copy))
-                Log.Damaged(parts.Log, copy.Stored.Directory, _scrubFindings[copy.Stored.Name] = damage);
+                Log.Damaged(parts.Log, copy.Stored.Directory, _damaged[copy.Stored.Name] = damage);
         }
     }
 

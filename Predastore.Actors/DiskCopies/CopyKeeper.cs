@@ -124,10 +124,12 @@ internal sealed class CopyKeeper(CopyParts parts, CopySpread spread, Cancellatio
             .SelectMany(copy => copy.Stored.Manifest!.NeededKeys).Distinct()];
 
         (List<CopyDisk> lacking, List<KeptCopy> replaced) = ([], []);
-        foreach (CopyDisk disk in _disks.Where(disk => disk.IsReady && !disk.Copies.Exists(copy => copy.State == CopyState.Found)))
+        foreach (CopyDisk disk in _disks
+            .Where(disk => disk.IsReady && !disk.Copies.Exists(copy => copy.State == CopyState.Found)))
         {
             int wanted = chosen.Contains(disk) ? perDisk : 0;
-            KeptCopy[] kept = [.. disk.Copies.Where(copy => copy.IsHealthy && !CopyRules.IsOutdated(copy, cluster, parts.Replica()))
+            KeptCopy[] kept = [.. disk.Copies
+                .Where(copy => copy.IsHealthy && !CopyRules.IsOutdated(copy, cluster, parts.Replica()))
                 .OrderByDescending(copy => copy.Stored.Start.Index).Take(wanted)];
             bool isReplaced = wanted == 0 ? hasEnough : kept.Count(copy => copy.IsCurrent) == wanted;
             if (isReplaced && wanted > 0)
@@ -159,10 +161,12 @@ internal sealed class CopyKeeper(CopyParts parts, CopySpread spread, Cancellatio
             && parts.Time.GetElapsedTime(_sourceFailedAt ??= parts.Time.GetTimestamp()) < SourceRetryAfter)
             throw new ExpectedFault($"no snapshot of the metadata: {Snapshot.Exception?.InnerException?.Message ?? "timeout"}");
         _sourceFailedAt = null;
-        ulong key = parts.Masters.All.FirstOrDefault(own => cluster.MasterKey.Span.SequenceEqual(own.Fingerprint(cluster.ClusterId)))
+        ulong key = parts.Masters.All
+            .FirstOrDefault(own => cluster.MasterKey.Span.SequenceEqual(own.Fingerprint(cluster.ClusterId)))
             ?.Id ?? throw new ExpectedFault("this node lacks the current master key");
         Snapshot = Task.Run(
-            () => parts.Source.ReadSnapshotAsync(rows => new SnapshotCopier(parts, rows, stopping).RunAsync(disks, key), stopping),
+            () => parts.Source.ReadSnapshotAsync(
+                rows => new SnapshotCopier(parts, rows, stopping).RunAsync(disks, key), stopping),
             stopping);
     }
 }

@@ -19,7 +19,7 @@ internal static class CopyRules
         => keys.Where(key => key.State != MasterKeyState.MasterKeyRetired).Select(key => key.Id);
 
     /// <summary>
-    /// The node of each copy. Copies spread over zones, hosts and nodes, and prefer a node with a replica, which needs no network.
+    /// The node of each copy. Copies spread over hosts, zones and nodes, and prefer a node that has a replica.
     /// </summary>
     public static List<uint> Place(
         IEnumerable<RingMember> ring, int wanted, Func<uint, int> usableDisks, Func<uint, bool> hasReplica)

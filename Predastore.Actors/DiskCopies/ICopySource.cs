@@ -6,7 +6,7 @@ namespace Predastore.Actors.DiskCopies;
 /// <summary>Where a node gets the metadata for its copies: from its own replica, or from that of another node.</summary>
 internal interface ICopySource
 {
-    /// <summary>The entries after the end of a copy. It returns within a bounded time, and reports a failure as a state.</summary>
+    /// <summary>The entries after the end of a copy. It returns in bounded time, and reports a failure as a state.</summary>
     Task<TailReply> ReadTailAsync(TailRequest request, CancellationToken cancel);
 
     /// <summary>Lets a reader consume a snapshot of the current state.</summary>

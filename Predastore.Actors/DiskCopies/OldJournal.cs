@@ -1,22 +1,36 @@
+using Predastore.Actors.Metadata.Recovery;
 using Predastore.Actors.Raft;
 using Predastore.Actors.Raft.Bootstrap;
-using Predastore.Actors.Raft.Core;
-using Predastore.Actors.Raft.Journal;
 using Predastore.Shards.Disk;
 
 namespace Predastore.Actors.DiskCopies;
 
-/// <summary>The journal of a stopped replica whose state or identity may be lost.</summary>
-/// <param name="Directory">The metadata directory.</param>
-/// <param name="Incarnation">Of the replica; null if its identity is unreadable.</param>
-/// <param name="Log">Its entries. Those that may not be committed count too, because they may have been acknowledged.</param>
-public sealed record OldJournal(string Directory, ulong? Incarnation, RaftLog Log)
+/// <summary>
+/// What is readable of the journal of a stopped replica, whose state or identity may be lost. Entries that may not be committed
+/// count too, because they may have been acknowledged.
+/// </summary>
+public sealed class OldJournal
 {
-    /// <summary>Null if the directory has no journal. Opening a database changes it, so this reads a duplicate.</summary>
+    private readonly ulong? _incarnation;
+
+    private OldJournal(string directory, ulong? incarnation, JournalRemains entries)
+        => (Directory, _incarnation, Entries) = (directory, incarnation, entries);
+
+    /// <summary>The metadata directory.</summary>
+    public string Directory { get; }
+
+    /// <summary>Its last readable entry.</summary>
+    public LogPosition Last => Entries.Last;
+
+    /// <summary>True if entries may be missing.</summary>
+    public bool IsDamaged => Entries.Damage is not null;
+
+    internal JournalRemains Entries { get; }
+
+    /// <summary>Null if the directory has no journal. Reading a damaged one changes it, so this reads a duplicate.</summary>
     /// <param name="directory">A metadata directory on the real file system.</param>
     /// <param name="scratch">A directory that does not exist yet.</param>
-    /// <exception cref="IOException">The journal is damaged.</exception>
-    /// <exception cref="InvalidDataException">Its events do not fit together.</exception>
+    /// <exception cref="IOException">A file cannot be read.</exception>
     public static OldJournal? Read(string directory, string scratch)
     {
         (FileDisk disk, string source) = (new FileDisk(), ReplicaFolder.JournalOf(directory));
@@ -27,15 +41,26 @@ public sealed record OldJournal(string Directory, ulong? Incarnation, RaftLog Lo
         {
             foreach (string name in disk.List(source).Where(name => File.Exists(Path.Combine(source, name))))
                 File.Copy(Path.Combine(source, name), Path.Combine(scratch, name));
-            using var journal = new JournalStore(new RocksKvFactory(), scratch);
-            List<JournalRecord> records = journal.ReadAsync(reader => reader.Events(RaftActor.JournalId)).GetAwaiter().GetResult();
-            return new OldJournal(
-                directory, DiskThread.AnswerOr(null, () => IdentityFile.TryRead(disk, directory))?.Incarnation,
-                RaftState.Replay(records.Select(record => JournalEvent.Parser.ParseFrom(record.Payload))).Log);
+            DiskIdentity? identity = DiskThread.AnswerOr(null, () => IdentityFile.TryRead(disk, directory));
+            return new OldJournal(directory, identity?.Incarnation, new JournalRemains(scratch, null));
         }
         finally
         {
             disk.DeleteDirectory(scratch);
         }
+    }
+
+    /// <summary>True if a restored replica wrote it after the end of a state. That history may have no copy.</summary>
+    public bool Supersedes(RebuiltState state)
+        => _incarnation != state.Copy.Manifest!.Replica && Entries.TimeMsAt(Last.Index) > state.End.TimeMs;
+
+    /// <summary>True if it has come as far as a state, in the same history. It may lack the entries in between.</summary>
+    public bool Reaches(RebuiltState state)
+    {
+        // Two restores of one backup use the same positions, so a position alone does not prove the history.
+        (CopyEnd end, bool isOfWriter) = (state.End, _incarnation == state.Copy.Manifest!.Replica);
+        return Entries.At(end.Index) is { } same
+            ? end.Matches(same) && (isOfWriter || end.Checksum != 0)
+            : isOfWriter && Last.Index >= end.Index && (Entries.Base.Index != end.Index || Entries.Base.Term == end.Term);
     }
 }

@@ -6,7 +6,6 @@ using Predastore.Actors.Metadata;
 using Predastore.Actors.Metadata.Recovery;
 using Predastore.Actors.Metadata.Replica;
 using Predastore.Actors.Raft;
-using Predastore.Actors.Raft.Core;
 using Predastore.Shards.Crypto;
 using Predastore.Shards.Disk;
 
@@ -26,7 +25,8 @@ public sealed class RebuiltState : ISnapshotSource
     private ISnapshotSource? _rows;
 
     private RebuiltState(IDisk disk, IOrderedKvFactory databases, string scratch, StoredCopy copy)
-        => (_disk, _scratch, _machine, Copy, End) = (disk, scratch, new MetadataMachine(scratch, disk, databases), copy, copy.Start);
+        => (_disk, _scratch, _machine, Copy, End)
+            = (disk, scratch, new MetadataMachine(scratch, disk, databases), copy, copy.Start);
 
     /// <summary>What it was built from.</summary>
     public StoredCopy Copy { get; }
@@ -80,24 +80,23 @@ public sealed class RebuiltState : ISnapshotSource
     /// <summary>Applies what a journal of the same history has beyond this state. Returns the number of those entries.</summary>
     public ulong Continue(OldJournal journal)
     {
-        // Two restores of one backup use the same positions, so a position alone does not prove the history.
-        (RaftLog log, ulong end) = (journal.Log, End.Index);
-        if (log.TermOf(end) != End.Term || !(end > log.BaseIndex && End.Checksum != 0
-            ? End.Matches(log.At(end))
-            : journal.Incarnation == Copy.Manifest!.Replica))
+        if (!journal.Reaches(this))
             return 0;
-        IsCutShort = false;
-        if (log.LastIndex > end)
-            Apply(log.Slice(end + 1, log.LastIndex, long.MaxValue));
+        ulong end = End.Index;
+        Apply(journal.Entries.After(Position));
+        IsCutShort &= journal.IsDamaged || End.Index == end;
         return End.Index - end;
     }
 
-    /// <summary>True if the checkpoint of a data disk shows writes of the same history that this state lacks.</summary>
-    public bool IsBehind(string diskDirectory)
+    /// <summary>True if the checkpoint of a data disk shows later writes than this state has.</summary>
+    /// <param name="diskDirectory">The disk.</param>
+    /// <param name="ofLaterHistories">True to count writes that followed a later restore or rollback too.</param>
+    public bool IsBehind(string diskDirectory, bool ofLaterHistories)
     {
         QueryResult rows = _machine.Answer(new Query { GetCluster = new GetCluster() });
         DiskCheckpoint seen = new CursorFile<DiskCheckpoint>(_disk, diskDirectory, DiskCheckpoints.FileName).Read();
-        return seen.RestoredMs == rows.Cluster.RestoredMs && seen.Stamp > rows.Counters.Stamp;
+        return seen.Stamp > rows.Counters.Stamp
+            && (seen.Origin == rows.Counters.Origin || (ofLaterHistories && seen.RestoredMs > rows.Cluster.RestoredMs));
     }
 
     /// <inheritdoc/>
@@ -148,7 +147,8 @@ public sealed class RebuiltState : ISnapshotSource
         using ISnapshotSink sink = _machine.ReceiveSnapshot(Position);
         var chunk = new ArrayBufferWriter<byte>();
         sink.Write(frame.Header.Span);
-        foreach (TableRow row in new LayerReader(files, manifest.Rows, key).ScanAsync(default, cancel).ToBlockingEnumerable(cancel))
+        foreach (TableRow row in new LayerReader(files, manifest.Rows, key).ScanAsync(default, cancel)
+            .ToBlockingEnumerable(cancel))
         {
             if (chunk.WrittenCount >= SnapshotFormat.ChunkBytes)
                 WriteChunk();

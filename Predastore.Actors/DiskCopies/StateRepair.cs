@@ -23,7 +23,8 @@ internal sealed class StateRepair(CopyParts parts, IOrderedKvFactory databases, 
     {
         try
         {
-            return DiskThread.Start(() => StoredCopy.On(parts.Disk, disk)).WaitAsync(CopyDisk.HangsAfter).GetAwaiter().GetResult();
+            return DiskThread.Start(() => StoredCopy.On(parts.Disk, disk)).WaitAsync(CopyDisk.HangsAfter)
+                .GetAwaiter().GetResult();
         }
         catch (Exception error) when (error is IOException or TimeoutException)
         {

@@ -24,7 +24,8 @@ internal sealed class NodeCopySource : ICopySource
     private ulong? _changes;
     private volatile uint _lastSource;
 
-    public NodeCopySource(NodeReplica? replica, NodePeers peers, NodeAddresses addresses, ShardClient client, ShardService service)
+    public NodeCopySource(
+        NodeReplica? replica, NodePeers peers, NodeAddresses addresses, ShardClient client, ShardService service)
     {
         (_replica, _peers, _addresses, _client) = (replica, peers, addresses, client);
         peers.Serve(QuestionKinds.CopyTail, TailRequest.Parser, RequestBytesMax, (_, request) =>
@@ -59,7 +60,8 @@ internal sealed class NodeCopySource : ICopySource
     {
         // What a replica has applied stays true after it has stopped, or has lost its leader.
         TailReply own = Recent.Read(request);
-        if (IsLocal || own.Entries.Count > 0 || (request.All && own.State == TailState.Complete))
+        if (_replica?.Status is { Phase: RaftPhase.Running, Readable: true, Outside: false }
+            || own.Entries.Count > 0 || (request.All && own.State == TailState.Complete))
             return own;
         return await AskOthersAsync(request, cancel).ConfigureAwait(false) ?? own;
     }

@@ -97,22 +97,25 @@ internal sealed class NodeDiskCopies : IStateCopy, IDisposable
     {
         if (Cluster is { } cluster)
         {
-            await InTurnAsync(cancel => _keeper.KeepAsync(cluster, _disks.Registered(), cancel), round.Cancel).ConfigureAwait(false);
+            await InTurnAsync(cancel => _keeper.KeepAsync(cluster, _disks.Registered(), cancel), round.Cancel)
+                .ConfigureAwait(false);
             foreach (CopyDisk disk in _keeper.Disks.Where(disk => disk.IsReady))
                 ScrubIfDue(disk);
-            uint[] current = [.. _keeper.Disks.Where(disk => disk.Copies.Exists(copy => copy.IsCurrent)).Select(disk => disk.Disk.Id)];
+            uint[] current = [.. _keeper.Disks.Where(disk => disk.Copies.Exists(copy => copy.IsCurrent))
+                .Select(disk => disk.Disk.Id)];
             round.Progress = !_keeper.Snapshot.IsCompleted ? new("writing a new copy")
                 : current.Length > 0 ? new($"current on storage {string.Join(", ", current.Order())}")
                 : null;
         }
 
-        if (!_source.IsFollowed)
+        if (!_source.IsFollowed && _keeper.Disks.All(disk => disk.IsReady))
             _source.Recent.Release(_keeper.LowestEnd);
     }
 
     private Task CountAsync(JobRound round) => Cluster is not { } cluster ? Task.CompletedTask : Task.WhenAll(
         _spread.OthersIn(cluster).Select(async node => _spread.Hear(
-            node, await _peers.AskAsync(node, QuestionKinds.CopyCount, [], CopyCount.Parser, round.Cancel).ConfigureAwait(false))));
+            node,
+                await _peers.AskAsync(node, QuestionKinds.CopyCount, [], CopyCount.Parser, round.Cancel).ConfigureAwait(false))));
 
     // Each scrub of a disk, scheduled or requested, reads its copies too. The next round replaces a damaged one.
     private void ScrubIfDue(CopyDisk disk)

@@ -28,13 +28,15 @@ internal sealed class CopyRestore(RestoreTarget target, TextWriter output) : IDi
         StoredCopy[] copies = new FoundCopies(target, output).Choose(named);
         using RebuiltState state = Rebuild(copies, cancel);
         List<OldJournal> journals = ReadJournals();
-        foreach (OldJournal journal in journals.OrderByDescending(journal => (journal.Log.LastTerm, journal.Log.LastIndex)))
+        foreach (OldJournal journal in journals.OrderByDescending(journal => (journal.Last.Term, journal.Last.Index)))
         {
             if (state.Continue(journal) is > 0 and var added)
                 output.WriteLine($"The journal in {journal.Directory} adds {added} log entries to the copy.");
+            if (journal.IsDamaged)
+                output.WriteLine($"The journal in {journal.Directory} is damaged. It may have had changes of the last seconds.");
         }
 
-        string[] lost = [.. LaterChanges(state, copies, journals)];
+        string[] lost = [.. LaterChanges(state, copies, journals, isChosen: named is not null)];
         foreach (string evidence in lost)
             output.WriteLine($"Not recovered: {evidence}.");
         var input = new RestoreInput(state, state.End.TimeMs, Describe(state))
@@ -52,20 +54,17 @@ internal sealed class CopyRestore(RestoreTarget target, TextWriter output) : IDi
     public void Dispose() => _scratch.Delete(recursive: true);
 
     // What shows that the store had come further than the rebuilt state.
-    private IEnumerable<string> LaterChanges(RebuiltState state, StoredCopy[] copies, List<OldJournal> journals)
+    private IEnumerable<string> LaterChanges(RebuiltState state, StoredCopy[] copies, List<OldJournal> journals, bool isChosen)
     {
         ulong end = state.End.Index;
         if (copies[0].End.Index > end)
-            yield return $"the changes up to {FoundCopies.Moment(copies[0].End.TimeMs)} in the unusable copy {copies[0].Directory}";
+            yield return $"the changes up to {FoundCopies.Moment(copies[0].End.TimeMs)} in {copies[0].Directory}";
         else if (state.IsCutShort)
             yield return $"the changes in the damaged end of the log in {state.Copy.Directory}";
-        foreach (OldJournal journal in journals.Where(one => one.Incarnation == state.Copy.Manifest!.Replica))
-        {
-            if (journal.Log.BaseIndex > end)
-                yield return $"the entries up to {journal.Log.LastIndex} in {journal.Directory}, which the copy does not reach";
-        }
-
-        foreach (string disk in target.Disks.Values.Where(state.IsBehind))
+        foreach (OldJournal journal in journals
+            .Where(one => one.Last.Index > end && (one.Reaches(state) || (!isChosen && one.Supersedes(state)))))
+            yield return $"the entries up to {journal.Last.Index} in {journal.Directory}; 's3d restore --from' may recover them";
+        foreach (string disk in target.Disks.Values.Where(disk => state.IsBehind(disk, ofLaterHistories: !isChosen)))
             yield return $"later changes that the disk {disk} has seen";
     }
 
@@ -118,10 +117,11 @@ internal sealed class CopyRestore(RestoreTarget target, TextWriter output) : IDi
     // Those that an earlier restore has set aside count too, so that a second attempt recovers as much as the first.
     private List<OldJournal> ReadJournals()
     {
-        const string Aside = MirrorSettings.SetAsidePrefix;
+        IEnumerable<string> setAside = target.Folders.SelectMany(
+            folder => DiskThread.AnswerOr([], () => Directory.GetDirectories(folder, $"*{MirrorSettings.SetAsidePrefix}*")));
         List<OldJournal> journals = [];
         foreach (string directory in target.Disks.Values.Select(MirrorSettings.CopyOn).Prepend(target.MetadataFolder!)
-            .Concat(target.Folders.SelectMany(folder => DiskThread.AnswerOr([], () => Directory.GetDirectories(folder, $"*{Aside}*")))))
+            .Concat(setAside))
         {
             try
             {
@@ -130,7 +130,7 @@ internal sealed class CopyRestore(RestoreTarget target, TextWriter output) : IDi
             }
             catch (Exception error) when (error is IOException or InvalidDataException or UnauthorizedAccessException)
             {
-                output.WriteLine($"The journal in {directory} is unreadable. It may have had changes of the last seconds.");
+                output.WriteLine($"The journal in {directory} was NOT read: {error.Message}");
             }
         }
 

@@ -58,7 +58,7 @@ internal sealed class FoundCopies
     }
 
     /// <summary>The copies of one history, the best first.</summary>
-    /// <param name="named">The name of one of them, or the directory of a copy from another host; null if there is no doubt.</param>
+    /// <param name="named">The name of one of them, or the directory of a copy from another host; may be null.</param>
     /// <exception cref="StartupException">There is none, or the operator has to choose.</exception>
     public StoredCopy[] Choose(string? named)
     {
@@ -80,7 +80,7 @@ internal sealed class FoundCopies
         List();
         throw histories.Length > 0
             ? new StartupException(
-                "the disks have copies from before and after a restore or rollback, and each has changes that the other lacks. "
+                "the disks have copies from before and after a restore or rollback, and each may have changes of its own. "
                 + "Nothing was changed: choose one with --copy NAME", ExitCode.Usage)
             : new StartupException(
                 "no usable copy of the metadata was found, and nothing was changed. "

@@ -74,7 +74,7 @@ internal static class MasterKeysOf
 
         string[] former = [.. keys.Where(key => key.State == MasterKeyStates.Former).Select(key => key.Id)];
         if (former.Length > 0 && !isWrapping)
-            yield return $"The copies of the metadata on the data disks need {string.Join(" and ", former)} until they are rewritten.";
+            yield return $"The metadata copies on the data disks need {string.Join(" and ", former)} until they are rewritten.";
         if (!isWrapping)
             yield break;
         yield return (work is null ? "Secrets are" : $"{work.Left.ToString("N0", CultureInfo.InvariantCulture)} secrets are")

@@ -50,6 +50,8 @@ internal sealed class JournalRemains
 
     public static LogPosition PositionOf(Entry entry) => new(entry.Index, entry.Term);
 
+    public Entry? At(ulong index) => _entries.GetValueOrDefault(index);
+
     /// <summary>The entries that continue a state, up to the first gap.</summary>
     public IEnumerable<Entry> After(LogPosition state)
     {

@@ -1,0 +1,219 @@
+using Predastore.Actors.DiskCopies;
+using Predastore.Actors.Metadata;
+using Predastore.Shards.Crypto;
+using Predastore.Testing.Disk;
+using Xunit;
+
+namespace Predastore.Actors.Tests.DiskCopies;
+
+/// <summary>Where a node keeps copies of the metadata, and what they cost.</summary>
+public sealed class CopyKeeperSpecs
+{
+    [Theory]
+    [InlineData(1, 0, "d1 d1")]
+    [InlineData(4, 2, "d1 d2 d3")]
+    public async Task Copies_should_follow_across_a_restart_from_one_snapshot(int disks, int parity, string expected)
+    {
+        using var bench = new CopyBench(disks, parity);
+        bench.Put("secret-name-before");
+        await bench.SettleAsync();
+        bench.Put("secret-name-after");
+        await bench.SettleAsync();
+        bench.Put("unwritten");
+        bench.Restart();
+        await bench.SettleAsync();
+        Assert.Equal((expected, 1), (bench.DisksWith(), bench.Snapshots));
+        Assert.False(bench.Memory.Contains("secret-name"u8));
+        Assert.False(bench.View.Holds.PausesJobs);
+    }
+
+    [Fact]
+    public async Task Idle_store_should_not_touch_its_disks_until_it_stops()
+    {
+        using var bench = new CopyBench(1, 0);
+        await bench.SettleAsync();
+        long calls = bench.Disk.Calls;
+        bench.Execute(new Command { ReportSession = new ReportSession { Session = bench.Rows.Session } });
+        bench.Execute(new Command { RegisterReplica = new RegisterReplica { Node = 1, Incarnation = 5, Boots = 1 } });
+        await bench.SettleAsync();
+        Assert.Equal(calls, bench.Disk.Calls);
+        await bench.Keeper.FollowAsync(all: true, default);
+        Assert.Equal("d1 d1", bench.DisksWith());
+    }
+
+    [Theory]
+    [InlineData(1000, 1)]
+    [InlineData(2, 2)]
+    public async Task Log_should_be_compacted_only_if_most_of_it_is_obsolete(int keys, int snapshots)
+    {
+        using var bench = new CopyBench(2, 1);
+        await bench.SettleAsync();
+        for (int number = 0; number < 300; number++)
+            bench.Put($"key-{number % keys}", 4096);
+        await bench.SettleAsync();
+        Assert.Equal(("d1 d2", 2, snapshots), (bench.DisksWith(), bench.Copies.Length, bench.Snapshots));
+    }
+
+    [Fact]
+    public async Task Copy_should_span_many_files_and_follow_while_its_snapshot_is_written()
+    {
+        using var bench = new CopyBench(2, 1);
+        using var resume = new ManualResetEventSlim();
+        var writing = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        for (int number = 0; number < 80; number++)
+            bench.Put($"early-{number}", 60_000);
+        bench.Disk.Fault = call =>
+        {
+            if (call.Path.Contains("rows-", StringComparison.Ordinal) && writing.TrySetResult())
+                resume.Wait(TimeSpan.FromMinutes(1));
+            return null;
+        };
+        await bench.Keeper.KeepAsync(bench.View, bench.Open, default);
+        await writing.Task.WaitAsync(TimeSpan.FromMinutes(1));
+        for (int number = 0; number < 160; number++)
+            bench.Put($"late-{number}", 60_000);
+        await bench.Keeper.KeepAsync(bench.View, bench.Open, default);
+        Assert.Equal(0, bench.Keeper.Count.Current);
+        resume.Set();
+        await bench.Keeper.Snapshot;
+        Assert.Equal("d1 d2", bench.DisksWith());
+        Assert.Equal(4, bench.Memory.Files().Count(file => file.Path.EndsWith("-000002", StringComparison.Ordinal)));
+    }
+
+    [Fact]
+    public async Task Copy_behind_an_installed_snapshot_should_stay_until_there_is_room_for_a_new_one()
+    {
+        using var bench = new CopyBench(1, 0);
+        await bench.SettleAsync();
+        string old = bench.Hash();
+        bench.Put("skipped", 60_000);
+        bench.Put("next");
+        bench.Restart(journalAfter: bench.Rows.Index - 1);
+        bench.Memory.CapacityBytes = 50_000;
+        await bench.SettleAsync();
+        Assert.Equal("d1 d1", bench.DisksWith(old));
+        Assert.Null(bench.Spread.Warning);
+        bench.Time.Advance(CopySpread.WarnAfter);
+        Assert.Contains("on 0 of 1 data disks", bench.Spread.Warning);
+
+        bench.Memory.CapacityBytes = 1 << 20;
+        await bench.SettleAsync();
+        Assert.Equal(("d1 d1", 2, null), (bench.DisksWith(), bench.Copies.Length, bench.Spread.Warning));
+    }
+
+    [Fact]
+    public async Task Copies_should_follow_the_parity_and_leave_a_drained_disk()
+    {
+        using var bench = new CopyBench(4, 1);
+        await bench.SettleAsync();
+        foreach ((int parity, uint first, string expected)
+            in new[] { (2, 1u, "d1 d2 d3"), (2, 2u, "d2 d3 d4"), (0, 2u, "d2 d2") })
+        {
+            RingRow ring = CopyBench.RingOf(parity, bench.Open.Select(disk => disk.Id).Where(id => id >= first));
+            bench.Execute(new Command { SetRing = new SetRing { ExpectedEpoch = bench.View.Epoch, Ring = ring } });
+            await bench.SettleAsync();
+            Assert.Equal((expected, expected.Split(' ').Length), (bench.DisksWith(), bench.Copies.Length));
+        }
+    }
+
+    [Fact]
+    public async Task Unmounted_disk_should_stay_empty_and_hand_over_its_copy()
+    {
+        using var bench = new CopyBench(3, 1);
+        bench.Memory.DeleteFile("/d1/identity");
+        await bench.SettleAsync();
+        Assert.Equal("d2 d3", bench.DisksWith());
+        Assert.Empty(bench.Memory.List("/d1"));
+    }
+
+    [Fact]
+    public async Task Hanging_disk_should_hand_over_its_copy()
+    {
+        using var bench = new CopyBench(3, 1);
+        var resume = new TaskCompletionSource();
+        await bench.SettleAsync();
+        bench.Disk.Fault = call => call.Path.StartsWith("/d1", StringComparison.Ordinal)
+            && Task.WaitAny([resume.Task], TimeSpan.FromMinutes(1)) < 0 ? new IOException("timeout") : null;
+        bench.Put("key");
+        Task round = bench.Keeper.KeepAsync(bench.View, bench.Open, default);
+        await Client.ScriptedMetadata.UntilAsync(() => bench.Keeper.Disks[1].IsReady);
+        await bench.Time.UntilAsync(round, CopyDisk.HangsAfter);
+        await bench.SettleAsync();
+        Assert.Equal("d2 d3", bench.DisksWith());
+        resume.SetResult();
+    }
+
+    [Fact]
+    public async Task Copy_whose_sync_has_failed_should_be_replaced()
+    {
+        using var bench = new CopyBench(2, 1);
+        await bench.SettleAsync();
+        string[] names = [.. bench.Copies.Select(copy => copy.Name)];
+        bench.Put("key");
+        bench.Disk.Fault = call => call.Kind == DiskCallKind.Sync ? new IOException("I/O error") : null;
+        await bench.Keeper.FollowAsync(all: false, default);
+        bench.Disk.Fault = null;
+        await bench.SettleAsync();
+        Assert.Equal("d1 d2", bench.DisksWith());
+        Assert.DoesNotContain(bench.Copies, copy => names.Contains(copy.Name));
+    }
+
+    [Fact]
+    public async Task Old_master_key_should_be_needed_until_the_copies_are_rewritten()
+    {
+        using var bench = new CopyBench(1, 0);
+        using var next = new MasterKeys(CopyBench.Key(2));
+        await bench.SettleAsync();
+        var use = new UseMasterKey { Current = CopyBench.RowOf(bench.Masters.Current), Next = CopyBench.RowOf(next.Current) };
+        bench.Execute(new Command { UseMasterKey = use });
+        bench.Execute(new Command { RetireMasterKeys = new RetireMasterKeys { Checked = bench.Rows.Index } });
+        Assert.Equal([use.Current.Id], bench.Keeper.NeededKeys);
+        Assert.Throws<InvalidDataException>(() => CopyBench.Rebuild(bench.Copies[0], next));
+
+        await bench.SettleAsync();
+        Assert.Equal([use.Next.Id], bench.Keeper.NeededKeys);
+        Assert.Equal(2, bench.Copies.Length);
+        using RebuiltState state = CopyBench.Rebuild(bench.Copies[0], next);
+        Assert.Equal(bench.Hash(), CopyBench.HashOf(state));
+    }
+
+    [Theory]
+    [InlineData(2, 0, "2 3")]
+    [InlineData(2, 3, "2 4")]
+    [InlineData(5, 0, "2 3 4 1 3")]
+    public void Copies_should_spread_over_hosts_and_prefer_replicas(int wanted, int failed, string nodes)
+    {
+        // Four nodes have two disks each. Nodes 1 and 2 share a host.
+        IEnumerable<Shards.Placement.RingMember> ring = Enumerable.Range(2, 8)
+            .Select(id => new Shards.Placement.RingMember((uint)id, (uint)id / 2, $"host-{Math.Max(2, id / 2)}", "", 1));
+        List<uint> placed = CopyRules.Place(ring, wanted, node => node == failed ? 0 : 2, node => node is 2 or 3);
+        Assert.Equal(nodes, string.Join(' ', placed));
+    }
+
+    [Fact]
+    public async Task Node_should_stand_in_for_a_silent_one_until_that_has_a_copy_again()
+    {
+        using var bench = new CopyBench(2, 1);
+        RingRow ring = CopyBench.RingOf(1, [1, 2]);
+        ring.Members.Add(new RingMember { StorageId = 9, Node = 2, Host = "other", Weight = 1 });
+        bench.Execute(new Command { SetRing = new SetRing { ExpectedEpoch = 1, Ring = ring } });
+        (CopyCount? Response, string Disks)[] steps =
+            [(null, "d1"), (null, "d1 d2"), (new() { Usable = 1 }, "d1 d2"), (new() { Usable = 1, Current = 1 }, "d1")];
+        foreach ((CopyCount? response, string disks) in steps)
+        {
+            bench.Spread.Hear(2, response);
+            await bench.SettleAsync();
+            Assert.Equal(disks, bench.DisksWith());
+        }
+    }
+
+    [Fact]
+    public void Recent_log_should_drop_old_entries_rather_than_grow()
+    {
+        var recent = new RecentLog(bytesMax: 10_000);
+        for (ulong index = 1; index <= 1000; index++)
+            recent.Add([CopyBench.EntryOf(new MetadataEntry(index, 1, new byte[100]))], isChange: true);
+        Assert.Equal(TailState.Gap, recent.Read(new TailRequest { Index = 900, Term = 1 }).State);
+        Assert.Equal(10, recent.Read(new TailRequest { Index = 990, Term = 1 }).Entries.Count);
+    }
+}

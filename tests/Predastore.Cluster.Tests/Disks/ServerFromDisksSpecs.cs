@@ -1,0 +1,126 @@
+using Amazon.S3;
+using Predastore.Cluster.Tests.Harness;
+using Predastore.Cluster.Tests.Maintenance;
+using Predastore.Cluster.Tests.Server;
+using Xunit;
+
+namespace Predastore.Cluster.Tests.Disks;
+
+/// <summary><c>s3d restore --from-disks --server</c>, with the master key in the directories.</summary>
+public sealed class ServerFromDisksSpecs : IDisposable
+{
+    private readonly OneServer _server = new();
+    private readonly ObjectSet _objects = new(6, 100_000);
+
+    private string Data => _server["data"];
+
+    private string Db => Path.Combine(Data, "_predastore/node-1/db");
+
+    private string[] Copies => Directory.GetDirectories(Path.Combine(Data, "_predastore/disk/metadata-copy"));
+
+    public void Dispose() => _server.Dispose();
+
+    [Fact]
+    public async Task Restore_should_use_what_is_readable_and_list_what_is_not()
+    {
+        await StartAsync();
+        string scrubbed = Copies[0];
+        Flip(Path.Combine(scrubbed, "rows-000001"));
+        await _server.TypeAsync("admin storage scrub");
+        await S3Cluster.WaitUntilAsync(
+            () => Task.FromResult(!Directory.Exists(scrubbed)), OneServer.Limit, "the copy is replaced");
+        await PutAndStopAsync();
+
+        // Both logs are damaged, so only the journal has the objects, also after the first run has set it aside.
+        string[] logs = [.. Copies.Select(copy => Path.Combine(copy, "log-000001"))];
+        Array.ForEach(logs, Flip);
+        Directory.Delete(Path.Combine(Db, "state"), recursive: true);
+        await ExpectAsync(0, "(?s)The journal in .* adds.* 6 verified.*");
+        await ExpectAsync(0, @"(?s)The journal in \S+set-aside.* 6 verified");
+        Directory.Delete(Db, recursive: true);
+        await ExpectAsync(1, "Not recovered: the changes in the damaged end");
+
+        // One intact copy is complete after the orderly stop.
+        Flip(logs[1]);
+        await ExpectAsync(0, @"(?s)recovered up to \S+ \S+ UTC.* 6 verified");
+        await _server.RunAsync(["keygen", "--out", _server["other.key"]]);
+        await ExpectAsync(3, "needs the master key", "--encryption-key-file", _server["other.key"]);
+        SegmentDamage.Apply(Data, bytesMax: 30_000);
+        await ExpectAsync(1, "Unreadable: bucket maintenance");
+    }
+
+    [Fact]
+    public async Task Mistaken_restore_of_a_backup_should_be_undone()
+    {
+        await StartAsync();
+        await _server.TypeAsync($"admin backup --metadata-only --out {_server["monday"]}");
+        await PutAndStopAsync();
+        string[] original = Copies;
+        string friday = Path.GetFileName(original[0]);
+        Directory.Delete(Db, recursive: true);
+        Assert.Contains(
+            "s3d restore --from-disks", await _server.RunAsync(["server", Data, "--address", $"{_server.Host}:9000"], exit: 3));
+
+        await _server.RunAsync(["restore", "--from", _server["monday"], "--accept-loss", "--server", Data]);
+        await StartAsync(copies: 4);
+        Assert.Equal(0, await _server.Process.TerminateAsync());
+        await ExpectAsync(2, $"--copy {friday}");
+        await ExpectAsync(0, " 6 verified", "--copy", friday);
+
+        // If the later history has no copy, the earlier one must not pass for all that there was.
+        foreach (string copy in Copies.Except(original))
+            Directory.Delete(copy, recursive: true);
+        await ExpectAsync(1, "Not recovered: the entries up to");
+        await StartAsync(copies: 4);
+        using AmazonS3Client s3 = _server.Client();
+        await _objects.ReadAllAsync([s3]);
+        await _server.TypeAsync("admin recovery resume");
+        await _server.TypeAsync("admin recovery release-shards --yes");
+        await S3Cluster.WaitUntilAsync(
+            () => Task.FromResult(Copies.Length == 2), OneServer.Limit, "the other histories are gone");
+    }
+
+    [Theory]
+    [InlineData("", "either --from PLACE or --from-disks")]
+    [InlineData("--from-disks --from backup", "either --from PLACE or --from-disks")]
+    [InlineData("--from backup --list", "need --from-disks")]
+    [InlineData("--from-disks --at 3", "neither --out nor --at")]
+    [InlineData("--from-disks --copy unknown", "neither a name from --list nor a directory")]
+    [InlineData("--from-disks", "no usable copy", 3)]
+    public async Task Restore_should_refuse_and_change_nothing(string flags, string error, int exitCode = 2)
+    {
+        string[] words = ["restore", .. flags.Split(' ', StringSplitOptions.RemoveEmptyEntries), "--server", Data];
+        Assert.Contains(error, await _server.RunAsync(words, exitCode));
+        Assert.False(Path.Exists(Data));
+    }
+
+    private static void Flip(string path)
+    {
+        // In the first block of a file.
+        const int Offset = 70;
+        using FileStream file = File.Open(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
+        file.Position = Offset;
+        int value = file.ReadByte();
+        file.Position = Offset;
+        file.WriteByte((byte)(value ^ 1));
+    }
+
+    private async Task StartAsync(int copies = 2)
+    {
+        await _server.StartAsync(Data);
+        await S3Cluster.WaitUntilAsync(
+            () => Task.FromResult(Directory.GetFiles(Data, "manifest", SearchOption.AllDirectories).Length == copies),
+            OneServer.Limit, $"the disk has {copies} copies");
+    }
+
+    private async Task PutAndStopAsync()
+    {
+        using AmazonS3Client s3 = _server.Client();
+        await s3.PutBucketAsync(ObjectSet.Bucket);
+        await _objects.PutAllAsync([s3], atOnce: 1);
+        Assert.Equal(0, await _server.Process.TerminateAsync());
+    }
+
+    private async Task ExpectAsync(int exitCode, string pattern, params string[] flags) => Assert.Matches(
+        pattern, await _server.RunAsync(["restore", "--from-disks", "--accept-loss", .. flags, "--server", Data], exitCode));
+}
