@@ -42,13 +42,14 @@ public sealed class PlantedBugSpecs(ITestOutputHelper output)
 
     private static readonly Dictionary<string, ulong> LinkHints = new()
     {
-        [nameof(PlantedBug.NewTargetNotWalked)] = 3,
-        [nameof(PlantedBug.LostWriteNotCopied)] = 3,
-        [nameof(PlantedBug.ReplacedNullForgotten)] = 13,
-        [nameof(PlantedBug.ClockNotRaised)] = 3,
-        [nameof(PlantedBug.SettingsNotAwaited)] = 11,
+        [nameof(PlantedBug.NewTargetNotWalked)] = 6,
+        [nameof(PlantedBug.LostWriteNotCopied)] = 5,
+        [nameof(PlantedBug.ReplacedNullForgotten)] = 14,
+        [nameof(PlantedBug.ClockNotRaised)] = 8,
+        [nameof(PlantedBug.SettingsNotAwaited)] = 114,
+        [nameof(PlantedBug.RollbackNotDetected)] = 7,
         [nameof(PlantedBug.LinkIgnoresLock)] = 6,
-        [nameof(PlantedBug.LinkedMarkerExpiredEarly)] = 8,
+        [nameof(PlantedBug.LinkedMarkerExpiredEarly)] = 40,
         [nameof(PlantedBug.PendingVersionExpired)] = 3,
     };
 
