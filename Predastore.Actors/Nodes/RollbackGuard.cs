@@ -5,6 +5,7 @@ using Predastore.Actors.Hosting;
 using Predastore.Actors.Maintenance;
 using Predastore.Actors.Maintenance.Wire;
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Raft.Repair;
 using Predastore.Shards.Disk;
 
 namespace Predastore.Actors.Nodes;
@@ -98,6 +99,7 @@ internal sealed partial class RollbackGuard(
         => $"the metadata is an older copy: the disk {directory} has seen later changes. Nothing was deleted. Put the newest "
             + "metadata directory back"
             + (seen.Origin == 0 ? ". " : $", or rebuild it with 's3d restore --from-disks {settings.RestoreOptions}'. ")
+            + (seen.Origin == 0 || settings.System.Trust is null ? "" : $"{RecoveryAdvice.OneNodeOnly}. ")
             + "To give up the later changes, start once with --accept-older-metadata";
 
     private Task<T> OnDiskAsync<T>(Func<T> call) => UsesDiskThreads ? DiskThread.Start(call) : Task.FromResult(call());

@@ -83,7 +83,7 @@ internal sealed partial class CommandApplier
         var tombstone = new VersionRow(row.Name()) { DeleteMarker = row.DeleteMarker, Parts = row.Parts };
         if (Planted.Has(PlantedBug.TombstoneWithoutLocks))
             return tombstone;
-        bool isBypass = ObjectLocking.Holds(row, TimeMs, bypassGovernance: false);
+        bool isBypass = ObjectLocking.Holds(row, ExpiryTimeMs, bypassGovernance: false);
         (tombstone.Retention, tombstone.LegalHoldKnown) = (isBypass ? null : row.Retention, row.LegalHoldKnown);
         if (isBypass || row.Stamps is not null)
         {

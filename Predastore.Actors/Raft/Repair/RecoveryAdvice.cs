@@ -4,6 +4,9 @@ namespace Predastore.Actors.Raft.Repair;
 /// <param name="Node">The node of the replica.</param>
 public sealed record RecoveryAdvice(uint Node)
 {
+    /// <summary>Every node of a cluster may give the same advice, and two restored nodes would form two clusters.</summary>
+    internal const string OneNodeOnly = "Restore the metadata on one node only, as docs/recovery.md describes";
+
     /// <summary>The options of <c>s3d restore</c> that name this node's directories and keys; null if unknown.</summary>
     public string? Target { get; init; }
 
@@ -36,5 +39,6 @@ public sealed record RecoveryAdvice(uint Node)
     public string For(string damage, bool isSoleVoter) => $"{damage.TrimEnd('.')}. " + (isSoleVoter
         ? $"No other node has the metadata, and nothing was deleted. Keep all files, and {Restore}"
         : "If the other replicas have a leader, move this node's metadata directory aside, start the node with --new-replica, "
-            + $"and run 's3d admin replica replace --node {Node}'. If most of them are damaged, stop all nodes and {Restore}");
+            + $"and run 's3d admin replica replace --node {Node}'. If most of them are damaged, stop all nodes and {Restore}. "
+            + OneNodeOnly);
 }

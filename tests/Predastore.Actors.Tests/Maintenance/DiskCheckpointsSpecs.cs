@@ -37,8 +37,10 @@ public sealed class DiskCheckpointsSpecs
 
     [Fact]
     public void Checkpoint_should_keep_its_golden_bytes() => Assert.Equal(
-        "0D070000001064193200000000000000200A",
-        Convert.ToHexString(DiskCheckpoints.Of(100, new() { Origin = 7, Stamp = 50 }, new() { Boots = 10 }).ToByteArray()));
+        "0D070000001064193200000000000000200A28033201AB3809",
+        Convert.ToHexString(DiskCheckpoints.Of(
+            100, new() { Origin = 7, Stamp = 50 }, new() { Boots = 10 },
+            new SessionRow { Id = 3, Nonce = ByteString.CopyFrom(0xAB), Reported = 9 }).ToByteArray()));
 
     [Theory]
     [InlineData(false)]
