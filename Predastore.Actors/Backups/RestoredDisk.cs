@@ -13,7 +13,7 @@ namespace Predastore.Actors.Backups;
 /// </summary>
 internal sealed class RestoredDisk : IDisposable
 {
-    private const int ShardsPerSync = 256;
+    private const int ShardsPerSync = 256, RowsPerPage = 4096;
 
     private readonly IDisk _disk;
     private readonly string _folder;
@@ -36,9 +36,11 @@ internal sealed class RestoredDisk : IDisposable
         try
         {
             Store = SegmentStore.Open(disk, databases, options);
+            ReadIndex();
         }
-        catch (IndexLostException)
+        catch (Exception error) when (error is IndexLostException or KvException { Failure: KvFailure.Damaged })
         {
+            Store?.Dispose();
             SegmentStore.RebuildIndex(disk, databases, options, null);
             Store = SegmentStore.Open(disk, databases, options);
         }
@@ -51,7 +53,8 @@ internal sealed class RestoredDisk : IDisposable
     public static DiskIdentity NewIdentity(ClusterRow cluster, StorageRow storage)
     {
         // At feature level 1 the restored rows still name the lost disk; see ReplicaSeed.
-        Guid uuid = cluster.FeatureLevel >= Feature.RestoredDisks ? Guid.NewGuid() : new Guid(storage.DiskUuid.Span, bigEndian: true);
+        Guid uuid = cluster.FeatureLevel >= Feature.RestoredDisks
+            ? Guid.NewGuid() : new Guid(storage.DiskUuid.Span, bigEndian: true);
         return new DiskIdentity(
             new Guid(cluster.ClusterId.Span, bigEndian: true), IdentityKind.Storage, storage.Id, uuid, Incarnation: 0, Boots: 1);
     }
@@ -93,6 +96,18 @@ internal sealed class RestoredDisk : IDisposable
     }
 
     public void Dispose() => Store.Dispose();
+
+    // A damaged block would otherwise end every attempt at the same shard.
+    private void ReadIndex()
+    {
+        var last = new ObjectHash([.. Enumerable.Repeat(byte.MaxValue, ObjectHash.SizeBytes)]);
+        ReadOnlyMemory<byte> next = default;
+        do
+        {
+            next = Store.Scan(default, last, next, RowsPerPage).Next;
+        }
+        while (!next.IsEmpty);
+    }
 
     private void Commit()
     {

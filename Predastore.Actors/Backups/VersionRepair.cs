@@ -69,7 +69,8 @@ internal sealed class VersionRepair(ILinkStore store, KeyCache keys, RestoreHead
     {
         if (version.DeleteMarker)
             yield break;
-        var query = new GetVersion { Bucket = bucket.Name, Key = version.Key, VersionId = VersionId.Format(version), WithData = true };
+        string id = VersionId.Format(version);
+        var query = new GetVersion { Bucket = bucket.Name, Key = version.Key, VersionId = id, WithData = true };
         QueryResult found = await store.QueryAsync(new Query { GetVersion = query }, Cancel).ConfigureAwait(false);
         if (found.Version is not { } row || !row.Position.Equals(version.Position))
             throw Changed();

@@ -148,7 +148,8 @@ internal sealed class ObjectStore(ObjectStoreParts parts) : ILinkStore
     }
 
     /// <inheritdoc/>
-    public async Task<CommandResult> ReplaceDataAsync(BucketRow bucket, DataRow damaged, Stream storedBytes, CancellationToken cancel)
+    public async Task<CommandResult> ReplaceDataAsync(
+        BucketRow bucket, DataRow damaged, Stream storedBytes, CancellationToken cancel)
     {
         await using StagedShards staged = await parts.Uploader.UploadAsync(bucket, storedBytes, (long)damaged.Size, cancel)
             .ConfigureAwait(false);

@@ -96,7 +96,8 @@ internal sealed partial class ScheduledBackup(
     }
 
     private async Task RunAsync(
-        IRepositoryFiles files, Repository repository, OwnCluster cluster, ScheduleState state, Migrations migrations, JobRound round)
+        IRepositoryFiles files, Repository repository, OwnCluster cluster, ScheduleState state, Migrations migrations,
+        JobRound round)
     {
         var backup = new RepositoryBackup(repository, cluster, time)
         {

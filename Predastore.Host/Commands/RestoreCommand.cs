@@ -31,7 +31,11 @@ internal static class RestoreCommand
             Description = "The folders of an 's3d server', as many as it had. Surviving shards are verified and kept.",
             HelpName = "DIR", AllowMultipleArgumentsPerToken = true,
         };
-        Option<string?> config = new("--config", "-c") { Description = "Restore the folders that this cluster file gives the node.", HelpName = "FILE" };
+        Option<string?> config = new("--config", "-c")
+        {
+            Description = "Restore the folders that this cluster file gives the node.",
+            HelpName = "FILE",
+        };
         Option<string?> output = new("--out") { Description = "Make only a metadata folder, at this path.", HelpName = "DIR" };
         Option<bool> accept = new("--accept-loss") { Description = "Do not ask: what is not in these folders is lost." };
         Option<bool> replace = new(RestoreTarget.ReplaceFlag)
@@ -70,7 +74,7 @@ internal static class RestoreCommand
             if (result.GetValue(at) is null && !sources.Any(RestoreSource.IsAt))
                 return await SurvivorRestore.RunAsync(restorer, target, sources, cancel);
             using RestoreSource backup = sources is [var only]
-                ? await RestoreSource.OpenAsync(only, result.GetValue(at), target.Keys ?? paths, context, cancel)
+                ? await RestoreSource.OpenAsync(only, result.GetValue(at), target.Masters, paths, context, cancel)
                 : throw new StartupException("--from can name one backup only", ExitCode.Usage);
             return await restorer.RunAsync(target, backup, cancel);
 
@@ -100,7 +104,8 @@ internal static class RestoreCommand
                 if (file is null == folder is null)
                 {
                     throw new StartupException(
-                        "give either --config FILE to restore a node, or --out DIR to make only a metadata folder", ExitCode.Usage);
+                        "give either --config FILE to restore a node, or --out DIR to make only a metadata folder",
+                        ExitCode.Usage);
                 }
 
                 return folder is not null ? RestoreTarget.OfDirectory(folder, number, replaces)

@@ -96,7 +96,7 @@ internal sealed class RestoreReport(TextWriter output, RestoreTarget target, Res
     private void TellNext()
     {
         string[] start = target.ServerLine is { } line
-            ? [$"s3d server {line} --encryption-key-file FILE, with the same master key."]
+            ? [$"Start 's3d server {line}' with your usual options."]
             :
             [
                 target.Cluster is null ? RestoreInput.MoveOthersAway : input.OtherNodes,

@@ -23,11 +23,12 @@ internal abstract class RestoreSource(BackupNote note, IDisposable place) : IDis
 
     /// <param name="name">The place.</param>
     /// <param name="at">Which snapshot; null for the newest.</param>
-    /// <param name="flags">Name the master keys, which a repository needs.</param>
+    /// <param name="known">The master keys, which a repository needs; null if they are not loaded yet.</param>
+    /// <param name="flags">Name their files.</param>
     /// <param name="context">Has the variables for a bucket.</param>
     /// <param name="cancel">Ends it.</param>
     public static async Task<RestoreSource> OpenAsync(
-        string name, string? at, NodeFlags flags, CommandContext context, CancellationToken cancel)
+        string name, string? at, MasterKeys? known, NodeFlags flags, CommandContext context, CancellationToken cancel)
     {
         IBackupPlace place = IBackupPlace.Open(name, context.Environment, context.Time, context.Error);
         try
@@ -38,8 +39,9 @@ internal abstract class RestoreSource(BackupNote note, IDisposable place) : IDis
             if (await place.ReadAsync(BackupNote.FileName, cancel) is null && await Repository.IsAtAsync(files, cancel))
             {
                 Repository repository = await Repository.OpenAsync(files, cancel);
-                using MasterKeys masters = MasterKeys.Load(NodeOptionsResolver.MasterKeyFiles(flags, context.Environment));
-                return new OfRepository(Open(repository, await repository.FindAsync(at, cancel), masters), place, context);
+                using MasterKeys? loaded = known is not null ? null
+                    : MasterKeys.Load(NodeOptionsResolver.MasterKeyFiles(flags, context.Environment));
+                return new OfRepository(Open(repository, await repository.FindAsync(at, cancel), known ?? loaded!), place, context);
             }
 
             BackupNote note = await BackupNote.ReadAsync(place, cancel);

@@ -38,14 +38,11 @@ internal sealed class RestoreTarget : IDisposable
     /// <summary>Null if only a metadata directory is named.</summary>
     public ClusterFile? Cluster { get; private set; }
 
-    /// <summary>The directories of <c>s3d server</c> as the operator wrote them; null for other targets.</summary>
+    /// <summary>The directories and keys of <c>s3d server</c> as the operator wrote them; null for other targets.</summary>
     public string? ServerLine { get; private set; }
 
     /// <summary>Null if no key is named, and the directories of a server have none.</summary>
     public MasterKeys? Masters { get; private set; }
-
-    /// <summary>Names the files of <see cref="Masters"/>; null if only a metadata directory is named.</summary>
-    public NodeFlags? Keys { get; private set; }
 
     public IEnumerable<string> Folders => _disks.Values.Prepend(MetadataFolder).OfType<string>();
 
@@ -70,15 +67,11 @@ internal sealed class RestoreTarget : IDisposable
     {
         StoreFolders found = StoreFolders.Look(ServerWords.Folders(words));
         StoreNote note = found.Note ?? StoreNote.For(found.Disks.Count, null);
-        if (!NamesKey(flags, environment))
-        {
-            _ = new StoreSpares(found, note, []).RepairKeys();
-            IEnumerable<string> own = found.All.Select(home => new StoreKeys(home).MasterFile);
-            flags = flags with { EncryptionKeyFiles = [.. own.Where(File.Exists).Take(1)] };
-        }
-
-        return new RestoreTarget(1) { _replaces = replace, _server = (found, note), ServerLine = string.Join(' ', words) }
+        string line = string.Join(' ', words.Concat(flags.EncryptionKeyFiles.Select(file => $"--encryption-key-file {file}")));
+        RestoreTarget target = new RestoreTarget(1) { _replaces = replace, _server = (found, note), ServerLine = line }
             .Load(note.ToCluster(found.NoteFile, found.Disks), flags with { BasePath = found.Home }, environment);
+        target.Masters ??= OwnKeys(found);
+        return target;
     }
 
     public MasterKeys RequireMasters() => Masters ?? throw new StartupException(
@@ -139,6 +132,28 @@ internal sealed class RestoreTarget : IDisposable
     private static bool NamesKey(NodeFlags flags, Func<string, string?> environment)
         => flags.EncryptionKeyFiles.Count > 0 || environment(NodeOptionsResolver.KeyFileVariable) is { Length: > 0 };
 
+    // The copy of the key in one directory may be damaged, or older than the others.
+    private static MasterKeys? OwnKeys(StoreFolders found)
+    {
+        List<MasterKey> all = [];
+        foreach (string home in found.Others.Prepend(found.Home))
+        {
+            try
+            {
+                all.AddRange(MasterKeyFile.ReadAll(new StoreKeys(home).MasterFile));
+            }
+            catch (Exception error) when (error is MasterKeyException or IOException)
+            {
+                // The restore says so if it lacks a key.
+            }
+        }
+
+        MasterKey[] distinct = [.. all.DistinctBy(key => key.Id).Take(MasterKeys.KeysMax)];
+        foreach (MasterKey spare in all.Except(distinct))
+            spare.Dispose();
+        return distinct.Length == 0 ? null : new MasterKeys(distinct);
+    }
+
     private static StartupException Wrong(string message) => new(message, ExitCode.Usage);
 
     private static StartupException NotEmpty(string folder) => Wrong(
@@ -155,7 +170,7 @@ internal sealed class RestoreTarget : IDisposable
                 _indexes[storage.Id] = Path.GetFullPath(index, folder);
         }
 
-        (Cluster, Keys, Founder) = (file, flags, file.Dbs.Min(db => db.Node));
+        (Cluster, Founder) = (file, file.Dbs.Min(db => db.Node));
         MetadataFolder = file.DbOf(Node) is { } own ? Path.GetFullPath(own.Path, folder) : null;
         RequireReplaceable();
         Masters = NamesKey(flags, environment) ? MasterKeys.Load(NodeOptionsResolver.MasterKeyFiles(flags, environment)) : null;

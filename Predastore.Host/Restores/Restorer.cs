@@ -94,7 +94,9 @@ internal sealed class Restorer(CommandContext context, bool accepted)
     {
         if (accepted)
             return;
-        await new Questions(context.In, context.Out).AskAsync($"Type '{Consent}' to go on", "--accept-loss", answer => answer.Trim() == Consent
-            ? answer : throw new StartupException($"Nothing was changed. Type '{Consent}', or end this command with Ctrl+C."), cancel);
+        await new Questions(context.In, context.Out).AskAsync($"Type '{Consent}' to go on", "--accept-loss", Check, cancel);
+
+        static string Check(string answer) => answer.Trim() == Consent
+            ? answer : throw new StartupException($"Nothing was changed. Type '{Consent}', or end this command with Ctrl+C.");
     }
 }

@@ -53,7 +53,8 @@ public sealed class RepositoryCheck(Repository repository)
         => place.Extents.ToAsyncEnumerable().AllAsync(IsIntactAsync, cancel);
 
     private async ValueTask<bool> IsIntactAsync(PackExtent extent, CancellationToken cancel)
-        => Enumerable.Range(extent.Slot, extent.Count).All((await SoundSlotsAsync(extent.Pack, cancel).ConfigureAwait(false)).Has);
+        => Enumerable.Range(extent.Slot, extent.Count)
+            .All((await SoundSlotsAsync(extent.Pack, cancel).ConfigureAwait(false)).Has);
 
     private async Task<string?> FaultOfAsync(string name, TableFile file, CancellationToken cancel)
     {

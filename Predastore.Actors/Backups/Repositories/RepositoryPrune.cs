@@ -42,7 +42,8 @@ public sealed class RepositoryPrune(Repository repository, TimeProvider time, bo
         StoredFile[] claims = await SettledAsync(RepositoryNames.Claims, newest, cancel).ConfigureAwait(false);
 
         // A claim that a wrong clock has dated far ahead would block every prune until then.
-        if (claims.Where(claim => !names.Contains(RepositoryNames.Last(claim.Name)) && claim.Written < time.GetUtcNow().AddDays(1))
+        if (claims.Where(claim => !names.Contains(RepositoryNames.Last(claim.Name))
+                && claim.Written < time.GetUtcNow().AddDays(1))
             .Max(claim => (DateTimeOffset?)claim.Written) + ClaimAgeMax is { } end && end > time.GetUtcNow())
             throw new RepositoryException(
                 $"a backup may be writing its last file; prune when it has ended, or after {end:HH:mm} UTC");

@@ -93,7 +93,7 @@ internal static class RepositoryCommands
             Keep("weekly", "weeks: the last snapshot of each"), Keep("monthly", "months: the last snapshot of each"),
         ];
         Option<bool> dry = new("--dry-run") { Description = "Only say what would be removed." };
-        Option<bool> unpin = new("--unpin") { Description = "Release the snapshots that were pinned after a restore or rollback." };
+        Option<bool> unpin = new("--unpin") { Description = "Release the snapshots pinned after a restore or rollback." };
         var command = new Command("prune", "Remove the snapshots that no flag keeps, and the data that only they need.")
         {
             keep[0], keep[1], keep[2], keep[3], dry, unpin,

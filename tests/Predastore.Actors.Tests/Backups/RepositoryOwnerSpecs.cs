@@ -78,7 +78,8 @@ public sealed class RepositoryOwnerSpecs
     public async Task Backup_should_fail_if_the_repository_vanishes_while_it_runs()
     {
         _bench.Cluster.Put(3);
-        await RefusedAsync("vanished", () => _bench.BackUpAsync(PauseAt("write tables/", () => Task.Run(_bench.Files.All.Clear))));
+        await RefusedAsync(
+            "vanished", () => _bench.BackUpAsync(PauseAt("write tables/", () => Task.Run(_bench.Files.All.Clear))));
     }
 
     [Fact]
@@ -108,9 +109,11 @@ public sealed class RepositoryOwnerSpecs
         public Task<Repository> OpenAsync(bool accepts = false, bool renews = false, Func<string, Task>? before = null)
         {
             var store = new ScheduledStore(
-                "01".PadRight(32, '0'), () => Task.FromResult(bench.Cluster.Index), _tokens, next => Task.FromResult(_tokens = next));
+                "01".PadRight(32, '0'), () => Task.FromResult(bench.Cluster.Index), _tokens,
+                next => Task.FromResult(_tokens = next));
             store = store with { Snapshot = _snapshot, TakesOver = accepts, AcceptsLoss = accepts };
-            return _owner.OpenAsync(before is null ? bench.Files : bench.Files.With(before), store, bench.Cluster, renews, default);
+            return _owner.OpenAsync(
+                before is null ? bench.Files : bench.Files.With(before), store, bench.Cluster, renews, default);
         }
 
         public async Task BackUpAsync()

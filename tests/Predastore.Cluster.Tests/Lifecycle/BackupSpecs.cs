@@ -99,7 +99,7 @@ public sealed class BackupSpecs(ITestOutputHelper output)
     public async Task Three_nodes_should_be_repaired_and_restored_onto_their_damaged_disks()
     {
         ChaosOptions.RequireLong();
-        ClusterShape shape = ClusterShape.Three with { MoreToml = "[backup]\nrepository = 'auto'\nevery = '1m'\nkeep_last = 1\n" };
+        ClusterShape shape = ClusterShape.Three with { MoreToml = "[backup]\nrepository = 'auto'\nevery = '1m'\nkeep_last = 1" };
         await using S3Cluster cluster = await S3Cluster.StartAsync(shape, output);
         await cluster.RunAsync(async () =>
         {
@@ -110,10 +110,12 @@ public sealed class BackupSpecs(ITestOutputHelper output)
             await admin.AdminAsync("backup", "--repository", full);
             await admin.AdminAsync("backup", "--out", metadata, "--metadata-only");
             SegmentDamage.Apply(cluster.Files.Path);
-            Assert.Equal(1, (await admin.TryAsync(["admin", "backup", "--repository", full, "--copy-all", .. admin.Target])).ExitCode);
+            Assert.Equal(
+                1, (await admin.TryAsync(["admin", "backup", "--repository", full, "--copy-all", .. admin.Target])).ExitCode);
             await admin.RunAsync("admin", "backup", "prune", "--repository", full, "--keep-last", "1");
             await admin.RunAsync(
-                ["restore", "object", "--from", full, "--at", "1", "--bucket", ObjectSet.Bucket, "--prefix", "", .. admin.Target]);
+                ["restore", "object", "--from", full, "--at", "1", "--bucket", ObjectSet.Bucket, "--prefix", "",
+                    .. admin.Target]);
             await objects.ReadAllAsync([cluster.Client(2)]);
 
             Directory.Move(cluster.Files["auto"], cluster.Files["unmounted"]);

@@ -11,7 +11,7 @@ public sealed class RestoreSpecs : IDisposable
     private readonly OneServer _server = new() { Variables = { ["S3D_BUCKETS"] = ObjectSet.Bucket } };
     private readonly ObjectSet _objects = new(10, 300_000);
 
-    private string[] Words => [_server["d{1...3}"], "--encryption-key-file", _server["key"]];
+    private string[] Words => [_server["d{1...3}"]];
 
     public void Dispose() => _server.Dispose();
 
@@ -23,6 +23,7 @@ public sealed class RestoreSpecs : IDisposable
         await _server.TypeAsync($"admin backup --repository {_server["repository"]}");
         using (AmazonS3Client s3 = _server.Client())
             await _objects.PutAsync(s3, 15);
+        await HealedAsync();
         await _server.TypeAsync($"admin backup --out {_server["friday"]} --metadata-only");
         Assert.Contains("is in use", await RestoreAsync("monday", 3, Replace));
         await _server.Process.KillAsync();
@@ -60,7 +61,8 @@ public sealed class RestoreSpecs : IDisposable
         await _server.WaitForAsync("admin code show", "All objects have this code");
         await _server.WaitForAsync("admin census --json", "\"garbageBacklog\": 0");
         await _server.Process.KillAsync();
-        Assert.Contains($"key {ObjectSet.Key(9)}", await RestoreAsync("before", 1, Replace));
+        await File.WriteAllTextAsync(_server["d1/_predastore/master.key"], "damaged");
+        Assert.Matches($"(?s)key {ObjectSet.Key(9)}.* verified", await RestoreAsync("before", 1, Replace));
 
         string[] alone = ["restore", "--from", _server["before"], "--node", "1", "--accept-loss", Replace, "--out"];
         Assert.Matches("NOT checked.*admin storage scrub", await _server.RunAsync([.. alone, _server["db"]]));
@@ -73,11 +75,14 @@ public sealed class RestoreSpecs : IDisposable
     private Task<string> RestoreAsync(string backup, int exit, params string[] more)
         => _server.RunAsync(["restore", "--from", _server[backup], "--accept-loss", .. more, "--server", .. Words], exit);
 
+    private Task HealedAsync() => _server.WaitForAsync("admin census --json", "\"healBacklog\": 0");
+
     private async Task FillAsync()
     {
         await _server.StartAsync(Words);
         using AmazonS3Client s3 = _server.Client();
         await _objects.PutAllAsync([s3]);
+        await HealedAsync();
     }
 
     private async Task ReadAllAsync(int andNumber)

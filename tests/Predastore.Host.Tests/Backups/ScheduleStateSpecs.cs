@@ -72,7 +72,8 @@ public sealed class ScheduleStateSpecs
         public uint FeatureLevel => Feature.JobCursors;
 
         public Task<QueryResult> QueryAsync(Query query, CancellationToken cancel)
-            => Task.FromResult(new QueryResult(Rows) { NextAfter = _cursors.GetValueOrDefault(query.GetJobCursor?.Name ?? "", "") });
+            => Task.FromResult(
+                new QueryResult(Rows) { NextAfter = _cursors.GetValueOrDefault(query.GetJobCursor?.Name ?? "", "") });
 
         public Task<CommandResult> ExecuteAsync(Command command, CancellationToken cancel)
         {
