@@ -65,9 +65,16 @@ internal sealed class BackupAdmin(BackupTable? schedule, ClusterNode node)
     private Task<BackupSchedule> StatusAsync(CancellationToken cancel)
         => ScheduleState.StatusAsync(node.Store, schedule, TimeProvider.System.GetUtcNow(), cancel);
 
-    private Task<BackupSchedule> AcceptAsync(CancellationToken cancel) => schedule is null
-        ? throw new AdminException(AdminFault.Refused, "There is no backup schedule. Add [backup] to the cluster file first.")
-        : ChangeAsync(ScheduleOwnership.AcceptAsync, cancel);
+    private async Task<BackupSchedule> AcceptAsync(CancellationToken cancel) => (await StatusAsync(cancel)).State switch
+    {
+        BackupSchedule.Off => throw new AdminException(
+            AdminFault.Refused, "There is no backup schedule. Add [backup] to the cluster file first."),
+
+        // The consent would count for whatever is mounted when the schedule is resumed.
+        BackupSchedule.Paused => throw new AdminException(
+            AdminFault.Refused, "The schedule is paused. Run 's3d admin backup resume' first."),
+        _ => await ChangeAsync(ScheduleOwnership.AcceptAsync, cancel),
+    };
 
     private async Task<BackupSchedule> ChangeAsync(Func<IObjectStore, CancellationToken, Task> change, CancellationToken cancel)
     {

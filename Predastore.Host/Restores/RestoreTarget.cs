@@ -67,6 +67,8 @@ internal sealed class RestoreTarget : IDisposable
     {
         StoreFolders found = StoreFolders.Look(ServerWords.Folders(words));
         StoreNote note = found.Note ?? StoreNote.For(found.Disks.Count, null);
+        if (!NamesKey(flags, environment))
+            _ = new StoreSpares(found, note, []).RepairKeys();
         string line = string.Join(' ', words.Concat(flags.EncryptionKeyFiles.Select(file => $"--encryption-key-file {file}")));
         RestoreTarget target = new RestoreTarget(1) { _replaces = replace, _server = (found, note), ServerLine = line }
             .Load(note.ToCluster(found.NoteFile, found.Disks), flags with { BasePath = found.Home }, environment);
@@ -136,7 +138,7 @@ internal sealed class RestoreTarget : IDisposable
     private static MasterKeys? OwnKeys(StoreFolders found)
     {
         List<MasterKey> all = [];
-        foreach (string home in found.Others.Prepend(found.Home))
+        foreach (string home in found.All)
         {
             try
             {

@@ -67,11 +67,12 @@ public sealed class RepositoryOwner
                 + $"wrote; mount the right disk, or run {Accept} to use this one");
         }
 
-        // Manual backups and older programs write no tokens, but their snapshots can be ahead of the store.
+        // Manual backups and older programs write no tokens, but their snapshots can be ahead. A pinned one was accepted.
         var history = new LostHistory(repository);
         bool isForeign = tokens.Exists(
             one => NumberOf(one) == top && one != store.Tokens.Confirmed && !store.Tokens.Announced.Contains(one));
         bool isAhead = newest?.Number > store.Snapshot
+            && !(await history.PinnedAsync(cancel).ConfigureAwait(false)).Contains(newest.Name)
             && await history.StateOfAsync(newest, source, cancel).ConfigureAwait(false) is { } saved
             && saved.Index > await store.Index().ConfigureAwait(false);
         if (isForeign || isAhead)

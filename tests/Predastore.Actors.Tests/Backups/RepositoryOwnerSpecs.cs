@@ -52,6 +52,8 @@ public sealed class RepositoryOwnerSpecs
         await _real.OpenAsync();
         _bench.Cluster.Index = 99;
         await RefusedAsync(Rival, _real.BackUpAsync);
+        await _real.OpenAsync(accepts: true);
+        await _real.BackUpAsync();
     }
 
     [Theory]
