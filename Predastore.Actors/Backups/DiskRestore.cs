@@ -29,6 +29,12 @@ public sealed class DiskRestore(IDisk disk, IOrderedKvFactory databases, MasterK
     /// <summary>The storage ids of other nodes, which cannot be checked from here.</summary>
     public HashSet<uint> Elsewhere { get; init; } = [];
 
+    /// <summary>True to look only whether surviving shards exist, because reading them takes too long.</summary>
+    public bool SkipsContent { get; init; }
+
+    /// <summary>Is told how many of how many bytes of objects are done.</summary>
+    public Action<long, long>? Reached { get; init; }
+
     /// <summary>What could not be recovered.</summary>
     public LostData Lost { get; } = new();
 
@@ -66,10 +72,12 @@ public sealed class DiskRestore(IDisk disk, IOrderedKvFactory databases, MasterK
                 _disks[found.StorageId] = new RestoredDisk(disk, databases, found, identity);
         }
 
+        (long done, long total) = (0, rows.StoredBytes());
         foreach (BackupItem item in rows.Items())
         {
             cancel.ThrowIfCancellationRequested();
             await RestoreAsync(item, data, cancel).ConfigureAwait(false);
+            Reached?.Invoke(done += (long)item.Row.Size, total);
         }
 
         foreach (RestoredDisk restored in _disks.Values)
@@ -90,11 +98,12 @@ public sealed class DiskRestore(IDisk disk, IOrderedKvFactory databases, MasterK
     private async Task RestoreAsync(BackupItem item, IBackupData? data, CancellationToken cancel)
     {
         using DataKey? key = _keys?.Unwrap(item.Bucket, item.Row.Keys);
+        DataKey? check = SkipsContent ? null : key;
         int[] own = [.. Enumerable.Range(0, item.Row.Placement.Count).Where(at => !Elsewhere.Contains(item.Row.Placement[at]))];
         List<int> lacking = [];
         foreach (int shard in own)
         {
-            if (DiskOf(item, shard) is { } named && await named.HasAsync(item, shard, key, cancel).ConfigureAwait(false))
+            if (DiskOf(item, shard) is { } named && await named.HasAsync(item, shard, check, cancel).ConfigureAwait(false))
                 Intact++;
             else
                 lacking.Add(shard);
@@ -105,7 +114,7 @@ public sealed class DiskRestore(IDisk disk, IOrderedKvFactory databases, MasterK
         foreach (int shard in lacking.ToArray())
         {
             foreach (RestoredDisk other in _disks.Values.Where(one => one != DiskOf(item, shard)))
-                Moved += await other.HasAsync(item, shard, key, cancel).ConfigureAwait(false) && lacking.Remove(shard) ? 1 : 0;
+                Moved += await other.HasAsync(item, shard, check, cancel).ConfigureAwait(false) && lacking.Remove(shard) ? 1 : 0;
         }
 
         // The loss of a whole disk explains a missing shard. Any other cause may have hit the other nodes as well.

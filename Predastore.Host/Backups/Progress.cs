@@ -1,7 +1,7 @@
 namespace Predastore.Host.Backups;
 
 /// <summary>Says now and then how far a long copy is.</summary>
-internal sealed class Progress(TextWriter output, TimeProvider time)
+internal sealed class Progress(TextWriter output, TimeProvider time, string verb = "copied")
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(30);
 
@@ -12,6 +12,6 @@ internal sealed class Progress(TextWriter output, TimeProvider time)
         if (time.GetElapsedTime(_toldAt) < Interval)
             return;
         _toldAt = time.GetTimestamp();
-        output.WriteLine($"{Math.Min(99, done * 100 / Math.Max(1, total))} % of the data is copied.");
+        output.WriteLine($"{Math.Min(99, done * 100 / Math.Max(1, total))} % of the data is {verb}.");
     }
 }

@@ -42,11 +42,12 @@ internal static class RestoreCommand
         {
             Description = "Restore over an existing store. Its metadata is set aside, and its object data is kept.",
         };
+        Option<bool> skip = new("--skip-verify") { Description = "Check only that surviving shards exist; do not read them." };
         Option<string?> at = RepositoryOptions.At();
         var flags = new NodeFlagOptions();
         var command = new Command("restore", "Restore a stopped server or node, and verify its object data.")
         {
-            from, at, fromDisks, list, copy, node, config, server, flags.BasePath, flags.Keys, output, accept, replace,
+            from, at, fromDisks, list, copy, node, config, server, flags.BasePath, flags.Keys, output, accept, replace, skip,
         };
         foreach (Command verb in RestoreVerbs.Create(context))
             command.Subcommands.Add(verb);
@@ -58,7 +59,7 @@ internal static class RestoreCommand
             if (Misuse() is { } misuse)
                 throw new StartupException(misuse, ExitCode.Usage);
             using RestoreTarget target = Target();
-            var restorer = new Restorer(context, result.GetValue(accept));
+            var restorer = new Restorer(context, result.GetValue(accept)) { SkipsContent = result.GetValue(skip) };
             if (result.GetValue(list))
             {
                 new FoundCopies(target, context.Out).List();

@@ -76,8 +76,10 @@ internal sealed class RestoreReport(TextWriter output, RestoreTarget target, Res
             return;
         }
 
+        string? unread = shards.SkipsContent ? "of --skip-verify"
+            : target.Masters is null ? "--encryption-key-file is missing" : null;
         output.WriteLine($"The disks of this node have {shards.Intact + shards.Moved + shards.Restored} shards now: "
-            + $"{shards.Intact + shards.Moved} {(target.Masters is null ? "found" : "verified")}, "
+            + $"{shards.Intact + shards.Moved} {(unread is null ? "verified" : "found")}, "
             + $"{shards.Restored} written from a backup.");
         if (shards.Missing > 0)
         {
@@ -87,8 +89,8 @@ internal sealed class RestoreReport(TextWriter output, RestoreTarget target, Res
 
         if (shards.Moved > 0)
             output.WriteLine($"{shards.Moved} shards have moved to other disks. The node locates them after the start.");
-        if (target.Masters is null)
-            output.WriteLine($"Their content was NOT checked, because --encryption-key-file is missing. Run {Check}.");
+        if (unread is not null)
+            output.WriteLine($"Their content was NOT checked, because {unread}. Run {Check}.");
         if (shards.Elsewhere.Count > 0)
             output.WriteLine($"The disks of other nodes were NOT checked by this command. When all nodes are up, run {Check}.");
     }

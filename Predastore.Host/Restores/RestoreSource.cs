@@ -41,7 +41,8 @@ internal abstract class RestoreSource(BackupNote note, IDisposable place) : IDis
                 Repository repository = await Repository.OpenAsync(files, cancel);
                 using MasterKeys? loaded = known is not null ? null
                     : MasterKeys.Load(NodeOptionsResolver.MasterKeyFiles(flags, context.Environment));
-                return new OfRepository(Open(repository, await repository.FindAsync(at, cancel), known ?? loaded!), place, context);
+                SnapshotNote found = await repository.FindAsync(at, cancel);
+                return new OfRepository(Open(repository, found, known ?? loaded!), place, context);
             }
 
             BackupNote note = await BackupNote.ReadAsync(place, cancel);

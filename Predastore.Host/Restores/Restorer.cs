@@ -2,6 +2,7 @@ using Predastore.Actors.Backups;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Metadata.Recovery;
 using Predastore.Actors.Raft;
+using Predastore.Host.Backups;
 using Predastore.Host.Config;
 using Predastore.Host.Files;
 using Predastore.Host.Setup;
@@ -16,6 +17,9 @@ namespace Predastore.Host.Restores;
 internal sealed class Restorer(CommandContext context, bool accepted)
 {
     private const string Consent = "restore";
+
+    /// <inheritdoc cref="DiskRestore.SkipsContent"/>
+    public bool SkipsContent { get; init; }
 
     /// <summary>Restores a backup.</summary>
     public async Task<ExitCode> RunAsync(RestoreTarget target, RestoreSource backup, CancellationToken cancel)
@@ -68,6 +72,8 @@ internal sealed class Restorer(CommandContext context, bool accepted)
         target.Lock(locks);
         using var shards = new DiskRestore(new FileDisk(), new RocksKvFactory(), target.Masters)
         {
+            SkipsContent = SkipsContent,
+            Reached = input.Data is null ? new Progress(context.Out, context.Time, "checked").Tell : null,
             Elsewhere = target.Cluster?.Storages.Select(storage => storage.Id).Except(target.Disks.Keys).ToHashSet() ?? [],
         };
         try

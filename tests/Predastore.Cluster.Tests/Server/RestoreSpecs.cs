@@ -63,6 +63,7 @@ public sealed class RestoreSpecs : IDisposable
         await _server.Process.KillAsync();
         await File.WriteAllTextAsync(_server["d1/_predastore/master.key"], "damaged");
         Assert.Matches($"(?s)key {ObjectSet.Key(9)}.* verified", await RestoreAsync("before", 1, Replace));
+        Assert.Contains("NOT checked", await RestoreAsync("before", 1, Replace, "--skip-verify"));
 
         string[] alone = ["restore", "--from", _server["before"], "--node", "1", "--accept-loss", Replace, "--out"];
         Assert.Matches("NOT checked.*admin storage scrub", await _server.RunAsync([.. alone, _server["db"]]));
