@@ -37,6 +37,7 @@ internal sealed record ScheduleOwnership(string Repository, OwnerTokens Tokens, 
         return new ScheduledStore(Convert.ToHexStringLower(cluster.ClusterId.Span), IndexAsync, own.Tokens, SaveAsync)
         {
             Snapshot = state.Snapshot ?? 0,
+            WritesTokens = cluster.FeatureLevel >= Feature.RollbackDetection,
             AcceptsLoss = accepted != own.Accepted,
             TakesOver = accepted != own.Accepted || cluster.RestoredMs != own.RestoredMs,
         };

@@ -20,6 +20,9 @@ public sealed record ScheduledStore(string ClusterId, Func<Task<ulong>> Index, O
 
     /// <summary>True if the operator has accepted an empty or older repository.</summary>
     public bool AcceptsLoss { get; init; }
+
+    /// <summary>False below the feature level of tokens. Then only the snapshots are compared.</summary>
+    public bool WritesTokens { get; init; } = true;
 }
 
 /// <summary>
@@ -80,6 +83,15 @@ public sealed class RepositoryOwner
             if (!store.TakesOver)
                 throw await RefuseAsync(repository, store, isForeign ? top : 0, cancel).ConfigureAwait(false);
             await history.PinAfterAsync(store.Snapshot, cancel).ConfigureAwait(false);
+        }
+
+        if (!store.WritesTokens)
+        {
+            // A new value uses up the operator's consent. It has no number, so the repository need not have it.
+            var accepted = new OwnerTokens($"accepted-{Guid.NewGuid():n}", tokens.FindAll(one => NumberOf(one) == top));
+            if (store.TakesOver)
+                await store.Save(accepted).ConfigureAwait(false);
+            return repository;
         }
 
         // A crash may have prevented the confirmation, and failed writes must not push that token out of the list.

@@ -31,6 +31,21 @@ public sealed class RepositoryOwnerSpecs
     }
 
     [Fact]
+    public async Task Store_below_level_4_should_take_a_repository_over_without_writing_a_token()
+    {
+        await _real.BackUpAsync();
+        var restored = new Schedule(_bench) { IsUpgraded = false };
+        await RefusedAsync(Rival, restored.BackUpAsync);
+        await restored.OpenAsync(accepts: true);
+        await restored.BackUpAsync();
+        Assert.Single(_bench.Files.In("owners/"));
+
+        restored.IsUpgraded = true;
+        await restored.BackUpAsync();
+        await RefusedAsync(Rival, _real.BackUpAsync);
+    }
+
+    [Fact]
     public async Task Clone_of_a_running_store_should_stop_both_until_the_operator_chooses()
     {
         await _real.BackUpAsync();
@@ -106,6 +121,8 @@ public sealed class RepositoryOwnerSpecs
         private OwnerTokens _tokens = new(null, []);
         private long _snapshot;
 
+        public bool IsUpgraded { get; set; } = true;
+
         public Schedule Copy() => new(bench) { _tokens = _tokens, _snapshot = _snapshot };
 
         public Task<Repository> OpenAsync(bool accepts = false, bool renews = false, Func<string, Task>? before = null)
@@ -113,7 +130,7 @@ public sealed class RepositoryOwnerSpecs
             var store = new ScheduledStore(
                 "01".PadRight(32, '0'), () => Task.FromResult(bench.Cluster.Index), _tokens,
                 next => Task.FromResult(_tokens = next));
-            store = store with { Snapshot = _snapshot, TakesOver = accepts, AcceptsLoss = accepts };
+            store = store with { Snapshot = _snapshot, TakesOver = accepts, AcceptsLoss = accepts, WritesTokens = IsUpgraded };
             return _owner.OpenAsync(
                 before is null ? bench.Files : bench.Files.With(before), store, bench.Cluster, renews, default);
         }
