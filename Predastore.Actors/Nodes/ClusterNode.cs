@@ -51,7 +51,7 @@ public sealed class ClusterNode : IAsyncDisposable
     private readonly CancellationTokenSource _stopping = new();
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly PlainReads? _plain;
-    private ClusterListener? _listener;
+    private readonly DataListeners _ports;
     private Task _running = Task.CompletedTask;
 
     private ClusterNode(ClusterNodeSettings settings, ILoggerFactory loggers)
@@ -110,6 +110,7 @@ public sealed class ClusterNode : IAsyncDisposable
         };
         if (settings is { PlainReadsPort: int port, Hub: null })
             _plain = new PlainReads(new IPEndPoint(settings.DataEndpoint.Address, port), client, service, _log);
+        _ports = new DataListeners(_settings, _plain, _log);
         _objects = new ObjectLayer(new ObjectLayerBase(Node, metadata, shards, Topology, masters, MaintenanceSettings.From(_hocon), TimeProvider.System)
         {
             Streams = Materializer,
@@ -294,10 +295,7 @@ public sealed class ClusterNode : IAsyncDisposable
         if (_replica is not null)
             await _replica.Raft.DisposeAsync().ConfigureAwait(false);
         await _copies.FinishAsync().ConfigureAwait(false);
-        if (_listener is not null)
-            await _listener.DisposeAsync().ConfigureAwait(false);
-        if (_plain is not null)
-            await _plain.DisposeAsync().ConfigureAwait(false);
+        await _ports.DisposeAsync().ConfigureAwait(false);
         await _transport.DisposeAsync().ConfigureAwait(false);
         await Disks.CloseAsync().ConfigureAwait(false);
         _replica?.Dispose();
@@ -313,15 +311,7 @@ public sealed class ClusterNode : IAsyncDisposable
     {
         try
         {
-            _plain?.Listen(_guard);
-            if (_settings.System.Trust is { } trust)
-            {
-                var server = new ShardServer(_guard, new ShardServerOptions { Failed = OnPeerFailed });
-                _listener = await ClusterListener.StartAsync(
-                    _settings.DataEndpoint, trust, _settings.Transport, server.HandleAsync, _settings.Hub, _settings.DataHost,
-                    null, OnRefusedPeer).ConfigureAwait(false);
-            }
-
+            await _ports.OpenAsync(_guard).ConfigureAwait(false);
             await _keeper.StartAsync(cancel).ConfigureAwait(false);
         }
         catch (Exception error) when (error is IOException or System.Net.Sockets.SocketException or PlatformNotSupportedException)
@@ -352,6 +342,8 @@ public sealed class ClusterNode : IAsyncDisposable
                 .ConfigureAwait(false);
             if (_replica is { MadeClusterNow: true } || _readiness.LacksLevel)
                 loops.Add(Jobs.RunAsync(Levels.RaiseNewCluster(), cancel));
+            else if (_settings.System.Trust is null && Store.FeatureLevel < Feature.MetadataOnDisks)
+                Log.UpgradeUnfinished(_log);
             await Disks.OpenAsync(clusterId, registrar).ConfigureAwait(false);
             while (_objects.Cluster.Current is null)
                 await Task.Delay(Registrar.Pause, cancel).ConfigureAwait(false);
@@ -423,8 +415,4 @@ public sealed class ClusterNode : IAsyncDisposable
     }
 
     private void OnFellBack(Peer peer, string why) => Log.FellBack(_log, peer.ToString(), why);
-
-    private void OnRefusedPeer(System.Net.EndPoint? from, string why) => Log.RefusedPeer(_log, from?.ToString() ?? "?", why);
-
-    private void OnPeerFailed(PeerIdentity peer, Exception error) => Log.PeerFailed(_log, peer.Node, error.Message);
 }

@@ -96,4 +96,10 @@ internal static partial class Log
 
     [LoggerMessage(31, LogLevel.Warning, "The new cluster stays at feature level {Level}, because node {Other} {Why}. Then run 's3d admin upgrade finish'")]
     public static partial void NotRaised(ILogger log, uint level, uint other, string why);
+
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "This store has the format of an older version, without a copy of the metadata on its data disks. "
+            + "Run 's3d admin upgrade finish'; the older version cannot open the store afterwards")]
+    public static partial void UpgradeUnfinished(ILogger log);
 }
