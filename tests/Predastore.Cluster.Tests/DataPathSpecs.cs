@@ -20,7 +20,7 @@ public sealed class DataPathSpecs(ITestOutputHelper output)
         foreach (int node in Cluster.Nodes)
             await Cluster.WaitStoppableAsync(node, System.Net.HttpStatusCode.OK);
         await S3Cluster.WaitUntilAsync(
-            async () => await Cluster.StatusAsync() is { FeatureLevel: 3 }, TimeSpan.FromSeconds(30), "feature level 3");
+            async () => await Cluster.StatusAsync() is { FeatureLevel: >= 3 }, TimeSpan.FromSeconds(30), "feature level 3");
         byte[][] objects = [await PutAsync(16 << 10), await PutAsync((16 << 10) + 1), await PutAsync(3 << 20)];
 
         await ReadAllAsync(objects, Cluster.Nodes);

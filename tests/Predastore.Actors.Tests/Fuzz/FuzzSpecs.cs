@@ -42,10 +42,11 @@ public sealed partial class FuzzSpecs
     [Fact]
     public Task Checksummed_file_should_be_exact_or_refused() => FuzzAsync(ChecksummedFile.Encode("content"u8), bytes =>
     {
-        Assert.True(ChecksummedFile.TryDecode(bytes) is not { } content || ChecksummedFile.Encode(content).SequenceEqual(bytes));
-        byte[]? fitting = ChecksummedFile.TryDecode(ChecksummedFile.Encode(bytes));
-        Assert.Equal(bytes, fitting ?? bytes);
-        return Task.FromResult(fitting is not null);
+        // Hardly any edit keeps the checksum right, so half of the inputs get a new one.
+        byte[] file = bytes.Length % 2 == 0 ? ChecksummedFile.Encode(bytes) : bytes;
+        byte[]? content = ChecksummedFile.TryDecode(file);
+        Assert.Equal(file, content is null ? file : ChecksummedFile.Encode(content));
+        return Task.FromResult(content is not null);
     });
 
     [Fact]

@@ -97,7 +97,7 @@ public sealed class SnapshotTransferSpecs : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task Start_should_delete_the_copies_that_an_older_version_left()
+    public async Task Start_should_quarantine_the_copies_that_an_older_version_left()
     {
         for (int copy = 0; copy < 3; copy++)
             Snapshots.Receive(_machine, new LogPosition(1, 1), _rows, step: 1000);
@@ -105,7 +105,7 @@ public sealed class SnapshotTransferSpecs : IAsyncLifetime, IDisposable
 
         await _bench.StartAsync();
 
-        Assert.Equal(["state-0"], Folders);
+        Assert.Equal(["quarantine", "state-0"], Folders);
     }
 
     private async Task CountOnAsync(int counts, ulong process = Process)

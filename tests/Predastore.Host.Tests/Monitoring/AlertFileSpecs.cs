@@ -43,7 +43,7 @@ public sealed partial class AlertFileSpecs
 
         string[] alerts = [.. Alert().Matches(File.ReadAllText(Path.Combine(Folder, "alerts.yml"))).Select(match => match.Groups[1].Value)];
 
-        Assert.Equal(19, alerts.Length);
+        Assert.Equal(20, alerts.Length);
         Assert.Equal(alerts.Order(), Row().Matches(manual).Select(match => match.Groups[1].Value).Order());
     }
 
