@@ -40,11 +40,14 @@ internal sealed class SimStore : MinimalActorRef
 
     private static SegmentStore Open(SimProcess process, SimWorld simulation, uint storageId)
     {
+        // A simulated process may open its disks before it has an object layer.
+        uint Level() => process.Objects?.Store.FeatureLevel ?? 1;
         SimHost host = process.Host;
         SegmentStoreOptions options = simulation.OptionsOf(host, storageId) with
         {
-            MayReplayTail = () => process.Store.FeatureLevel >= Predastore.Actors.Metadata.Feature.ReplayedRows,
-            MayStoreTotals = () => process.Store.FeatureLevel >= Predastore.Actors.Metadata.Feature.SegmentTotals,
+            MayReplayTail = () => Level() >= Predastore.Actors.Metadata.Feature.ReplayedRows,
+            MayStoreTotals = () => Level() >= Predastore.Actors.Metadata.Feature.SegmentTotals,
+            MayRecordSequence = () => Level() >= Predastore.Actors.Metadata.Feature.RollbackDetection,
         };
         try
         {
