@@ -1,8 +1,10 @@
 using System.Text.RegularExpressions;
+using Predastore.Actors.DiskCopies;
 using Predastore.Actors.Nodes;
 using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Http.Admin;
+using Predastore.Shards.Disk;
 
 namespace Predastore.Cluster.Tests.Sweep;
 
@@ -118,6 +120,16 @@ internal sealed partial class SweepRound(StoreLayout store, StoreImage image, Da
             && (store.IsRedundant || one is not { Kind: "root.key", Damage: Damage.Delete });
         return neverChanges
             ? now.AsSpan().SequenceEqual(File.ReadAllBytes(Path.Combine(image.Current, one.Name)))
-            : damaged is null || !now.AsSpan().SequenceEqual(damaged);
+            : damaged is null || !now.AsSpan().SequenceEqual(damaged) || IsContinued(one);
+    }
+
+    // The log of a metadata copy is never overwritten. Entries that were cut off are written again into its next file.
+    private bool IsContinued(DamageCase one)
+    {
+        return one.Kind.EndsWith("/metadata-copy/#/log-#", StringComparison.Ordinal)
+            && one.Damage is Damage.Truncate or Damage.Older
+            && CopyIn(store.Root) is { Damage: null } copy && copy.End.Index > CopyIn(image.Current).End.Index;
+
+        StoredCopy CopyIn(string root) => StoredCopy.Open(new FileDisk(), Path.GetDirectoryName(Path.Combine(root, one.Name))!);
     }
 }
