@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 using Google.Protobuf;
@@ -25,6 +26,9 @@ internal sealed record LogBlock(ulong After, CopyEnd End, ReadOnlyMemory<byte> B
     // Keeps the buffers of ordinary blocks off the large object heap.
     private const int PlainBytes = 64 << 10;
     private const int HeaderBytes = 64;
+
+    // Larger entries are mostly small objects, which are encrypted and do not compress.
+    private const int CompressedEntryBytesMax = 1024;
 
     private static ReadOnlySpan<byte> Magic => "PDL1"u8;
 
@@ -76,10 +80,21 @@ internal sealed record LogBlock(ulong After, CopyEnd End, ReadOnlyMemory<byte> B
         BinaryPrimitives.WriteInt64BigEndian(header[36..], end.TimeMs);
         BinaryPrimitives.WriteUInt32BigEndian(header[44..], end.Checksum);
         RandomNumberGenerator.Fill(header[48..]);
-        byte[] bytes = [.. header, .. SealOf(key, header).Seal(0, 0, message.ToByteArray())];
+        byte[] bytes = [.. header, .. Encrypt(SealOf(key, header), message)];
         BinaryPrimitives.WriteInt32BigEndian(bytes.AsSpan(8), bytes.Length);
         BinaryPrimitives.WriteUInt32BigEndian(bytes.AsSpan(4), Crc32C.Of(bytes.AsSpan(8)));
         return new LogBlock(after, end, bytes);
+    }
+
+    private static byte[] Encrypt(BlockSeal seal, RaftMessage message)
+    {
+        int length = message.CalculateSize();
+        using IMemoryOwner<byte> buffer = MemoryPool<byte>.Shared.Rent(length);
+        Span<byte> plain = buffer.Memory.Span[..length];
+        message.WriteTo(plain);
+        return length / message.Entries.Count > CompressedEntryBytesMax
+            ? seal.SealUncompressed(0, 0, plain)
+            : seal.Seal(0, 0, plain);
     }
 
     private static int? LengthOf(ReadOnlySpan<byte> bytes) => bytes.Length >= HeaderBytes && bytes.StartsWith(Magic)

@@ -19,6 +19,7 @@ internal sealed class BlockSeal(RowsKey key, string layer)
     public const int PlainBytesMax = 17 << 20;
 
     private const int TagBytes = 16, LengthBytes = 4, Quality = 1, WindowBits = 18;
+    private const int StoredBytesMax = 1 << 16, StoredHeaderBytes = 3, StoredFlag = 1 << 19;
 
     private readonly byte[] _key =
         HKDF.DeriveKey(HashAlgorithmName.SHA256, key.Bytes.ToArray(), 32, info: Encoding.UTF8.GetBytes(layer));
@@ -34,6 +35,36 @@ internal sealed class BlockSeal(RowsKey key, string layer)
         byte[] block = new byte[length + TagBytes];
         using var cipher = new AesGcm(_key, TagBytes);
         cipher.Encrypt(Nonce(file, offset), packed.AsSpan(0, length), block.AsSpan(0, length), block.AsSpan(length));
+        return block;
+    }
+
+    /// <summary>
+    /// As <see cref="Seal"/>, for bytes that do not compress. The Brotli encoder cannot be told to skip its search, so this
+    /// writes the uncompressed meta-blocks of RFC 7932, section 9.2.
+    /// </summary>
+    public byte[] SealUncompressed(int file, int offset, ReadOnlySpan<byte> plain)
+    {
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(plain.Length, PlainBytesMax);
+
+        // The window size with an empty meta-block that pads it to whole bytes, and the empty last meta-block.
+        ReadOnlySpan<byte> start = [0x21, 0x03], end = [0x03];
+        int pieces = (plain.Length + StoredBytesMax - 1) / StoredBytesMax;
+        int length = LengthBytes + start.Length + (pieces * StoredHeaderBytes) + plain.Length + end.Length;
+        byte[] block = GC.AllocateUninitializedArray<byte>(length + TagBytes);
+        BinaryPrimitives.WriteInt32BigEndian(block, plain.Length);
+        start.CopyTo(block.AsSpan(LengthBytes));
+        Span<byte> rest = block.AsSpan(LengthBytes + start.Length);
+        while (Math.Min(plain.Length, StoredBytesMax) is > 0 and var count)
+        {
+            BinaryPrimitives.WriteInt32LittleEndian(rest, ((count - 1) << 3) | StoredFlag);
+            plain[..count].CopyTo(rest[StoredHeaderBytes..]);
+            plain = plain[count..];
+            rest = rest[(StoredHeaderBytes + count)..];
+        }
+
+        end.CopyTo(rest);
+        using var cipher = new AesGcm(_key, TagBytes);
+        cipher.Encrypt(Nonce(file, offset), block.AsSpan(0, length), block.AsSpan(0, length), block.AsSpan(length));
         return block;
     }
 
