@@ -22,8 +22,8 @@ internal sealed partial class FileBuckets(NodeOptions options, IObjectStore stor
     /// <summary>True once all of them are there.</summary>
     public bool IsDone => _isDone;
 
-    public Job Job => new(
-        "creation of the cluster file's buckets", JobEffects.None, ReadyPoll, CreateAsync) { FirstPause = TimeSpan.Zero };
+    public Job Job => new("creation of the cluster file's buckets", JobEffects.None, ReadyPoll, CreateAsync)
+    { FirstPause = TimeSpan.Zero };
 
     private async Task CreateAsync(JobRound round)
     {
