@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.RegularExpressions;
 using Predastore.Actors.DiskCopies;
 using Predastore.Actors.Nodes;
@@ -114,6 +115,10 @@ internal sealed partial class SweepRound(StoreLayout store, StoreImage image, Da
 
         if (now is null)
             return one.Kind[(one.Kind.IndexOf('/') + 1)..].Contains('#');
+
+        // A new database numbers its manifests from the start, so a sound CURRENT can equal the older copy.
+        if (Path.GetFileName(path) == "CURRENT")
+            return now is [.. var manifest, (byte)'\n'] && File.Exists($"{path}/../{Encoding.ASCII.GetString(manifest)}");
 
         // To delete the only root key is how an operator asks for a new one.
         bool neverChanges = Path.GetFileName(path).Split('.')[0] is "store" or "master" or "root"
