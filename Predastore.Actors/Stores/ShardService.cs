@@ -34,7 +34,7 @@ public sealed class ShardService(TimeProvider? time = null) : IShardService
         EndWait(store.StorageId);
     }
 
-    /// <summary>Says that a disk is being opened. Uploads wait a moment for it, until it is served or withdrawn.</summary>
+    /// <summary>Says that a disk is being opened. Uploads and listings wait a moment until it is served or withdrawn.</summary>
     public void Expect(uint storageId) => _expected.TryAdd(storageId, new TaskCompletionSource(AnswerOptions.Current));
 
     /// <summary>As above, with an actor that ends with its system. What is read needs no actor, and goes on.</summary>
@@ -119,9 +119,12 @@ public sealed class ShardService(TimeProvider? time = null) : IShardService
     }
 
     /// <inheritdoc/>
-    public ValueTask<ShardPage> ListAsync(ListShardsRequest request, PeerIdentity peer, CancellationToken cancel)
-        => ValueTask.FromResult(
-            Find(request.StorageId).Store.Scan(request.From, request.To, request.Cursor, request.Limit));
+    public async ValueTask<ShardPage> ListAsync(ListShardsRequest request, PeerIdentity peer, CancellationToken cancel)
+    {
+        // Other nodes probe a disk with a listing when they start. After a refusal, their uploads would avoid it for a while.
+        StoreHandle store = await FindSoonAsync(request.StorageId, cancel).ConfigureAwait(false);
+        return store.Store.Scan(request.From, request.To, request.Cursor, request.Limit);
+    }
 
     /// <inheritdoc/>
     public ValueTask HandleMessageAsync(

@@ -79,6 +79,17 @@ public sealed class ShardServiceSpecs : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Listing_of_a_disk_that_is_being_opened_should_wait_for_it()
+    {
+        _service.Expect(Id);
+        var probe = new ListShardsRequest(Id, ObjectHash.First, ObjectHash.Last, default, 1);
+        Task<ShardPage> page = _service.ListAsync(probe, Peer, CancellationToken.None).AsTask();
+        Assert.False(page.IsCompleted);
+        _service.Serve(new StoreHandle(Id, _store, Actor(_system)));
+        Assert.Empty((await page.WaitAsync(Patience)).Rows);
+    }
+
+    [Fact]
     public async Task Upload_to_a_node_that_opens_no_disk_should_fail_in_time()
     {
         Task<IShardSink> put = _service.BeginPutAsync(Put(1), Peer, CancellationToken.None).AsTask();
