@@ -100,11 +100,10 @@ internal sealed class RestoredDisk : IDisposable
     // A damaged block would otherwise end every attempt at the same shard.
     private void ReadIndex()
     {
-        var last = new ObjectHash([.. Enumerable.Repeat(byte.MaxValue, ObjectHash.SizeBytes)]);
         ReadOnlyMemory<byte> next = default;
         do
         {
-            next = Store.Scan(default, last, next, RowsPerPage).Next;
+            next = Store.Scan(ObjectHash.First, ObjectHash.Last, next, RowsPerPage).Next;
         }
         while (!next.IsEmpty);
     }

@@ -1,4 +1,3 @@
-using System.Text;
 using Predastore.Actors.Metadata.Storage;
 
 namespace Predastore.Actors.Metadata;
@@ -23,12 +22,10 @@ public sealed partial class ReplicationFlags
     {
         return new ReplicationFlags
         {
-            Contact = ValueOf(ContactName),
-            Outdated = ValueOf(OutdatedName),
-            Unverified = ValueOf(UnverifiedName),
-            Rejoined = ValueOf(RejoinedName),
+            Contact = rows.JobCursor(ContactName),
+            Outdated = rows.JobCursor(OutdatedName),
+            Unverified = rows.JobCursor(UnverifiedName),
+            Rejoined = rows.JobCursor(RejoinedName),
         };
-
-        string ValueOf(string name) => Encoding.UTF8.GetString(rows.View.Get(KeySchema.JobCursor(name)) ?? []);
     }
 }

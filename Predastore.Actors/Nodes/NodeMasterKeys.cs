@@ -38,9 +38,6 @@ public sealed class NodeMasterKeys
     /// <summary>They wrap bucket keys and the secrets of access keys.</summary>
     public MasterKeys Keys => _masters;
 
-    /// <summary>The cluster whose choice the keys follow; null until it is known.</summary>
-    public ClusterView? Cluster => _objects.Cluster.Current;
-
     /// <summary>Puts a master key in force that all nodes have. Asked again, it changes nothing.</summary>
     /// <param name="next">One of <see cref="Keys"/>.</param>
     /// <param name="cancel">Ends the wait.</param>

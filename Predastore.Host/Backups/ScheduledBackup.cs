@@ -140,7 +140,7 @@ internal sealed partial class ScheduledBackup(
             // After a jump of the clock, the date of the new snapshot must not decide which others stay.
             Counters counters = (await ScheduleState.ClusterAsync(node.Store, cancel)).Counters;
             long nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
-            if (rule.IsEmpty || counters.IsClockAhead(nowMs) || counters.IsClockBehind(nowMs)
+            if (rule.IsEmpty || counters.Clock?.HasJumped(nowMs) == true
                 || await ScheduleState.IsPausedAsync(node.Store, cancel))
                 return null;
             return await new RepositoryPrune(repository, time).RunAsync(rule, cancel) is { Damaged: [var pack, ..] }

@@ -114,14 +114,6 @@ internal sealed class RestoreTarget : IDisposable
         locks.Take(Node, Folders);
     }
 
-    /// <summary>Leaves a node without metadata, and keeps what it had. The caller has the operator's consent.</summary>
-    public void SetAside(CommandContext context)
-    {
-        using var locks = new FolderLocks();
-        Lock(locks);
-        Swap.Run(null, context.Time.GetUtcNow(), folder => context.Out.WriteLine($"The previous metadata is kept in {folder}."));
-    }
-
     /// <summary>Writes what <c>s3d server</c> needs beside its disks and metadata.</summary>
     public void Finish(BackupRows rows)
     {

@@ -31,7 +31,7 @@ internal sealed class StoreSpares(StoreFolders store, StoreNote note, IReadOnlyL
     public Job JobOf(ClusterNode node) => new("spare copies of key files", JobEffects.None, Interval, round => Task.Run(
         () =>
         {
-            if (!node.IsReady || node.Masters.Cluster is not { } cluster)
+            if (!node.IsReady || node.Reports.LastSeen is not { } cluster)
             {
                 round.Pause = ReadyPoll;
                 return;

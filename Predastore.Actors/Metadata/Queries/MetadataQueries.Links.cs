@@ -1,4 +1,3 @@
-using System.Text;
 using Google.Protobuf;
 using Predastore.Actors.Metadata.Storage;
 
@@ -13,7 +12,7 @@ public sealed partial class MetadataQueries
     {
         QueryResult result = WithRemotes();
         result.Holds = HoldRows.Read(_rows);
-        result.Links.HeldLinks = Encoding.UTF8.GetString(_view.Get(KeySchema.JobCursor(ReplicationFlags.HeldLinksName)) ?? []);
+        result.Links.HeldLinks = _rows.JobCursor(ReplicationFlags.HeldLinksName);
         IEnumerable<LinkRow> links = query.Bucket.Length > 0
             ? _rows.Links().Where(link => link.Bucket == query.Bucket)
             : PageOf(result, [KeySchema.LinkTable], query.After, RowsMax).Select(one => LinkRow.Parser.ParseFrom(one.Value));

@@ -77,7 +77,7 @@ public sealed partial class MetadataQueries(IKvView view)
     private static int Limit(uint wanted, int max) => wanted == 0 ? max : (int)Math.Min(wanted, (uint)max);
 
     private QueryResult Answer(GetJobCursor query)
-        => new() { NextAfter = System.Text.Encoding.UTF8.GetString(_rows.View.Get(KeySchema.JobCursor(query.Name)) ?? []) };
+        => new() { NextAfter = _rows.JobCursor(query.Name) };
 
     private QueryResult Answer(GetBucket query) =>
         (query.Id != 0 ? _rows.Bucket(query.Id) : _rows.Bucket(query.Name)) is { } row

@@ -21,12 +21,10 @@ internal static class HoldRows
         {
             Jobs = ReasonOf(SafetyHolds.JobsName),
             Shards = ReasonOf(SafetyHolds.ShardsName),
-            ShardsReleased = Stored(SafetyHolds.ShardsName) == SafetyHolds.Released,
+            ShardsReleased = rows.JobCursor(SafetyHolds.ShardsName) == SafetyHolds.Released,
         };
 
-        string Stored(string name) => Encoding.UTF8.GetString(rows.View.Get(KeySchema.JobCursor(name)) ?? []);
-
-        string ReasonOf(string name) => Stored(name) switch
+        string ReasonOf(string name) => rows.JobCursor(name) switch
         {
             SafetyHolds.Released => "",
             "" => marked ??= rows.Replicas().Exists(replica => replica.Nonce == Mark) ? Restored : "",

@@ -26,6 +26,9 @@ public partial class MetadataReader(IKvView view)
             : (BinaryPrimitives.ReadUInt64BigEndian(value), BinaryPrimitives.ReadUInt64BigEndian(value.AsSpan(8)));
     }
 
+    /// <summary>The text that is stored under the name of a job; empty if there is none.</summary>
+    public string JobCursor(string name) => System.Text.Encoding.UTF8.GetString(View.Get(KeySchema.JobCursor(name)) ?? []);
+
     /// <summary>A bucket by name.</summary>
     public BucketRow? Bucket(string name) => Row(KeySchema.Bucket(name), BucketRow.Parser);
 
