@@ -4,6 +4,7 @@ using Predastore.Actors.Metadata;
 using Predastore.Actors.Moving;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Moves;
+using Predastore.Http.Admin.Users;
 using Predastore.Http.Minio;
 using Predastore.Http.Protocol;
 using Predastore.Http.Requests;
@@ -131,8 +132,12 @@ public sealed class MoveAdmin(Gate gate, string firstAccount)
             warnings.AddRange(await StaleKeysAsync(old, buckets[0], cancel));
             foreach ((string name, Dictionary<string, string> state) in buckets.Zip(states))
             {
-                if (await _moves.BucketAsync(name, cancel) is { } bucket)
-                    await _moves.NoteAsync(name, await MoveBeginning.AlignAsync(gate, bucket, state, cancel), cancel);
+                if (await _moves.BucketAsync(name, cancel) is not { } bucket)
+                    continue;
+                if (BucketAlignment.KeepsDefaultRetention(bucket, state))
+                    warnings.Add($"Bucket {name}: {BucketAlignment.DefaultRetentionKept}");
+                List<ImportResult> losses = await BucketAlignment.ApplyAsync(gate, bucket, state, replace: false, cancel);
+                await _moves.NoteAsync(name, losses, cancel);
             }
         }
 

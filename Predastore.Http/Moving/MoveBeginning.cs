@@ -23,22 +23,6 @@ internal sealed class MoveBeginning(Gate gate, MoveStart asked, string account, 
     private string[] _warnings = [];
     private bool _isMinio;
 
-    /// <summary>Gives a bucket the versioning and object lock that the old store has.</summary>
-    /// <returns>What does not carry over.</returns>
-    public static async Task<List<ImportResult>> AlignAsync(
-        Gate gate, BucketRow bucket, Dictionary<string, string> state, CancellationToken cancel)
-    {
-        var item = new ImportedBucket { Name = bucket.Name, Settings = state };
-        IReadOnlyList<ImportResult> results =
-            await new BucketImport(gate, bucket.Owner, dryRun: false, replace: true).RunAsync(item, cancel);
-        List<ImportResult> losses = [.. results.Where(result => result.Outcome == ImportOutcome.Lost)];
-        if (state.Count == 0 && bucket.Versioning != Versioning.Off)
-            losses.Add(ImportResult.Of(item, ImportOutcome.Lost, "It has versioning here, and had none in the old store."));
-        if (!state.ContainsKey("object-lock") && bucket.ObjectLock)
-            losses.Add(ImportResult.Of(item, ImportOutcome.Lost, "It has object lock here, and had none in the old store."));
-        return losses;
-    }
-
     /// <exception cref="OldStoreException">The old store cannot be used, and no bucket was made.</exception>
     public async Task<MoveStarted> RunAsync(AdminCaller caller, CancellationToken cancel)
     {
@@ -167,7 +151,7 @@ internal sealed class MoveBeginning(Gate gate, MoveStart asked, string account, 
         here = await _moves.BucketAsync(name, cancel) ?? throw Refusal(results[0].Reason ?? "Somebody has deleted the bucket.");
         if (move is null && here.Owner != account)
             throw Refusal(results[0].Reason!);
-        results.AddRange(await AlignAsync(gate, here, state, cancel));
+        results.AddRange(await BucketAlignment.ApplyAsync(gate, here, state, asked.Replace, cancel));
         if (state.ContainsKey("object-lock") && await _moves.BucketAsync(name, cancel) is not { ObjectLock: true })
             throw Refusal($"The bucket here does not take object lock, so its locks would be lost. {results[^1].Reason}");
 
