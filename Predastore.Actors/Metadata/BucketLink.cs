@@ -8,7 +8,7 @@ public sealed partial class BucketLink
     {
         foreach (LinkRule rule in Rules)
         {
-            if (row.Key.StartsWith(rule.Prefix, StringComparison.Ordinal) && rule.Tags.All(row.Tags.Contains))
+            if (FormerRule.Matches(rule.Prefix, rule.Tags, row))
                 return rule;
         }
 
@@ -19,7 +19,18 @@ public sealed partial class BucketLink
     internal bool Fits(VersionRow row) => Site || (!row.Expired && !(SkipsImported && Stamp.IsImported(row.Position))
         && RuleOf(row) is { } rule && (rule.Markers || !row.DeleteMarker));
 
-    /// <summary>True if the target is meant to have the version.</summary>
-    internal bool Covers(VersionRow row) => Fits(row) && (Site || (RuleOf(row) is var rule
+    /// <summary>True if the rule that decides for the version covers it. Earlier rules may cover more.</summary>
+    internal bool CoversByRule(VersionRow row) => Fits(row) && (Site || (RuleOf(row) is var rule
         && (rule!.Existing || Math.Max(row.Position.Index, row.Stamps?.Tags?.Index ?? 0) >= rule.Since)));
+
+    /// <summary>True if any rule, present or former, has ever taken the version in.</summary>
+    internal bool HasCovered(VersionRow row) => History.Any(former => former.Covered(row))
+        || Rules.Any(rule => FormerRule.Covered(rule.Prefix, rule.Tags, rule.Since, row));
+
+    /// <summary>True if no rule fits the version now, but it may have a replica from a rule that did.</summary>
+    /// <param name="row">The version.</param>
+    /// <param name="deletes">True to ask only about rules that sent permanent deletions.</param>
+    internal bool HasLeftBehind(VersionRow row, bool deletes) => History.Count > 0 && RuleOf(row) is null && HasCovered(row)
+        && History.Any(former => (former.Deletes || !deletes) && row.Position.Index < former.Until
+            && FormerRule.Matches(former.Prefix, former.Tags, row));
 }

@@ -28,7 +28,9 @@ public static class CommandLevel
             From(Feature.Moves, command.WrapAnew.Items.Any(item => item.Remote.Length > 0)),
             From(Feature.Links, command.WrapAnew.Items.Any(item => item.LinkKey.Length > 0)),
             Highest([.. command.WrapAnew.Items.Select(item => Of(item.Kind))])),
-        Op.PutLinkKey or Op.RemoveLinkKey or Op.ChangeLink or Op.MergeOffer => Feature.Links,
+        Op.PutLinkKey or Op.RemoveLinkKey or Op.MergeOffer => Feature.Links,
+        Op.ChangeLink => Of(command.ChangeLink),
+        Op.ShareTarget => Feature.TargetClaims,
         Op.RecordClock => Feature.ClockChecks,
         Op.MarkRollback => Feature.RollbackDetection,
         Op.ChangeSite => command.ChangeSite.HasResign ? Feature.RollbackDetection : Feature.Sites,
@@ -74,6 +76,12 @@ public static class CommandLevel
         From(Feature.MinioEvents, update.Notifications?.Rules.Any(rule => rule.MinioForm) == true),
         OfDocuments(update.PutDocuments.Keys, settings),
     ]);
+
+    private static uint Of(ChangeLink change) => Highest(
+        Feature.Links,
+        From(Feature.FullComparisons, change.Check is { Repair: true } or { Skipped: not null }),
+        From(Feature.FullComparisons, change.Compared is { } range
+            && (range.Skipped is not null || range.Findings.Any(one => one is not { Outrank: null, Displaced: null }))));
 
     private static uint OfDocuments(IEnumerable<string> names, IReadOnlyDictionary<string, uint>? settings)
         => Highest([.. names.Select(name => DocumentLevels.OfBucket(name, settings))]);

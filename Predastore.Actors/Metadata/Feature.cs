@@ -162,6 +162,15 @@ public static class Feature
     /// <summary>A restore or a replication stream replaces the unreadable data of a version that exists.</summary>
     public const uint DataRepair = 4;
 
+    /// <summary>Versions stay covered through edits of replication rules, and changes wait while no rule fits.</summary>
+    public const uint RuleHistory = 4;
+
+    /// <summary>A second source for a target bucket needs the consent of an administrator.</summary>
+    public const uint TargetClaims = 4;
+
+    /// <summary>A comparison counts what it skips, looks at replicas that no rule covers, and can repair replicas.</summary>
+    public const uint FullComparisons = 4;
+
     /// <summary>The metadata records the time, so that a clock that has jumped changes no retention and expires nothing.</summary>
     public const uint ClockChecks = 4;
 }

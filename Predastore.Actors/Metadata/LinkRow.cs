@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using Predastore.Actors.Metadata.Storage;
 
 namespace Predastore.Actors.Metadata;
@@ -18,5 +19,5 @@ public sealed partial class LinkRow
     internal bool Awaits(VersionRow row) => Walking && KeySchema.PlaceOf(row).AsSpan().SequenceCompareTo(Walked.Span) > 0;
 
     /// <summary>Begins the walk over all versions anew.</summary>
-    internal void WalkAgain() => (Walking, Walked) = (true, Google.Protobuf.ByteString.Empty);
+    internal void WalkAgain() => (Walking, Walked, HeldDone, HeldWalked) = (true, ByteString.Empty, false, ByteString.Empty);
 }

@@ -35,11 +35,27 @@ public sealed record Delivered(IReadOnlyList<SettledRow> Rows, PeerMark? Peer = 
 /// <summary>The versions that a link covers between two places, by key and newest first.</summary>
 /// <param name="After">Exclusive; empty for the beginning.</param>
 /// <param name="Until">Inclusive; empty for the end.</param>
-/// <param name="Versions">Those that are due may differ.</param>
+/// <param name="Versions">
+/// Those that are due may differ. Some are not covered, but have a copy in a third-party store: those are never repaired.
+/// </param>
 /// <param name="Deep">True to read the bytes at both ends.</param>
-public sealed record LinkedRange(ByteString After, ByteString Until, IReadOnlyList<DueVersion> Versions, bool Deep);
+public sealed record LinkedRange(ByteString After, ByteString Until, IReadOnlyList<DueVersion> Versions, bool Deep)
+{
+    /// <summary>True to repair changed and damaged replicas, or to report them as missing or behind.</summary>
+    public bool Repair { get; init; }
+
+    /// <summary>The other versions of the range. The target must not learn of them, but may have replicas of some.</summary>
+    public IReadOnlyList<DueVersion> Uncovered { get; init; } = [];
+}
 
 /// <summary>The differences in a range.</summary>
 /// <param name="Findings">At most <see cref="LinkLimits.ItemsMax"/> beyond those of the range's own versions.</param>
 /// <param name="Until">The place up to which it was compared. It may lie before the end of the range.</param>
-public sealed record Compared(IReadOnlyList<Finding> Findings, ByteString Until);
+public sealed record Compared(IReadOnlyList<Finding> Findings, ByteString Until)
+{
+    /// <summary>One entry for each version that was not compared, apart from those that are due or uncovered.</summary>
+    public IReadOnlyList<SkipReason> Skipped { get; init; } = [];
+
+    /// <summary>Those of <see cref="LinkedRange.Uncovered"/> that have a replica, and were compared with it.</summary>
+    public IReadOnlyList<DueVersion> Replicated { get; init; } = [];
+}

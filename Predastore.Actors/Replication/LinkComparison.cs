@@ -16,23 +16,32 @@ internal static class LinkComparison
         for (int ranges = 0; ranges < RangesMax; ranges++)
         {
             long begun = time.GetTimestamp();
-            var query = new ListLinked { Link = rows.Id, After = after, Limit = LinkLimits.ItemsMax };
+            var query = new ListLinked { Link = rows.Id, After = after, Limit = LinkLimits.ItemsMax, Uncovered = true };
             if (await rows.ReadAsync(new Query { ListLinked = query }, cancel).ConfigureAwait(false) is not { } read
-                || read.View.Link is not { Walking: false, Check: { } now } || now.Place != after)
+                || read.View.Link is not { Walking: false, Check: { } now } || now.Place != after
+                || now.StartedMs != check.StartedMs)
                 return;
-            var range = new LinkedRange(after, read.Page.NextCursor, read.Page.Links.Versions, now.Deep);
+            ILookup<bool, DueVersion> isThere = read.Page.Links.Versions
+                .ToLookup(one => one.IsCovered || one.Copy is { Id.Length: > 0 });
+            var range = new LinkedRange(after, read.Page.NextCursor, [.. isThere[true]], now.Deep)
+            {
+                Repair = now.Repair,
+                Uncovered = [.. isThere[false]],
+            };
             Compared compared = await read.End.Target.CompareAsync(read.View, range, cancel).ConfigureAwait(false);
             if (read.View.Link.Site && compared.Findings.Any(IsExtra))
                 compared = await ConfirmExtrasAsync(rows, read, range, compared, cancel).ConfigureAwait(false);
-            List<DueVersion> versions = [.. range.Versions.Where(one => IsWithin(one.Version, compared.Until))];
-            List<Finding> findings = await ConfirmAsync(rows, query, versions, compared, cancel).ConfigureAwait(false);
+            var tally = new RangeTally(range, compared);
+            List<Finding> findings = await ConfirmAsync(
+                rows, query, read.Page.Links.Versions, compared with { Findings = tally.Findings }, cancel).ConfigureAwait(false);
 
             // The place moves with the last command, so a step that breaks before it is made again.
             List<List<Finding>> chunks = [.. LinkRows.Chunks(findings, finding => finding).DefaultIfEmpty([])];
             foreach (List<Finding> chunk in chunks)
             {
                 var report = new ComparedRange { StartedMs = now.StartedMs, After = after, Findings = { chunk } };
-                (report.Until, report.Compared, report.More) = (compared.Until, (uint)versions.Count, chunk != chunks[^1]);
+                (report.Until, report.Compared, report.More) = (compared.Until, tally.Compared, chunk != chunks[^1]);
+                report.Skipped = read.Page.Cluster.FeatureLevel >= Feature.FullComparisons ? tally.Skipped : null;
                 await rows.ChangeAsync(new ChangeLink { Compared = report }, cancel).ConfigureAwait(false);
             }
 
@@ -63,7 +72,7 @@ internal static class LinkComparison
                 extras.Add(extra);
         }
 
-        Compared second = await read.End.Target.CompareAsync(read.View, range with { Deep = false }, cancel)
+        Compared second = await read.End.Target.CompareAsync(read.View, range with { Deep = false, Repair = false }, cancel)
             .ConfigureAwait(false);
         extras.IntersectWith(second.Findings);
         return first with { Findings = [.. first.Findings.Where(one => !IsExtra(one) || extras.Contains(one))] };
@@ -71,7 +80,7 @@ internal static class LinkComparison
 
     // A version that was due, or has changed during the comparison, may differ.
     private static async Task<List<Finding>> ConfirmAsync(
-        LinkRows rows, ListLinked query, List<DueVersion> versions, Compared compared, CancellationToken cancel)
+        LinkRows rows, ListLinked query, IEnumerable<DueVersion> versions, Compared compared, CancellationToken cancel)
     {
         if (compared.Findings.Count == 0)
             return [];

@@ -37,7 +37,7 @@ public sealed class LinkReceiver(ILinkStore store, ILinkKeys keys)
                 LinkRequest.CallOneofCase.Offer => intake.TakeAsync(request.Offer!),
                 LinkRequest.CallOneofCase.Bytes => intake.TakeAsync(request.Bytes!, body, request.BodyBytes),
                 LinkRequest.CallOneofCase.Repair => ReplicaRepair.TakeAsync(store, key, bucket, request, body, cancel),
-                _ => new RangeComparer(store, bucket, request.Compare!, cancel).RunAsync(),
+                _ => new RangeComparer(store, key, bucket, request.Compare!, cancel).RunAsync(),
             }).ConfigureAwait(false);
             answer.Peer = target.Links.Peer;
             return answer;

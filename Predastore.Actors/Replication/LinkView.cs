@@ -48,7 +48,8 @@ public sealed record LinkView(LinkRow Link, BucketRow? Bucket, RemoteRow Remote,
             ObjectLock = bucket is { ObjectLock: true },
             Drains = bucket is null,
             Site = link.Site,
-            Uid = link.Site ? bucket?.Uid : null,
+            Uid = bucket?.Uid,
+            ChecksSources = !link.Site && page.Cluster.FeatureLevel >= Feature.TargetClaims,
         };
         return new LinkView(link, bucket, remote, head, readMs);
     }

@@ -40,6 +40,7 @@ internal sealed class PeerDelivery(ILinkStore store, ILinkPeer peer, ILinkKeys k
             return item;
         VersionRow row = item.Version = new VersionRow(due.Version) { BucketId = 0 };
         row.ClearData();
+        due.Due.RaiseStamp(row);
         (item.ChecksumAlgorithm, item.ChecksumType) = (due.ChecksumAlgorithm, due.ChecksumType);
         LinkRule? rule = view.RuleOf(row);
         if (rule is { StorageClass.Length: > 0 } && !row.DeleteMarker)

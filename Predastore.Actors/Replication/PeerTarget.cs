@@ -7,6 +7,13 @@ namespace Predastore.Actors.Replication;
 /// <summary>Another Predastore. It takes versions with their stamps, so order and repeats do not matter.</summary>
 public sealed class PeerTarget(ILinkStore store, ILinkPeer peer, ILinkKeys keys) : ILinkTarget
 {
+    private enum Repairs
+    {
+        None,
+        Unreadable,
+        All,
+    }
+
     public Task TestAsync(LinkView view, CancellationToken cancel)
         => CallAsync(peer, new LinkRequest { Test = view.Head }, null, cancel);
 
@@ -25,26 +32,34 @@ public sealed class PeerTarget(ILinkStore store, ILinkPeer peer, ILinkKeys keys)
         LinkAnswer answer = await CallAsync(peer, new LinkRequest { Compare = compare }, null, cancel).ConfigureAwait(false);
         if (!answer.Same)
         {
-            compare = new LinkCompare(compare) { Hash = ByteString.Empty };
+            compare = new LinkCompare(compare) { Hash = ByteString.Empty, Repair = range.Repair };
             compare.Items.AddRange(
                 versions.Select(row => new OfferedVersion { Version = new VersionRow(row) { InnerSeal = null } }));
             answer = await CallAsync(peer, new LinkRequest { Compare = compare }, null, cancel).ConfigureAwait(false);
         }
 
         ByteString until = answer.Reached.IsEmpty ? range.Until : answer.Reached;
-        List<Finding> findings = [.. answer.Findings];
+        var extras = new ExtraReplicas(range, answer);
+        HashSet<(string, Position?)> replicated = [.. extras.Replicated.Select(one => (one.Version.Key, one.Version.Slot))];
+        List<Finding> findings = [.. answer.Findings.Where(one => !replicated.Contains((one.Key, one.Slot))), .. extras.Findings];
         if (range.Deep)
         {
             HashSet<(string, Position?)> found = [.. findings.Select(one => (one.Key, one.Slot))];
-            await CompareBytesAsync(
-                view, versions.Where(row => LinkComparison.IsWithin(row, until) && !found.Contains((row.Key, row.Slot))),
-                    findings, cancel)
-                .ConfigureAwait(false);
+            Repairs repairs = range.Repair ? Repairs.All : Repairs.Unreadable;
+            await CompareBytesAsync(view, versions.Where(IsOpen), repairs, findings, cancel).ConfigureAwait(false);
+            IEnumerable<VersionRow> uncovered = extras.Replicated.Select(one => one.Version);
+            await CompareBytesAsync(view, uncovered.Where(IsOpen), Repairs.None, findings, cancel).ConfigureAwait(false);
+
+            bool IsOpen(VersionRow row) => LinkComparison.IsWithin(row, until) && !found.Contains((row.Key, row.Slot));
         }
 
         // A repaired part makes its version due, and a later finding about another part would then be dropped.
         findings = [.. findings.OrderBy(one => one.Kind != FindingKind.FindingDamaged)];
-        return new Compared([.. findings.DistinctBy(one => (one.Key, one.Slot, one.Kind))], until);
+        return new Compared([.. findings.DistinctBy(one => (one.Key, one.Slot, one.Kind))], until)
+        {
+            Skipped = [.. Enumerable.Repeat(SkipReason.SkipTargetClients, (int)Math.Min(answer.OwnVersions, ushort.MaxValue))],
+            Replicated = extras.Replicated,
+        };
     }
 
     /// <summary>True if the bytes of a version need requests of their own.</summary>
@@ -56,24 +71,33 @@ public sealed class PeerTarget(ILinkStore store, ILinkPeer peer, ILinkKeys keys)
             : answer;
 
     // Only a second comparison proves a repair.
-    private async Task<IEnumerable<Finding>> ComparePiecesAsync(LinkView view, List<LinkPiece> pieces, CancellationToken cancel)
+    private async Task<IEnumerable<Finding>> ComparePiecesAsync(
+        LinkView view, List<LinkPiece> pieces, Repairs repairs, CancellationToken cancel)
     {
         var request = new LinkRequest { Compare = new LinkCompare { Head = view.Head, Pieces = { pieces } } };
         LinkAnswer first = await CallAsync(peer, request, null, cancel).ConfigureAwait(false);
         bool isRepaired = false;
-        foreach (LinkPiece piece in pieces.Intersect(first.Unreadable).DistinctBy(piece => (piece.Version, piece.Part)))
-            isRepaired |= await ReplicaRepair.SendAsync(store, peer, view, piece, cancel).ConfigureAwait(false);
+        IEnumerable<LinkPiece> damaged = repairs == Repairs.None ? []
+            : repairs == Repairs.All ? first.Unreadable.Concat(first.Differing) : first.Unreadable;
+        foreach (LinkPiece piece in pieces.Intersect(damaged).DistinctBy(piece => (piece.Version, piece.Part)))
+        {
+            var repair = new LinkRepair { Head = view.Head, Piece = piece, Differs = first.Differing.Contains(piece) };
+            isRepaired |= await ReplicaRepair.SendAsync(store, peer, view, repair, cancel).ConfigureAwait(false);
+        }
+
         if (!isRepaired)
             return first.Findings;
 
-        const string Text = "The target could not read its bytes, and they were repaired.";
+        string text = first.Differing.Count == 0
+            ? "The target could not read its bytes, and they were repaired."
+            : "Its bytes were damaged at the target, and were repaired.";
         IList<Finding> left = (await CallAsync(peer, request, null, cancel).ConfigureAwait(false)).Findings;
         return left.Concat(first.Findings.ExceptBy(left.Select(one => (one.Key, one.Slot)), one => (one.Key, one.Slot))
-            .Select(one => new Finding(one) { Kind = FindingKind.FindingMissing, Text = Text }));
+            .Select(one => new Finding(one) { Kind = FindingKind.FindingMissing, Text = text }));
     }
 
     private async Task CompareBytesAsync(
-        LinkView view, IEnumerable<VersionRow> versions, List<Finding> findings, CancellationToken cancel)
+        LinkView view, IEnumerable<VersionRow> versions, Repairs repairs, List<Finding> findings, CancellationToken cancel)
     {
         (List<LinkPiece> pieces, long bytes) = ([], 0);
         foreach (VersionRow row in versions.Where(one => one.Size > 0))
@@ -114,7 +138,7 @@ public sealed class PeerTarget(ILinkStore store, ILinkPeer peer, ILinkKeys keys)
         async Task SendAsync()
         {
             if (pieces.Count > 0)
-                findings.AddRange(await ComparePiecesAsync(view, pieces, cancel).ConfigureAwait(false));
+                findings.AddRange(await ComparePiecesAsync(view, pieces, repairs, cancel).ConfigureAwait(false));
             (pieces, bytes) = ([], 0);
         }
     }

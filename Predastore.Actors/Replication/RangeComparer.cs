@@ -6,10 +6,14 @@ using Predastore.Actors.Objects;
 namespace Predastore.Actors.Replication;
 
 /// <summary>
-/// The target's half of a comparison. It changes nothing, and it tells only of versions that a link has brought. For one use.
+/// The target's half of a comparison. It tells only of versions that a link has brought. For one use.
 /// </summary>
-internal sealed class RangeComparer(ILinkStore store, BucketRow bucket, LinkCompare compare, CancellationToken cancel)
+internal sealed class RangeComparer(
+    ILinkStore store, LinkKeyRow key, BucketRow bucket, LinkCompare compare, CancellationToken cancel)
 {
+    // No client changes anything at a standby.
+    private bool Repairs => compare.Repair && !key.Site && store.FeatureLevel >= Feature.FullComparisons;
+
     /// <summary>Covers what is the same at both ends of every link.</summary>
     public static ByteString HashOf(IEnumerable<VersionRow> versions)
     {
@@ -50,31 +54,41 @@ internal sealed class RangeComparer(ILinkStore store, BucketRow bucket, LinkComp
             throw new LinkException(error);
         List<VersionRow> own = [.. page.Links.Versions.Select(one => one.Version)];
         if (!compare.Hash.IsEmpty)
-            return new LinkAnswer { Same = !page.Truncated && HashOf(own) == compare.Hash };
+            return new LinkAnswer { Same = !page.Truncated && HashOf(own) == compare.Hash, OwnVersions = page.Links.OwnVersions };
         var answer = new LinkAnswer { Reached = page.Truncated ? page.NextCursor : ByteString.Empty };
+        (answer.OwnVersions, answer.OtherSources) = (page.Links.OwnVersions, page.Links.OtherSources);
         Dictionary<(string, Position), VersionRow> holders = own.ToDictionary(row => (row.Key, row.Position));
         foreach (VersionRow row in compare.Items.Select(item => item.Version)
             .Where(row => LinkComparison.IsWithin(row, answer.Reached)))
         {
             if (!holders.Remove((row.Key, row.Position), out VersionRow? holder))
                 holder = await FindAsync(row).ConfigureAwait(false);
-            if (Judge(row, holder) is { } finding)
-                answer.Findings.Add(finding);
+            if (Judge(row, holder, compare.Head.Site) is not { } finding)
+                continue;
+            if (finding.Kind == FindingKind.FindingChanged && Repairs)
+            {
+                finding = await new ChangedReplica(store, key, bucket, cancel).PlanAsync(finding, row, holder!)
+                    .ConfigureAwait(false);
+            }
+
+            answer.Findings.Add(finding);
         }
 
-        answer.Findings.AddRange(own.Where(row => holders.ContainsKey((row.Key, row.Position)))
-            .Select(row => FindingOf(FindingKind.FindingExtra, row, "Only the target has it.")));
+        answer.Extras.AddRange(own.Where(row => holders.ContainsKey((row.Key, row.Position))).Select(ExtraReplicas.Outline));
+        answer.Findings.AddRange(
+            answer.Extras.Select(row => FindingOf(FindingKind.FindingExtra, row, "Only the target has it.")));
         return answer;
     }
 
-    private Finding? Judge(VersionRow row, VersionRow? holder)
+    /// <summary>How a replica differs from its version; null if it does not.</summary>
+    public static Finding? Judge(VersionRow row, VersionRow? holder, bool isSite)
     {
         if (holder is null || Stamp.IsBelow(holder.Position, row.Position))
             return FindingOf(FindingKind.FindingMissing, row, "The target lacks it.");
         if (!holder.Position.Equals(row.Position) || !VersionMerge.IsSame(holder, row))
             return FindingOf(FindingKind.FindingChanged, row, "Somebody has replaced it at the target.");
         VersionRow merged = holder.Clone();
-        VersionMerge.TakeFields(merged, row, nowMs: long.MaxValue / 2, compare.Head.Site);
+        VersionMerge.TakeFields(merged, row, nowMs: long.MaxValue / 2, isSite);
         if (!Equals(merged.Stamps, holder.Stamps) || !Equals(merged.Retention, holder.Retention))
             return FindingOf(FindingKind.FindingBehind, row, "Its tags, ACL or locks are older at the target.");
 
@@ -97,7 +111,11 @@ internal sealed class RangeComparer(ILinkStore store, BucketRow bucket, LinkComp
                 if (await FindAsync(piece.Version).ConfigureAwait(false) is { } row && (row.Replica || compare.Head.Site)
                     && await new StoredVersion(store, bucket, piece.Version).CrcAsync(piece.Part, piece.Number, cancel)
                         .ConfigureAwait(false) != piece.Crc)
+                {
                     fault = "Its bytes differ at the target.";
+                    if (store.FeatureLevel >= Feature.FullComparisons)
+                        answer.Differing.Add(piece);
+                }
             }
             catch (StoreException error) when (error.Failure == StoreFailure.Damaged)
             {

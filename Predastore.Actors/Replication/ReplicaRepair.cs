@@ -3,13 +3,14 @@ using Predastore.Actors.Objects;
 
 namespace Predastore.Actors.Replication;
 
-/// <summary>Replaces the bytes of a replica that the target cannot read. The version keeps its id and its locks.</summary>
+/// <summary>Replaces the bytes of a replica that is damaged at the target. The version keeps its id and its locks.</summary>
 internal static class ReplicaRepair
 {
     /// <summary>At the source: sends the object or part of a piece. True if the target can read it afterwards.</summary>
     public static async Task<bool> SendAsync(
-        ILinkStore store, ILinkPeer peer, LinkView view, LinkPiece piece, CancellationToken cancel)
+        ILinkStore store, ILinkPeer peer, LinkView view, LinkRepair repair, CancellationToken cancel)
     {
+        LinkPiece piece = repair.Piece;
         try
         {
             return await new StoredVersion(store, view.Bucket!, piece.Version)
@@ -23,13 +24,12 @@ internal static class ReplicaRepair
         async Task<bool> StreamAsync(Stream bytes, long length, CancellationToken token)
         {
             using var body = new LinkBody(bytes, view.PaceAsync);
-            var repair = new LinkRepair { Head = view.Head, Piece = piece };
             var request = new LinkRequest { Repair = repair, BodyBytes = (ulong)length + LinkBody.TrailerBytes };
             return (await peer.CallAsync(request, body, token).ConfigureAwait(false)).Same;
         }
     }
 
-    /// <summary>At the target. It never replaces bytes that it can read.</summary>
+    /// <summary>At the target. It replaces bytes that it can read only with those that the ETag proves.</summary>
     public static async Task<LinkAnswer> TakeAsync(
         ILinkStore store, LinkKeyRow key, BucketRow bucket, LinkRequest request, Stream body, CancellationToken cancel)
     {
@@ -44,11 +44,12 @@ internal static class ReplicaRepair
             || !row.Position.Equals(name.Position) || !(row.Replica || key.Site)
             || (part?.Data ?? found.Data) is not { } data || request.BodyBytes != data.Size + LinkBody.TrailerBytes)
             return new LinkAnswer();
-        if (await store.IsReadableAsync(bucket, data, cancel).ConfigureAwait(false))
+        bool differs = request.Repair.Differs;
+        if (!differs && await store.IsReadableAsync(bucket, data, cancel).ConfigureAwait(false))
             return new LinkAnswer { Same = true };
 
         // Disks may only be offline, and locked versions in other buckets may share the data. So a bucket's key needs proof.
-        using var bytes = new CheckedLinkBody(body, (long)data.Size, key.Site ? null : part?.Row.Etag ?? row.Etag);
+        using var bytes = new CheckedLinkBody(body, (long)data.Size, key.Site && !differs ? null : part?.Row.Etag ?? row.Etag);
         CommandResult result = await store.ReplaceDataAsync(bucket, data, bytes, cancel).ConfigureAwait(false);
         return new LinkAnswer { Same = result.Code == ResultCode.ResultOk };
     }

@@ -48,6 +48,7 @@ public sealed class AuditSpecs(ITestOutputHelper output)
 
         // They need a destination. ReplicationAdminSpecs looks for their rows.
         "replication/verify", "replication/pause", "replication/resume", "replication/resend", "replication/remove",
+        "replication/share",
 
         // They need a second cluster. FailoverSpecs looks for their rows.
         "site/join", "site/switch", "site/promote", "site/rejoin", "site/leave",

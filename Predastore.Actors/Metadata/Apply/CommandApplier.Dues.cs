@@ -33,12 +33,16 @@ internal sealed partial class CommandApplier
             ? []
             : bucket.Links.Where(Marks);
 
-    private void MarkNew(BucketRow bucket, VersionRow row, bool replaces)
+    private void MarkNew(BucketRow bucket, VersionRow row, VersionRow? replaced)
     {
+        bool replaces = replaced is not null;
         if (_command.CompleteUpload is not null && Planted.Has(PlantedBug.CompleteNotDue))
             return;
         foreach (BucketLink link in LinksFor(bucket, row))
         {
+            // The new version may be deleted before a rule fits again, and nothing else would then tell of the replica.
+            if (replaced is not null)
+                Hold(link, replaced, isGone: true);
             if (link.Fits(row))
                 Owe(LinkOf(link.Id), row, isBorn: !replaces || Planted.Has(PlantedBug.ReplacedNullForgotten));
             else if (replaces)
@@ -52,9 +56,12 @@ internal sealed partial class CommandApplier
         bool isTransition = _command.UpdateVersion is { HasStorageClass: true };
         foreach (BucketLink link in LinksFor(bucket, row))
         {
-            bool isSent = link.Covers(before) || link.Covers(row) || _rows.Due(link.Id, row.Key, row.Slot) is { Live: true };
+            bool isSent = _rows.Covers(link, before) || _rows.Covers(link, row)
+                || _rows.Due(link.Id, row.Key, row.Slot) is { Live: true };
             if (isSent && (link.Site || !isTransition))
                 Owe(LinkOf(link.Id), row, isBorn: false);
+            else if (!before.Tags.Equals(row.Tags))
+                Hold(link, before, isGone: false);
         }
     }
 
@@ -67,10 +74,28 @@ internal sealed partial class CommandApplier
             DueRow? due = _rows.Due(link.Id, row.Key, row.Slot);
             bool wasNeverSent = due is { Born: true }
                 && (due.First > state.Taken || Planted.Has(PlantedBug.TakenVersionForgotten));
+            if (!wasNeverSent)
+                Hold(link, row, isGone: true);
             if ((wasNeverSent && !Planted.Has(PlantedBug.UnsentVersionRemembered)) || !SendsDeletion(link, row))
                 Withdraw(state, row);
             else
                 Change(state, row, one => (one.Live, one.Size, one.Removed) = (false, 0, tombstone ??= TombstoneOf(row)));
+        }
+    }
+
+    private void Hold(BucketLink link, VersionRow row, bool isGone)
+    {
+        if (link.History.Count == 0 || !HasRuleHistory)
+            return;
+        var held = new HeldChanges(_rows, LinkOf(link.Id));
+        if (link.HasLeftBehind(row, deletes: isGone) && !(isGone && (IsOfLifecycle || !_rows.Remote(link.Remote)!.Deletes)))
+        {
+            VersionRow version = new(isGone ? TombstoneOf(row) : row.Name()) { Tags = { row.Tags }, Expired = row.Expired };
+            held.Put(new HeldChange { Version = version, Gone = isGone, SinceMs = TimeMs });
+        }
+        else if (isGone && held.Of(row) is { Gone: false } outdated)
+        {
+            held.Remove(outdated);
         }
     }
 
@@ -126,7 +151,8 @@ internal sealed partial class CommandApplier
         }
 
         SetDue(link, due, null);
-        SetCopy(link, row.Key, row.Slot, null);
+        if (new HeldChanges(_rows, link).Of(row) is null)
+            SetCopy(link, row.Key, row.Slot, null);
     }
 
     private void SetDue(LinkRow link, DueRow? before, DueRow? due)
@@ -186,6 +212,7 @@ internal sealed partial class CommandApplier
             && _rows.Inlets(bucket.Id).Exists(inlet => inlet.UntilMs <= row.ModifiedMs);
 
         bool IsPending(BucketLink link)
-            => _rows.Due(link.Id, row.Key, row.Slot) is { Live: true } || (link.Covers(row) && _rows.Link(link.Id)!.Awaits(row));
+            => _rows.Due(link.Id, row.Key, row.Slot) is { Live: true }
+                || (_rows.Covers(link, row) && _rows.Link(link.Id)!.Awaits(row));
     }
 }

@@ -68,6 +68,9 @@ internal sealed partial class CommandApplier
             return inlet;
         (inlet.ClusterId, inlet.HeardMs, inlet.Floor) = (head.ClusterId, TimeMs, Math.Max(inlet.Floor, head.Floor));
 
+        if (!head.Site && HasTargetClaims)
+            inlet.SourceUid = head.Uid;
+
         // Only then does the sender know what this target has.
         if (_rows.MarkOf(bucket).Equals(head.Peer))
             inlet.UntilMs = head.UntilMs;

@@ -8,6 +8,10 @@ internal sealed partial class CommandApplier
 {
     private const int LinksOfBucketMax = 28;
 
+    private bool HasRuleHistory => _rows.Cluster()!.FeatureLevel >= Feature.RuleHistory;
+
+    private bool HasTargetClaims => _rows.Cluster()!.FeatureLevel >= Feature.TargetClaims;
+
     private CommandResult? CheckLinks(BucketRow bucket, BucketLinks? wanted)
     {
         if (wanted is not { Items.Count: > 0 })
@@ -25,6 +29,15 @@ internal sealed partial class CommandApplier
                 ResultCode.ResultInvalidArgument,
                 $"The owner of the bucket may not replicate to {not.Remote}/{not.Target}. "
                 + "An administrator allows it with 's3d admin remote set --allow'.")
+            : CheckSources(bucket, wanted);
+    }
+
+    private CommandResult? CheckSources(BucketRow bucket, BucketLinks wanted)
+    {
+        var sources = new TargetSources(_rows);
+        return HasTargetClaims
+            && wanted.Items.Select(link => sources.Refusal(bucket, link)).OfType<string>().FirstOrDefault() is { } why
+            ? Refuse(ResultCode.ResultInvalidArgument, why)
             : null;
     }
 
@@ -45,20 +58,39 @@ internal sealed partial class CommandApplier
 
             if (same is null)
             {
-                AddLink(bucket, link, walks: link.Rules.Any(rule => rule.Existing));
+                if (HasRuleHistory)
+                    RuleHistory.Revive(bucket, link);
+                AddLink(bucket, link, walks: link.History.Count > 0 || link.Rules.Any(rule => rule.Existing));
                 continue;
             }
 
             old.Remove(same);
             (link.Id, link.SkipsImported) = (same.Id, same.SkipsImported);
+            if (HasRuleHistory)
+                Assign(link.History, RuleHistory.After(same, link.Rules, now));
             bucket.Links.Add(link);
             if (!link.Rules.Equals(same.Rules))
                 LinkOf(link.Id).WalkAgain();
         }
 
         foreach (BucketLink link in old)
+        {
+            Retire(bucket, link);
             EndLink(LinkOf(link.Id));
+        }
     }
+
+    // The replicas stay at the target. The caller stores the bucket.
+    private void Retire(BucketRow bucket, BucketLink link)
+    {
+        Claim(bucket, link);
+        if (HasRuleHistory)
+            RuleHistory.Retire(bucket, link, NextStamp()!.Index);
+    }
+
+    // True if an administrator lets the bucket share the target.
+    private bool Claim(BucketRow bucket, BucketLink link)
+        => !link.Site && HasTargetClaims && new TargetSources(_rows).Claim(bucket.Id, link.Remote, link.Target);
 
     // The caller stores the bucket.
     private LinkRow AddLink(BucketRow bucket, BucketLink link, bool walks)
@@ -77,6 +109,7 @@ internal sealed partial class CommandApplier
             Site = link.Site,
             CreatedMs = TimeMs,
             Walking = walks || bucket.Move is not null,
+            Shared = Claim(bucket, link),
         };
     }
 
@@ -101,8 +134,10 @@ internal sealed partial class CommandApplier
     // The deletions that emptied the bucket must still arrive. A standby learns of the end from the settings.
     private void ForgetLinks(BucketRow bucket)
     {
-        foreach (LinkRow link in bucket.Links.Select(one => LinkOf(one.Id)))
+        foreach (BucketLink rules in bucket.Links)
         {
+            Claim(bucket, rules);
+            LinkRow link = LinkOf(rules.Id);
             (link.State, link.Walking, link.Check) = (LinkState.LinkDraining, false, null);
             if (link.Site || link.Due == 0)
                 EndLink(link);
@@ -115,13 +150,23 @@ internal sealed partial class CommandApplier
     private void RemoveLink(LinkRow link)
     {
         if (_rows.Bucket(link.BucketId) is { } bucket)
+        {
+            if (bucket.Links.FirstOrDefault(one => one.Id == link.Id) is { } rules)
+                Retire(bucket, rules);
             ChangeBucket(bucket, () => Assign(bucket.Links, [.. bucket.Links.Where(one => one.Id != link.Id)]));
+        }
+
         EndLink(link);
     }
 
     private void SweepLink(LinkRow link, int limit)
     {
-        for (byte table = KeySchema.DueTable; table <= KeySchema.FindingTable; table++)
+        ReadOnlySpan<byte> tables =
+        [
+            KeySchema.DueTable, KeySchema.WaitingTable, KeySchema.FailingTable, KeySchema.ForeignCopyTable,
+            KeySchema.FindingTable, KeySchema.HeldChangeTable,
+        ];
+        foreach (byte table in tables)
         {
             foreach ((byte[] key, _) in _rows.Page(KeySchema.OfLink(table, link.Id), link.Walked.Span, limit))
             {

@@ -50,7 +50,7 @@ internal sealed partial class CommandApplier
 
             // One that runs begins anew, because it may have passed what the caller asks about.
             if (change.Check is { } check)
-                BeginCheck(link, check.Deep || link.Check is { Deep: true });
+                BeginCheck(link, check.Deep || link.Check is { Deep: true }, check.Repair);
             if (change.Compared is { } range && link.Check?.StartedMs == range.StartedMs && link.Check.Place == range.After)
                 Note(link, rules, range);
         }
@@ -118,12 +118,41 @@ internal sealed partial class CommandApplier
 
     private void Walk(LinkRow link, BucketLink rules, int limit)
     {
+        if (link is { Held: > 0, HeldDone: false })
+        {
+            new HeldChanges(_rows, link).Release(rules, limit).ForEach(change => OweHeld(link, rules, change));
+            return;
+        }
+
         byte[] prefix = KeySchema.Versions(link.BucketId);
         List<(byte[] Key, byte[] Value)> page = _rows.Page(prefix, [.. prefix, .. link.Walked.Span, 0], limit);
-        foreach (VersionRow row in page.Select(one => VersionRow.Parser.ParseFrom(one.Value)).Where(rules.Covers))
+        foreach (VersionRow row in page.Select(one => VersionRow.Parser.ParseFrom(one.Value))
+            .Where(row => _rows.Covers(rules, row)))
             OweAgain(link, row);
         link.Walking = page.Count == limit;
         link.Walked = link.Walking ? ByteString.CopyFrom(page[^1].Key.AsSpan(prefix.Length)) : ByteString.Empty;
+    }
+
+    private void OweHeld(LinkRow link, BucketLink rules, HeldChange change)
+    {
+        VersionRow was = change.Version;
+        if (_rows.InSlot(link.BucketId, was.Key, was.Slot) is { } row)
+        {
+            if (change.Gone ? _rows.Covers(rules, row) : rules.Fits(was) && row.Position.Equals(was.Position))
+                OweAgain(link, row);
+        }
+        else if (_rows.Due(link.Id, was.Key, was.Slot) is null)
+        {
+            if (!change.Gone || !SendsDeletion(rules, was))
+            {
+                SetCopy(link, was.Key, was.Slot, null);
+                return;
+            }
+
+            was.Tags.Clear();
+            link.AgainSinceMs = Math.Min(link.Again > 0 ? link.AgainSinceMs : TimeMs, change.SinceMs);
+            Change(link, was, due => (due.Removed, due.Again) = (was, due.Last));
+        }
     }
 
     // The target may lack the version, so the promise goes back to the time at which it was written. A null version also
@@ -137,12 +166,12 @@ internal sealed partial class CommandApplier
         Change(link, row, due => (due.Live, due.Born, due.Size, due.Again) = (true, false, row.Size, due.Last));
     }
 
-    private void BeginCheck(LinkRow link, bool isDeep)
+    private void BeginCheck(LinkRow link, bool isDeep, bool repairs)
     {
         foreach ((byte[] key, _) in _rows.Page(KeySchema.OfLink(KeySchema.FindingTable, link.Id), [], FindingsMax))
             _rows.Delete(key);
         long before = Math.Max(link.Check?.StartedMs ?? 0, link.Checked?.StartedMs ?? 0);
-        link.Check = new LinkCheck { StartedMs = Math.Max(TimeMs, before + 1), Deep = isDeep };
+        link.Check = new LinkCheck { StartedMs = Math.Max(TimeMs, before + 1), Deep = isDeep, Repair = repairs };
     }
 
     private void Note(LinkRow link, BucketLink rules, ComparedRange range)
@@ -151,13 +180,19 @@ internal sealed partial class CommandApplier
         foreach (Finding finding in range.Findings.Where(one => _rows.Due(link.Id, one.Key, one.Slot) is null))
         {
             VersionRow? row = _rows.InSlot(link.BucketId, finding.Key, finding.Slot);
-            if (finding.Kind == FindingKind.FindingExtra ? row is not null : row is null || !rules.Covers(row))
+
+            // What is wrong with the replica of a version that no rule covers is reported, but nothing is sent.
+            bool isReport = range.Skipped is not null && finding.Kind is FindingKind.FindingChanged or FindingKind.FindingDamaged;
+            if (finding.Kind == FindingKind.FindingExtra ? row is not null
+                : row is null || !(isReport || _rows.Covers(rules, row)))
                 continue;
             if (finding.Kind == FindingKind.FindingMissing)
                 SetCopy(link, finding.Key, finding.Slot, null);
             if (finding.Kind is FindingKind.FindingMissing or FindingKind.FindingBehind)
             {
                 OweAgain(link, row!);
+                if (check.Repair)
+                    Change(link, row!, due => due.Repair(finding));
                 check.Mended++;
             }
             else if (finding.Kind != FindingKind.FindingExtra)
@@ -178,6 +213,10 @@ internal sealed partial class CommandApplier
         if (range.More)
             return;
         (check.Place, check.Compared) = (range.Until, check.Compared + range.Compared);
+        if (range.After.IsEmpty)
+            check.Skipped = range.Skipped;
+        else
+            check.Skipped?.Add(range.Skipped);
         if (range.Until.IsEmpty)
             (check.EndedMs, link.Checked, link.Check) = (TimeMs, check, null);
     }

@@ -176,7 +176,7 @@ internal sealed partial class CommandApplier
         _rows.Counters().Versions++;
         CountVersion(bucket, row, 1);
         Track(bucket, row, 1);
-        MarkNew(bucket, row, replaced is not null);
+        MarkNew(bucket, row, replaced);
     }
 
     private void RemoveVersion(BucketRow bucket, VersionRow row)

@@ -153,6 +153,7 @@ internal sealed partial class CommandApplier
             Command.OpOneofCase.PutLinkKey => Put(_command.PutLinkKey),
             Command.OpOneofCase.RemoveLinkKey => Remove(_command.RemoveLinkKey),
             Command.OpOneofCase.ChangeLink => Change(_command.ChangeLink),
+            Command.OpOneofCase.ShareTarget => new TargetSources(_rows).Apply(_command.ShareTarget, LinkOf),
             Command.OpOneofCase.MergeOffer => Merge(_command.MergeOffer),
             Command.OpOneofCase.ChangeHistory => new HistoryChain(_rows, _index, TimeMs).Apply(_command.ChangeHistory),
             Command.OpOneofCase.ChangeSite => Change(_command.ChangeSite),

@@ -6,7 +6,7 @@ namespace Predastore.Actors.Metadata.Queries;
 /// <content>Links, what they owe, and what comes in.</content>
 public sealed partial class MetadataQueries
 {
-    private const int LinkedScanMax = 5000;
+    private const int LinkedScanMax = 5000, UncoveredPerRow = 3;
 
     private QueryResult Answer(ListLinks query)
     {
@@ -17,6 +17,12 @@ public sealed partial class MetadataQueries
             ? _rows.Links().Where(link => link.Bucket == query.Bucket)
             : PageOf(result, [KeySchema.LinkTable], query.After, RowsMax).Select(one => LinkRow.Parser.ParseFrom(one.Value));
         result.Links.Links.AddRange(links.Where(link => query.Ended || link.State != LinkState.LinkRemoved));
+        if (query.Bucket.Length > 0)
+        {
+            result.Links.Namesakes.AddRange(_rows.Links().Where(other => other is { Site: false, State: LinkState.LinkActive }
+                && other.Bucket != query.Bucket && result.Links.Links.Any(link => link.Target == other.Target)).Take(RowsMax));
+        }
+
         result.Bucket = query.Bucket.Length > 0 ? _rows.Bucket(query.Bucket) : null;
         return query.Bucket.Length > 0 && result is { Bucket: null, Links.Links.Count: 0 }
             ? Refuse(ResultCode.ResultNoSuchBucket)
@@ -62,36 +68,57 @@ public sealed partial class MetadataQueries
             var page = new LinkPage { Error = InletRules.Refusal(_rows, head, bucket), Peer = _rows.MarkOf(bucket) };
             var target = new QueryResult { Links = page, Bucket = page.Error is null ? bucket : null };
             if (target.Bucket is not null && query.Limit > 0)
-                AddLinked(target, query, row => head.Site || row.Replica, row => new DueVersion { Version = row });
+            {
+                AddLinked(target, query, row => head.Site || row.Replica ? new DueVersion { Version = row } : null);
+                page.OtherSources = !head.Site
+                    && InletRules.SourcesOf(_rows, target.Bucket).Exists(inlet => !InletRules.IsSameSource(inlet, head));
+            }
+
             return target;
         }
 
         if (WithLink(query.Link) is not { Links.Links: [var link], Bucket: { } source } result)
             return Refuse(ResultCode.ResultNotFound);
         BucketLink rules = source.Links.First(one => one.Id == link.Id);
-        AddLinked(result, query, rules.Covers, row => Describe(result, link, _rows.Due(link.Id, row.Key, row.Slot), row));
+        AddLinked(result, query, row =>
+        {
+            bool isCovered = _rows.Covers(rules, row);
+            if (!isCovered && !(query.Uncovered && result.Cluster.FeatureLevel >= Feature.FullComparisons))
+                return null;
+            DueVersion described = Describe(result, link, _rows.Due(link.Id, row.Key, row.Slot), row);
+            if (!isCovered)
+                described.Uncovered = rules.Fits(row) ? SkipReason.SkipOlderThanRule : SkipReason.SkipNoRule;
+            return described;
+        });
         return result;
     }
 
-    private void AddLinked(
-        QueryResult result, ListLinked query, Func<VersionRow, bool> counts, Func<VersionRow, DueVersion> describe)
+    // Versions that are neither covered nor known to be at the target cost a comparison little, so a page holds more of them.
+    private void AddLinked(QueryResult result, ListLinked query, Func<VersionRow, DueVersion?> describe)
     {
+        (int limit, int compared) = (Limit(query.Limit, RowsMax), 0);
         byte[] prefix = KeySchema.Versions(result.Bucket.Id);
         byte[] end = query.Until.IsEmpty ? KeySchema.After(prefix) : [.. prefix, .. query.Until.Span, 0];
         using Shards.Disk.IKvCursor cursor = _view.CursorBefore(end);
         cursor.Seek([.. prefix, .. query.After.Span, 0]);
         for (int scanned = 0; cursor.Valid && cursor.Key.SequenceCompareTo(end) < 0; cursor.Next())
         {
-            if (result.Links.Versions.Count == Limit(query.Limit, RowsMax) || scanned++ == LinkedScanMax)
+            if (compared == limit || result.Links.Versions.Count == limit * UncoveredPerRow || scanned++ == LinkedScanMax)
             {
                 result.Truncated = true;
                 return;
             }
 
             result.NextCursor = ByteString.CopyFrom(cursor.Key[prefix.Length..]);
-            if (VersionRow.Parser.ParseFrom(cursor.Value) is var row && !counts(row))
+            VersionRow row = VersionRow.Parser.ParseFrom(cursor.Value);
+            if (describe(row) is not { } described)
+            {
+                result.Links.OwnVersions += query.Head is null ? 0u : 1;
                 continue;
-            result.Links.Versions.Add(describe(row));
+            }
+
+            result.Links.Versions.Add(described);
+            compared += described.IsCovered || described.Copy is not null ? 1 : 0;
             row.ClearData();
         }
 
@@ -153,9 +180,9 @@ public sealed partial class MetadataQueries
             DueRow? due = _rows.Due(link.Id, row.Key, row.Slot);
             if (due is { Live: true, Tries: > 0 })
                 return ReplicationStatus.ReplicationFailed;
-            if (due is { Live: true } || (link.Covers(row) && _rows.Link(link.Id)!.Awaits(row)))
+            if (due is { Live: true } || (_rows.Covers(link, row) && _rows.Link(link.Id)!.Awaits(row)))
                 status = ReplicationStatus.ReplicationPending;
-            else if (status == ReplicationStatus.ReplicationNone && link.Covers(row))
+            else if (status == ReplicationStatus.ReplicationNone && _rows.Covers(link, row))
                 status = ReplicationStatus.ReplicationCompleted;
         }
 

@@ -29,7 +29,29 @@ internal static class InletRules
             return LinkError.Of(LinkFault.NoBucket, $"The target has no bucket {head.Target}. Make it there.");
         return StateRefusal(head, key, bucket) is { } why
             ? LinkError.Of(LinkFault.BucketState, why)
-            : SenderRefusal(rows, head, bucket);
+            : SenderRefusal(rows, head, key, bucket);
+    }
+
+    /// <summary>The inlets of a bucket, without that of the other site.</summary>
+    public static List<InletRow> SourcesOf(MetadataReader rows, BucketRow bucket)
+        => rows.Inlets(bucket.Id).FindAll(inlet => rows.LinkKey(inlet.KeyId) is { Site: false });
+
+    /// <summary>True if the inlet is that of the head's bucket, perhaps through another key or from its other site.</summary>
+    public static bool IsSameSource(InletRow inlet, LinkHead head) => inlet.Source == head.Source
+        && (inlet.KeyId == head.KeyId || inlet.ClusterId == head.ClusterId || inlet.SourceUid?.Equals(head.Uid) == true);
+
+    // The administrator of a sender answers for its buckets that share a key. Else only the administrator here can consent, with
+    // a key of its own that names the bucket without a wildcard.
+    private static string? SourceRefusal(LinkHead head, LinkKeyRow key, List<InletRow> inlets)
+    {
+        if (inlets.Count == 0 || inlets.Exists(inlet => IsSameSource(inlet, head)))
+            return null;
+        List<InletRow> ofKey = inlets.FindAll(inlet => inlet.KeyId == head.KeyId);
+        bool hasConsent = ofKey.Count > 0
+            ? head.ChecksSources && ofKey.Exists(inlet => inlet.ClusterId == head.ClusterId)
+            : key.Buckets.Contains(head.Target);
+        return hasConsent ? null : $"The bucket {head.Target} of the target has another source, whose replicas this one could "
+            + $"overwrite. To allow that, issue a separate key there with 's3d admin remote accept --bucket {head.Target}'.";
     }
 
     private static string? StateRefusal(LinkHead head, LinkKeyRow key, BucketRow bucket)
@@ -51,7 +73,7 @@ internal static class InletRules
             : null;
     }
 
-    private static LinkError? SenderRefusal(MetadataReader rows, LinkHead head, BucketRow bucket)
+    private static LinkError? SenderRefusal(MetadataReader rows, LinkHead head, LinkKeyRow key, BucketRow bucket)
     {
         if (rows.Inlet(bucket.Id, head) is { } inlet)
         {
@@ -68,6 +90,10 @@ internal static class InletRules
                 $"The bucket {bucket.Name} of the target replicates to the source, or is the source. Predastore does not "
                 + "replicate in both directions. Remove one of the two rules.");
         }
+
+        if (!head.Site && bucket.HasInlets && rows.Cluster()!.FeatureLevel >= Feature.TargetClaims
+            && SourceRefusal(head, key, SourcesOf(rows, bucket)) is { } why)
+            return LinkError.Of(LinkFault.Denied, why);
 
         return bucket.HasInlets && rows.Inlets(bucket.Id).Count >= InletsMax
             ? LinkError.Of(LinkFault.Denied, $"A bucket takes at most {InletsMax} sources. Revoke a key at the target.")

@@ -17,6 +17,8 @@ public static partial class KeySchema
     internal const byte GraveTable = 0x98;
     internal const byte GraveIndexTable = 0x99;
     internal const byte HistoryTable = 0x9A;
+    internal const byte HeldChangeTable = 0x9D;
+    internal const byte TargetClaimTable = 0x9E;
 
     /// <summary>The place of a version in its bucket. It is the same in every cluster.</summary>
     public static byte[] PlaceOf(VersionRow row) => VersionAt(0, row.Key, row.Position)[BucketBytes..];
@@ -49,6 +51,8 @@ public static partial class KeySchema
         => [.. Numbered(due.Tries > 0 ? FailingTable : WaitingTable, link, (ulong)due.SinceMs), .. BytesOf(due.First)];
 
     internal static byte[] LinkKey(string id) => [LinkKeyTable, .. Encoding.UTF8.GetBytes(id)];
+
+    internal static byte[] TargetClaims(string target) => [TargetClaimTable, .. Encoding.UTF8.GetBytes(target)];
 
     // Ids of keys have one length, so the source needs no separator.
     internal static byte[] Inlet(ulong bucketId, string keyId, string source)

@@ -20,6 +20,13 @@ public partial class MetadataReader
     public VersionRow? InSlot(ulong bucketId, string key, Position? slot)
         => slot is null ? NullVersion(bucketId, key) : Version(bucketId, key, slot);
 
+    /// <summary>True if the target of a link is meant to have the version.</summary>
+    internal bool Covers(BucketLink link, VersionRow row)
+        => link.CoversByRule(row) || (link.Fits(row) && link.HasCovered(row) && Cluster()!.FeatureLevel >= Feature.RuleHistory);
+
+    internal TargetClaims ClaimsOn(string target)
+        => Row(KeySchema.TargetClaims(target), TargetClaims.Parser) ?? new TargetClaims();
+
     public LinkKeyRow? LinkKey(string id) => Row(KeySchema.LinkKey(id), LinkKeyRow.Parser);
 
     /// <summary>All link keys, by id.</summary>

@@ -34,6 +34,11 @@ public static class ReplicationActions
         "replication/remove", AdminEffect.Changes, ReplicationJson.Default.ReplicationChoice,
         ReplicationJson.Default.ReplicationRemoved,
         "End replication, remove its rules, and name what has not arrived. The destination need not answer.");
+
+    public static readonly AdminContract<ReplicationShare, ReplicationShare> Share = new(
+        "replication/share", AdminEffect.Changes, ReplicationJson.Default.ReplicationShare,
+        ReplicationJson.Default.ReplicationShare,
+        "Let a bucket replicate to a target bucket that has or had another source. Each can overwrite the other's replicas.");
 }
 
 // A misspelt member is refused, because a request without "bucket" means all buckets.
@@ -44,8 +49,18 @@ public sealed record ReplicationChoice(string? Bucket = null, string? Remote = n
 
 /// <summary>Asks for a comparison.</summary>
 /// <param name="Deep">True to read the bytes at both ends too.</param>
+/// <param name="Repair">True to repair changed replicas, and with <c>deep</c> those whose bytes differ.</param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
-public sealed record ReplicationCheck(string? Bucket = null, string? Remote = null, bool Deep = false);
+public sealed record ReplicationCheck(
+    string? Bucket = null, string? Remote = null, bool Deep = false,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Repair = false);
+
+/// <summary>The consent to a further source for a target bucket.</summary>
+/// <param name="Bucket">The source.</param>
+/// <param name="Target">The bucket of the remote.</param>
+/// <param name="Revoke">True to take the consent back. The bucket must not replicate there any more.</param>
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
+public sealed record ReplicationShare(string Bucket, string Remote, string Target, bool Revoke = false);
 
 /// <summary>Asks for a page of findings.</summary>
 /// <param name="After"><c>next</c> of the page before.</param>
@@ -56,6 +71,7 @@ public sealed record FindingsRequest(string? Bucket = null, string? Remote = nul
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, WriteIndented = true)]
 [JsonSerializable(typeof(ReplicationChoice))]
 [JsonSerializable(typeof(ReplicationCheck))]
+[JsonSerializable(typeof(ReplicationShare))]
 [JsonSerializable(typeof(FindingsRequest))]
 [JsonSerializable(typeof(ReplicationReport))]
 [JsonSerializable(typeof(ReplicationRemoved))]

@@ -8,7 +8,7 @@ namespace Predastore.Http.Admin.Replication;
 /// <summary>The actions of the area <c>replication</c>. The leader's job does the work that they ask for.</summary>
 public sealed partial class ReplicationAdmin(Gate gate)
 {
-    private const int FailuresMax = 100, FailuresOfLineMin = 5, FindingsMax = 1000, ChangesAtOnce = 32;
+    private const int FailuresMax = 100, FailuresOfLineMin = 5, FindingsMax = 1000, ChangesAtOnce = 32, TargetCharsMax = 255;
 
     private readonly AdminRows _rows = new(gate, Feature.Links, "replication");
 
@@ -23,6 +23,7 @@ public sealed partial class ReplicationAdmin(Gate gate)
         ReplicationActions.Resend.By((asked, cancel) => ChangeAsync(
             asked, IsActive, new ChangeLink { WalkAgain = true }, "ResendReplication", cancel)),
         ReplicationActions.Remove.By(RemoveAsync),
+        ReplicationActions.Share.By(ShareAsync),
     ];
 
     /// <summary>Resumes all paused replication, if there is any.</summary>
@@ -94,10 +95,31 @@ public sealed partial class ReplicationAdmin(Gate gate)
         return found;
     }
 
-    private Task<ReplicationReport> VerifyAsync(ReplicationCheck asked, CancellationToken cancel) => ChangeAsync(
-        new ReplicationChoice(asked.Bucket, asked.Remote), IsActive,
-        new ChangeLink { Check = new LinkCheck { Deep = asked.Deep } },
-        "VerifyReplication", cancel);
+    private async Task<ReplicationReport> VerifyAsync(ReplicationCheck asked, CancellationToken cancel)
+    {
+        if (asked.Repair && gate.Store.FeatureLevel < Feature.FullComparisons)
+        {
+            throw new AdminException(
+                AdminFault.Refused, "A repair needs feature level 4. Finish the upgrade with 's3d admin upgrade finish'.");
+        }
+
+        return await ChangeAsync(
+            new ReplicationChoice(asked.Bucket, asked.Remote), IsActive,
+            new ChangeLink { Check = new LinkCheck { Deep = asked.Deep, Repair = asked.Repair } },
+            asked.Repair ? "RepairReplication" : "VerifyReplication", cancel);
+    }
+
+    private async Task<ReplicationShare> ShareAsync(ReplicationShare asked, CancellationToken cancel)
+    {
+        if (asked is not { Bucket.Length: > 0, Remote.Length: > 0, Target.Length: > 0 and <= TargetCharsMax })
+            throw new AdminException(AdminFault.Invalid, "Name the bucket, the remote, and the target bucket there.");
+        var share = new ShareTarget { Bucket = asked.Bucket, Remote = asked.Remote, Target = asked.Target };
+        share.Revoke = asked.Revoke;
+        await new AdminRows(gate, Feature.TargetClaims, "shared replication targets").ChangeAsync(
+            new Command { ShareTarget = share }, asked.Revoke ? "UnshareReplicationTarget" : "ShareReplicationTarget",
+            $"bucket {asked.Bucket} to replicate to {asked.Remote}/{asked.Target}", cancel);
+        return asked;
+    }
 
     private async Task<ReplicationReport> ChangeAsync(
         ReplicationChoice asked, Func<LinkRow, bool> needs, ChangeLink change, string action, CancellationToken cancel)
@@ -137,10 +159,14 @@ public sealed partial class ReplicationAdmin(Gate gate)
         List<LinkRow> links = (await ChosenAsync(new ReplicationChoice(asked.Bucket, asked.Remote), cancel)).Links;
         long counted = links.Sum(CountOf);
         List<ReplicationFinding> found = [];
+        var all = new FindingList(found, counted, null)
+        {
+            Comparison = ReplicationViews.Comparison([.. links.Select(link => link.Check ?? link.Checked).OfType<LinkCheck>()]),
+        };
         foreach (LinkRow link in links.Where(link => link.Id >= first && CountOf(link) > 0))
         {
             if (found.Count == FindingsMax)
-                return new FindingList(found, counted, $"{link.Id}:");
+                return all with { Next = $"{link.Id}:" };
             var list = new ListFindings
             {
                 Link = link.Id,
@@ -150,10 +176,10 @@ public sealed partial class ReplicationAdmin(Gate gate)
             QueryResult page = await _rows.QueryAsync(new Query { ListFindings = list }, cancel);
             found.AddRange(page.Links?.Findings.Select(one => ReplicationViews.Finding(link, one)) ?? []);
             if (page.Truncated)
-                return new FindingList(found, counted, $"{link.Id}:{Convert.ToHexStringLower(page.NextCursor.Span)}");
+                return all with { Next = $"{link.Id}:{Convert.ToHexStringLower(page.NextCursor.Span)}" };
         }
 
-        return new FindingList(found, counted, null);
+        return all;
 
         static long CountOf(LinkRow link)
             => (link.Check ?? link.Checked) is { } check ? check.Mended + check.Left + check.Extra : 0;

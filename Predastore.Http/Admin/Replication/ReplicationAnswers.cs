@@ -111,7 +111,28 @@ public sealed record UnsentVersion(
 /// <param name="Left">Versions that were changed there, or are damaged. Sending does not mend that.</param>
 /// <param name="Extra">Versions that only the destination has. That is usual where deletions stay here.</param>
 public sealed record ReplicationComparison(
-    DateTimeOffset Started, DateTimeOffset? Ended, bool Deep, int Buckets, long Versions, long Mended, long Left, long Extra);
+    DateTimeOffset Started, DateTimeOffset? Ended, bool Deep, int Buckets, long Versions, long Mended, long Left, long Extra)
+{
+    /// <summary>True if it repairs changed replicas. Those count as sent again.</summary>
+    public bool Repair { get; init; }
+
+    /// <summary>The versions that it has not compared; null until it has counted some, and below feature level 4.</summary>
+    public SkippedVersions? Skipped { get; init; }
+
+    /// <summary>How many of its buckets have versions, of which it has compared none. It proves nothing about them.</summary>
+    public int Unverified { get; init; }
+}
+
+/// <summary>The versions that a comparison has skipped, by reason.</summary>
+/// <param name="NoRule">No enabled rule sends them, and the destination has no replica.</param>
+/// <param name="OlderThanRule">They are older than a rule without ExistingObjectReplication.</param>
+/// <param name="Waiting">They were still to be sent.</param>
+/// <param name="TargetClients">The destination's own clients have written them.</param>
+/// <param name="CustomerKey">They are encrypted with SSE-C.</param>
+/// <param name="NotCurrent">They are noncurrent, and the destination has no versioning.</param>
+/// <param name="Unsupported">The destination cannot hold them.</param>
+public sealed record SkippedVersions(
+    long NoRule, long OlderThanRule, long Waiting, long TargetClients, long CustomerKey, long NotCurrent, long Unsupported);
 
 /// <summary>A bucket that another cluster sends to, or the sum of several that one key sends to.</summary>
 /// <param name="Bucket">Null in a sum.</param>
@@ -134,7 +155,11 @@ public sealed record ReplicationRemoved(IReadOnlyList<OutgoingReplication> Remov
 /// <summary>A page of findings.</summary>
 /// <param name="Counted">How many the comparisons have counted in all. A cluster keeps only the first ones of each.</param>
 /// <param name="Next">Null on the last page.</param>
-public sealed record FindingList(IReadOnlyList<ReplicationFinding> Findings, long Counted, string? Next);
+public sealed record FindingList(IReadOnlyList<ReplicationFinding> Findings, long Counted, string? Next)
+{
+    /// <summary>The sum of the comparisons that the findings come from; null if there has been none.</summary>
+    public ReplicationComparison? Comparison { get; init; }
+}
 
 /// <summary>A difference between a bucket and its destination.</summary>
 /// <param name="Kind">

@@ -22,6 +22,12 @@ public sealed class ReplicationRows(long readMs, ReplicationChoice choice)
     /// <summary>The names of all remotes.</summary>
     public SortedSet<string> Remotes { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>The links of buckets that may share a target with the chosen ones, and those themselves.</summary>
+    internal List<LinkRow> Namesakes { get; } = [];
+
+    /// <summary>All remotes, by name.</summary>
+    internal Dictionary<string, RemoteRow> RemoteRows { get; } = [];
+
     /// <summary>All keys that let others send, by id.</summary>
     public Dictionary<string, LinkKeyRow> Keys { get; } = [];
 
@@ -47,6 +53,10 @@ public sealed class ReplicationRows(long readMs, ReplicationChoice choice)
         {
             Links.AddRange(page.Links.Where(link => IsChosen(link.Bucket, link.Remote)));
             Remotes.UnionWith(page.Remotes.Select(remote => remote.Name));
+            Namesakes.AddRange(
+                page.Links.Concat(page.Namesakes).Where(link => link is { Site: false, State: LinkState.LinkActive }));
+            foreach (RemoteRow remote in page.Remotes)
+                RemoteRows[remote.Name] = remote;
             RestoredMs = answer.Cluster?.RestoredMs ?? 0;
             Next = answer.Truncated
                 ? new Query { ListLinks = new ListLinks(asked) { After = answer.NextCursor } }

@@ -17,7 +17,13 @@ public static class ReplicationViews
         ReplicationRows rows, List<OutgoingReplication> outgoing, Func<LinkKeyRow, bool> sums)
     {
         SiteView site = rows.Site;
-        string[] warnings = [.. site.Warnings, .. ByRemote(rows).SelectMany(links => ReplicationWarnings.Of([.. links], rows))];
+        string[] warnings =
+        [
+            .. site.Warnings,
+            .. ByRemote(rows).SelectMany(links => ReplicationWarnings.Of([.. links], rows)),
+            .. SharedTargets.Warnings(rows),
+        ];
+
         return new ReplicationReport(outgoing, Incoming(rows, sums), warnings)
         {
             Site = site.Row.Role == SiteRole.SiteNone
@@ -118,8 +124,23 @@ public static class ReplicationViews
             : links.Any(link => link.Due > 0) ? "sending"
             : "current";
 
-    private static ReplicationComparison? Comparison(LinkCheck[] checks) => checks.Length == 0 ? null : new(
+    internal static ReplicationComparison? Comparison(LinkCheck[] checks) => checks.Length == 0 ? null : new(
         TimeOf(checks.Min(check => check.StartedMs)), checks.Min(check => check.EndedMs) is > 0 and long ms ? TimeOf(ms) : null,
         checks.All(check => check.Deep), checks.Length, checks.Sum(check => check.Compared), checks.Sum(check => check.Mended),
-        checks.Sum(check => check.Left), checks.Sum(check => check.Extra));
+        checks.Sum(check => check.Left), checks.Sum(check => check.Extra))
+    {
+        Repair = checks.All(check => check.Repair),
+        Skipped = checks.All(check => check.Skipped is not null) ? Skipped(checks) : null,
+        Unverified = checks.Count(check => check is { EndedMs: > 0, Compared: 0, Skipped.OfSource: > 0 }),
+    };
+
+    private static SkippedVersions Skipped(LinkCheck[] checks)
+    {
+        return new SkippedVersions(
+            Sum(SkipReason.SkipNoRule), Sum(SkipReason.SkipOlderThanRule), Sum(SkipReason.SkipWaiting),
+            Sum(SkipReason.SkipTargetClients), Sum(SkipReason.SkipCustomerKey), Sum(SkipReason.SkipNotCurrent),
+            Sum(SkipReason.SkipUnsupported));
+
+        long Sum(SkipReason reason) => checks.Sum(check => check.Skipped.Of(reason));
+    }
 }

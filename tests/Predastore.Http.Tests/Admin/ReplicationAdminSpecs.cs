@@ -155,6 +155,57 @@ public sealed class ReplicationAdminSpecs : IAsyncLifetime
         Assert.Equal(AdminFault.Refused, await RefusalAsync(Status, All));
     }
 
+    [Fact]
+    public async Task Second_source_should_be_refused_until_it_is_shared_and_the_consent_should_be_audited()
+    {
+        byte[] document = Encoding.UTF8.GetBytes(Documents.Of(Documents.Rule(to: "arn:aws:s3:::dr/first")));
+        Assert.Equal(400, (await (_door.Call("PUT", "/two", document) with { Query = ["replication"] }).SendAsync()).Status);
+        Assert.Equal(AdminFault.Refused, await RefusalAsync(Share, new ReplicationShare("two", "none", "first")));
+        Assert.Equal(AdminFault.NotFound, await RefusalAsync(Share, new ReplicationShare("none", "dr", "first")));
+
+        await Admin.AskAsync(Share, new ReplicationShare("two", "dr", "first"));
+
+        QueryResult audit = await _door.Store.QueryAsync(new Query { ListAudit = new ListAudit { Limit = 1 } }, default);
+        Assert.Equal("ShareReplicationTarget", audit.Audit[0].Action);
+        await ReplicateAsync("two", "dr/first");
+        Assert.Empty((await Admin.AskAsync(Status, All)).Warnings);
+    }
+
+    [Fact]
+    public async Task Status_should_warn_of_sources_that_share_a_target_without_consent()
+    {
+        // Rules for two stores, until an administrator points both remotes at one.
+        await ReplicateAsync("one", "dr/first");
+        await RunAsync(new Command { PutRemote = Remote("third") });
+        await ReplicateAsync("two", "third/first");
+        foreach (string name in (string[])["dr", "third"])
+            await RunAsync(new Command { PutRemote = new RemoteRow(Remote(name)) { Address = "https://same" } });
+
+        Assert.StartsWith(
+            "The buckets one, two replicate to dr/first", Assert.Single((await Admin.AskAsync(Status, OneToDr)).Warnings),
+            StringComparison.Ordinal);
+        await Admin.AskAsync(Share, new ReplicationShare("two", "third", "first"));
+        Assert.Empty((await Admin.AskAsync(Status, All)).Warnings);
+    }
+
+    [Fact]
+    public async Task Comparison_of_no_version_should_count_as_unverified_unless_the_bucket_is_empty()
+    {
+        await Admin.AskAsync(Verify, new ReplicationCheck(Remote: "dr"));
+        foreach (LinkRow link in (await LinksAsync()).Where(link => link.Check is not null))
+        {
+            var range = new ComparedRange { StartedMs = link.Check.StartedMs, Skipped = new SkipCounts() };
+            range.Skipped.Add(link.Bucket == "one" ? SkipReason.SkipOlderThanRule : SkipReason.SkipTargetClients, 3);
+            await RunAsync(new Command { ChangeLink = new ChangeLink { Link = link.Id, Compared = range } });
+        }
+
+        ReplicationReport report = await Admin.AskAsync(Status, new ReplicationChoice(Remote: "dr"));
+
+        Assert.Equal([1, 0], report.Outgoing.Select(one => one.Compared!.Unverified));
+        Assert.Equal(
+            new SkippedVersions(0, 3, 0, 3, 0, 0, 0), (await Admin.AskAsync(Findings, new FindingsRequest())).Comparison!.Skipped);
+    }
+
     private RemoteRow Remote(string name)
         => new() { Name = name, Allows = { new RemoteAllowance { Account = _owner, Pattern = "*" } } };
 

@@ -23,6 +23,7 @@ internal static class ReplicationCommands
             Verb(context, ReplicationActions.Resume, ReplicationLines.Status),
             Verb(context, ReplicationActions.Resend, ReplicationLines.Status),
             Verb(context, ReplicationActions.Remove, ReplicationLines.Removed),
+            Share(context),
         };
     }
 
@@ -41,6 +42,26 @@ internal static class ReplicationCommands
             Timeout = action.Changes ? ChangeTimeout : AdminClient.ActionTimeout,
             Show = (_, answer) => show(context.Out, answer),
         }.Create(context);
+    }
+
+    private static Command Share(CommandContext context)
+    {
+        Option<string> bucket = Required("--bucket", "The source bucket."), remote = Required("--remote", "The remote.");
+        Option<string> target = Required("--target", "The bucket of the remote.");
+        Option<bool> revoke = new("--revoke") { Description = "Take the consent back." };
+        return new AdminVerb<ReplicationShare, ReplicationShare>(ReplicationActions.Share)
+        {
+            Options = [bucket, remote, target, revoke],
+            Read = flags => new ReplicationShare(
+                flags.GetRequiredValue(bucket), flags.GetRequiredValue(remote), flags.GetRequiredValue(target),
+                flags.GetValue(revoke)),
+            Show = (_, share) => context.Out.WriteLine(
+                $"{share.Bucket} may {(share.Revoke ? "no longer" : "now")} replicate to {share.Remote}/{share.Target} "
+                + "beside other buckets."),
+        }.Create(context);
+
+        static Option<string> Required(string name, string text)
+            => new(name) { Description = text, HelpName = "NAME", Required = true };
     }
 
     private static Command Findings(CommandContext context)

@@ -12,7 +12,7 @@ internal static class ReplicationLines
     {
         ["missing"] = "These versions were missing there, and are sent again",
         ["behind"] = "These versions had older tags, ACLs or locks there, and are sent again",
-        ["changed"] = "Somebody has changed these versions there",
+        ["changed"] = "These versions differ there. 's3d admin replication verify --repair' repairs what it safely can",
         ["extra"] = "Only the destination has these versions, and they stay",
         ["damaged"] = "The bytes of these versions differ, or one end cannot read them",
     };
@@ -46,6 +46,8 @@ internal static class ReplicationLines
 
     public static void Findings(TextWriter to, FindingList list)
     {
+        if (list.Comparison is { } check)
+            Write(to, [$"{(check.Ended is null ? "So far" : "In all")}: {Figures(check)}.", .. Skipped(check, "")]);
         if (list is { Findings: [], Counted: 0 })
             to.WriteLine("There is no finding. 's3d admin replication status' shows when the last comparison was.");
         foreach (IGrouping<string, ReplicationFinding> kind in list.Findings.GroupBy(one => one.Kind))
@@ -85,6 +87,31 @@ internal static class ReplicationLines
             yield return $"  A {KindOf(running, one)} runs since {Moment(running.Started)}: {Figures(running)}.";
         if (one.Compared is { Ended: { } ended } last)
             yield return $"  The last {KindOf(last, one)} ended at {Moment(ended)}: {Figures(last)}.";
+        foreach (string line in Skipped(one.Compared, "  "))
+            yield return line;
+    }
+
+    private static IEnumerable<string> Skipped(ReplicationComparison? check, string indent)
+    {
+        if (check is { Skipped: null, Versions: 0, Ended: not null })
+            yield return $"{indent}It compared nothing. Below feature level 4 it cannot say whether it skipped versions.";
+        if (check?.Skipped is not { } skipped)
+            yield break;
+        (long Count, string Why)[] reasons =
+        [
+            (skipped.NoRule, "not covered by a rule"), (skipped.OlderThanRule, "older than the rule"),
+            (skipped.Waiting, "still waiting"), (skipped.TargetClients, "written by the destination's clients"),
+            (skipped.CustomerKey, "with SSE-C"), (skipped.NotCurrent, "noncurrent, for a destination without versioning"),
+            (skipped.Unsupported, "that the destination cannot hold"),
+        ];
+        if (reasons.Sum(one => one.Count) is > 0 and long all)
+        {
+            yield return $"{indent}It skipped {Count(all, "version")}: "
+                + $"{string.Join("; ", reasons.Where(one => one.Count > 0).Select(one => $"{one.Count:N0} {one.Why}"))}.";
+        }
+
+        if (check.Unverified > 0)
+            yield return $"{indent}Not verified: it compared no version of {Count(check.Unverified, "non-empty bucket")}.";
     }
 
     private static IEnumerable<string> Versions(IReadOnlyList<UnsentVersion> named, long all, string indent)

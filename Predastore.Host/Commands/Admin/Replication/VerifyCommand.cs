@@ -18,13 +18,22 @@ internal static class VerifyCommand
     {
         Option<string> bucket = ReplicationCommands.Bucket(), remote = ReplicationCommands.Remote();
         Option<bool> deep = new("--deep") { Description = "Read the bytes at both ends too." };
+        Option<bool> repair = new("--repair")
+        {
+            Description = "Repair changed replicas, and with --deep those whose bytes differ. "
+                + "The destination keeps its locks and ACLs.",
+        };
         Option<bool> wait = new("--wait")
         {
-            Description = "Wait for the end. The exit code is 1 if differences are left, and 6 if the comparison cannot end.",
+            Description = "Wait for the end. The exit code is 1 if differences are left or no version of a non-empty bucket was "
+                + "compared, and 6 if the comparison cannot end.",
         };
         Option<uint?> timeout = new("--timeout") { Description = "With --wait: fail after this time.", HelpName = "SECONDS" };
         Option<bool> json = new("--json") { Description = "Print the answer as JSON." };
-        var command = new Command("verify", ReplicationActions.Verify.Description) { bucket, remote, deep, wait, timeout, json };
+        var command = new Command("verify", ReplicationActions.Verify.Description)
+        {
+            bucket, remote, deep, repair, wait, timeout, json,
+        };
         var target = new TargetOptions();
         target.AddTo(command);
         command.SetAction((flags, cancel) => CommandLine.GuardAsync(context, async () =>
@@ -34,21 +43,35 @@ internal static class VerifyCommand
                 throw new StartupException("--timeout is for --wait; add that, or leave it out", ExitCode.Usage);
             var choice = new ReplicationChoice(flags.GetValue(bucket), flags.GetValue(remote));
             (StatusTarget whom, var client) = (target.Read(flags, context), new AdminClient(context.Time));
-            ReplicationReport report = await client.RunAsync(
-                whom, ReplicationActions.Verify, new ReplicationCheck(choice.Bucket, choice.Remote, flags.GetValue(deep)),
-                ReplicationCommands.ChangeTimeout, cancel);
-            if (waits)
+            ReplicationReport report = await CompareAsync(flags.GetValue(repair));
+            bool hasFailed = waits && report.Outgoing.Any(one => one.Compared is { Left: > 0 } or { Unverified: > 0 });
+            if (waits && flags.GetValue(repair) && report.Outgoing.Sum(one => one.Compared?.Mended) is > 0 and long sent)
             {
-                report = await WaitAsync(
-                    () => client.RunAsync(whom, ReplicationActions.Status, choice, AdminClient.ActionTimeout, cancel),
-                    report, flags.GetValue(timeout), context, cancel);
+                // Only a second comparison proves a repair.
+                context.Error.WriteLine($"Repairing {Count(sent, "version")}. A second comparison checks the result.");
+                await DrainAsync(StatusAsync, report, flags.GetValue(timeout), context.Time, cancel);
+                report = await CompareAsync(repairs: false);
+                hasFailed = report.Outgoing.Any(
+                    one => one.Failed > 0 || one.Compared is { Left: > 0 } or { Unverified: > 0 } or { Mended: > 0 });
             }
 
             if (flags.GetValue(json))
                 context.Out.WriteLine(JsonSerializer.Serialize(report, ReplicationActions.Status.Answer));
             else
                 ReplicationLines.Status(context.Out, report);
-            return waits && report.Outgoing.Any(one => one.Compared?.Left > 0) ? ExitCode.Failed : ExitCode.Ok;
+            return hasFailed ? ExitCode.Failed : ExitCode.Ok;
+
+            Task<ReplicationReport> StatusAsync()
+                => client.RunAsync(whom, ReplicationActions.Status, choice, AdminClient.ActionTimeout, cancel);
+
+            async Task<ReplicationReport> CompareAsync(bool repairs)
+            {
+                ReplicationReport begun = await client.RunAsync(
+                    whom, ReplicationActions.Verify,
+                    new ReplicationCheck(choice.Bucket, choice.Remote, flags.GetValue(deep), repairs),
+                    ReplicationCommands.ChangeTimeout, cancel);
+                return waits ? await WaitAsync(StatusAsync, begun, flags.GetValue(timeout), context, cancel) : begun;
+            }
         }));
         return command;
     }
@@ -96,5 +119,20 @@ internal static class VerifyCommand
         return report;
 
         static StartupException Stopped(string why) => new($"the comparison has not ended, because {why}", ExitCode.Refused);
+    }
+
+    // Until what the comparison has found is sent, or cannot be sent.
+    private static async Task DrainAsync(
+        Func<Task<ReplicationReport>> ask, ReplicationReport report, uint? seconds, TimeProvider time, CancellationToken cancel)
+    {
+        DateTimeOffset began = time.GetUtcNow();
+        while (report.Outgoing.Any(one => one is { State: "sending" or "listing", Compared: { Mended: > 0, Ended: { } ended } }
+            && !(one.CompleteUntil >= ended)))
+        {
+            if ((time.GetUtcNow() - began).TotalSeconds >= seconds)
+                throw new StartupException($"the repairs were not sent within {seconds} s. They go on", ExitCode.Refused);
+            await Task.Delay(Pause, time, cancel);
+            report = await ask();
+        }
     }
 }
