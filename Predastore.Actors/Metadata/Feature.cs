@@ -171,6 +171,12 @@ public static class Feature
     /// <summary>A comparison counts what it skips, looks at replicas that no rule covers, and can repair replicas.</summary>
     public const uint FullComparisons = 4;
 
+    /// <summary>Remotes with a session token, virtual-host addressing, requester pays or a proxy.</summary>
+    public const uint RemoteOptions = 4;
+
+    /// <summary>The nodes of two sites keep comparing their root keys and settings.</summary>
+    public const uint SiteComparison = 4;
+
     /// <summary>The metadata records the time, so that a clock that has jumped changes no retention and expires nothing.</summary>
     public const uint ClockChecks = 4;
 }

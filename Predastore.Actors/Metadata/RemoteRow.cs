@@ -1,3 +1,5 @@
+using Google.Protobuf;
+
 namespace Predastore.Actors.Metadata;
 
 /// <content>What a remote is, and who may use it.</content>
@@ -14,6 +16,26 @@ public sealed partial class RemoteRow
     {
         ReadOnlySpan<char> host = address.AsSpan(address.IndexOf("//", StringComparison.Ordinal) + 1).Trim('/');
         return (host.EndsWith(":80") || host.EndsWith(":443") ? host[..host.LastIndexOf(':')] : host).ToString();
+    }
+
+    /// <summary>True if its address has no TLS.</summary>
+    public bool IsPlain => Address.StartsWith("http:", StringComparison.Ordinal);
+
+    /// <summary>True if it needs <see cref="Feature.RemoteOptions"/>.</summary>
+    public bool HasOptions => SessionToken.Count > 0 || VirtualHost || RequesterPays || Proxy is not null;
+
+    /// <summary>Everything in it that the master key wraps.</summary>
+    public IEnumerable<ByteString> Wrapped
+        => Proxy is { Credentials.IsEmpty: false } ? [Secret, .. SessionToken, Proxy.Credentials] : [Secret, .. SessionToken];
+
+    /// <summary>Replaces each of <see cref="Wrapped"/>.</summary>
+    public void Rewrap(Func<ByteString, ByteString> change)
+    {
+        Secret = change(Secret);
+        for (int piece = 0; piece < SessionToken.Count; piece++)
+            SessionToken[piece] = change(SessionToken[piece]);
+        if (Proxy is { Credentials.IsEmpty: false })
+            Proxy.Credentials = change(Proxy.Credentials);
     }
 
     /// <summary>True if an administrator lets the buckets of an account replicate to a bucket there.</summary>

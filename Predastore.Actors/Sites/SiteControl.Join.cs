@@ -21,6 +21,12 @@ public sealed partial class SiteControl
         SiteView view = await parts.ReadAsync(new GetSite(), cancel).ConfigureAwait(false);
         if (view.Row.Role == SiteRole.SitePrimary && view.Row.Remote == remote && view.Row.Era == 1)
         {
+            if (wayBack.Proxy is not null)
+            {
+                throw new SiteException(
+                    $"The sites are joined already. Run 's3d admin remote set --name {WayBack} --proxy URL' at the standby.");
+            }
+
             // This refuses if the standby has been replaced since.
             await AskAsync(() => parts.CallAsync(view, new SiteCall(), cancel)).ConfigureAwait(false);
             return;
@@ -30,11 +36,18 @@ public sealed partial class SiteControl
             throw new SiteException($"This cluster has the other site {view.Row.Remote}. Run 's3d admin site leave' first.");
 
         RemoteRow standby = await FindAsync(remote, cancel).ConfigureAwait(false);
+
+        // An older program would store the fields of the proxy without using them.
+        if (wayBack.HasOptions && await AskAsync(() => parts.CallAsync(view, standby, new SiteCall(), cancel))
+            .ConfigureAwait(false) is { TracksHistory: false })
+            throw new SiteException($"--proxy needs feature level {Feature.RemoteOptions} at the standby. Upgrade it first.");
+
         LinkKeyRow key = await IssueKeyAsync(cancel).ConfigureAwait(false);
         var offer = new SiteOffer { AllowsDifferences = allowsDifferences };
         using (var secrets = new SiteSecrets(parts.Masters, standby.Secret))
         {
-            offer.WayBack = new RemoteRow(wayBack) { KeyId = key.Id, Secret = secrets.Export(key.Secret), Deletes = true };
+            offer.WayBack = new RemoteRow(wayBack) { KeyId = key.Id, Secret = key.Secret, Deletes = true };
+            offer.WayBack.Rewrap(secrets.Export);
             offer.Facts.AddRange(parts.Facts().Select(fact => new Pair { Name = fact.Key, Value = secrets.MarkOf(fact.Value) }));
         }
 

@@ -18,7 +18,7 @@ public sealed partial class SiteReceiver
 
         RequireLevel(view, from);
         Compare(offer, secrets);
-        back.Secret = secrets.Import(back.Secret);
+        back.Rewrap(secrets.Import);
         try
         {
             if ((await parts.CallAsync(view, back, new SiteCall(), cancel).ConfigureAwait(false))

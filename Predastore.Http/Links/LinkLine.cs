@@ -1,5 +1,4 @@
 using System.Security.Cryptography;
-using System.Text;
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Replication;
@@ -9,7 +8,8 @@ using Predastore.Shards.Crypto;
 namespace Predastore.Http.Links;
 
 /// <summary>Calls the link door of another Predastore. A call may take any time, as long as bytes move. Thread-safe.</summary>
-internal sealed class LinkLine(RemoteRow row, HttpMessageInvoker http, MasterKeys masters, TimeProvider time) : ILinkPeer
+internal sealed class LinkLine(RemoteRow row, Func<RemoteSecrets, HttpMessageInvoker> pool, MasterKeys masters, TimeProvider time)
+    : ILinkPeer
 {
     /// <summary>The longest time in which the target may neither take nor send a byte.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
@@ -19,7 +19,11 @@ internal sealed class LinkLine(RemoteRow row, HttpMessageInvoker http, MasterKey
     // A longer request waits for 100 Continue. Otherwise a refusal would break the line before the sender could read it.
     private const int UnaskedBytesMax = 8 << 20;
 
-    private RemoteSigner Signer => field ??= new(row, Encoding.UTF8.GetString(LinkSecrets.Unwrap(masters, row.Secret)), time);
+    private RemoteSecrets Secrets => field ??= LinkSecrets.Of(masters, row);
+
+    private RemoteSigner Signer => field ??= new(row, Secrets, time);
+
+    private HttpMessageInvoker Http => field ??= pool(Secrets);
 
     public async Task<LinkAnswer> CallAsync(LinkRequest request, Stream? body, CancellationToken cancel)
     {
@@ -33,7 +37,7 @@ internal sealed class LinkLine(RemoteRow row, HttpMessageInvoker http, MasterKey
         message.Headers.ExpectContinue = content.Headers.ContentLength > UnaskedBytesMax;
         try
         {
-            using HttpResponseMessage response = await http.SendAsync(message, either.Token);
+            using HttpResponseMessage response = await Http.SendAsync(message, either.Token);
             bool isAnswer = response.IsSuccessStatusCode && response.Headers.Contains(LinkDoor.Mark);
             byte[]? bytes = await ReadAsync(response, isAnswer ? LinkLimits.RequestBytesMax : ErrorBytesMax, idle, either.Token);
             return isAnswer ? AnswerOf(bytes) : throw Refusal(new RemoteAnswer(response, bytes));
@@ -99,6 +103,8 @@ internal sealed class LinkLine(RemoteRow row, HttpMessageInvoker http, MasterKey
             + "Issue a key there with 's3d admin remote accept', and enter it here with 's3d admin remote set'"),
         (true, _) or (_, { Status: 408 or 429 or (>= 500 and not 501) })
             => Fault(LinkFault.Unreachable, $"answers {answer.Words}. Look at its status and its log"),
+        (_, { Status: 407 })
+            => Fault(LinkFault.Unreachable, $"is behind a proxy that responds with 407. {ProxyRoute.CredentialsAdvice}"),
         (_, { Status: >= 300 and < 400 }) => Fault(
             LinkFault.Unreachable,
             $"answers {answer.Words}, and nodes follow no redirect. Give the final address with 's3d admin remote set'"),

@@ -13,16 +13,18 @@ public sealed class LinkPeers(MasterKeys masters, TimeProvider time)
 {
     private const int PoolsMax = 256;
 
-    private readonly ConcurrentDictionary<(string Address, string Ca), HttpMessageInvoker> _pools = new();
+    private readonly ConcurrentDictionary<(string Address, string Ca, RemoteProxy? Proxy), HttpMessageInvoker> _pools = new();
 
     /// <summary>The peer connects only when it is called.</summary>
-    public ILinkPeer Of(RemoteRow remote)
+    public ILinkPeer Of(RemoteRow remote) => new LinkLine(remote, secrets => PoolOf(remote, secrets), masters, time);
+
+    private HttpMessageInvoker PoolOf(RemoteRow remote, RemoteSecrets secrets)
     {
         // Calls may still use the pools, so they are left to the collector.
         if (_pools.Count >= PoolsMax)
             _pools.Clear();
-        HttpMessageInvoker http = _pools.GetOrAdd(
-            (remote.Address, remote.Ca), _ => new(RemoteSockets.HandlerOf(remote, RemoteSockets.IsLinkLocal)));
-        return new LinkLine(remote, http, masters, time);
+        return _pools.GetOrAdd(
+            (remote.Address, remote.Ca, remote.Proxy),
+            _ => new(RemoteSockets.HandlerOf(remote, secrets, RemoteSockets.IsLinkLocal)));
     }
 }

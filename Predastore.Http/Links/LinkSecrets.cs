@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Replication;
+using Predastore.Http.Moving;
 using Predastore.Shards.Crypto;
 
 namespace Predastore.Http.Links;
@@ -17,11 +18,16 @@ public static class LinkSecrets
         => HMACSHA256.HashData(Unwrap(masters, wrapped), "predastore/1/link-secret"u8);
 
     /// <exception cref="LinkException">This node cannot unwrap it.</exception>
-    internal static byte[] Unwrap(MasterKeys masters, ByteString wrapped)
+    internal static byte[] Unwrap(MasterKeys masters, ByteString wrapped) => Guard(() => masters.UnwrapSecret(wrapped.Span));
+
+    /// <exception cref="LinkException">This node cannot unwrap them.</exception>
+    internal static RemoteSecrets Of(MasterKeys masters, RemoteRow remote) => Guard(() => RemoteSecrets.Of(remote, masters));
+
+    private static T Guard<T>(Func<T> unwrap)
     {
         try
         {
-            return masters.UnwrapSecret(wrapped.Span);
+            return unwrap();
         }
         catch (KeyUnwrapException error)
         {

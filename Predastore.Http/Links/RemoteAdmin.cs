@@ -29,9 +29,22 @@ public sealed class RemoteAdmin(Gate gate)
         RemoteActions.Revoke.By(RevokeAsync),
     ];
 
+    /// <exception cref="AdminException">The cluster cannot store this remote yet.</exception>
+    internal static Task RequireLevelAsync(Gate gate, RemoteRow row, CancellationToken cancel) => row.HasOptions
+        ? new AdminRows(gate, Feature.RemoteOptions, "remotes with a session token, --virtual-host, --requester-pays or --proxy")
+            .QueryAsync(new Query { GetCluster = new GetCluster() }, cancel)
+        : Task.CompletedTask;
+
     private static KnownRemote ViewOf(RemoteRow row) => new(
         row.Name, row.Address, row.Region, row.KeyId, row.Ca.Length > 0,
-        [.. row.Allows.Select(one => new Allowance(one.Account, one.Pattern))], row.Deletes, (long)row.BytesPerSecond);
+        [.. row.Allows.Select(one => new Allowance(one.Account, one.Pattern))], row.Deletes, (long)row.BytesPerSecond)
+    {
+        HasSessionToken = row.SessionToken.Count > 0,
+        VirtualHost = row.VirtualHost,
+        RequesterPays = row.RequesterPays,
+        Proxy = row.Proxy?.Address,
+        HasProxyCredentials = row.Proxy is { Credentials.IsEmpty: false },
+    };
 
     private async Task<RemoteList> ListAsync(CancellationToken cancel)
         => new([.. (await _moves.AllAsync(cancel)).Remotes.Select(ViewOf)], await _keys.ListAsync(cancel));
@@ -39,20 +52,30 @@ public sealed class RemoteAdmin(Gate gate)
     private async Task<RemoteList> SetAsync(RemoteChange asked, CancellationToken cancel)
     {
         RemoteRows.RequireName(asked.Name);
-        bool keepsLine = asked is { Address: null, KeyId: null, Secret: null, Ca: null, Region: null, PlainHttp: false };
+        bool keepsAddress = asked is { Address: null, Ca: null, Region: null, PlainHttp: false };
+        bool keepsKey = keepsAddress && asked is { KeyId: null, Secret: null, SessionToken: null };
+        bool keepsLine = keepsKey && asked is { VirtualHost: null, RequesterPays: null, Proxy: null };
         RemoteRows.Require(
-            keepsLine || asked is { Address: not null, KeyId: not null, Secret: not null },
-            "Give --address, --key-id and --secret-file together. They can be left out only to change who may replicate.");
+            keepsKey || (asked is { KeyId: not null, Secret: not null } && (keepsAddress || asked.Address is not null)),
+            "Give --address, --key-id and --secret-file together. To replace only the key, give --key-id and --secret-file.");
         RemoteRows.Require(
             !keepsLine || asked is { Bucket: null, SkipTest: false },
             "--bucket and --skip-test are for the test of a new address or key.");
         RemoteRows.Require(
             asked is not ({ SkipTest: true, Bucket: not null } or { Bucket: "" }),
             "--bucket needs a name, and is for the test that --skip-test leaves out.");
-        RemoteRow? entered = keepsLine ? null : RemoteRows.Read(asked, gate.Masters);
+        RemoteRow? entered = keepsAddress ? null : RemoteRows.Read(asked, gate.Masters);
         MovePage all = await _moves.AllAsync(cancel);
         RemoteRow? before = all.Remotes.FirstOrDefault(one => one.Name == asked.Name);
-        RemoteRow row = entered ?? Kept(before, asked.Name);
+        RemoteRow row = entered ?? before?.Clone() ?? throw new AdminException(
+            AdminFault.NotFound, $"There is no remote {asked.Name}. A new one needs --address, --key-id and --secret-file.");
+        if (keepsAddress && !keepsKey)
+            RemoteRows.SetKey(row, asked, gate.Masters);
+        RemoteRows.SetOptions(row, asked, before ?? row, gate.Masters);
+        await RequireLevelAsync(gate, row, cancel);
+
+        // The master key may be changing, so no secret is written back as it was read.
+        row.Rewrap(blob => ByteString.CopyFrom(gate.Masters.WrapAnew(blob.Span)));
         RemoteRows.SetUse(row, asked, before ?? row);
         foreach (string account in (asked.Allow ?? []).Select(one => one.Account!).Distinct())
             await _moves.Rows.RequireAccountAsync(account, cancel);
@@ -73,16 +96,11 @@ public sealed class RemoteAdmin(Gate gate)
             await (row.Merges ? TestLinkAsync(row, asked.Bucket, cancel) : TestStoreAsync(row, asked.Bucket ?? moving, cancel));
         string allowed = MoveAdmin.Names([.. row.Allows.Select(one => $"{one.Account}:{one.Pattern}")]);
         string use = (row.Deletes ? " deletes" : "") + (allowed.Length > 0 ? $" allow {allowed}" : "");
+        use += row.Proxy is null ? "" : $" proxy {row.Proxy.Address}";
         var command = new Command { PutRemote = row };
         await _moves.Rows.ChangeAsync(command, "SetRemote", $"remote {row.Name} {row.Address}{use}", cancel);
         return await ListAsync(cancel);
     }
-
-    // The master key may be changing, so the secret is not written back as it was read.
-    private RemoteRow Kept(RemoteRow? before, string name) => before is null
-        ? throw new AdminException(
-            AdminFault.NotFound, $"There is no remote {name}. A new one needs --address, --key-id and --secret-file.")
-        : new RemoteRow(before) { Secret = ByteString.CopyFrom(gate.Masters.WrapAnew(before.Secret.Span)) };
 
     // The two kinds of key name versions in different ways, so what was sent with one would be sent again with the other.
     private async Task RequireUnusedAsync(string name, CancellationToken cancel)

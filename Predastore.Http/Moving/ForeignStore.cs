@@ -1,5 +1,4 @@
 using System.Net;
-using System.Text;
 using Predastore.Actors.Foreign;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Moving;
@@ -19,7 +18,7 @@ public sealed partial class ForeignStore : IForeignStore
     private readonly RemoteStore _reader;
     private readonly ForeignWriter _writer;
 
-    internal ForeignStore(RemoteRow row, string secret, RemoteLine line, Func<IPAddress, bool> isRefused)
+    internal ForeignStore(RemoteRow row, RemoteSecrets secret, RemoteLine line, Func<IPAddress, bool> isRefused)
         => (_reader, _writer) = (new RemoteStore(line), new ForeignWriter(row, secret, line, isRefused));
 
     private RemoteLine Line => _reader.Line;
@@ -30,7 +29,7 @@ public sealed partial class ForeignStore : IForeignStore
     {
         try
         {
-            string secret = Encoding.UTF8.GetString(masters.UnwrapSecret(row.Secret.Span));
+            RemoteSecrets secret = RemoteSecrets.Of(row, masters);
             return new ForeignStore(
                 row, secret, new RemoteLine(row, secret, time, RemoteSockets.IsLinkLocal), RemoteSockets.IsLinkLocal);
         }

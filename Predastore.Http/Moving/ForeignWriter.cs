@@ -25,9 +25,9 @@ internal sealed class ForeignWriter : IDisposable
     private readonly RemoteSigner _signer;
     private readonly HttpMessageInvoker _http;
 
-    public ForeignWriter(RemoteRow row, string secret, RemoteLine line, Func<IPAddress, bool> isRefused)
+    public ForeignWriter(RemoteRow row, RemoteSecrets secret, RemoteLine line, Func<IPAddress, bool> isRefused)
     {
-        SocketsHttpHandler handler = RemoteSockets.HandlerOf(row, isRefused);
+        SocketsHttpHandler handler = RemoteSockets.HandlerOf(row, secret, isRefused);
         handler.RequestHeaderEncodingSelector = (_, _) => Encoding.Latin1;
         (_line, _signer, _http) = (line, new RemoteSigner(row, secret, line.Time), new HttpMessageInvoker(handler));
     }
@@ -44,7 +44,7 @@ internal sealed class ForeignWriter : IDisposable
         // Without a body the handler would repeat the request by itself.
         using var content = new Body(body, size, limit, patience);
         using HttpRequestMessage request = _signer.Sign(
-            method, call.Path, call.QueryText, call.Headers, size == 0 ? SigV4.EmptySha256 : "UNSIGNED-PAYLOAD", content);
+            method, call, size == 0 ? SigV4.EmptySha256 : "UNSIGNED-PAYLOAD", content);
         request.Headers.ExpectContinue = size > UnaskedBytesMax;
         try
         {

@@ -8,6 +8,9 @@ namespace Predastore.Http.Moving;
 /// <param name="Path">Encoded already. It is sent as it is, with its dots and double slashes.</param>
 internal sealed record RemoteCall(string Path)
 {
+    /// <summary>The bucket with which the path begins; null for a request about the whole store.</summary>
+    public string? Bucket { get; private init; }
+
     public bool IsHead { get; init; }
 
     /// <summary>A parameter whose value is null is left out.</summary>
@@ -27,7 +30,10 @@ internal sealed record RemoteCall(string Path)
 
     public static RemoteCall Of(string bucket, string key = "") => new(
         $"/{PercentCoding.Encode(bucket, keepSlash: false)}{(key.Length > 0 ? "/" : "")}"
-        + PercentCoding.Encode(key, keepSlash: true));
+        + PercentCoding.Encode(key, keepSlash: true))
+    {
+        Bucket = bucket,
+    };
 
     public RemoteCall With(string name, string? value = "") => this with { Query = [.. Query, (name, value)] };
 

@@ -6,15 +6,16 @@ using Predastore.Http.Auth;
 namespace Predastore.Http.Moving;
 
 /// <summary>Sends requests that read another store, and repeats those that meet a passing fault. Thread-safe.</summary>
-internal sealed class RemoteLine(RemoteRow row, string secret, TimeProvider time, Func<IPAddress, bool> isRefused) : IDisposable
+internal sealed class RemoteLine(RemoteRow row, RemoteSecrets secrets, TimeProvider time, Func<IPAddress, bool> isRefused)
+    : IDisposable
 {
     /// <summary>Of one request, and of one piece of a body.</summary>
     public const int TriesMax = 3;
 
     private const int ErrorBytesMax = 64 << 10;
 
-    private readonly HttpMessageInvoker _http = new(RemoteSockets.HandlerOf(row, isRefused));
-    private readonly RemoteSigner _signer = new(row, secret, time);
+    private readonly HttpMessageInvoker _http = new(RemoteSockets.HandlerOf(row, secrets, isRefused));
+    private readonly RemoteSigner _signer = new(row, secrets, time);
 
     /// <summary>For an answer, and for each read of a body that is left to the caller.</summary>
     public TimeSpan Patience { get; init; } = TimeSpan.FromSeconds(30);
@@ -24,7 +25,7 @@ internal sealed class RemoteLine(RemoteRow row, string secret, TimeProvider time
 
     public TimeProvider Time => time;
 
-    public bool IsPlain => row.Address.StartsWith("http:", StringComparison.Ordinal);
+    public bool IsPlain => row.IsPlain;
 
     /// <returns>The answer, whatever its status.</returns>
     /// <exception cref="OldStoreException">There is none.</exception>
@@ -37,6 +38,10 @@ internal sealed class RemoteLine(RemoteRow row, string secret, TimeProvider time
             try
             {
                 RemoteAnswer answer = await TryAsync(call, either.Token);
+
+                // These say nothing about what was asked for. A caller must not take them for a setting that cannot be read.
+                if (answer.Status == 407 || (!call.IsHead && RefusesToken(answer)))
+                    throw Refusal(answer, "respond");
                 if (tries == TriesMax || answer.Status is not (408 or 429 or 500 or 502 or 503 or 504))
                     return answer;
             }
@@ -68,6 +73,11 @@ internal sealed class RemoteLine(RemoteRow row, string secret, TimeProvider time
     /// <param name="what">Such as "list the bucket photos".</param>
     public OldStoreException Refusal(RemoteAnswer answer, string what) => Unusable(answer switch
     {
+        { Status: 407 } => $"is behind a proxy that responds with 407. {ProxyRoute.CredentialsAdvice}",
+        _ when RefusesToken(answer) => $"refuses the session token of the key {row.KeyId}, which "
+            + $"{(answer.Code.Contains("Expired", StringComparison.Ordinal) ? "has expired" : "has expired or is wrong")}: "
+            + $"{answer.Words}. Give new credentials with 's3d admin remote set --name {row.Name} --key-id ID "
+            + "--secret-file FILE --session-token-file FILE'",
         { Code: "InvalidAccessKeyId" or "SignatureDoesNotMatch" or "InvalidToken" or "ExpiredToken" } or { Status: 401 }
             => $"refuses the key {row.KeyId}: {answer.Words}. Give a valid key and secret with 's3d admin remote set'",
         { Code: "RequestTimeTooSkewed" } => $"has another time than this node: {answer.Words}. Set both clocks",
@@ -97,10 +107,17 @@ internal sealed class RemoteLine(RemoteRow row, string secret, TimeProvider time
 
     public void Dispose() => _http.Dispose();
 
+    // MinIO forgets a temporary key when it expires.
+    private bool RefusesToken(RemoteAnswer answer) => secrets.SessionToken.Length > 0 && answer is
+    {
+        IsOk: false,
+        Code: "ExpiredToken" or "SecurityTokenExpired" or "TokenRefreshRequired" or "InvalidToken" or "InvalidTokenId"
+            or "InvalidSecurityToken" or "InvalidAccessKeyId",
+    };
+
     private async Task<RemoteAnswer> TryAsync(RemoteCall call, CancellationToken cancel)
     {
-        using HttpRequestMessage request = _signer.Sign(
-            call.IsHead ? HttpMethod.Head : HttpMethod.Get, call.Path, call.QueryText, call.Headers, SigV4.EmptySha256);
+        using HttpRequestMessage request = _signer.Sign(call.IsHead ? HttpMethod.Head : HttpMethod.Get, call, SigV4.EmptySha256);
         HttpResponseMessage response = await _http.SendAsync(request, cancel);
         if (response.IsSuccessStatusCode && call is { BytesMax: 0, IsHead: false })
             return new RemoteAnswer(response, null);

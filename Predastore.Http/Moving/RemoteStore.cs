@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Globalization;
-using System.Text;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Moving;
 using Predastore.Http.Protocol;
@@ -25,8 +24,7 @@ public sealed partial class RemoteStore : IOldStore, IDisposable
     {
         try
         {
-            string secret = Encoding.UTF8.GetString(masters.UnwrapSecret(row.Secret.Span));
-            return new RemoteStore(new RemoteLine(row, secret, time, RemoteSockets.IsLinkLocal));
+            return new RemoteStore(new RemoteLine(row, RemoteSecrets.Of(row, masters), time, RemoteSockets.IsLinkLocal));
         }
         catch (KeyUnwrapException error)
         {

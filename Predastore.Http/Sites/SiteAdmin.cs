@@ -4,6 +4,7 @@ using Predastore.Actors.Sites;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Moves;
 using Predastore.Http.Admin.Sites;
+using Predastore.Http.Links;
 using Predastore.Http.Moving;
 using Predastore.Http.Requests;
 
@@ -65,7 +66,7 @@ public sealed class SiteAdmin(Gate gate, SiteOptions options)
     private Task<QueryResult> RequireLevelAsync(CancellationToken cancel)
         => _rows.QueryAsync(new Query { GetSite = new GetSite() }, cancel);
 
-    private Task JoinAsync(SiteJoin asked, CancellationToken cancel)
+    private async Task JoinAsync(SiteJoin asked, CancellationToken cancel)
     {
         string remote = asked.Remote ?? throw new AdminException(AdminFault.Invalid, "The name of the remote is missing.");
         string? address = asked.Address ?? options.Address()?.GetLeftPart(UriPartial.Authority);
@@ -77,15 +78,21 @@ public sealed class SiteAdmin(Gate gate, SiteOptions options)
             Ca = asked.Ca ?? (isPlain ? null : options.Authority()),
             Region = gate.Region,
             PlainHttp = asked.PlainHttp,
+            Proxy = asked.Proxy,
         };
+        RemoteRow row;
         try
         {
-            return _control.JoinAsync(remote, RemoteRows.Read(back, gate.Masters), asked.AllowDifferences, cancel);
+            row = RemoteRows.Read(back, gate.Masters);
         }
         catch (AdminException wrong)
         {
             throw new AdminException(wrong.Fault, $"The standby needs a way back to this cluster (--address). {wrong.Message}");
         }
+
+        RemoteRows.SetOptions(row, back, row, gate.Masters);
+        await RemoteAdmin.RequireLevelAsync(gate, row, cancel);
+        await _control.JoinAsync(remote, row, asked.AllowDifferences, cancel);
     }
 
     private async Task<RejoinReport> ReportAsync(RejoinReportRequest asked, CancellationToken cancel)

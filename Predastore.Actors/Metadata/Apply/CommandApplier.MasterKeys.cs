@@ -41,9 +41,9 @@ internal sealed partial class CommandApplier
                 wrapped.Blob = item.Renewed;
                 _rows.PutBucket(bucket);
             }
-            else if (_rows.Remote(item.Remote) is { } remote && remote.Secret == item.Blob)
+            else if (_rows.Remote(item.Remote) is { } remote && remote.Wrapped.Contains(item.Blob))
             {
-                remote.Secret = item.Renewed;
+                remote.Rewrap(blob => blob == item.Blob ? item.Renewed : blob);
                 _rows.Put(KeySchema.Remote(remote.Name), remote);
             }
             else if (_rows.LinkKey(item.LinkKey) is { } linkKey && linkKey.Secret == item.Blob)

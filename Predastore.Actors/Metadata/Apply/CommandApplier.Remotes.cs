@@ -13,7 +13,7 @@ internal sealed partial class CommandApplier
             return Refuse(ResultCode.ResultInvalidArgument, "A remote needs a name.");
         if (_rows.Remote(remote.Name) is null && _rows.Remotes().Count >= RemotesMax)
             return Refuse(ResultCode.ResultInvalidState, $"A cluster has at most {RemotesMax} remotes. Remove one first.");
-        if (HeedWrapping([remote.Secret]) is { } retired)
+        if (HeedWrapping(remote.Wrapped) is { } retired)
             return retired;
         _rows.Put(KeySchema.Remote(remote.Name), remote);
         return Ok();

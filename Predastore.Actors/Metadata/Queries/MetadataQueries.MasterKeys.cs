@@ -54,7 +54,7 @@ public sealed partial class MetadataQueries
         if (table == KeySchema.RemoteTable)
         {
             RemoteRow remote = RemoteRow.Parser.ParseFrom(value);
-            return [new WrappedSecret { Remote = remote.Name, Blob = remote.Secret }];
+            return [.. remote.Wrapped.Select(blob => new WrappedSecret { Remote = remote.Name, Blob = blob })];
         }
 
         if (table == KeySchema.LinkKeyTable)

@@ -27,7 +27,8 @@ public static class RemoteActions
 }
 
 /// <summary>
-/// Another store. Address, key, secret, region and CA are replaced together, and stay if all are left out.
+/// Another store. An address replaces key, region and CA too. A key without an address replaces only the key, its secret
+/// and its session token.
 /// </summary>
 /// <param name="Address">Scheme, host and port of its S3 API.</param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
@@ -41,6 +42,22 @@ public sealed record RemoteChange(string? Name = null, string? Address = null, s
 
     /// <summary>True to allow an address with <c>http</c>.</summary>
     public bool PlainHttp { get; init; }
+
+    /// <summary>The session token of a temporary key.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? SessionToken { get; init; }
+
+    /// <summary>True to put the bucket into the host name. Without it, that stays as it is; at first it is in the path.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public bool? VirtualHost { get; init; }
+
+    /// <summary>True to accept the charges of Requester Pays buckets. Without it, that stays as it is.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public bool? RequesterPays { get; init; }
+
+    /// <summary>The proxy through which the nodes reach it. Without it, that stays as it is; at first there is none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ProxyChange? Proxy { get; init; }
 
     /// <summary>The test lists this bucket. Without it, the test lists the buckets.</summary>
     public string? Bucket { get; init; }
@@ -63,6 +80,17 @@ public sealed record RemoteChange(string? Name = null, string? Address = null, s
     public override string ToString() => $"remote {Name}";
 }
 
+/// <summary>The HTTP proxy of a remote.</summary>
+/// <param name="Address">Scheme, host and port, or <c>none</c> to connect directly.</param>
+/// <param name="Credentials"><c>USER:PASSWORD</c>, for Basic authentication.</param>
+/// <param name="Ca">The CA of a proxy with HTTPS, in PEM. The default is the authorities of the system.</param>
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
+public sealed record ProxyChange(string? Address = null, string? Credentials = null, string? Ca = null)
+{
+    /// <summary>Without the credentials, for whoever logs it.</summary>
+    public override string ToString() => "proxy";
+}
+
 /// <summary>Lets the buckets of an account replicate to some buckets of another store.</summary>
 /// <param name="Account">Id of an account here.</param>
 /// <param name="Pattern">Names of buckets there; <c>*</c> stands for any text.</param>
@@ -82,4 +110,20 @@ public sealed record RemoteList(IReadOnlyList<KnownRemote> Remotes, IReadOnlyLis
 /// <param name="BytesPerSecond">The most that replication sends there; 0 for no limit.</param>
 public sealed record KnownRemote(
     string Name, string Address, string Region, string KeyId, bool OwnCa,
-    IReadOnlyList<Allowance> Allow, bool Deletes, long BytesPerSecond);
+    IReadOnlyList<Allowance> Allow, bool Deletes, long BytesPerSecond)
+{
+    /// <summary>True if its key is temporary.</summary>
+    public bool HasSessionToken { get; init; }
+
+    /// <summary>True if requests name the bucket in the host name.</summary>
+    public bool VirtualHost { get; init; }
+
+    /// <summary>True if requests accept the charges of Requester Pays buckets.</summary>
+    public bool RequesterPays { get; init; }
+
+    /// <summary>The address of its proxy; null if the nodes connect directly.</summary>
+    public string? Proxy { get; init; }
+
+    /// <summary>True if the nodes authenticate to the proxy.</summary>
+    public bool HasProxyCredentials { get; init; }
+}

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Predastore.Http.Admin.Moves;
 
 namespace Predastore.Http.Admin.Sites;
 
@@ -42,7 +43,12 @@ public static class SiteActions
 /// <param name="AllowDifferences">The cluster files may differ in region, domains, root keys and Vault.</param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record SiteJoin(
-    string? Remote = null, string? Address = null, string? Ca = null, bool PlainHttp = false, bool AllowDifferences = false);
+    string? Remote = null, string? Address = null, string? Ca = null, bool PlainHttp = false, bool AllowDifferences = false)
+{
+    /// <summary>The proxy through which the standby reaches this cluster.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ProxyChange? Proxy { get; init; }
+}
 
 /// <summary>Begins or cancels a switch.</summary>
 /// <param name="Force">

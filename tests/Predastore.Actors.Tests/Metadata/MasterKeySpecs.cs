@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Tests.Golden;
 using Predastore.Shards.Crypto;
 using Xunit;
 
@@ -43,6 +44,41 @@ public sealed class MasterKeySpecs : IDisposable
         Assert.True(_new.IsCurrent(_bench.Ask(new Query { GetBucket = new GetBucket { Name = "bucket" } }).Bucket.Keys[0].Blob.Span));
         Assert.Equal(changed, _bench.Ask(new Query { FindIdentities = new FindIdentities { Account = "a" } }).IdentitiesChanged);
         Assert.Equal(ResultCode.ResultOk, Retire(_bench.Index).Code);
+    }
+
+    /// <summary>With <c>GOLDEN_LOGS</c> it writes the golden log of remotes with tokens and proxies.</summary>
+    [Fact]
+    public void Session_token_and_proxy_credentials_of_a_remote_should_be_wrapped_under_the_new_key()
+    {
+        _bench.Execute(new Command { RaiseLevel = new RaiseLevel { Level = 3, Origin = 7 } });
+        _bench.Execute(new Command { RaiseLevel = new RaiseLevel { Level = 4 } });
+        var row = new RemoteRow
+        {
+            Name = "old",
+            Secret = Wrap(_old, "secret"),
+            SessionToken = { Wrap(_old, "same"), Wrap(_old, "same"), Wrap(_old, "end") },
+            VirtualHost = true,
+            RequesterPays = true,
+            Proxy = new RemoteProxy { Address = "https://proxy", Credentials = Wrap(_old, "a:b"), Ca = "pem" },
+        };
+        var put = new Command { FeatureLevel = Feature.RemoteOptions, PutRemote = row };
+        Assert.Equal(Feature.RemoteOptions, CommandLevel.Of(put));
+        Assert.Equal(ResultCode.ResultOk, _bench.Execute(put.Clone()).Code);
+        Use();
+        List<WrappedSecret> left = Left();
+        left.ForEach(secret => secret.Renewed = ByteString.CopyFrom(_new.WrapAnew(secret.Blob.Span)));
+        _bench.Execute(new Command { FeatureLevel = 3, WrapAnew = new WrapAnew { Items = { left } } });
+        Assert.Equal(ResultCode.ResultOk, Retire(_bench.Index).Code);
+
+        RemoteRow now = _bench.Ask(new Query { ListMoves = new ListMoves() }).Moves.Remotes[0];
+        Assert.Equal([Wrap(_new, "same"), Wrap(_new, "same"), Wrap(_new, "end")], now.SessionToken);
+        Assert.Equal((Wrap(_new, "secret"), Wrap(_new, "a:b")), (now.Secret, now.Proxy.Credentials));
+        row.Secret = now.Secret;
+        Assert.Equal(ResultCode.ResultConflict, _bench.Execute(put).Code);
+        if (Environment.GetEnvironmentVariable("GOLDEN_LOGS") is { } folder)
+            new GoldenLog(GoldenLog.HashOf(_bench.Store), _bench.Log).Write(Path.Combine(folder, "remote-options.log.gz"));
+
+        static ByteString Wrap(MasterKeys keys, string text) => ByteString.CopyFrom(keys.WrapSecret(Bench.Bytes(text).Span));
     }
 
     [Fact]

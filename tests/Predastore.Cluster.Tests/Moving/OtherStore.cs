@@ -54,7 +54,8 @@ internal sealed class OtherStore : IDisposable
     /// <param name="data">Its drive; null for an empty one.</param>
     /// <param name="tls">True for HTTPS.</param>
     /// <param name="isolated">True for a network namespace of its own.</param>
-    public static Task<OtherStore> MinioAsync(string? data = null, bool tls = false, bool isolated = false)
+    /// <param name="domain">Buckets are also reached as names below it.</param>
+    public static Task<OtherStore> MinioAsync(string? data = null, bool tls = false, bool isolated = false, string domain = "")
     {
         string program = Program("minio");
         return new OtherStore().StartedAsync(isolated, async store =>
@@ -68,6 +69,7 @@ internal sealed class OtherStore : IDisposable
                 ["MINIO_ROOT_USER"] = store.KeyId,
                 ["MINIO_ROOT_PASSWORD"] = store.Secret,
                 ["MINIO_KMS_SECRET_KEY"] = $"{KmsKey}:{Convert.ToBase64String(new byte[32])}",
+                ["MINIO_DOMAIN"] = domain,
                 ["MINIO_BROWSER"] = "off",
                 ["MINIO_UPDATE"] = "off",
             });

@@ -39,6 +39,16 @@ internal static class RemoteCommands
         Option<string> address = Flag("--address", "URL", "Its S3 API, like https://minio.example.com:9000.");
         Option<string> key = Flag("--key-id", "ID", "An access key of that store, or one from its 's3d admin remote accept'.");
         Option<string> secret = Flag("--secret-file", "FILE", "Holds the secret of that key.");
+        Option<string> token = Flag("--session-token-file", "FILE", "Holds the session token, if the key is temporary.");
+        Option<bool?> virtualHost = new("--virtual-host")
+        {
+            Description = "Put the bucket into the host name, and not into the path. '--virtual-host false' takes that back.",
+        };
+        Option<bool?> pays = new("--requester-pays")
+        {
+            Description = "Accept the charges of Requester Pays buckets. '--requester-pays false' takes that back.",
+        };
+        var proxy = new ProxyFlags("Reach the store through this proxy, like http://proxy.example.com:3128. none removes it.");
         Option<string> ca = Flag(
             "--ca", "FILE", "The CA of its certificate, in PEM. The default is the authorities of the system.");
         Option<string> region = Flag("--region", "NAME", "Its region. The default is us-east-1.");
@@ -58,10 +68,18 @@ internal static class RemoteCommands
         Option<long?> limit = MoveFlags.Limit(required: false, "replication sends");
         return new AdminVerb<RemoteChange, RemoteList>(RemoteActions.Set)
         {
-            Options = [name, address, key, secret, ca, region, plain, bucket, skipTest, allow, deletes, limit],
+            Options =
+            [
+                name, address, key, secret, token, ca, region, plain, virtualHost, pays, .. proxy.Options,
+                bucket, skipTest, allow, deletes, limit,
+            ],
             Read = flags => new RemoteChange(
                 flags.GetValue(name), flags.GetValue(address), flags.GetValue(key), Content(flags, secret))
             {
+                SessionToken = Content(flags, token),
+                VirtualHost = flags.GetValue(virtualHost),
+                RequesterPays = flags.GetValue(pays),
+                Proxy = proxy.Read(flags),
                 Ca = Content(flags, ca),
                 Region = flags.GetValue(region),
                 PlainHttp = flags.GetValue(plain),

@@ -24,6 +24,12 @@ internal static class RemoteLines
             console.Write(table);
         else
             console.WriteLine("The cluster has no remotes now.");
+        foreach (KnownRemote remote in list.Remotes)
+        {
+            if (string.Join(", ", OptionsOf(remote)) is { Length: > 0 } options)
+                console.WriteLine($"Requests to {remote.Name} use {options}.");
+        }
+
         foreach (KnownRemote remote in list.Remotes.Where(one => one.Allow.Count > 0 || one.Deletes || one.BytesPerSecond > 0))
         {
             string who = string.Join(", ", remote.Allow.Select(one => $"{one.Account}:{one.Pattern}").DefaultIfEmpty("nobody"));
@@ -53,6 +59,18 @@ internal static class RemoteLines
             console.Write(arriving);
         foreach (AcceptedKey key in keys.Where(key => key.AheadUntil is not null))
             console.WriteLine($"Versions from {key.Name} are taken with stamps up to {Time(key.AheadUntil)}.");
+    }
+
+    private static IEnumerable<string> OptionsOf(KnownRemote remote)
+    {
+        if (remote.HasSessionToken)
+            yield return "a session token";
+        if (remote.VirtualHost)
+            yield return "virtual-host addressing";
+        if (remote.RequesterPays)
+            yield return "requester pays";
+        if (remote.Proxy is { } proxy)
+            yield return $"the proxy {proxy}{(remote.HasProxyCredentials ? " with credentials" : "")}";
     }
 
     private static string Time(DateTimeOffset? time)

@@ -33,12 +33,14 @@ internal static class SiteCommands
         Option<bool> plain = MoveFlags.Switch("--plain-http", "Allow an address with http://.");
         Option<bool> differences = MoveFlags.Switch(
             "--allow-differences", "Join although region, domains, root keys or Vault differ between the cluster files.");
-        return SiteTalk.Command(context, SiteActions.Join, [remote, address, ca, plain, differences], async (talk, flags) =>
+        var proxy = new ProxyFlags("The proxy through which the standby reaches this cluster.");
+        Option[] options = [remote, address, ca, plain, .. proxy.Options, differences];
+        return SiteTalk.Command(context, SiteActions.Join, options, async (talk, flags) =>
         {
             var join = new SiteJoin(
                 flags.GetValue(remote), flags.GetValue(address), Content(flags, ca), flags.GetValue(plain),
                 flags.GetValue(differences));
-            talk.Print(await talk.AskAsync(SiteActions.Join, join));
+            talk.Print(await talk.AskAsync(SiteActions.Join, join with { Proxy = proxy.Read(flags) }));
         });
     }
 
