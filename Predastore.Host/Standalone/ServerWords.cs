@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Net.Sockets;
-using System.Text.Json;
 using System.Text.RegularExpressions;
 using Predastore.Host.Config;
+using Predastore.Http.Policies;
 using Predastore.Http.Protocol;
 
 namespace Predastore.Host.Standalone;
@@ -40,26 +40,14 @@ internal static partial class ServerWords
         string[] parts = word.Split(':', 2);
         if (!ResourceName.IsValidBucket(parts[0]))
             throw given.Wrong($"\"{parts[0]}\" is not a bucket name; use 3 to 63 lower-case letters, digits, '-' and '.'");
-        string[] read = ["s3:GetObject", "s3:ListBucket"];
-        string[] write = ["s3:PutObject", "s3:DeleteObject", "s3:AbortMultipartUpload", "s3:ListMultipartUploadParts"];
-        string[] actions = parts.ElementAtOrDefault(1) switch
+        return (parts[0], parts.ElementAtOrDefault(1) switch
         {
-            null or "none" or "private" => [],
-            "download" => read,
-            "upload" => write,
-            "public" => [.. read, .. write],
+            null or "none" or "private" => null,
+            "download" => AnonymousPolicy.Of(parts[0], downloads: true, uploads: false),
+            "upload" => AnonymousPolicy.Of(parts[0], downloads: false, uploads: true),
+            "public" => AnonymousPolicy.Of(parts[0], downloads: true, uploads: true),
             var other => throw given.Wrong($"\"{other}\" is no kind of access; write download, upload, public or none"),
-        };
-        string arn = $"arn:aws:s3:::{parts[0]}";
-        return (parts[0], actions.Length == 0 ? null : JsonSerializer.Serialize(new
-        {
-            Version = "2012-10-17",
-            Statement = new[]
-            {
-                new { Effect = "Allow", Principal = "*", Action = actions.Append("s3:GetBucketLocation"),
-                    Resource = new[] { arn, arn + "/*" } },
-            },
-        }));
+        });
     }
 
     private static IEnumerable<string> Expand(string word)

@@ -32,7 +32,7 @@ internal static class MinioBuckets
             foreach (ArchiveFile file in bucket)
             {
                 if (file.Name == "policy.json")
-                    policy = PolicyOf(import, archive, bucket.Key, file);
+                    policy = PolicyOf(import, archive, bucket.Key, file, bucket.Any(other => other.Name == "versioning.xml"));
                 else if (file.Name == "quota.json")
                     quota = QuotaOf(import, bucket.Key, MinioJson.Read(archive, file, MinioJson.Default.JsonElement));
                 else if (DocumentOf(import, archive, bucket.Key, file) is { } text)
@@ -43,12 +43,18 @@ internal static class MinioBuckets
         }
     }
 
-    private static string? PolicyOf(MinioImport import, string archive, string bucket, ArchiveFile file)
+    private static string? PolicyOf(MinioImport import, string archive, string bucket, ArchiveFile file, bool hasVersions)
     {
         var conversion = new MinioPolicy(bucket);
         string? text = conversion.Convert(MinioJson.Read(archive, file, MinioJson.Default.JsonElement));
-        foreach (string loss in conversion.Losses)
+        foreach (string loss in conversion.Losses.Concat(conversion.Remarks))
             import.Lose("bucket", bucket, $"Its policy: {loss}");
+        if (hasVersions && conversion.LosesVersions)
+        {
+            import.Lose("bucket", bucket, "Its policy: anonymous requests reach only current objects here. To publish versions, "
+                + "add s3:GetObjectVersion or s3:ListBucketVersions with 's3d admin bucket-policy set'");
+        }
+
         return text;
     }
 

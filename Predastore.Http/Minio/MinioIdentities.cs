@@ -123,7 +123,7 @@ internal sealed class MinioIdentities
     {
         var conversion = new MinioPolicy();
         string? text = conversion.Convert(policy);
-        foreach (string loss in conversion.Losses)
+        foreach (string loss in conversion.Losses.Concat(conversion.Remarks))
             _import.Lose(kind, name, loss);
         if (text is null && kind == "policy")
             _import.Lose(kind, name, "No statement is left of it");

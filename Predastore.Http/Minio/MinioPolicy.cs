@@ -15,11 +15,30 @@ internal sealed class MinioPolicy(string? bucket = null)
     /// <summary>A policy that takes everything away.</summary>
     public const string Nothing = """{"Version":"2012-10-17","Statement":[{"Sid":"NothingIsAllowed","Effect":"Deny","Action":"*","Resource":"*"}]}""";
 
-    private readonly List<string> _losses = [];
+    private const string TypeKey = "aws:PrincipalType";
+
+    // What is left of a policy that allowed nothing in MinIO. It can replace a wider text, and other policies still count.
+    private const string Idle = """
+        {"Version":"2012-10-17","Statement":[{"Sid":"NoEffectInMinIO","Effect":"Deny","NotAction":"*","Resource":"*"}]}
+        """;
+
+    private static readonly string[] KeysOfCaller = ["${", "aws:user", "aws:principal", "s3:authtype", "s3:signature"];
+
+    private readonly List<string> _losses = [], _remarks = [];
+    private bool _hasIdleStatement;
     private readonly HashSet<string> _sids = new(StringComparer.Ordinal);
 
     /// <summary>What does not carry over, and why.</summary>
     public IReadOnlyList<string> Losses => _losses;
+
+    /// <summary>Where it is stricter than in MinIO although every statement carries over.</summary>
+    public IEnumerable<string> Remarks => _remarks.Distinct();
+
+    /// <summary>True if anonymous callers lose the access to versions that MinIO implied.</summary>
+    public bool LosesVersions { get; private set; }
+
+    /// <summary>See <see cref="MinioRights.OnlyNarrows"/>.</summary>
+    public bool OnlyNarrows { get; init; }
 
     /// <summary>True for a policy of a key that stands for none. One that has a version and no statement allows nothing.</summary>
     public static bool IsEmpty(JsonElement policy)
@@ -31,13 +50,17 @@ internal sealed class MinioPolicy(string? bucket = null)
         if (policy.ValueKind != JsonValueKind.Object || JsonObject.Create(policy) is not { } document || document["Statement"] is not (null or JsonArray))
             return Refuse("It is no policy", denies: true);
         var statements = new JsonArray();
+        var texts = new HashSet<string>();
         foreach ((int at, JsonNode? statement) in (document["Statement"] as JsonArray ?? []).Index())
         {
             int before = _losses.Count;
             try
             {
                 foreach (JsonObject converted in Convert(statement as JsonObject ?? throw new FormatException("It is no statement")))
-                    statements.Add(converted);
+                {
+                    if (texts.Add(converted.ToJsonString()))
+                        statements.Add(converted);
+                }
             }
             catch (FormatException error)
             {
@@ -51,7 +74,7 @@ internal sealed class MinioPolicy(string? bucket = null)
         }
 
         if (statements.Count == 0)
-            return null;
+            return _hasIdleStatement && bucket is null ? Idle : null;
         string text = Document(statements);
         if (Problem(text) is { } problem)
             return Refuse(problem, statements.Any(statement => TextOf(statement!["Effect"]) == "Deny"));
@@ -59,7 +82,9 @@ internal sealed class MinioPolicy(string? bucket = null)
         return text;
     }
 
-    private static string Document(JsonArray statements) => new JsonObject { ["Version"] = "2012-10-17", ["Statement"] = statements }.ToJsonString();
+    // Version 0.3.0 put "Version" first, which is how MinioRepair tells its texts from these.
+    private static string Document(JsonArray statements)
+        => new JsonObject { ["Statement"] = statements, ["Version"] = "2012-10-17" }.ToJsonString();
 
     // Whoever has the policy must not be able to do more than before.
     private string? Refuse(string reason, bool denies)
@@ -100,30 +125,28 @@ internal sealed class MinioPolicy(string? bucket = null)
         }
 
         var named = new MinioRights(
-            allows, from["NotAction"] is not null, from["NotResource"] is not null, TextsOf(from["NotAction"] ?? from["Action"]), TextsOf(from["NotResource"] ?? from["Resource"]));
+            allows, from["NotAction"] is not null, from["NotResource"] is not null, TextsOf(from["NotAction"] ?? from["Action"]), TextsOf(from["NotResource"] ?? from["Resource"]))
+        { IsOfBucket = bucket is not null, OnlyNarrows = OnlyNarrows };
         if (named.Foreign is { Count: > 0 } foreign)
             _losses.Add($"No effect here: {string.Join(", ", foreign)}. Keys of the cluster file manage the cluster");
         if (named.Unknown is { Count: > 0 } unknown)
             _losses.Add($"No effect here: {string.Join(", ", unknown)}");
 
-        // S3 refuses such a bucket policy.
-        if (bucket is not null)
-            named = named with { Actions = [.. named.Actions.Except(named.Foreign).Except(named.Unknown)] };
-        if (named.Actions.Count == 0 || ConditionOf(from["Condition"], allows) is not { } condition)
+        if (named.Actions.Count == 0 || ConditionOf(from["Condition"], allows) is not { } condition
+            || (bucket is not null && !LimitToAnonymous(named, condition)))
             return [];
-        if (bucket is not null && !allows)
-        {
-            condition["StringEquals"] ??= new JsonObject();
-            condition["StringEquals"]!["aws:PrincipalType"] = "Anonymous";
-            _losses.Add("In MinIO it denies only unsigned requests, and so it does here. Without its condition aws:PrincipalType it denies all");
-        }
-
-        JsonObject[] statements = [.. (bucket is null ? named.Convert().WithBuckets() : [named.Convert()]).Select(part => new JsonObject
+        JsonObject[] statements = [.. PartsOf(named).Select(part => new JsonObject
         {
             ["Effect"] = allows ? "Allow" : "Deny",
             [part.HasNotActions ? "NotAction" : "Action"] = ListOf(part.Actions),
             [part.HasNotResources ? "NotResource" : "Resource"] = ListOf(part.Resources.Select(WithUserName)),
         })];
+        if (statements.Length == 0)
+        {
+            _hasIdleStatement = true;
+            return [];
+        }
+
         foreach (JsonObject statement in statements)
         {
             if (bucket is not null)
@@ -138,6 +161,63 @@ internal sealed class MinioPolicy(string? bucket = null)
         if (sid.Length > 0 && _sids.Add(sid))
             statements[0].Insert(0, "Sid", sid);
         return statements;
+    }
+
+    private MinioRights[] PartsOf(MinioRights named)
+    {
+        MinioRights rights = named.Convert();
+        if (!named.ListsPermitted)
+        {
+            _remarks.AddRange(new MinioActions(named.Actions).ForbiddenOnlyHere(isDeny: !named.Allows)
+                .Select(action => $"Stricter here: it also refuses the requests for {action}, which MinIO let through"));
+        }
+        else if (bucket is not null && named.Allows)
+        {
+            MinioRights implied = (named with { IsOfBucket = false }).Convert();
+            LosesVersions |= !implied.HasNotActions && implied.Actions.Except(rights.Actions).Any(AnonymousPolicy.IsOfVersions);
+        }
+
+        // S3 refuses such a bucket policy.
+        if (bucket is not null)
+            rights = rights with { Actions = [.. rights.Actions.Except(named.Foreign).Except(named.Unknown)] };
+        if (rights.Actions.Count == 0)
+        {
+            if (rights is not { Allows: false, HasNotActions: true })
+                return [];
+            rights = rights with { HasNotActions = false, Actions = ["s3:*"] };
+        }
+
+        // Anonymous callers get no right on the bucket from BUCKET/*, but a Deny there covers it.
+        bool addsBuckets = bucket is null ? !OnlyNarrows : rights.Allows == rights.HasNotResources;
+        IEnumerable<MinioRights> parts = addsBuckets ? rights.WithBuckets() : [rights];
+        return named.OfObjectAcls() is { } acls ? [.. parts, acls] : [.. parts];
+    }
+
+    // MinIO applies a bucket policy to unsigned requests only. False if the statement could never apply there.
+    private bool LimitToAnonymous(MinioRights named, JsonObject condition)
+    {
+        // mc cannot remove an Allow with this condition. Without it, a signed request gets what it would get unsigned.
+        string text = string.Join(' ', named.Resources) + condition.ToJsonString();
+        if (named.Allows && !KeysOfCaller.Any(key => text.Contains(key, StringComparison.OrdinalIgnoreCase)))
+            return true;
+        JsonObject equal = (condition["StringEquals"] ??= new JsonObject()).AsObject();
+        foreach ((string key, JsonNode? values) in equal.Where(one => one.Key.Equals(TypeKey, StringComparison.OrdinalIgnoreCase)).ToList())
+        {
+            equal.Remove(key);
+            if (TextsOf(values).Contains("Anonymous"))
+                continue;
+            _losses.Add("MinIO applies a bucket policy only to unsigned requests, so it did nothing there");
+            return false;
+        }
+
+        equal[TypeKey] = named.Allows ? "Anonymous" : ListOf(["Anonymous", Policy.PublicType]);
+        if (!named.Allows)
+        {
+            _losses.Add("In MinIO it denies only unsigned requests. Here it also limits what the policy gives to signed ones, "
+                + $"but not their own permissions. Without its condition {TypeKey} it denies all");
+        }
+
+        return true;
     }
 
     // Null if an Allow would be wider without one of its keys.

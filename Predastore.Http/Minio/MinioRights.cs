@@ -3,18 +3,19 @@ using Predastore.Http.Policies;
 namespace Predastore.Http.Minio;
 
 /// <summary>
-/// Actions and resources of a statement. MinIO reads some of them otherwise than AWS: <c>BUCKET/*</c> means the bucket too, and what is said of
-/// an object is said of each of its versions.
+/// Actions and resources of a statement. MinIO reads some of them otherwise than AWS: <c>BUCKET/*</c> means the bucket too, and
+/// some requests need <see cref="MinioActions">other actions</see>.
 /// </summary>
 internal sealed record MinioRights(bool Allows, bool HasNotActions, bool HasNotResources, IReadOnlyList<string> Actions, IReadOnlyList<string> Resources)
 {
-    // AWS asks for the second where a request is about versions, and MinIO for the first.
-    private static readonly (string Named, string Also)[] Versions =
-    [
-        ("s3:GetObject", "s3:GetObjectVersion"), ("s3:DeleteObject", "s3:DeleteObjectVersion"), ("s3:GetObjectTagging", "s3:GetObjectVersionTagging"),
-        ("s3:PutObjectTagging", "s3:PutObjectVersionTagging"), ("s3:DeleteObjectTagging", "s3:DeleteObjectVersionTagging"),
-        ("s3:ListBucket", "s3:ListBucketVersions"),
-    ];
+    /// <summary>True in a bucket policy, which mc must be able to edit: see <see cref="AnonymousPolicy"/>.</summary>
+    public bool IsOfBucket { get; init; }
+
+    /// <summary>True if no action may be permitted that the statement does not name.</summary>
+    public bool OnlyNarrows { get; init; }
+
+    /// <summary>False if its list names what is forbidden: that of a Deny, and the NotAction of an Allow.</summary>
+    public bool ListsPermitted => Allows != HasNotActions;
 
     /// <summary>Actions of MinIO that do nothing here.</summary>
     public IReadOnlyList<string> Foreign => [.. Actions.Where(action => action != "*" && !action.StartsWith("s3:", StringComparison.OrdinalIgnoreCase)).Order(StringComparer.Ordinal)];
@@ -28,12 +29,31 @@ internal sealed record MinioRights(bool Allows, bool HasNotActions, bool HasNotR
     {
         if (Allows && HasNotResources && (HasNotActions || Actions.Contains("*")))
             throw new FormatException("It allows everything but some resources, and here that would be users and roles too");
-        HashSet<string> named = Known(Actions);
-        string[] actions = [.. Actions, .. Versions.Where(pair => named.Contains(pair.Named) && !named.Contains(pair.Also)).Select(pair => pair.Also)];
 
         // Statements about the administration of MinIO name no resource.
         IReadOnlyList<string> resources = Resources.Count > 0 ? Resources : ["*"];
-        return this with { Actions = actions, Resources = Allows && !HasNotResources ? [.. resources.Select(resource => resource == "*" ? S3Arn.Everything : resource)] : resources };
+        if (Allows && !HasNotResources)
+            resources = [.. resources.Select(resource => resource == "*" ? S3Arn.Everything : resource)];
+        MinioRights placed = this with { Resources = resources };
+        return ListsPermitted ? placed.WithPermitted() : placed.WithForbidden();
+    }
+
+    /// <summary>The Deny of object ACLs that a Deny on their bucket means in MinIO; null if the statement needs none.</summary>
+    public MinioRights? OfObjectAcls()
+    {
+        var named = new MinioActions(Actions);
+        string[] actions = [.. S3Actions.All.Where(action => MinioActions.IsObjectAcl(action)
+            && named.NamesGuardOf(action) != HasNotActions).Select(action => action.Name)];
+        if (Allows || actions.Length == 0)
+            return null;
+        string[] objects = [.. Resources.Where(IsBucketOnly).Select(bucket => bucket + "/*").Except(Resources)];
+        MinioRights acls = this with { HasNotActions = false, Actions = actions };
+        if (!HasNotResources)
+            return objects.Length == 0 ? null : acls with { Resources = objects };
+        if (Resources.All(CoversBucket))
+            return null;
+        string[] spared = [.. Resources.Where(CoversBucket).Union(objects)];
+        return acls with { HasNotResources = spared.Length > 0, Resources = spared.Length > 0 ? spared : [S3Arn.Everything] };
     }
 
     /// <summary>The same with the ARNs of buckets that <c>BUCKET/*</c> stands for, if there are actions on buckets. It may take a second statement.</summary>
@@ -54,12 +74,58 @@ internal sealed record MinioRights(bool Allows, bool HasNotActions, bool HasNotR
         return ambiguous.Length == 0 ? [whole] : [whole, new MinioRights(Allows, HasNotActions: false, HasNotResources: false, actions, ambiguous)];
     }
 
-    // Names of the S3 actions that fit a pattern.
-    private static HashSet<string> Known(IEnumerable<string> patterns)
+    // A pattern stays if all that it matches here is permitted. Any other gives way to the names of its permitted actions.
+    private MinioRights WithPermitted()
     {
-        PatternText[] parsed = [.. patterns.Select(pattern => PatternText.Parse(pattern.ToLowerInvariant(), variables: false, wildcards: true))];
-        return [.. S3Actions.All.Where(action => Array.Exists(parsed, pattern => pattern.Matches(action.InLowerCase, null))).Select(action => action.Name)];
+        string[] ofMc = IsOfBucket && Allows ? [.. Actions.Intersect(AnonymousPolicy.Actions)] : [];
+        var named = new MinioActions([.. Actions.Except(ofMc)]);
+        HashSet<string> matched = Known(Actions);
+        HashSet<S3Action> permitted = [.. S3Actions.All.Where(action => ofMc.Contains(action.Name)
+            || (named.Permits(action, isDeny: !Allows) && !IsOutOfReach(named, action)
+                && (!OnlyNarrows || matched.Contains(action.Name))))];
+
+        // For s3:* it is shorter to name the exceptions. The resources keep such a statement away from users and roles.
+        if (Allows && !IsOfBucket && !HasNotResources && matched.Count == S3Actions.All.Count && permitted.Count < matched.Count
+            && Resources.All(resource => resource.StartsWith(S3Arn.Prefix, StringComparison.Ordinal)))
+            return this with { HasNotActions = true, Actions = [.. S3Actions.All.Except(permitted).Select(action => action.Name)] };
+        return With([.. Actions.Where(pattern => new MinioActions([pattern]).Matches.All(permitted.Contains))], permitted.Contains);
     }
+
+    private MinioRights WithForbidden()
+    {
+        var named = new MinioActions(Actions);
+        return With(Actions, action => named.Forbids(action) || IsOutOfReach(named, action));
+    }
+
+    private MinioRights With(IReadOnlyList<string> patterns, Func<S3Action, bool> belongs)
+    {
+        HashSet<string> matched = Known(patterns);
+        IEnumerable<S3Action> more = S3Actions.All.Where(action => !matched.Contains(action.Name) && belongs(action) && CanApply(action));
+        return this with { Actions = [.. patterns, .. more.Select(action => action.Name)] };
+    }
+
+    // MinIO decides about the ACL of an object on its bucket, so an Allow for a prefix does not reach it.
+    private bool IsOutOfReach(MinioActions named, S3Action action) => Allows && MinioActions.IsObjectAcl(action)
+        && !named.SpellsOut(action) && (HasNotResources || !Resources.All(CoversBucket));
+
+    // A bucket policy is refused if it names an action that none of its resources can have.
+    private bool CanApply(S3Action action) => HasNotResources || action.Resource switch
+    {
+        S3ResourceType.Object => !Resources.All(resource => IsBucketOnly(resource) && !resource.AsSpan().ContainsAny('*', '?')),
+        S3ResourceType.Service when IsOfBucket => false,
+        _ => Resources.Any(resource => !resource.Contains('/', StringComparison.Ordinal)
+            || (BucketOf(resource) is not null && !(IsOfBucket && Allows))),
+    };
+
+    // True if the statement names the whole bucket of this resource.
+    private bool CoversBucket(string resource) => resource.IndexOf('/', StringComparison.Ordinal) is not (>= 0 and int slash)
+        || Resources.Any(other => other is "*" or S3Arn.Everything || (BucketOf(other) ?? other) == resource[..slash]);
+
+    private static bool IsBucketOnly(string resource) => !resource.Contains('/', StringComparison.Ordinal) && !resource.EndsWith('*');
+
+    // Names of the S3 actions that fit a pattern.
+    private static HashSet<string> Known(IReadOnlyList<string> patterns)
+        => [.. new MinioActions(patterns).Matches.Select(action => action.Name)];
 
     private static string? BucketOf(string resource)
     {

@@ -8,7 +8,10 @@ using Predastore.Http.Settings;
 
 namespace Predastore.Http.Operations;
 
-/// <summary>GET, PUT and DELETE bucket?policy, and GET bucket?policyStatus. The document is kept byte for byte.</summary>
+/// <summary>
+/// GET, PUT and DELETE bucket?policy, and GET bucket?policyStatus. The document is kept byte for byte, unless mc has left it
+/// half closed.
+/// </summary>
 internal static class BucketPolicy
 {
     public static async Task GetAsync(S3Request request)
@@ -25,7 +28,10 @@ internal static class BucketPolicy
         BucketSettings.Policy.RequireLevel(request.Store.FeatureLevel);
         byte[] document = await request.ReadDocumentAsync(S3Request.DocumentBytesMax);
         bool locksOutRoot = string.Equals(request.Header("x-amz-confirm-remove-self-bucket-access"), "true", StringComparison.OrdinalIgnoreCase);
-        UpdateBucket update = await BucketPolicies.PutAsync(request.Gate.Identities, request.Store, request.Gate.Rules, bucket, document, locksOutRoot, request.Cancel);
+        UpdateBucket update = BucketPolicies.AfterEdit(bucket, document) is { } text
+            ? await BucketPolicies.PutAsync(
+                request.Gate.Identities, request.Store, request.Gate.Rules, bucket, text, locksOutRoot, request.Cancel)
+            : BucketPolicies.Remove(bucket);
         await SettingOperations.ExecuteAsync(request, bucket, update);
         await request.Empty(StatusCodes.Status204NoContent);
     }

@@ -22,6 +22,9 @@ public sealed class AccessRequest(PolicyPrincipal principal, string action, stri
     /// <summary>The action as compiled policies compare it.</summary>
     internal string ActionInLowerCase { get; } = S3Actions.Find(action)?.InLowerCase ?? action.ToLowerInvariant();
 
+    /// <summary>The same request without a signature.</summary>
+    internal AccessRequest Unsigned() => new(PolicyPrincipal.Anonymous, Action, Resource, keys) { IsPrefix = IsPrefix };
+
     internal KeyValues Find(ConditionKey key) => Principal.TryFind(key, out KeyValues values) ? values : keys.Find(key);
 }
 

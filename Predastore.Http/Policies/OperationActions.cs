@@ -23,7 +23,7 @@ public enum RightWhen
 {
     Always,
 
-    /// <summary>An access control list is sent, canned or as grants; with CreateBucket, one that is not private.</summary>
+    /// <summary>An access control list that is not private is sent, canned or as grants.</summary>
     Acl,
 
     /// <summary>Tags are sent, or copied along.</summary>

@@ -20,10 +20,16 @@ public enum CostlyFacts
 /// <summary>A policy ready to decide: made once, asked by many threads.</summary>
 public sealed class Policy
 {
+    /// <summary>
+    /// A value of <c>aws:PrincipalType</c> that no caller has. A Deny of a bucket policy that names it beside <c>Anonymous</c> also
+    /// limits what the policy's Allows for everybody give to signed requests. It leaves the callers' own permissions alone.
+    /// </summary>
+    public const string PublicType = "Public";
+
     private static readonly string[] OfWritten =
         ["s3:requestobjecttag", "s3:object-lock-", "s3:x-amz-", "s3:locationconstraint", "aws:requesttag", "aws:tagkeys"];
 
-    private readonly Statement[] _statements;
+    private readonly Statement[] _statements, _limitsOfPublic;
 
     private Policy(PolicyDocument document, string name, string account, IReadOnlyDictionary<string, string> principalIds)
     {
@@ -34,6 +40,8 @@ public sealed class Policy
             | (Array.Exists(OfWritten, document.MayAskFor) ? CostlyFacts.Written : CostlyFacts.None);
         _statements = [.. document.Statements.Select(statement => new Statement(
             statement, [.. (statement.Principals?.Items ?? []).Select(item => (item.Name.In(account), principalIds.GetValueOrDefault(item.Name.Text)))]))];
+        _limitsOfPublic = [.. _statements.Where(statement => Kind == PolicyKind.Bucket && statement.Source.Effect == PolicyEffect.Deny
+            && Array.Exists(statement.Source.Conditions, one => one.Key.Name == "aws:principaltype" && one.Values.Contains(PublicType)))];
     }
 
     /// <summary>What explanations call it: its ARN, or whose inline policy it is.</summary>
@@ -78,7 +86,7 @@ public sealed class Policy
                 answer = new PolicyAnswer(statement.Source, false, reach);
         }
 
-        return answer;
+        return _limitsOfPublic.Length > 0 && answer.Reach == Reach.Shared && IsDeniedToPublic(request.Unsigned()) ? default : answer;
     }
 
     /// <summary>What became of each statement, for explanations.</summary>
@@ -88,6 +96,9 @@ public sealed class Policy
             StatementOutcome outcome = statement.Test(request, out _, out Condition? condition);
             return new StatementFinding(this, statement.Source, outcome, condition?.ToString());
         });
+
+    private bool IsDeniedToPublic(AccessRequest unsigned)
+        => Array.Exists(_limitsOfPublic, statement => statement.Test(unsigned, out _, out _) == StatementOutcome.Applies);
 
     private sealed class Statement(PolicyStatement source, (PrincipalName Name, string? UniqueId)[] principals)
     {

@@ -186,9 +186,7 @@ internal static class Access
     private static bool Occurs(S3Request request, RightWhen when, Written? written) => when switch
     {
         RightWhen.Always => true,
-        RightWhen.Acl => request.Route.Operation == S3Operation.CreateBucket
-            ? !AccessHeaders.IsPrivate(request)
-            : AccessHeaders.IsGiven(request),
+        RightWhen.Acl => !AccessHeaders.IsPrivate(request),
         RightWhen.Tags
             => (written?.Tags ?? written?.BucketTags) is { } tags ? tags.Count > 0 : request.Header("x-amz-tagging") is not null,
         RightWhen.ObjectLock => AsksForLock(request),

@@ -24,10 +24,6 @@ internal static class AccessHeaders
         (GrantPrefix + "full-control", AccessLists.FullControl),
     ];
 
-    /// <summary>True if the request has one of them.</summary>
-    public static bool IsGiven(S3Request request)
-        => request.Header("x-amz-acl") is not null || HasGrants(request);
-
     /// <summary>True if the request asks for no list, or for the one that a new bucket has anyway.</summary>
     public static bool IsPrivate(S3Request request) => request.Header("x-amz-acl") is null or "private" && !HasGrants(request);
 

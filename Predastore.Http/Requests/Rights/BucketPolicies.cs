@@ -1,3 +1,4 @@
+using System.Text;
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
@@ -52,11 +53,24 @@ internal static class BucketPolicies
     {
         if (!bucket.Documents.TryGetValue(BucketRules.PolicyDocument, out ByteString? text))
             return null;
+        if (AnonymousPolicy.OfOldDefault(bucket.Name, text.ToStringUtf8()) is { } editable)
+            return Encoding.UTF8.GetBytes(editable);
         PrincipalIds? ids = bucket.Documents.TryGetValue(BucketRules.PrincipalsDocument, out ByteString? saved)
             ? PrincipalIds.Parser.ParseFrom(saved)
             : null;
         Dictionary<string, string> arns = await PolicyPrincipals.ArnsAsync(store, [ids], cancel);
         return PolicyPrincipals.Show(text.Span, ids, arns);
+    }
+
+    /// <summary>The text to store for one that a client sends: see <see cref="AnonymousPolicy.AfterEdit"/>. Null for none.</summary>
+    public static byte[]? AfterEdit(BucketRow bucket, byte[] sent)
+    {
+        if (!bucket.Documents.TryGetValue(BucketRules.PolicyDocument, out ByteString? stored))
+            return sent;
+        Read(sent, bucket.Name);
+        string text = Encoding.UTF8.GetString(sent);
+        string? completed = AnonymousPolicy.AfterEdit(stored.ToStringUtf8(), text);
+        return completed == text ? sent : completed is null ? null : Encoding.UTF8.GetBytes(completed);
     }
 
     /// <summary>The change that removes the policy.</summary>

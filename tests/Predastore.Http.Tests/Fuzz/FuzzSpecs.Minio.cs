@@ -100,4 +100,18 @@ public sealed partial class FuzzSpecs
             if (new MinioPolicy("b").Convert(policy) is { } ofBucket)
                 PolicyRules.CheckBucketPolicy(PolicyDocument.Parse(Encoding.UTF8.GetBytes(ofBucket), PolicyKind.Bucket), "b");
         });
+
+    [Fact]
+    public void Repair_should_take_any_stored_text() => Fuzz(
+        Inputs(
+            """{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":["s3:*"],"Resource":["arn:aws:s3:::b/a*"],"Principal":"*"}]}""",
+            [.. PolicyGrammar, ",\"Principal\":\"*\"", "\"s3:GetObjectVersion\","]),
+        input => (input.Length + UnpackingBytes) * StatementGrowth,
+        input =>
+        {
+            if (MinioRepair.OfIdentity(input)?.Text is { } text)
+                PolicyRules.CheckIdentityPolicy(PolicyDocument.Parse(Encoding.UTF8.GetBytes(text), PolicyKind.Identity));
+            if (MinioRepair.OfBucket("b", input)?.Text is { } ofBucket)
+                PolicyDocument.Parse(Encoding.UTF8.GetBytes(ofBucket), PolicyKind.Bucket);
+        });
 }

@@ -83,9 +83,12 @@ public sealed class MinioPolicySpecs(ITestOutputHelper output)
                     keys.Set("s3:prefix", prefix);
                 var request = new AccessRequest(Bob with { Policies = policies }, here, onObject ? S3Arn.Object(bucket, key) : S3Arn.Bucket(bucket), keys);
                 bool actual = PolicyEngine.Decide(request, new AccessTarget { Owner = Account }).IsAllowed;
-                bool mayBeStricter = conversion.Losses.Any(loss => !loss.Contains("No effect here", StringComparison.Ordinal));
+                bool mayBeStricter = conversion.Losses.Any(loss => !loss.Contains("No effect here", StringComparison.Ordinal))
+                    || conversion.Remarks.Any();
                 if (actual != expected && (actual || !mayBeStricter))
                     throw new InvalidOperationException($"MinIO says {expected} to {here} on {request.Resource} (prefix {prefix}), and this store {actual}\n{policy}\n{text}\n{string.Join("\n", conversion.Losses)}");
+                if (text is not null && MinioRepair.OfIdentity(text) is { } repair)
+                    throw new InvalidOperationException($"A new translation needs no repair\n{text}\n{repair.Text}");
                 Interlocked.Increment(ref samples);
                 Interlocked.Add(ref allowed, expected ? 1 : 0);
                 Interlocked.Add(ref stricter, actual != expected ? 1 : 0);
@@ -115,10 +118,11 @@ public sealed class MinioPolicySpecs(ITestOutputHelper output)
     }
 
     [Theory]
-    [InlineData("""{"Effect":"Allow","Principal":{"AWS":["*"]},"Action":["s3:GetObject"],"Resource":["arn:aws:s3:::b/*"]}""", "GetObjectVersion", null)]
-    [InlineData("""{"Effect":"Deny","Principal":"*","Action":["s3:GetObject"],"Resource":["arn:aws:s3:::b/*"]}""", "\"aws:PrincipalType\":\"Anonymous\"", "only unsigned requests")]
+    [InlineData("""{"Effect":"Allow","Principal":{"AWS":["*"]},"Action":["s3:GetObject"],"Resource":["arn:aws:s3:::b/*"]}""", "[\"s3:GetObject\"]", null)]
+    [InlineData("""{"Effect":"Deny","Principal":"*","Action":["s3:GetObject"],"Resource":["arn:aws:s3:::b/*"]}""", "\"aws:PrincipalType\":[\"Anonymous\",\"Public\"]", "only unsigned requests")]
     [InlineData("""{"Effect":"Allow","Principal":{"AWS":["arn:aws:iam:::user/x"]},"Action":["s3:GetObject"],"Resource":["arn:aws:s3:::b/*"]}""", null, "MinIO ignores principals")]
-    [InlineData("""{"Effect":"Allow","Principal":"*","Action":["s3:ListenNotification","s3:ListBucket"],"Resource":["arn:aws:s3:::b"]}""", "ListBucketVersions", "No effect here: s3:ListenNotification")]
+    [InlineData("""{"Effect":"Allow","Principal":"*","Action":["s3:ListenNotification","s3:ListBucket"],"Resource":["arn:aws:s3:::b"]}""", "[\"s3:ListBucket\"]", "No effect here: s3:ListenNotification")]
+    [InlineData("""{"Effect":"Allow","Principal":"*","Action":["s3:GetObject"],"Resource":["arn:aws:s3:::b/${aws:username}/*"]}""", "Anonymous", null)]
     [InlineData("""{"Effect":"Deny","Principal":"*","Action":["s3:GetObject"],"Resource":["arn:aws:s3:::other/*"]}""", null, "The policy is left out")]
     public void Bucket_policy_should_reach_unsigned_requests_as_before(string statement, string? part, string? loss)
     {
@@ -148,12 +152,9 @@ public sealed class MinioPolicySpecs(ITestOutputHelper output)
         return statement;
     }
 
-    // The rules of MinIO, read literally: a bucket is its name with a slash, and whatever holds for an object holds for its versions. What a
-    // policy says of versions themselves counts too, though MinIO asks for it at times only.
+    // The rules of MinIO, read literally: a bucket is its name with a slash, and whatever holds for an object holds for its versions.
     private static bool IsAllowedThere(JsonObject policy, string action, string here, string resource, string? prefix)
     {
-        bool FitsAction(string pattern) => FileSystemName.MatchesSimpleExpression(pattern, action, ignoreCase: false) || FileSystemName.MatchesSimpleExpression(pattern, here, ignoreCase: false);
-
         bool FitsResource(string pattern)
         {
             pattern = pattern.Replace("arn:aws:s3:::", "", StringComparison.Ordinal).Replace("${aws:username}", "bob", StringComparison.Ordinal).Replace("${aws:userid}", "bob", StringComparison.Ordinal);
@@ -170,10 +171,18 @@ public sealed class MinioPolicySpecs(ITestOutputHelper output)
             ? !others.Any(item => fits((string)item!))
             : statement[element]!.AsArray().Any(item => fits((string)item!));
 
-        bool Any(string effect) => policy["Statement"]!.AsArray().Any(statement => (string)statement!["Effect"]! == effect
-            && Names(statement, "Action", FitsAction) && Names(statement, "Resource", FitsResource)
+        bool Any(string effect, string asked) => policy["Statement"]!.AsArray().Any(statement => (string)statement!["Effect"]! == effect
+            && Names(statement, "Action", pattern => FileSystemName.MatchesSimpleExpression(pattern, asked, ignoreCase: false))
+            && Names(statement, "Resource", FitsResource)
             && (statement["Condition"] is not JsonObject condition || condition.All(operation => operation.Value!.AsObject().All(key => Holds(operation.Key, key.Key, key.Value!.AsArray())))));
 
-        return Any("Allow") && !Any("Deny");
+        bool May(string asked) => Any("Allow", asked) && !Any("Deny", asked);
+
+        return here switch
+        {
+            "s3:ListBucketVersions" => May(here) || May(action),
+            "s3:DeleteObjectVersion" => May(action) && !Any("Deny", here),
+            _ => May(action),
+        };
     }
 }

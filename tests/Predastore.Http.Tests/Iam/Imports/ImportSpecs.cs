@@ -173,7 +173,7 @@ public sealed class ImportSpecs(IamDoor door) : IClassFixture<IamDoor>, IDisposa
     {
         string iam = _export.WriteIam();
         var import = MinioImport.Read(iam, Path.Combine(Path.GetDirectoryName(iam)!, "buckets.zip"), "minioadmin", DateTimeOffset.UtcNow);
-        Assert.Empty(import.Losses);
+        Assert.All(import.Losses, loss => Assert.Contains("reach only current objects", loss.Reason, StringComparison.Ordinal));
         return ImportAsync(new ImportRequest { DryRun = dryRun, Replace = replace, Items = import.Items });
     }
 
