@@ -161,6 +161,9 @@ internal enum PlantedBug
     /// <summary>A target deletes a version that its own lock holds.</summary>
     LinkIgnoresLock,
 
+    /// <summary>A target forgets that its own clients have set a lock or an ACL of a replica.</summary>
+    OwnProtectionForgotten,
+
     /// <summary>Of two retentions the one that arrives last wins.</summary>
     RetentionByLastWrite,
 

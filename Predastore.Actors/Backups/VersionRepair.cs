@@ -31,18 +31,19 @@ internal sealed class VersionRepair(ILinkStore store, KeyCache keys, RestoreHead
                 || version.InnerSeal?.Salt != head.Version.InnerSeal?.Salt
                 || (body.Part?.Etag, body.Part?.InnerSalt) != (damaged.Row?.Etag, damaged.Row?.InnerSalt))
                 throw new InvalidDataException("it is unreadable, and the backup has other bytes under its id; use --to");
-            await ReplaceAsync(damaged.Data, body.Data).ConfigureAwait(false);
+            await ReplaceAsync(version, damaged.Data, body.Data).ConfigureAwait(false);
             repaired = true;
         }
 
         return repaired;
     }
 
-    private async Task ReplaceAsync(DataRow damaged, DataRow saved)
+    private async Task ReplaceAsync(VersionRow version, DataRow damaged, DataRow saved)
     {
         using DataKey key = keys.Unwrap(head.Bucket, saved.Keys);
         using var bytes = new RestoredBytes(new BackupItem(saved, head.Bucket), key, feed);
         CommandResult result = await store.ReplaceDataAsync(bucket, damaged, bytes, Cancel).ConfigureAwait(false);
+        await store.Audit.NoteAsync(null, VersionAction.VersionRepaired, bucket, version, result).ConfigureAwait(false);
 
         // The read decides, because the repair of a copy that shares the data may have been first.
         QueryResult now = await store.QueryAsync(new Query { GetData = new GetData { DataId = damaged.DataId } }, Cancel)

@@ -8,7 +8,7 @@ namespace Predastore.Actors.Backups;
 /// Decides how one version of a backup comes back. It replaces and hides nothing that the bucket has, unless it is told to make
 /// the version current. It repairs a version that is there and unreadable. A repeat changes nothing. For one use.
 /// </summary>
-internal sealed class VersionRestore(ILinkStore store, KeyCache keys, RestoreHead head, RestoreFeed feed)
+internal sealed class VersionRestore(ILinkStore store, KeyCache keys, RestoreHead head, RestoreFeed feed, TimeProvider time)
 {
     private readonly VersionRow _version = head is { Bucket: not null, Version.Position: not null }
         ? head.Version : throw new InvalidDataException("the request is not that of a restore");
@@ -20,12 +20,20 @@ internal sealed class VersionRestore(ILinkStore store, KeyCache keys, RestoreHea
         VersionRow? holder = (await FindAsync(VersionId.Format(_version)).ConfigureAwait(false)).Version;
         var writer = new VersionWriter(store, keys, head, feed, bucket);
         var answer = new RestoreAnswer { Outcome = Plan(bucket, holder, current.Version) };
+
+        // The state machine decides the same once the cluster has the feature level.
+        VersionRow row = _version.Clone();
+        row.Local = store.FeatureLevel < Feature.Admission ? null : row.Local;
+        BucketAccess access = await store.AccessOfAsync(bucket, CancellationToken.None).ConfigureAwait(false);
+        var admission = new Admission(bucket, access, WriteRoute.Restore);
+        long nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
+        bool isClosed = admission.Admit(row, Math.Min(row.ModifiedMs, nowMs), nowMs) || head.Closed;
         if (answer.Outcome == RestoreOutcome.Merged)
         {
-            VersionRow row = _version.Clone();
             answer.Unlocked = !bucket.ObjectLock && (row.LegalHold || row.Retention is not null);
-            CommandResult merged = await writer.WriteAsync(bucket.ObjectLock ? row : Unlocked(row), merge: true)
+            CommandResult merged = await writer.WriteAsync(bucket.ObjectLock ? row.Clone() : Unlocked(row), merge: true)
                 .ConfigureAwait(false);
+            answer.Closed = isClosed && merged.Code == ResultCode.ResultOk;
             if (merged.Code == ResultCode.ResultTaken)
                 (answer.Outcome, answer.Unlocked) = (RestoreOutcome.WasThere, false);
             else if (merged.Code != ResultCode.ResultOk)
@@ -52,7 +60,9 @@ internal sealed class VersionRestore(ILinkStore store, KeyCache keys, RestoreHea
             return answer;
 
         // The copy is a new write. It gets the default retention of the bucket, and no lock of the old version.
-        VersionRow copy = Unlocked(_version.Clone());
+        VersionRow copy = Unlocked(row);
+        bool isPrivateNow = answer.Outcome == RestoreOutcome.WasThere && holder is not null && !ObjectAcl.IsPublic(holder);
+        answer.Closed = (isPrivateNow && ObjectAcl.Close(copy)) || isClosed;
         CommandResult put = await (answer.Outcome == RestoreOutcome.NoPlace
             ? writer.WriteAsync(copy, merge: false) : writer.CopyAsync(copy, holder?.Position ?? _version.Position))
                 .ConfigureAwait(false);
@@ -60,10 +70,9 @@ internal sealed class VersionRestore(ILinkStore store, KeyCache keys, RestoreHea
     }
 
     private static VersionRow Unlocked(VersionRow row)
-    {
-        (row.Retention, row.LegalHold, row.LegalHoldKnown) = (null, false, false);
-        return row;
-    }
+        => new(row) { Retention = null, LegalHold = false, LegalHoldKnown = false, Local = null };
+
+    private static Attributes WithoutAcl(VersionRow row) => new(row.Attributes ?? new Attributes()) { Acl = "", Grants = null };
 
     private static RestoreAnswer Failed(CommandResult result) => new()
     {
@@ -83,9 +92,10 @@ internal sealed class VersionRestore(ILinkStore store, KeyCache keys, RestoreHea
         _ => RestoreOutcome.Merged,
     };
 
-    // The version itself, or a copy of it.
+    // The version itself, or a copy of it. A copy that was made private since stays so.
     private bool IsSame(VersionRow? current) => current is { DeleteMarker: false } && (current.Position.Equals(_version.Position)
-        || (current.Etag == _version.Etag && current.Size == _version.Size && Equals(current.Attributes, _version.Attributes)));
+        || (current.Etag == _version.Etag && current.Size == _version.Size && (ObjectAcl.IsPublic(current)
+            ? Equals(current.Attributes, _version.Attributes) : WithoutAcl(current).Equals(WithoutAcl(_version)))));
 
     private Task<QueryResult> FindAsync(string id) => store.QueryAsync(
         new Query { GetVersion = new GetVersion { Bucket = head.Target, Key = _version.Key, VersionId = id } },

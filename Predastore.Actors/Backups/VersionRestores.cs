@@ -89,7 +89,7 @@ public sealed class VersionRestores(ILinkStore store, MasterKeys masters, TimePr
                 row.Target = $"bucket {head.Target} key {head.Version?.Key}";
                 return row;
             });
-            return await new VersionRestore(store, keys, head, feed).RunAsync().ConfigureAwait(false);
+            return await new VersionRestore(store, keys, head, feed, time).RunAsync().ConfigureAwait(false);
         }
         catch (Exception error) when (error is InvalidDataException or InvalidProtocolBufferException or ArgumentException
             or TimeoutException or StoreException { Failure: StoreFailure.Damaged })

@@ -24,6 +24,9 @@ public sealed class Proposer(IMetadata metadata, SessionHolder sessions, TimePro
     /// <summary>The time that commands carry.</summary>
     public Func<DateTimeOffset> Now { get; init; } = time.GetUtcNow;
 
+    /// <summary>Is told what commands of replication, migrations and restores have done.</summary>
+    public VersionAudit Audit { get; } = new();
+
     /// <summary>The session that write ids come from.</summary>
     public SessionHolder Sessions => sessions;
 
@@ -92,6 +95,7 @@ public sealed class Proposer(IMetadata metadata, SessionHolder sessions, TimePro
                 if (result.Code is not (ResultCode.ResultSessionClosed or ResultCode.ResultBelowLow))
                 {
                     session.Advance(result.Index);
+                    await Audit.NoteAsync(command, result, inDoubt).ConfigureAwait(false);
                     return result;
                 }
 

@@ -28,9 +28,11 @@ public static class CommandLevel
             From(Feature.Moves, command.WrapAnew.Items.Any(item => item.Remote.Length > 0)),
             From(Feature.Links, command.WrapAnew.Items.Any(item => item.LinkKey.Length > 0)),
             Highest([.. command.WrapAnew.Items.Select(item => Of(item.Kind))])),
-        Op.PutLinkKey or Op.RemoveLinkKey or Op.MergeOffer => Feature.Links,
+        Op.PutLinkKey or Op.RemoveLinkKey => Feature.Links,
         Op.ChangeLink => Of(command.ChangeLink),
         Op.ShareTarget => Feature.TargetClaims,
+        Op.MergeOffer => Highest(
+            [Feature.Links, .. command.MergeOffer.Items.Select(item => Highest(Of(item.Version), Of(item.Removed)))]),
         Op.RecordClock => Feature.ClockChecks,
         Op.MarkRollback => Feature.RollbackDetection,
         Op.ChangeSite => command.ChangeSite.HasResign ? Feature.RollbackDetection : Feature.Sites,
@@ -110,6 +112,7 @@ public static class CommandLevel
     [
         From(Feature.Events, complete.Origin is not null),
         From(Feature.Stamps, complete.Merge is not null),
+        Of(complete.Merge),
         From(Feature.Links, complete.Link is not null),
         Of(complete.ExpectedChecksum),
         .. complete.Parts.Select(part => Of(part.Checksum)),
@@ -139,6 +142,7 @@ public static class CommandLevel
         From(Feature.Moves, version is { Remote: not null } or { Unlisted: true } or { OldKmsKey.Length: > 0 }),
         From(Feature.Moves, version is { Headers: not HeadersRead.HeadersFinal }),
         From(Feature.Links, version is { Replica: true } or { Expired: true }),
+        From(Feature.Admission, version?.Local is not null),
         Of(version?.Checksum));
 
     private static uint Of(Checksum? checksum) => checksum is null ? 1 : Of(checksum.Algorithm);

@@ -179,4 +179,7 @@ public static class Feature
 
     /// <summary>The metadata records the time, so that a clock that has jumped changes no retention and expires nothing.</summary>
     public const uint ClockChecks = 4;
+
+    /// <summary>Every version passes the rules of its bucket, and a replica keeps what its target set.</summary>
+    public const uint Admission = 4;
 }

@@ -36,14 +36,6 @@ internal static class VersionMerge
         => (one.IsNull, one.DeleteMarker, one.Size, one.Etag, one.ModifiedMs)
             == (other.IsNull, other.DeleteMarker, other.Size, other.Etag, other.ModifiedMs);
 
-    /// <summary>Removes the grants to accounts from a row, and returns it.</summary>
-    public static VersionRow WithoutAccounts(VersionRow row)
-    {
-        if (row.Attributes?.Grants is { } grants)
-            row.Attributes.Grants = new GrantList { Items = { grants.Items.Where(grant => grant.Account.Length == 0) } };
-        return row;
-    }
-
     /// <summary>Gives the holder what is newer in the offered row.</summary>
     /// <param name="holder">It is changed.</param>
     /// <param name="offered">The same version, as another cluster has it.</param>
@@ -53,18 +45,11 @@ internal static class VersionMerge
     public static bool TakeFields(VersionRow holder, VersionRow offered, long nowMs, bool isSite)
     {
         FieldStamps had = holder.Stamps ?? new FieldStamps(), came = offered.Stamps ?? new FieldStamps();
-        if (Order(came.Tags, had.Tags) > 0)
-        {
-            holder.Tags.Clear();
-            holder.Tags.AddRange(offered.Tags);
-            had.Tags = came.Tags;
-        }
-
+        TakeTags(holder, had, offered, came);
         if (Order(came.Acl, had.Acl) > 0)
         {
-            holder.Attributes ??= new Attributes();
-            (holder.Attributes.Acl, holder.Attributes.Grants, had.Acl) = (
-                offered.Attributes?.Acl ?? "", offered.Attributes?.Grants, came.Acl);
+            ObjectAcl.Copy(offered, holder);
+            had.Acl = came.Acl;
         }
 
         if (isSite && Order(came.StorageClass, had.StorageClass) > 0)
@@ -77,19 +62,30 @@ internal static class VersionMerge
             (holder.LegalHold, holder.LegalHoldKnown, had.LegalHold) = (
                 offered.LegalHold, offered.LegalHoldKnown, came.LegalHold);
         bool waits = !TakeRetention(holder, had, offered.Retention, came.Retention, nowMs)
-            && (isSite || holder.Retention.UntilMs <= nowMs + ClocksApartMaxMs);
+            && (isSite || EndsSoon(holder.Retention, nowMs));
         holder.Stamps = had.CalculateSize() > 0 ? had : null;
         return waits;
     }
 
+    public static void TakeTags(VersionRow holder, FieldStamps had, VersionRow offered, FieldStamps came)
+    {
+        if (Order(came.Tags, had.Tags) <= 0)
+            return;
+        holder.Tags.Clear();
+        holder.Tags.AddRange(offered.Tags);
+        had.Tags = came.Tags;
+    }
+
+    public static bool EndsSoon(Retention retention, long nowMs) => retention.UntilMs <= nowMs + ClocksApartMaxMs;
+
     // Only shortening takes a stamp, so of two extensions the longer one wins. False if compliance keeps the winner out.
-    private static bool TakeRetention(VersionRow holder, FieldStamps had, Retention? offered, Position? stamp, long nowMs)
+    public static bool TakeRetention(VersionRow holder, FieldStamps had, Retention? offered, Position? stamp, long nowMs)
     {
         int order = Order(stamp, had.Retention);
         if (order == 0 && Planted.Has(PlantedBug.RetentionByLastWrite))
             order = 1;
         if (order == 0)
-            order = (offered?.UntilMs, offered?.Mode).CompareTo((holder.Retention?.UntilMs, holder.Retention?.Mode));
+            order = Order(offered, holder.Retention);
         if (order <= 0)
         {
             holder.Retention = Outlasts(offered, holder.Retention, nowMs) ? offered : holder.Retention;
@@ -103,10 +99,13 @@ internal static class VersionMerge
     }
 
     // A date of compliance only grows.
-    private static bool Outlasts(Retention? one, Retention? other, long nowMs)
+    public static bool Outlasts(Retention? one, Retention? other, long nowMs)
         => one is { Mode: LockMode.LockCompliance } && one.UntilMs > nowMs
             && !(other is { Mode: LockMode.LockCompliance } && other.UntilMs >= one.UntilMs);
 
     // An absent stamp is that of the version, which lies below all others.
-    private static int Order(Position? one, Position? other) => (one?.Index, one?.Place).CompareTo((other?.Index, other?.Place));
+    public static int Order(Position? one, Position? other) => (one?.Index, one?.Place).CompareTo((other?.Index, other?.Place));
+
+    public static int Order(Retention? one, Retention? other)
+        => (one?.UntilMs, one?.Mode).CompareTo((other?.UntilMs, other?.Mode));
 }

@@ -8,6 +8,9 @@ namespace Predastore.Actors.Objects;
 /// </summary>
 public interface ILinkStore : IObjectStore
 {
+    /// <summary>Leads to the audit log of the node.</summary>
+    VersionAudit Audit => new();
+
     /// <summary>
     /// As <see cref="IObjectStore.OpenAsync"/> for a version without parts, or for the part that the query names. The row of
     /// the reader has no inner seal, and its size is that of the stored bytes.

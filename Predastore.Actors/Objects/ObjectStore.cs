@@ -30,6 +30,9 @@ internal sealed class ObjectStore(ObjectStoreParts parts) : ILinkStore
     public uint FeatureLevel => Math.Max(parts.Cluster.Current?.FeatureLevel ?? 1, parts.ReplicaLevel());
 
     /// <inheritdoc/>
+    public VersionAudit Audit => parts.Proposer.Audit;
+
+    /// <inheritdoc/>
     public Task<QueryResult> QueryAsync(Query query, CancellationToken cancel)
         => parts.Metadata.QueryAsync(query, QueryTimeout, cancel);
 

@@ -60,6 +60,7 @@ internal sealed class ChangedReplica(ILinkStore store, LinkKeyRow key, BucketRow
         };
         put.Version.ClearData();
         CommandResult result = await store.ExecuteAsync(new Command { PutVersion = put }, cancel).ConfigureAwait(false);
+        await store.Audit.NoteAsync(key, VersionAction.VersionAdded, bucket, result.Version, result).ConfigureAwait(false);
         return result.Code == ResultCode.ResultOk;
     }
 }

@@ -9,7 +9,7 @@ namespace Predastore.Actors.Replication;
 /// </summary>
 internal sealed class ExtraReplicas
 {
-    public ExtraReplicas(LinkedRange range, LinkAnswer answer)
+    public ExtraReplicas(LinkedRange range, LinkAnswer answer, Origins origins)
     {
         ILookup<(string, Position?), DueVersion> uncovered = range.Uncovered.ToLookup(one => (one.Version.Key, one.Version.Slot));
 
@@ -22,7 +22,7 @@ internal sealed class ExtraReplicas
             if (uncovered[(extra.Key, extra.Slot)].FirstOrDefault() is { } own)
             {
                 Replicated.Add(own);
-                if (RangeComparer.Judge(Outline(own.Version), extra, isSite: false) is { } finding)
+                if (RangeComparer.Judge(Outline(own.Version), extra, isSite: false, origins, FeatureLevels.Max) is { } finding)
                     Findings.Add(finding.Kind != FindingKind.FindingMissing ? finding : RangeComparer.FindingOf(
                         FindingKind.FindingChanged, own.Version, "The target has an older object."));
             }
@@ -51,5 +51,7 @@ internal sealed class ExtraReplicas
         Retention = row.Retention,
         LegalHold = row.LegalHold,
         Stamps = row.Stamps,
+        Replica = row.Replica,
+        Attributes = ObjectAcl.IsPublic(row) ? new Attributes { Acl = "public-read" } : null,
     };
 }

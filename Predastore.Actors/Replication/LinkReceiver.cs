@@ -7,7 +7,7 @@ namespace Predastore.Actors.Replication;
 /// Answers the requests of links. The state machine decides what a key may do, so a revoked key fails from the next command on.
 /// Thread-safe.
 /// </summary>
-public sealed class LinkReceiver(ILinkStore store, ILinkKeys keys)
+public sealed class LinkReceiver(ILinkStore store, ILinkKeys keys, TimeProvider? time = null)
 {
     /// <summary>Carries out any call but that of a site. A refusal is in the answer.</summary>
     /// <param name="key">That has signed the request.</param>
@@ -31,6 +31,9 @@ public sealed class LinkReceiver(ILinkStore store, ILinkKeys keys)
             if (target.Links.Error is not null || request.Test is not null)
                 return new LinkAnswer { Error = target.Links.Error, Peer = target.Links.Peer };
             BucketRow bucket = target.Bucket ?? throw Malformed("it names no bucket");
+            var guard = new UpgradeGuard(store, head, bucket, target.Links.Peer.Origin, time ?? TimeProvider.System, cancel);
+            foreach (OfferedVersion? item in request.Offer?.Items.ToArray() ?? (OfferedVersion?[])[request.Bytes?.Item])
+                await guard.EditAsync(item).ConfigureAwait(false);
             var intake = new LinkIntake(store, keys, key, head, bucket, cancel);
             LinkAnswer answer = await (request.CallCase switch
             {

@@ -39,7 +39,7 @@ public sealed class PeerTarget(ILinkStore store, ILinkPeer peer, ILinkKeys keys)
         }
 
         ByteString until = answer.Reached.IsEmpty ? range.Until : answer.Reached;
-        var extras = new ExtraReplicas(range, answer);
+        var extras = new ExtraReplicas(range, answer, new Origins(answer.Peer?.Origin ?? 0, view.Head.Origin));
         HashSet<(string, Position?)> replicated = [.. extras.Replicated.Select(one => (one.Version.Key, one.Version.Slot))];
         List<Finding> findings = [.. answer.Findings.Where(one => !replicated.Contains((one.Key, one.Slot))), .. extras.Findings];
         if (range.Deep)

@@ -30,6 +30,9 @@ internal sealed class RangeComparer(
                 Retention = row.Retention,
                 LegalHold = row.LegalHold,
                 Stamps = row.Stamps,
+
+                // A closed source bucket changes the ACL without a stamp.
+                Attributes = ObjectAcl.IsPublic(row) ? new Attributes() : null,
             };
             sha.AppendData(new ListEntry { Version = shared }.ToByteArray());
         }
@@ -57,13 +60,14 @@ internal sealed class RangeComparer(
             return new LinkAnswer { Same = !page.Truncated && HashOf(own) == compare.Hash, OwnVersions = page.Links.OwnVersions };
         var answer = new LinkAnswer { Reached = page.Truncated ? page.NextCursor : ByteString.Empty };
         (answer.OwnVersions, answer.OtherSources) = (page.Links.OwnVersions, page.Links.OtherSources);
+        var origins = new Origins(page.Links.Peer.Origin, compare.Head.Origin);
         Dictionary<(string, Position), VersionRow> holders = own.ToDictionary(row => (row.Key, row.Position));
         foreach (VersionRow row in compare.Items.Select(item => item.Version)
             .Where(row => LinkComparison.IsWithin(row, answer.Reached)))
         {
             if (!holders.Remove((row.Key, row.Position), out VersionRow? holder))
                 holder = await FindAsync(row).ConfigureAwait(false);
-            if (Judge(row, holder, compare.Head.Site) is not { } finding)
+            if (Judge(row, holder, compare.Head.Site, origins, store.FeatureLevel) is not { } finding)
                 continue;
             if (finding.Kind == FindingKind.FindingChanged && Repairs)
             {
@@ -81,23 +85,30 @@ internal sealed class RangeComparer(
     }
 
     /// <summary>How a replica differs from its version; null if it does not.</summary>
-    public static Finding? Judge(VersionRow row, VersionRow? holder, bool isSite)
+    public static Finding? Judge(VersionRow row, VersionRow? holder, bool isSite, Origins origins, uint level)
     {
         if (holder is null || Stamp.IsBelow(holder.Position, row.Position))
             return FindingOf(FindingKind.FindingMissing, row, "The target lacks it.");
         if (!holder.Position.Equals(row.Position) || !VersionMerge.IsSame(holder, row))
             return FindingOf(FindingKind.FindingChanged, row, "Somebody has replaced it at the target.");
-        VersionRow merged = holder.Clone();
-        VersionMerge.TakeFields(merged, row, nowMs: long.MaxValue / 2, isSite);
-        if (!Equals(merged.Stamps, holder.Stamps) || !Equals(merged.Retention, holder.Retention))
+        ReplicaFit fit = isSite ? FitAtStandby(row, holder) : ReplicaMerge.Compare(holder, row, origins, level);
+        if (fit == ReplicaFit.Behind || VersionMerge.Order(row.Stamps?.Tags, holder.Stamps?.Tags) > 0)
             return FindingOf(FindingKind.FindingBehind, row, "Its tags, ACL or locks are older at the target.");
-
-        // A target may lock for longer than the source.
-        bool isWeaker = row.Retention is not null && !(holder.Retention?.UntilMs >= row.Retention.UntilMs);
-        return isWeaker || holder.LegalHold != row.LegalHold || !holder.Tags.Equals(row.Tags)
-            || !Equals(holder.Stamps?.Acl, row.Stamps?.Acl)
+        return fit == ReplicaFit.Changed || !holder.Tags.Equals(row.Tags)
             ? FindingOf(FindingKind.FindingChanged, row, "Somebody has changed its tags, ACL or locks at the target.")
             : null;
+    }
+
+    private static ReplicaFit FitAtStandby(VersionRow row, VersionRow holder)
+    {
+        VersionRow merged = holder.Clone();
+        VersionMerge.TakeFields(merged, row, nowMs: long.MaxValue / 2, isSite: true);
+        if (!Equals(merged.Stamps, holder.Stamps) || !Equals(merged.Retention, holder.Retention))
+            return ReplicaFit.Behind;
+        bool isWeaker = row.Retention is not null && !(holder.Retention?.UntilMs >= row.Retention.UntilMs);
+        return isWeaker || holder.LegalHold != row.LegalHold || !Equals(holder.Stamps?.Acl, row.Stamps?.Acl)
+            ? ReplicaFit.Changed
+            : ReplicaFit.Satisfied;
     }
 
     private async Task<LinkAnswer> ReadAsync()

@@ -51,6 +51,7 @@ internal static class ReplicaRepair
         // Disks may only be offline, and locked versions in other buckets may share the data. So a bucket's key needs proof.
         using var bytes = new CheckedLinkBody(body, (long)data.Size, key.Site && !differs ? null : part?.Row.Etag ?? row.Etag);
         CommandResult result = await store.ReplaceDataAsync(bucket, data, bytes, cancel).ConfigureAwait(false);
+        await store.Audit.NoteAsync(key, VersionAction.VersionRepaired, bucket, row, result).ConfigureAwait(false);
         return new LinkAnswer { Same = result.Code == ResultCode.ResultOk };
     }
 }

@@ -201,6 +201,8 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
     {
         _accessLog = OpenLog(Options.AccessLog, "access", AccessLog.Open);
         _auditLog = OpenLog(Options.AuditLog, "audit", AuditLog.Open);
+        if (_auditLog is { } audit)
+            _node.Store.Audit.WriteAsync = done => VersionAuditLines.WriteAsync(audit, done, TimeProvider.System.GetUtcNow());
         if (Options.SlowRequest is not { } limit)
             return;
         _slow = new SlowRequests(Options.Node, Options.PushesTraces, _loggers.CreateLogger<SlowRequests>());

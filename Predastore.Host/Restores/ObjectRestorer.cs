@@ -22,7 +22,7 @@ internal sealed class ObjectRestorer(StatusTarget cluster, WantedObjects wanted,
 
     private readonly AdminSession _session = new(cluster, context.Time, AdminClient.ActionTimeout);
     private readonly Dictionary<RestoreOutcome, long> _counts = [];
-    private long _onTop, _hidden, _unlocked, _repaired, _unread, _toldAt = context.Time.GetTimestamp();
+    private long _onTop, _hidden, _unlocked, _closed, _repaired, _unread, _toldAt = context.Time.GetTimestamp();
 
     public async Task<ExitCode> RunAsync(Repository repository, SnapshotNote note, CancellationToken cancel)
     {
@@ -118,6 +118,7 @@ internal sealed class ObjectRestorer(StatusTarget cluster, WantedObjects wanted,
         _counts[answer.Outcome] = _counts.GetValueOrDefault(answer.Outcome) + 1;
         (_onTop, _hidden, _unlocked) = (
             _onTop + (answer.OnTop ? 1 : 0), _hidden + (answer.Hidden ? 1 : 0), _unlocked + (answer.Unlocked ? 1 : 0));
+        _closed += answer.Closed ? 1 : 0;
         _repaired += answer.Repaired ? 1 : 0;
         _unread += answer is { Outcome: RestoreOutcome.WasThere, Verified: false } ? 1 : 0;
         if (answer.Outcome == RestoreOutcome.Failed)
@@ -158,6 +159,7 @@ internal sealed class ObjectRestorer(StatusTarget cluster, WantedObjects wanted,
             (_counts.GetValueOrDefault(RestoreOutcome.WouldHide),
                 "Delete markers that are left out, because they would hide an object"),
             (_unlocked, "Versions that are no longer locked, because the bucket has no Object Lock"),
+            (_closed, "Versions that are private, because their ACL had no effect or the bucket does not take it"),
             (_onTop, "Objects that are current again, as a copy"),
             (_hidden, "Objects that are not current (--make-current changes that)"),
         ];

@@ -18,7 +18,9 @@ public sealed class RuleCache(Identities identities)
 
     /// <summary>The rules of a bucket as its row has them.</summary>
     public BucketRules Of(BucketRow bucket)
-        => identities.PublicAccessOf(bucket.Owner) is var blocked && blocked != default ? OfBucket(bucket).With(blocked) : OfBucket(bucket);
+        => PublicAccess.Inherited(bucket, identities.PublicAccessOf) is var blocked && blocked != default
+            ? OfBucket(bucket).With(blocked)
+            : OfBucket(bucket);
 
     private BucketRules OfBucket(BucketRow bucket)
     {

@@ -21,7 +21,7 @@ public sealed class LinkEnds
         (_gate, _store, _ofSite) = (gate, store, ofSite ?? (target => target));
         _keys = new LinkKeys(gate.Keyring, gate.Masters);
         _peers = new LinkPeers(gate.Masters, gate.Time);
-        Receiver = new LinkReceiver(store, _keys);
+        Receiver = new LinkReceiver(store, _keys, gate.Time);
         Sender = new LinkSender(store, Open, gate.Time);
     }
 

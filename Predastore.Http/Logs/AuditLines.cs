@@ -6,7 +6,7 @@ namespace Predastore.Http.Logs;
 /// <summary>Decides what the audit log says of a request.</summary>
 internal static class AuditLines
 {
-    private const string Change = "change", Deletion = "deletion", Denial = "denial";
+    public const string Change = "change", Deletion = "deletion", Denial = "denial";
 
     /// <summary>No line for a read that was allowed, one for each key of a batch of deletions, else one.</summary>
     public static AccessLine[] Of(RequestRecord request, string id)

@@ -6,33 +6,6 @@ using Predastore.Http.PolicyRows;
 
 namespace Predastore.Http.Settings;
 
-/// <summary>Whose the objects of a bucket are.</summary>
-public enum ObjectOwnership
-{
-    /// <summary>Nobody has said: objects are their writer's, and the bucket's owner has every right on them as well.</summary>
-    None,
-
-    /// <summary>Everything is the bucket owner's, and access control lists count for nothing.</summary>
-    BucketOwnerEnforced,
-
-    /// <summary>Objects are their writer's, except those that he gives to the bucket's owner.</summary>
-    BucketOwnerPreferred,
-
-    /// <summary>Objects are their writer's.</summary>
-    ObjectWriter,
-}
-
-/// <summary>Which public access a bucket's owner rules out.</summary>
-public readonly record struct PublicAccess(bool BlocksAcls, bool IgnoresAcls, bool BlocksPolicy, bool RestrictsBuckets)
-{
-    /// <summary>All of it.</summary>
-    public static readonly PublicAccess Blocked = new(true, true, true, true);
-
-    /// <summary>What either of both rules out.</summary>
-    public PublicAccess Or(PublicAccess other) => new(
-        BlocksAcls || other.BlocksAcls, IgnoresAcls || other.IgnoresAcls, BlocksPolicy || other.BlocksPolicy, RestrictsBuckets || other.RestrictsBuckets);
-}
-
 /// <summary>Everything that a bucket's documents say, ready to decide.</summary>
 public sealed class BucketRules
 {

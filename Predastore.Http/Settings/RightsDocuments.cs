@@ -1,3 +1,4 @@
+using Predastore.Actors.Metadata;
 using Predastore.Http.Protocol;
 using static Predastore.Http.Protocol.XmlShape;
 

@@ -29,6 +29,7 @@ public sealed class SnapshotObjects(OpenSnapshot snapshot) : IDisposable
             ?? throw new RepositoryException(
             $"snapshot {snapshot.Note.Number} has no bucket {wanted.Bucket}; check the name, or try another snapshot with --at");
         var bucket = new BucketRow { Id = found.Id, Name = found.Name, Keys = { found.Keys } };
+        BucketAccess access = await AccessOfAsync(found, cancel).ConfigureAwait(false);
         byte[] prefix = wanted.Key is null
             ? KeySchema.VersionsFrom(bucket.Id, KeySchema.Escape(wanted.Prefix)) : KeySchema.VersionsOf(bucket.Id, wanted.Key);
         string? before = null;
@@ -40,6 +41,7 @@ public sealed class SnapshotObjects(OpenSnapshot snapshot) : IDisposable
             {
                 ClusterId = snapshot.Note.ClusterId,
                 Bucket = bucket,
+                Closed = access.Export(found, version),
                 Version = version,
                 Target = wanted.Target,
                 WasCurrent = version.Key != before && !version.DeleteMarker,
@@ -89,6 +91,18 @@ public sealed class SnapshotObjects(OpenSnapshot snapshot) : IDisposable
 
     /// <inheritdoc/>
     public void Dispose() => _turn.Dispose();
+
+    private async Task<BucketAccess> AccessOfAsync(BucketRow bucket, CancellationToken cancel)
+    {
+        Dictionary<string, IdentityRow?> settings = [];
+        foreach (string id in PublicAccess.SettingsOf(bucket))
+        {
+            settings[id] = await RowAsync(KeySchema.Identity(IdentityType.IdentitySettings, id), IdentityRow.Parser, cancel)
+                .ConfigureAwait(false);
+        }
+
+        return BucketAccess.Of(bucket, id => PublicAccess.Of(settings[id]));
+    }
 
     private async IAsyncEnumerable<RestoreBody> BodiesAsync(VersionRow version, [EnumeratorCancellation] CancellationToken cancel)
     {

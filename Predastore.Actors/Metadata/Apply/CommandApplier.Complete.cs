@@ -54,7 +54,7 @@ internal sealed partial class CommandApplier
         if (condition != ResultCode.ResultOk) return Refuse(condition);
 
         // The parts count already, so only the number of objects can grow.
-        if (complete.Link is not { Site: true } && OverQuota(Quotas.Refusal(_rows, bucket, upload.Key, 0)) is { } full) return full;
+        if (Intake.Route.CountsQuota && OverQuota(Quotas.Refusal(_rows, bucket, upload.Key, 0)) is { } full) return full;
 
         long droppedBytes = StoreParts(upload.UploadId, parts);
         CountUpload(bucket, upload, -1, -((long)size + droppedBytes));

@@ -83,6 +83,7 @@ internal sealed partial class CommandApplier
         (row.LegalHold, row.LegalHoldKnown, row.OldKmsKey) = (read.LegalHold, read.LegalHoldKnown, read.OldKmsKey);
         row.Checksum = row.Remote is null ? row.Checksum : read.Checksum;
         Assign(row.Tags, read.Tags);
+        Intake.Admit(bucket, row);
         if ((row.LegalHold || row.Retention is not null) && bucket is { ObjectLock: false, Versioning: Versioning.Enabled })
             ChangeBucket(bucket, () => bucket.ObjectLock = true);
     }
@@ -152,6 +153,7 @@ internal sealed partial class CommandApplier
         VersionRow before = row.Clone();
         change();
         _rows.PutVersion(row);
+        _changed?.Updated(bucket, before, row);
         if (before.Remote is not null && row.Remote is not null)
             return;
         Track(bucket, before, -1);

@@ -14,7 +14,7 @@ internal sealed partial class CommandApplier
             return unfit;
         if (row.DeleteMarker && (put.Data is not null || put.Source is not null || row.Inline is not null))
             return Refuse(ResultCode.ResultInvalidArgument, "a delete marker has no bytes");
-        if (!row.DeleteMarker && put.Link is not { Site: true } && CheckQuota(bucket, put) is { } full)
+        if (!row.DeleteMarker && Intake.Route.CountsQuota && CheckQuota(bucket, put) is { } full)
             return full;
         if (TakeData(bucket, put, row) is { } wrong)
             return wrong;
@@ -53,10 +53,12 @@ internal sealed partial class CommandApplier
         (row.BucketId, row.Headers) = (bucket.Id, HeadersRead.HeadersFinal);
         if (_head is not null)
             Adopt(bucket, row);
+        Intake.Admit(bucket, row);
         if (row.ForeignId.Length > 0 && !bucket.HasAliases)
             ChangeBucket(bucket, () => bucket.HasAliases = true);
         MeetStamps(row);
         InsertVersion(bucket, row, row.IsNull ? _rows.NullVersion(bucket.Id, row.Key) : null);
+        SendBackClosed(bucket, row);
         if (_head is not null)
             TellMerged(bucket, row);
     }
@@ -67,12 +69,13 @@ internal sealed partial class CommandApplier
             StampClock.Meet(_rows.Counters(), seen);
     }
 
-    private void StampFields(BucketRow bucket, VersionRow row, UpdateVersion update, Retention? before)
+    private void StampFields(BucketRow bucket, VersionRow row, UpdateVersion update, Retention? before, bool isReplica)
     {
         bool isClass = update.HasStorageClass && bucket.Links.Count > 0;
         bool isAcl = update.HasAcl || update.Grants is not null;
-        bool isShorter = before is not null
-            && (row.Retention is null || row.Retention.UntilMs < before.UntilMs || row.Retention.Mode < before.Mode);
+
+        // The target's own retention of a replica reaches a standby only with a stamp.
+        bool isShorter = ObjectLocking.IsShorter(row.Retention, before) || (isReplica && update.SetRetention is not null);
         if (!(update.SetTags || isAcl || update.HasLegalHold || isShorter || isClass) || NextStamp() is not { } stamp)
             return;
         FieldStamps stamps = row.Stamps ??= new FieldStamps();

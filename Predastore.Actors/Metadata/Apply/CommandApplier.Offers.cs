@@ -57,7 +57,7 @@ internal sealed partial class CommandApplier
             return MergeFields(bucket, holder, row);
         if (Hindrance(bucket, key, row) is { } hindered)
             return hindered;
-        if (Quotas.Refusal(_rows, bucket, row.Key, row.Size) is { } full && !row.DeleteMarker && !_head!.Site)
+        if (Quotas.Refusal(_rows, bucket, row.Key, row.Size) is { } full && !row.DeleteMarker && Intake.Route.CountsQuota)
             return Refused(LinkFault.Quota, full);
         if (row.Parts > 0)
             return new MergeOutcome { Merged = Merged.WantsBytes, UploadId = UploadFor(bucket, item) };
@@ -128,13 +128,14 @@ internal sealed partial class CommandApplier
         if ((offered.LegalHold || offered.Retention is not null) && !bucket.ObjectLock)
             return Refused(LinkFault.BucketState, NoLock().Message);
         VersionRow before = holder.Clone();
-        bool waits = VersionMerge.TakeFields(
-            holder, _head!.Site ? offered : VersionMerge.WithoutAccounts(offered), ExpiryTimeMs, _head.Site);
+        bool waits = Intake.Merge(bucket, holder, offered);
         if (!holder.Equals(before))
         {
             MeetStamps(holder);
             _rows.PutVersion(holder);
             MarkChanged(bucket, before, holder);
+            SendBackClosed(bucket, holder);
+            _changed?.Updated(bucket, before, holder);
         }
 
         return waits ? NotEnded() : new MergeOutcome();
@@ -148,15 +149,14 @@ internal sealed partial class CommandApplier
             || Stamp.IsBelow(tombstone.Position, holder.Position) || holder.Position.Equals(successor?.Position))
             return new MergeOutcome();
         if (!key.Deletes && !key.Site && !Planted.Has(PlantedBug.ForbiddenDeletionTaken))
-            return new MergeOutcome { Merged = Merged.Kept };
+            return Keep(bucket, holder);
         VersionRow known = holder.Clone();
-        bool waits = holder.Position.Equals(tombstone.Position)
-            && VersionMerge.TakeFields(known, tombstone, ExpiryTimeMs, key.Site);
+        bool waits = holder.Position.Equals(tombstone.Position) && Intake.MergeTombstone(known, tombstone);
         if (ObjectLocking.Holds(known, ExpiryTimeMs, bypassGovernance: false) && !Planted.Has(PlantedBug.LinkIgnoresLock))
         {
             // If the tombstone knew the lock, only the clocks differ.
             bool knew = !known.LegalHold && (waits || known.Retention.Equals(tombstone.Retention));
-            return knew ? NotEnded() : new MergeOutcome { Merged = Merged.Kept };
+            return knew ? NotEnded() : Keep(bucket, holder);
         }
 
         RemoveVersion(bucket, known);
@@ -165,17 +165,18 @@ internal sealed partial class CommandApplier
         return new MergeOutcome();
     }
 
-    // Ids of accounts mean nothing in another cluster, or somebody else.
+    private MergeOutcome Keep(BucketRow bucket, VersionRow row)
+    {
+        _changed?.Kept(bucket, row);
+        return new MergeOutcome { Merged = Merged.Kept };
+    }
+
     private void Adopt(BucketRow bucket, VersionRow row)
     {
         if (_rows.Inlet(bucket.Id, _head!) is { Graves: > 0 } inlet && _command.MergeOffer is null)
             Mourn(inlet, _head!, row, isDeletion: false);
-        if (_head!.Site)
-            return;
-        (row.Replica, row.Expired, row.Owner) = (true, false, bucket.Owner);
-        VersionMerge.WithoutAccounts(row);
-        if (!row.DeleteMarker)
-            row.Retention ??= DefaultRetention(bucket, row);
+        if (!_head!.Site)
+            (row.Replica, row.Expired) = (true, false);
     }
 
     private void TellMerged(BucketRow bucket, VersionRow row)

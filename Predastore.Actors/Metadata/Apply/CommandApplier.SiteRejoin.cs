@@ -114,6 +114,13 @@ internal sealed partial class CommandApplier
         => _head is { Site: true } head && head.Source == head.Target
             && bucket.Links.Any(link => link.Site && _rows.Due(link.Id, row.Key, row.Slot) is not null);
 
+    // The former primary still has the ACL that was refused here.
+    private void SendBackClosed(BucketRow bucket, VersionRow row)
+    {
+        if (Intake.HasClosed(row) && SiteLinkOf(bucket) is { } link)
+            Owe(link, row, isBorn: false);
+    }
+
     private BucketRow? BucketOf(SiteNote note)
         => _rows.Bucket(note.Bucket) is { Uid: not null } row && row.Uid.Equals(note.Uid) ? row : null;
 

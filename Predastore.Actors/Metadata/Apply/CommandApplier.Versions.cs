@@ -82,6 +82,7 @@ internal sealed partial class CommandApplier
         if (row.DeleteMarker) return Refuse(ResultCode.ResultMethodNotAllowed);
         if (update.Position is not null && !update.Position.Equals(row.Position))
             return Refuse(ResultCode.ResultConflict, "the version is another one by now");
+        bool isReplica = Intake.BeginUpdate(row);
         if (update.SetRetention is { } wanted)
         {
             Retention? next = wanted.Mode == LockMode.LockNone ? null : wanted;
@@ -111,7 +112,8 @@ internal sealed partial class CommandApplier
             (row.Attributes.Acl, row.Attributes.Grants) = (update.HasAcl ? update.Acl : "", update.Grants);
         }
 
-        StampFields(bucket, row, update, before);
+        if (isReplica && !Planted.Has(PlantedBug.OwnProtectionForgotten)) ReplicaMerge.NoteLocal(row, update);
+        StampFields(bucket, row, update, before, isReplica);
         _rows.PutVersion(row);
         if (unchanged is not null) MarkChanged(bucket, unchanged, row);
         TellUpdated(bucket, row, update);
@@ -148,20 +150,15 @@ internal sealed partial class CommandApplier
         _made = NextPosition();
         row.Position = NextStamp() ?? _made;
         (row.ForeignId, row.Headers, row.Unlisted, row.Stamps) = ("", HeadersRead.HeadersFinal, false, null);
-        (row.Replica, row.Expired) = (false, IsOfLifecycle && bucket.Links.Count > 0);
+        (row.Replica, row.Local, row.Expired) = (false, null, IsOfLifecycle && bucket.Links.Count > 0);
         row.IsNull = bucket.Versioning != Versioning.Enabled;
         row.ModifiedMs = Planted.Has(PlantedBug.ModifiedGoesBack) ? TimeMs : Math.Max(CreationTimeMs, newest?.ModifiedMs ?? 0);
         if (row.Retention is { Mode: LockMode.LockNone }) row.Retention = null;
-        if (!row.DeleteMarker) row.Retention ??= DefaultRetention(bucket, row);
+        Intake.Admit(bucket, row);
 
         // The null version is read only if it can lie behind a newer one.
         InsertVersion(bucket, row, !row.IsNull ? null : newest is { IsNull: false } ? _rows.NullVersion(bucket.Id, row.Key) : newest);
     }
-
-    // A version is never dated before the previous one of its key, which a wrong clock may have dated in the future.
-    private Retention? DefaultRetention(BucketRow bucket, VersionRow row) => ObjectLocking.Default(
-        bucket,
-        row.ModifiedMs > CreationTimeMs && _rows.Cluster()!.FeatureLevel >= Feature.ClockChecks ? CreationTimeMs : row.ModifiedMs);
 
     // For links, a null version that takes the place of another is one change, and no deletion.
     private void InsertVersion(BucketRow bucket, VersionRow row, VersionRow? replaced = null)
@@ -177,6 +174,7 @@ internal sealed partial class CommandApplier
         CountVersion(bucket, row, 1);
         Track(bucket, row, 1);
         MarkNew(bucket, row, replaced);
+        _changed?.Added(bucket, row);
     }
 
     private void RemoveVersion(BucketRow bucket, VersionRow row)
@@ -190,6 +188,7 @@ internal sealed partial class CommandApplier
     {
         Track(bucket, row, -1);
         _rows.DeleteVersion(row);
+        _changed?.Erased(bucket.Dropped ? _rows.Dropped(bucket.Id)!.Name : bucket.Name, row);
         _rows.Counters().Versions--;
         CountVersion(bucket, row, -1);
         switch (row.DataCase)

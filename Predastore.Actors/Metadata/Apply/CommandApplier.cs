@@ -22,6 +22,9 @@ internal sealed partial class CommandApplier
     private readonly MetadataWriter _rows;
     private readonly Command _command;
     private readonly ulong _index;
+
+    // Null unless replication, a migration or a restore makes the changes.
+    private readonly VersionChanges? _changed;
     private uint _place;
 
     // The place in the log of the version that was made last. It is the sequencer of its events.
@@ -32,7 +35,10 @@ internal sealed partial class CommandApplier
         _rows = rows;
         _command = command;
         _index = index;
+        _changed = command.Importer is null ? null : new VersionChanges();
     }
+
+    private VersionIntake Intake => field ??= new VersionIntake(_rows, _command, CreationTimeMs, ExpiryTimeMs);
 
     private long TimeMs => _command.TimeMs;
 
@@ -74,7 +80,9 @@ internal sealed partial class CommandApplier
             rows.BootCounts++;
         else if (command.OpCase != Command.OpOneofCase.ReportSession)
             rows.Changes++;
-        CommandResult result = new CommandApplier(rows, command, index).Run();
+        var applier = new CommandApplier(rows, command, index);
+        CommandResult result = applier.Run();
+        if (applier._changed is { } changed) result.Changed.AddRange(changed.All);
         result.Index = index;
         return result;
     }
@@ -162,6 +170,7 @@ internal sealed partial class CommandApplier
             _ => throw Unknown(_index, $"command {_command.OpCase} is unknown here"),
         };
         if (result.Code == ResultCode.ResultOk) NoteForSite(result);
+        if (result.Code == ResultCode.ResultOk) ClosedSources.Follow(_rows, _command, result, LinkOf);
         if (_links is not null && result.Code == ResultCode.ResultOk) StoreLinks();
         if (_move is not null && result.Code == ResultCode.ResultOk) _rows.Put(KeySchema.Move(_move.BucketId), _move);
         if (_command.Audit is not null && result.Code == ResultCode.ResultOk) NoteChange(new IdentityTables(_rows.Now).Newest().Index, _command.Audit);

@@ -36,6 +36,18 @@ internal static class ObjectLocking
         return new Retention { Mode = rule.Mode, UntilMs = until };
     }
 
+    /// <summary>The later date and the stricter mode. One that has ended does not count; if both have, the second stays.</summary>
+    public static Retention? Stronger(Retention? one, Retention? other, long nowMs)
+        => !Active(one, nowMs) ? other : !Active(other, nowMs) ? one : new Retention
+        {
+            Mode = one!.Mode > other!.Mode ? one.Mode : other.Mode,
+            UntilMs = Math.Max(one.UntilMs, other.UntilMs),
+        };
+
+    /// <summary>True if a retention ends earlier than another, or has a weaker mode.</summary>
+    public static bool IsShorter(Retention? one, Retention? than)
+        => than is not null && (one is null || one.UntilMs < than.UntilMs || one.Mode < than.Mode);
+
     private static bool Active(Retention? retention, long nowMs) =>
         retention is { Mode: not LockMode.LockNone } && retention.UntilMs > nowMs;
 }

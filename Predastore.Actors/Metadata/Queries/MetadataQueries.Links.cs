@@ -136,6 +136,13 @@ public sealed partial class MetadataQueries
             ChecksumType = upload?.ChecksumType ?? default,
         };
 
+        if (row is not null && !link.Site)
+        {
+            row.Local = null;
+            if (ObjectAcl.IsPublic(row) && _rows.AccessOf(result.Bucket).VoidsPublicAcls)
+                ObjectAcl.Close(row);
+        }
+
         // Only a foreign store needs these, and the newest version costs a seek.
         if (result.Links.Remotes[0].Merges)
             return described;

@@ -163,6 +163,10 @@ public partial class MetadataReader(IKvView view)
     /// <summary>An event that its outbox has.</summary>
     public EventRow EventAt(string target, ulong number) => Row(KeySchema.Event(target, number), EventRow.Parser)!;
 
+    /// <summary>The effective public access block and the ownership of a bucket.</summary>
+    public BucketAccess AccessOf(BucketRow bucket) => BucketAccess.Of(
+        bucket, id => PublicAccess.Of(Row(KeySchema.Identity(IdentityType.IdentitySettings, id), IdentityRow.Parser)));
+
     /// <summary>A usage row; all zero if there is none.</summary>
     protected virtual UsageRow UsageAt(byte[] key) => Row(key, UsageRow.Parser) ?? new UsageRow { Used = new Usage() };
 

@@ -12,7 +12,7 @@ namespace Predastore.Actors.Tests.Sites;
 /// </summary>
 internal sealed class InlineStore(Bench bench, TimeProvider time) : ILinkStore, ILinkKeys
 {
-    public uint FeatureLevel => FeatureLevels.Max;
+    public uint FeatureLevel { get; set; } = FeatureLevels.Max;
 
     /// <summary>The one key of the keyring; null if it has none.</summary>
     public string? Keyring { get; set; } = "same";

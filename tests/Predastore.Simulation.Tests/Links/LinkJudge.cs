@@ -12,6 +12,7 @@ internal sealed partial class LinkJudge(SimCluster source, SimCluster target)
 {
     private readonly SortedDictionary<ulong, LinkTerms> _terms = [];
     private readonly List<LinkTerms> _allTerms = [];
+    private readonly OwnProtection _protection = new();
 
     // Up to this log index of the source, the target took no deletions.
     private ulong _keptUntil;
@@ -27,6 +28,7 @@ internal sealed partial class LinkJudge(SimCluster source, SimCluster target)
         else
         {
             NoteTarget(applied);
+            _protection.Observe(applied);
         }
 
         List<InletRow> inlets = target.Rows.Inlets();

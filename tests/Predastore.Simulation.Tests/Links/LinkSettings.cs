@@ -89,7 +89,8 @@ internal sealed record LinkSettings(
             PlantedBug.NoFloor or PlantedBug.NoGrave => [LinkTrouble.Late, LinkTrouble.Doubles],
             PlantedBug.ClockNotRaised => [LinkTrouble.Clocks, LinkTrouble.TargetClients],
             PlantedBug.NewTargetNotWalked => [LinkTrouble.Restores],
-            PlantedBug.LinkIgnoresLock or PlantedBug.RetentionByLastWrite => [LinkTrouble.TargetClients],
+            PlantedBug.LinkIgnoresLock or PlantedBug.RetentionByLastWrite or PlantedBug.OwnProtectionForgotten
+                => [LinkTrouble.TargetClients],
             PlantedBug.LinkedMarkerExpiredEarly => [LinkTrouble.Lifecycle, LinkTrouble.Loss, LinkTrouble.Keys],
             PlantedBug.PendingVersionExpired => [LinkTrouble.Lifecycle],
             PlantedBug.ReplacedNullForgotten => [LinkTrouble.Cuts],

@@ -78,7 +78,7 @@ internal static class MergeLaws
     private static string Rows(SimCluster cluster) => string.Concat(
         cluster.Answer(new Query { ListVersions = new ListVersions { Bucket = Bucket, AllVersions = true, Limit = 1_000 } })
             .Entries
-            .Select(
-                entry => new VersionRow(entry.Version) { BucketId = 0, Replica = false, Size = 0, Parts = 0, InnerSeal = null })
+            .Select(entry => new VersionRow(entry.Version) { BucketId = 0, Replica = false, Local = null })
+            .Select(row => new VersionRow(row) { Size = 0, Parts = 0, InnerSeal = null })
             .Select(Brief.Of));
 }

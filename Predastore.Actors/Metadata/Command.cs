@@ -1,0 +1,18 @@
+namespace Predastore.Actors.Metadata;
+
+/// <content>Where the versions of a command come from.</content>
+public sealed partial class Command
+{
+    /// <summary>The head of the replication request that this command carries out; null for none.</summary>
+    internal LinkHead? IncomingLink => MergeOffer?.Head ?? PutVersion?.Link ?? CompleteUpload?.Link;
+
+    /// <summary>What adds, changes or erases versions here without a request of a client; null for other commands.</summary>
+    internal string? Importer => this switch
+    {
+        { IncomingLink: not null } or { ChangeSite: not null } => VersionAudit.Replication,
+        { PutVersion.Fill: not null } or { MergeListing: not null } or { ChangeMove: not null } => VersionAudit.Migration,
+        { PutVersion.Merge: true } or { CompleteUpload.Merge: not null } => VersionAudit.Restore,
+        { Audit.IsOfAdministrator: true, OpCase: OpOneofCase.PutVersion or OpOneofCase.CompleteUpload } => VersionAudit.Restore,
+        _ => null,
+    };
+}
