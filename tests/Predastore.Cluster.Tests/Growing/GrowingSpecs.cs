@@ -23,6 +23,26 @@ public sealed class GrowingSpecs : IDisposable
         _server.Variables["S3D_BUCKETS"] = Workload.Bucket;
     }
 
+    /// <summary>Short enough for every run.</summary>
+    [Fact]
+    public async Task Grow_finish_should_let_three_hosts_survive_the_loss_of_the_first()
+    {
+        await _server.StartAsync(_server["data"]);
+        _load.Use(_server.Client());
+        await _load.DuringAsync(() => _load.AckedAsync(30));
+        await _hosts.MakeAsync(
+            _server.Variables, "grow", "--server", _server["data"], "--as", _hosts[1], "--host", _hosts[2], _hosts[3]);
+        await _server.Process.KillAsync();
+
+        _hosts.Start(1, 2, 3);
+        await _hosts.FinishAsync("2+1");
+        await SettledAsync(data: 2, parity: 1);
+        await _hosts.KillAsync(1);
+        await _hosts.ReadyAsync(2);
+        _load.Use(_hosts.Client(2), _hosts.Client(3));
+        await _load.CheckAsync("three hosts, the first one killed");
+    }
+
     [SkippableFact]
     public async Task One_disk_should_grow_to_three_hosts_and_to_five()
     {
@@ -89,9 +109,12 @@ public sealed class GrowingSpecs : IDisposable
         {
             await _hosts.FinishAsync($"{data}+{parity}");
             await _load.AckedAsync(100);
-            await _hosts.UntilAsync("nothing is left to do", status => (status.Ring.Data, status.Ring.Parity) == (data, parity)
-                && status is { Health: ClusterHealth.Ok, Maintenance.Work: [], Redundancy.Levels: [var worst, ..] }
-                && worst.Hosts == parity);
+            await SettledAsync(data, parity);
         });
     }
+
+    private Task SettledAsync(int data, int parity)
+        => _hosts.UntilAsync("nothing is left to do", status => (status.Ring.Data, status.Ring.Parity) == (data, parity)
+            && status is { Health: ClusterHealth.Ok, Maintenance.Work: [], Redundancy.Levels: [var worst, ..] }
+            && worst.Hosts == parity);
 }
