@@ -1,3 +1,4 @@
+using System.Text;
 using Predastore.Actors.Metadata.Storage;
 
 namespace Predastore.Actors.Metadata;
@@ -7,7 +8,9 @@ public sealed partial class ReplicationFlags
 {
     /// <summary>Names of job cursors. They are stored, so they never change.</summary>
     internal const string ContactName = "site-contact", OutdatedName = "site-outdated", UnverifiedName = "site-unverified",
-        RejoinedName = "site-rejoined", HeldLinksName = "links-held";
+        RejoinedName = "site-rejoined", HeldLinksName = "links-held", DifferencesPrefix = "site-differs ";
+
+    private const int DifferencesMax = 256;
 
     /// <summary>Tells one safety hold from the next, so that a flag in a backup does not count after its restore.</summary>
     internal static string IdOfHold(QueryResult result) => result.Holds is { PausesJobs: true } holds
@@ -20,12 +23,16 @@ public sealed partial class ReplicationFlags
 
     internal static ReplicationFlags Read(MetadataReader rows)
     {
-        return new ReplicationFlags
+        var flags = new ReplicationFlags
         {
             Contact = rows.JobCursor(ContactName),
             Outdated = rows.JobCursor(OutdatedName),
             Unverified = rows.JobCursor(UnverifiedName),
             Rejoined = rows.JobCursor(RejoinedName),
         };
+        byte[] prefix = KeySchema.JobCursor(DifferencesPrefix);
+        foreach ((byte[] key, byte[] value) in rows.Page(prefix, [], DifferencesMax))
+            flags.Differences[Encoding.UTF8.GetString(key.AsSpan(prefix.Length))] = Encoding.UTF8.GetString(value);
+        return flags;
     }
 }

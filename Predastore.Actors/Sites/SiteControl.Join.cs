@@ -14,12 +14,14 @@ public sealed partial class SiteControl
     /// <summary>Makes a remote the standby of this cluster, and gives it a key for the way back.</summary>
     /// <param name="remote">Its name. Its key is that of a site.</param>
     /// <param name="wayBack">Name, address, region and CA of this cluster, as the standby will store them.</param>
-    /// <param name="allowsDifferences">True if the cluster files may differ in all but the accounts.</param>
+    /// <param name="allowsDifferences">
+    /// True if the cluster files may differ in all but the accounts. Joined sites accept their present differences.
+    /// </param>
     /// <param name="cancel">Ends the wait.</param>
     public async Task JoinAsync(string remote, RemoteRow wayBack, bool allowsDifferences, CancellationToken cancel)
     {
         SiteView view = await parts.ReadAsync(new GetSite(), cancel).ConfigureAwait(false);
-        if (view.Row.Role == SiteRole.SitePrimary && view.Row.Remote == remote && view.Row.Era == 1)
+        if (view.Row.Role == SiteRole.SitePrimary && view.Row.Remote == remote && (view.Row.Era == 1 || allowsDifferences))
         {
             if (wayBack.Proxy is not null)
             {
@@ -29,6 +31,8 @@ public sealed partial class SiteControl
 
             // This refuses if the standby has been replaced since.
             await AskAsync(() => parts.CallAsync(view, new SiteCall(), cancel)).ConfigureAwait(false);
+            if (allowsDifferences)
+                await AcceptDifferencesAsync(cancel).ConfigureAwait(false);
             return;
         }
 
@@ -48,7 +52,7 @@ public sealed partial class SiteControl
         {
             offer.WayBack = new RemoteRow(wayBack) { KeyId = key.Id, Secret = key.Secret, Deletes = true };
             offer.WayBack.Rewrap(secrets.Export);
-            offer.Facts.AddRange(parts.Facts().Select(fact => new Pair { Name = fact.Key, Value = secrets.MarkOf(fact.Value) }));
+            offer.Facts.AddRange(_comparison.Marks(secrets));
         }
 
         SiteAnswer answer;
@@ -68,6 +72,8 @@ public sealed partial class SiteControl
         await parts.AllowContactAsync(view, cancel).ConfigureAwait(false);
         var lead = new JoinSite { Remote = remote, Peer = answer.State, SessionKey = Wrapped(Random(32)) };
         await parts.ChangeAsync(view, new ChangeSite { Lead = lead }, cancel).ConfigureAwait(false);
+        if (allowsDifferences)
+            await AcceptDifferencesAsync(cancel).ConfigureAwait(false);
     }
 
     private static byte[] Random(int count)
@@ -75,6 +81,14 @@ public sealed partial class SiteControl
         byte[] bytes = new byte[count];
         Entropy.Fill(bytes);
         return bytes;
+    }
+
+    private async Task AcceptDifferencesAsync(CancellationToken cancel)
+    {
+        SiteView view = await parts.ReadAsync(new GetSite(), cancel).ConfigureAwait(false);
+        if (await AskAsync(() => _comparison.CompareAsync(view, accepts: true, cancel)).ConfigureAwait(false) is { } left
+            && left.Names.Any(SiteParts.IsAccount))
+            throw new SiteException($"The accounts of two sites must not differ. {left.Warning()}");
     }
 
     private async Task<RemoteRow> FindAsync(string name, CancellationToken cancel)

@@ -5,7 +5,9 @@ using Predastore.Actors.Replication;
 namespace Predastore.Actors.Sites;
 
 /// <summary>How a switch is begun.</summary>
-/// <param name="Force">Also with open multipart uploads, or a standby that lacks targets or remotes, or is unverified.</param>
+/// <param name="Force">
+/// Also with open multipart uploads, or a standby that lacks targets or remotes, has other settings, or is unverified.
+/// </param>
 /// <param name="Seconds">Writes are refused for at most this long. Then the switch is given up.</param>
 public sealed record SiteSwitch(bool Force = false, uint Seconds = 60);
 
@@ -15,6 +17,8 @@ public sealed record SiteSwitch(bool Force = false, uint Seconds = 60);
 /// </summary>
 public sealed partial class SiteControl(SiteParts parts)
 {
+    private readonly SiteComparison _comparison = new(parts);
+
     /// <summary>The site with its progress and its needs.</summary>
     public Task<SiteView> ReadAsync(CancellationToken cancel)
         => parts.ReadAsync(new GetSite { Progress = true, Needs = true }, cancel);
@@ -63,7 +67,7 @@ public sealed partial class SiteControl(SiteParts parts)
     /// <summary>Makes this site a cluster of its own, which takes writes. It needs no answer of the other one.</summary>
     public Task LeaveAsync(CancellationToken cancel) => ChangeAsync(new ChangeSite { Leave = true }, cancel);
 
-    private static async Task<SiteAnswer> AskAsync(Func<Task<SiteAnswer>> call)
+    private static async Task<T> AskAsync<T>(Func<Task<T>> call)
     {
         try
         {
@@ -130,6 +134,9 @@ public sealed partial class SiteControl(SiteParts parts)
             return "The standby is too far behind. Wait until 's3d admin site status' shows that it has caught up.";
         if (asked.Force)
             return null;
+        if ((await AskAsync(() => _comparison.CompareAsync(view, accepts: false, cancel)).ConfigureAwait(false))?.Warning()
+            is { } differences)
+            return $"{differences} To switch anyway, add --force.";
         if (view.Progress.Uploads > 0)
             return $"Open multipart uploads: {view.Progress.Uploads}. They must begin anew after a switch. Wait, or add --force.";
 

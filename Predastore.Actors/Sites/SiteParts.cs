@@ -17,11 +17,17 @@ public sealed record SiteParts(
     /// <summary>Two sites must never differ in facts whose names begin so.</summary>
     public const string AccountFact = "account ";
 
-    /// <summary>What only the cluster file holds, by names that people understand. A join compares it.</summary>
+    /// <summary>The names of the facts about root keys begin so.</summary>
+    public const string RootKeyFact = "root key ";
+
+    /// <summary>What only the cluster file holds, as this node uses it, by names that people understand.</summary>
     public Func<IReadOnlyDictionary<string, string>> Facts { get; init; } = static () => new Dictionary<string, string>();
 
     /// <summary>The account that owns lost-and-found buckets.</summary>
     public string Administrator { get; init; } = "";
+
+    /// <summary>The number of this node.</summary>
+    public string Node { get; init; } = "1";
 
     internal long NowMs => Time.GetUtcNow().ToUnixTimeMilliseconds();
 
@@ -30,6 +36,8 @@ public sealed record SiteParts(
         long readMs = NowMs;
         return SiteView.Of(await Store.QueryAsync(new Query { GetSite = query }, cancel).ConfigureAwait(false), readMs);
     }
+
+    internal static bool IsAccount(string fact) => fact.StartsWith(AccountFact, StringComparison.Ordinal);
 
     /// <summary>Takes a step, unless the era has changed since the view was read.</summary>
     /// <exception cref="SiteException">It is refused.</exception>

@@ -38,10 +38,8 @@ public sealed partial class SiteReceiver
 
     private void Compare(SiteOffer offer, SiteSecrets secrets)
     {
-        HashSet<(string Name, string Mark)> differing = [.. parts.Facts().Select(fact => (fact.Key, secrets.MarkOf(fact.Value)))];
-        differing.SymmetricExceptWith(offer.Facts.Select(fact => (fact.Name, fact.Value)));
-        string[] names = [.. differing.Select(fact => fact.Name).Distinct().Order(StringComparer.Ordinal)];
-        bool ofAccounts = names.Any(name => name.StartsWith(SiteParts.AccountFact, StringComparison.Ordinal));
+        string[] names = _comparison.Differing(offer.Facts, secrets);
+        bool ofAccounts = names.Any(SiteParts.IsAccount);
         if (names.Length == 0 || (offer.AllowsDifferences && !ofAccounts))
             return;
 

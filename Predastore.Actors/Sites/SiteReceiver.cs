@@ -13,6 +13,8 @@ public sealed partial class SiteReceiver(SiteParts parts)
 {
     private const int PieceBytesMax = 192 << 10;
 
+    private readonly SiteComparison _comparison = new(parts);
+
     /// <summary>Answers a call whose signature was checked. A refusal is in the answer.</summary>
     /// <exception cref="StoreException">This cluster does not answer.</exception>
     public async Task<LinkAnswer> AnswerAsync(LinkKeyRow key, SiteCall call, CancellationToken cancel)
@@ -27,6 +29,14 @@ public sealed partial class SiteReceiver(SiteParts parts)
         {
             var query = new GetSite { HistoryKey = key.Id };
             SiteView view = await parts.ReadAsync(query, cancel).ConfigureAwait(false);
+
+            // A comparison changes no role.
+            if (call.Compare is not null)
+            {
+                FactsAnswer? compared = await _comparison.AnswerAsync(view, key, call, cancel).ConfigureAwait(false);
+                return new LinkAnswer { Site = new() { State = view.State, TracksHistory = view.HasLevel, Compared = compared } };
+            }
+
             await new CallerChecks(parts, view, cancel).RequireNoCloneAsync(call.From).ConfigureAwait(false);
             if (await parts.MeetAsync(view, call.From, cancel).ConfigureAwait(false))
                 view = await parts.ReadAsync(query, cancel).ConfigureAwait(false);

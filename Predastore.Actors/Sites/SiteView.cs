@@ -76,6 +76,8 @@ public sealed record SiteView(QueryResult Result, long ReadMs)
             if (Row.Leads && !IsRestored && Progress.Paused > 0)
                 yield return $"Buckets whose replication to the standby is paused: {Progress.Paused}. "
                     + "'s3d admin replication resume' ends the pause.";
+            if (Row.Role != SiteRole.SiteNone && SiteDifference.All(this).Warning() is { } differences)
+                yield return differences;
             foreach (string warning in RecoveryWarnings.Of(this).Concat(Page.Needs))
                 yield return warning;
         }

@@ -175,6 +175,7 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
             yield return job;
         yield return _buckets.Job;
         yield return door.Site!.WatchJob(() => _node.IsReady);
+        yield return door.Site.ComparisonJob;
         if (_node.LeaderRows is not null)
             yield return door.Site.Sender.Job;
         if (_certificate is not null)
@@ -183,8 +184,10 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
             yield return new NatsDoor(nats, door.Inner, LinkBase(), _loggers.CreateLogger<NatsDoor>()).Job;
     }
 
-    private SiteOptions SiteOptions() => new(_node.Store, () => SiteFacts.Of(_file.Now), _file.Now.Auths[0].AccountId)
+    // A node serves with the keys and settings that it has started with, whatever its file says by now.
+    private SiteOptions SiteOptions() => new(_node.Store, () => SiteFacts.Of(Options.Cluster), _file.Now.Auths[0].AccountId)
     {
+        Node = _node.Node,
         Address = LinkBase,
         Authority = () => Options is { Certificate: null, Tls.CaFile: var ca } ? PemText.Read(ca) : null,
     };

@@ -18,7 +18,7 @@ internal static class SiteFacts
         foreach (AuthEntry auth in file.Auths)
         {
             facts[SiteParts.AccountFact + auth.AccountId] = auth.CanonicalId;
-            facts[$"root key {auth.AccessKeyId}"] = $"{auth.AccountId} {auth.IsAdmin} {auth.SecretAccessKey}";
+            facts[SiteParts.RootKeyFact + auth.AccessKeyId] = $"{auth.AccountId} {auth.IsAdmin} {auth.SecretAccessKey}";
         }
 
         return facts;

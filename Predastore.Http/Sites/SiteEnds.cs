@@ -21,6 +21,9 @@ public sealed class SiteEnds
 
     public SiteSender Sender { get; }
 
+    /// <inheritdoc cref="SiteComparison.Job"/>
+    public Job ComparisonJob => new SiteComparison(_parts).Job;
+
     /// <summary>
     /// Asks the other site as soon as the node is ready, so that no client has to wait for that. It then watches the role.
     /// </summary>

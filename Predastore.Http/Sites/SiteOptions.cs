@@ -1,3 +1,4 @@
+using System.Globalization;
 using Predastore.Actors.Objects;
 using Predastore.Actors.Sites;
 using Predastore.Http.Links;
@@ -17,11 +18,15 @@ public sealed record SiteOptions(ILinkStore Store, Func<IReadOnlyDictionary<stri
     /// <summary>The CA of the certificate at that address, in PEM; null for the authorities of the system.</summary>
     public Func<string?> Authority { get; init; } = static () => null;
 
+    /// <summary>The number of this node.</summary>
+    public uint Node { get; init; } = 1;
+
     internal SiteParts PartsOf(Gate gate)
         => new(Store, gate.Masters, new LinkKeys(gate.Keyring, gate.Masters), new LinkPeers(gate.Masters, gate.Time).Of,
             gate.Time)
         {
             Facts = Facts,
+            Node = Node.ToString(CultureInfo.InvariantCulture),
             Administrator = Administrator,
         };
 }

@@ -40,7 +40,9 @@ public static class SiteActions
 /// <param name="Address">Where the standby reaches this cluster. The default is its public URL, or this node.</param>
 /// <param name="Ca">The CA of the certificate there, in PEM. The default is that of this cluster.</param>
 /// <param name="PlainHttp">Allows an address with http://.</param>
-/// <param name="AllowDifferences">The cluster files may differ in region, domains, root keys and Vault.</param>
+/// <param name="AllowDifferences">
+/// The cluster files may differ in region, domains, root keys and Vault. Joined sites accept their present differences.
+/// </param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record SiteJoin(
     string? Remote = null, string? Address = null, string? Ca = null, bool PlainHttp = false, bool AllowDifferences = false)
@@ -52,7 +54,8 @@ public sealed record SiteJoin(
 
 /// <summary>Begins or cancels a switch.</summary>
 /// <param name="Force">
-/// Also if multipart uploads are open, the standby lacks targets of events or remotes, or it may hold deleted objects.
+/// Also if multipart uploads are open, the standby lacks targets of events or remotes, it may hold deleted objects, or the
+/// sites differ in root keys or settings.
 /// </param>
 /// <param name="DrainSeconds">If the standby does not have everything by then, the primary takes writes again.</param>
 /// <param name="Cancel">Gives up the switch that is under way.</param>

@@ -47,7 +47,7 @@ public sealed partial class FuzzSpecs
         pair.Upgrade();
         SiteParts[] parts = [.. new[] { pair.East, pair.West }.Select(
             site => site.Parts with { Open = remote => line.Around(site.Parts.Open(remote)) })];
-        Job[] jobs = [.. parts.Select(one => new SiteSender(one).Job)];
+        Job[] jobs = [.. parts.SelectMany(one => new[] { new SiteSender(one).Job, new SiteComparison(one).Job })];
         (SiteControl east, SiteControl west) = (new(parts[0]), new(parts[1]));
         pair.East.Make("plain");
         pair.East.Make("locked", isLocked: true);
@@ -79,7 +79,12 @@ public sealed partial class FuzzSpecs
             {
                 pair.Time.Advance(TimeSpan.FromSeconds(1));
                 foreach (Job job in jobs)
-                    await RefusableAsync(job.Round(new JobRound(CancellationToken.None)));
+                {
+                    Task round = job.Round(new JobRound(CancellationToken.None));
+                    if (await Record.ExceptionAsync(() => round) is { } error && !job.Tolerates(error))
+                        await round;
+                }
+
                 await RefusableAsync(pair.East.SendObjectsAsync());
                 await RefusableAsync(pair.West.SendObjectsAsync());
             }

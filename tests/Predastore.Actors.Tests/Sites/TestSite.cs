@@ -177,7 +177,9 @@ internal sealed class TestSite : ILinkPeer, IDisposable
     /// <summary>What the door does, with the key of the site.</summary>
     public Task<LinkAnswer> CallAsync(LinkRequest request, Stream? body, CancellationToken cancel)
     {
-        LinkKeyRow key = Bench.Ask(new Query { ListLinkKeys = new ListLinkKeys() }).Links.Keys.Single();
+        if (Bench.Ask(new Query { ListLinkKeys = new ListLinkKeys() }).Links.Keys.SingleOrDefault() is not { } key)
+            throw new LinkException(LinkFault.Denied, "The key is revoked.");
+
         return request.Site is { } call
             ? new SiteReceiver(Parts).AnswerAsync(key, call, cancel)
             : new LinkReceiver(Store, Store).AnswerAsync(key, request, body ?? Stream.Null, cancel);

@@ -32,7 +32,9 @@ internal static class SiteCommands
         Option<string> ca = Flag("--ca", "FILE", "The CA of the certificate there, in PEM. The default is that of this cluster.");
         Option<bool> plain = MoveFlags.Switch("--plain-http", "Allow an address with http://.");
         Option<bool> differences = MoveFlags.Switch(
-            "--allow-differences", "Join although region, domains, root keys or Vault differ between the cluster files.");
+            "--allow-differences",
+            "Join although region, domains, root keys or Vault differ between the cluster files. "
+            + "If the sites are joined already, accept their present differences.");
         var proxy = new ProxyFlags("The proxy through which the standby reaches this cluster.");
         Option[] options = [remote, address, ca, plain, .. proxy.Options, differences];
         return SiteTalk.Command(context, SiteActions.Join, options, async (talk, flags) =>
@@ -49,7 +51,7 @@ internal static class SiteCommands
         Option<bool> force = MoveFlags.Switch(
             "--force",
             "Switch although multipart uploads are open, the standby lacks targets of events or remotes, "
-            + "or it was restored and may hold deleted objects.");
+            + "it was restored and may hold deleted objects, or the sites differ in root keys or settings.");
         Option<uint> seconds = new("--drain-seconds")
         {
             Description = "Take writes again if the standby does not have everything after this time.",
