@@ -35,7 +35,7 @@ public static class CommandLevel
             [Feature.Links, .. command.MergeOffer.Items.Select(item => Highest(Of(item.Version), Of(item.Removed)))]),
         Op.RecordClock => Feature.ClockChecks,
         Op.MarkRollback => Feature.RollbackDetection,
-        Op.ChangeSite => command.ChangeSite.HasResign ? Feature.RollbackDetection : Feature.Sites,
+        Op.ChangeSite => Of(command.ChangeSite),
         Op.ChangeHistory => Feature.RollbackDetection,
         Op.PutRemote => Highest(Feature.Moves, From(Feature.RemoteOptions, command.PutRemote.HasOptions)),
         Op.RemoveRemote or Op.ChangeMove or Op.MergeListing => Feature.Moves,
@@ -86,6 +86,13 @@ public static class CommandLevel
         From(Feature.FullComparisons, change.Compared is { } range
             && (range.Skipped is not null || range.Findings.Any(one => one is not { Outrank: null, Displaced: null }))));
 
+    private static uint Of(ChangeSite change) => Highest(
+    [
+        change.HasResign ? Feature.RollbackDetection : Feature.Sites,
+        .. (change.Piece?.Page?.Items ?? []).SelectMany(setting => setting.Bucket?.Documents.Keys ?? [])
+            .Select(name => DocumentLevels.Buckets.GetValueOrDefault(name)),
+    ]);
+
     private static uint OfDocuments(IEnumerable<string> names, IReadOnlyDictionary<string, uint>? settings)
         => Highest([.. names.Select(name => DocumentLevels.OfBucket(name, settings))]);
 
@@ -122,6 +129,7 @@ public static class CommandLevel
     [
         From(Feature.ProviderCa, !row.Ca.IsEmpty),
         Of(row.Kind),
+        From(Feature.StoreAcls, row is { Kind: IdentityType.IdentitySettings, Id: StoreSettings.Id }),
         From(Feature.SessionFacts,
             row is { SessionsFromMs: not 0, Kind: IdentityType.IdentityKey or IdentityType.IdentitySettings }),
         .. row.Documents.Keys.Select(DocumentLevels.OfIdentity),

@@ -15,7 +15,8 @@ public readonly record struct PublicAccess(bool BlocksAcls, bool IgnoresAcls, bo
     /// <summary>What applies to a bucket on top of its own block. The gateway, replication and restores all ask here.</summary>
     /// <param name="bucket">The bucket.</param>
     /// <param name="settings">The block in the settings row with an id.</param>
-    public static PublicAccess Inherited(BucketRow bucket, Func<string, PublicAccess> settings) => settings(bucket.Owner);
+    public static PublicAccess Inherited(BucketRow bucket, Func<string, PublicAccess> settings)
+        => settings(bucket.Owner).Or(settings(StoreSettings.Id));
 
     /// <summary>The ids of the settings rows that <see cref="Inherited"/> asks for.</summary>
     public static IReadOnlyList<string> SettingsOf(BucketRow bucket)

@@ -122,6 +122,9 @@ public sealed record NodeOptions
     /// <summary>Finds more buckets to create while the node runs; null if only the cluster file has some.</summary>
     public Func<IEnumerable<BucketEntry>>? FindBuckets { get; init; }
 
+    /// <summary>True to switch on the store-wide setting for public ACLs before the node is ready.</summary>
+    public bool IgnoresPublicAcls { get; init; }
+
     /// <summary>Makes the job that looks after the files of <c>s3d server</c>; null for a node of a cluster.</summary>
     public Func<ClusterNode, Job>? StoreJob { get; init; }
 

@@ -4,11 +4,15 @@ using Predastore.Actors.Hosting;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
 using Predastore.Host.Config;
+using Predastore.Http.Admin.Exposure;
 using Predastore.Http.Settings;
 
 namespace Predastore.Host.Nodes;
 
-/// <summary>Creates the buckets of the cluster file once the node is ready. A bucket that exists stays as it is.</summary>
+/// <summary>
+/// Creates the buckets of the cluster file once the node is ready. A bucket that exists stays as it is. Before that, it stores
+/// the setting for public ACLs that <c>s3d server</c> was given.
+/// </summary>
 internal sealed partial class FileBuckets(NodeOptions options, IObjectStore store, Func<bool> isReady, ILogger log)
 {
     private static readonly TimeSpan ReadyPoll = TimeSpan.FromMilliseconds(50), Retry = TimeSpan.FromSeconds(5);
@@ -16,8 +20,9 @@ internal sealed partial class FileBuckets(NodeOptions options, IObjectStore stor
 
     private readonly Queue<BucketEntry> _left = new(options.Cluster.Buckets);
     private HashSet<BucketEntry> _found = [];
+    private bool _mustIgnoreAcls = options.IgnoresPublicAcls;
 
-    private volatile bool _isDone = options is { Cluster.Buckets.Count: 0, FindBuckets: null };
+    private volatile bool _isDone = options is { Cluster.Buckets.Count: 0, FindBuckets: null, IgnoresPublicAcls: false };
 
     /// <summary>True once all of them are there.</summary>
     public bool IsDone => _isDone;
@@ -30,6 +35,8 @@ internal sealed partial class FileBuckets(NodeOptions options, IObjectStore stor
         if (!isReady())
             return;
         round.Pause = Retry;
+        if (_mustIgnoreAcls)
+            await IgnoreAclsAsync(round.Cancel);
         HashSet<BucketEntry> found = [.. options.FindBuckets?.Invoke() ?? []];
         foreach (BucketEntry fresh in found.Except(_found))
             _left.Enqueue(fresh);
@@ -60,6 +67,20 @@ internal sealed partial class FileBuckets(NodeOptions options, IObjectStore stor
 
         (_isDone, round.IsLast, round.Pause) = (true, options.FindBuckets is null, FindEvery);
     }
+
+    // If the metadata does not answer, the round fails and the node stays unready.
+    private async Task IgnoreAclsAsync(CancellationToken cancel)
+    {
+        if (store.FeatureLevel < Feature.StoreAcls)
+            LogAclsNotSet(log, "it needs 's3d admin upgrade finish', and then a restart");
+        else if (await PublicAclSettings.SetStoreAsync(store, ignores: true, new AuditRow { Who = "S3D_PUBLIC_ACLS" }, cancel)
+            is { Code: not ResultCode.ResultOk } refused)
+            LogAclsNotSet(log, refused.Code == ResultCode.ResultReadOnly ? "set it at the primary site" : $"{refused.Code}");
+        _mustIgnoreAcls = false;
+    }
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "S3D_PUBLIC_ACLS has no effect, and public ACLs are honoured: {Reason}")]
+    private static partial void LogAclsNotSet(ILogger log, string reason);
 
     [LoggerMessage(Level = LogLevel.Information,
         Message = "This site is not the primary, so it ignores bucket {Bucket} of the cluster file")]

@@ -3,6 +3,7 @@ using Predastore.Host.Events;
 using Predastore.Host.Files;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Events;
+using Predastore.Http.Admin.Exposure;
 using Predastore.Http.Admin.Quotas;
 using Predastore.Http.Admin.Replication;
 using Predastore.Http.Admin.Users;
@@ -20,6 +21,7 @@ internal static class NodeAdmin
     public static AdminActions Of(CurrentFile current, ClusterNode node, Gate gate, LiveTraffic traffic, SiteOptions site) => new(
     [
         .. new IdentityAdmin(gate, current.Now.Auths[0].AccountId).Actions(),
+        .. new PublicAccessAdmin(gate, new MinioOrigins(gate)).Actions(),
         .. new QuotaAdmin(gate).Actions(),
         .. Events(gate, node).Actions(),
         .. new RemoteAdmin(gate).Actions(),

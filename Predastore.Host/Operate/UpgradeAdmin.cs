@@ -1,3 +1,4 @@
+using Predastore.Actors.Metadata;
 using Predastore.Actors.Nodes;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Upgrades;
@@ -7,6 +8,9 @@ namespace Predastore.Host.Operate;
 /// <summary>Feature levels for the operator, who decides when an upgrade is final.</summary>
 internal sealed class UpgradeAdmin(ClusterNode node)
 {
+    private const string RepairAdvice = " Now run 's3d admin public-access repair'. It finds access that migrations, imports and "
+        + "replication of older versions left open.";
+
     public IEnumerable<AdminAction> Actions() =>
     [
         UpgradeActions.Status.By(StatusAsync),
@@ -26,7 +30,9 @@ internal sealed class UpgradeAdmin(ClusterNode node)
         UpgradeCheck after = await node.Levels.CheckUpgradeAsync(cancel);
         return Show(after) with
         {
-            Message = $"The upgrade is finished: the cluster has feature level {after.Level} now. No node can go back to a version that does not serve it.",
+            Message = $"The upgrade is finished: the cluster has feature level {after.Level} now. "
+                + "No node can go back to a version that does not serve it."
+                + (before.Level < Feature.StoreAcls ? RepairAdvice : ""),
         };
     }
 

@@ -42,6 +42,9 @@ internal sealed record ServerSettings
 
     public required Uri? PublicUrl { get; init; }
 
+    /// <summary>False leaves the stored setting as it is.</summary>
+    public bool IgnoresPublicAcls { get; private init; }
+
     /// <summary>What has no effect, and what is unsafe.</summary>
     public IReadOnlyList<string> Warnings { get; private init; } = [];
 
@@ -64,6 +67,7 @@ internal sealed record ServerSettings
             MasterKeyFiles = KeyFilesOf(flags, variables),
             Region = RegionOf(variables.Find("S3D_REGION", "MINIO_SITE_REGION", "MINIO_REGION_NAME", "MINIO_REGION")),
             Buckets = [.. buckets?.Words.Select(word => ServerWords.Bucket(word, buckets)) ?? []],
+            IgnoresPublicAcls = IgnoresAcls(variables.Find("S3D_PUBLIC_ACLS")),
             Domains = DomainsOf(variables.Find("S3D_DOMAINS", "MINIO_DOMAIN")),
             CorsOrigins = origins is null
                 ? null
@@ -119,6 +123,11 @@ internal sealed record ServerSettings
         return files.Contains("") ? throw new StartupException("--encryption-key-file is empty; name a file", ExitCode.Usage)
             : [.. files.Select(Path.GetFullPath)];
     }
+
+    // A start never opens what an administrator has closed.
+    private static bool IgnoresAcls(Given? given) => given is null or { Text: "ignore" }
+        ? given is not null
+        : throw given.Wrong("write ignore, or leave it out; 's3d admin public-access set --acls honour' switches it off");
 
     private static string? RegionOf(Given? given) => given is null || ResourceName.IsValidRegion(given.Text)
         ? given?.Text

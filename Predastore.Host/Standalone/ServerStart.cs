@@ -142,6 +142,7 @@ internal sealed record ServerStart(
             S3 = certificate is null ? null : settings.Address,
             S3Plain = certificate is null ? settings.Address : null,
             Console = settings.Console,
+            IgnoresPublicAcls = settings.IgnoresPublicAcls,
             IsConsolePlain = certificate is null,
             Certificate = certificate,
             // A load balancer has no other node to go to.

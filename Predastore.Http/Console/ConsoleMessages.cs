@@ -28,6 +28,13 @@ internal sealed record SignInRefusal(string Error, string Message);
 /// <summary>Asks which of some buckets of the caller's account let everybody in.</summary>
 internal sealed record PublicQuestion(IReadOnlyList<string> Buckets);
 
+/// <summary>Asks what everybody can reach in some buckets of the caller's account, and why.</summary>
+/// <param name="Deep">True to read the ACLs of more objects, of one bucket.</param>
+internal sealed record ExposureQuestion(IReadOnlyList<string> Buckets, bool Deep = false);
+
+/// <param name="Access">public, private or unknown.</param>
+internal sealed record ExposureAnswer(string Name, string Access, IReadOnlyList<string> Reasons);
+
 /// <summary>Who signed a request.</summary>
 /// <param name="User">Null for the root of an account and for a role.</param>
 /// <param name="IsAdmin">True if the key manages the cluster.</param>
@@ -59,6 +66,8 @@ internal sealed record PolicyProblem(int Line, int Column, string Message, bool 
 [JsonSerializable(typeof(SignInEnd))]
 [JsonSerializable(typeof(SignInRefusal))]
 [JsonSerializable(typeof(PublicQuestion))]
+[JsonSerializable(typeof(ExposureQuestion))]
+[JsonSerializable(typeof(ExposureAnswer[]))]
 [JsonSerializable(typeof(ConsoleCaller))]
 [JsonSerializable(typeof(RightsQuestion))]
 [JsonSerializable(typeof(FoldersQuestion))]

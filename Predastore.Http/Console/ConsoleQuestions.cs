@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Microsoft.AspNetCore.Http;
 using Predastore.Actors.Metadata;
+using Predastore.Http.Admin.Exposure;
 using Predastore.Http.Auth;
 using Predastore.Http.Policies;
 using Predastore.Http.Protocol;
@@ -42,7 +43,11 @@ internal sealed class ConsoleQuestions(Gate gate)
             "folders" => WriteAsync(await FoldersAsync(caller, isSecure, Read(body, json.FoldersQuestion).Bucket, cancel), json.StringArray),
             "policy" => WriteAsync(Check(Read(body, json.PolicyQuestion)), json.PolicyProblemArray),
             "public" => WriteAsync(await PublicAsync(caller, Read(body, json.PublicQuestion).Buckets, cancel), json.StringArray),
-            _ => throw S3Error.InvalidRequest.Because("There is no such question. There are: caller, refused, folders, policy, public."),
+            "exposure" => WriteAsync(
+                await new VisibleExposure(gate, caller, http).OfAsync(Read(body, json.ExposureQuestion), cancel),
+                json.ExposureAnswerArray),
+            _ => throw S3Error.InvalidRequest.Because(
+                "There is no such question. There are: caller, refused, folders, policy, public, exposure."),
         });
 
         Task WriteAsync<T>(T answer, JsonTypeInfo<T> form) => http.Response.WriteAsJsonAsync(answer, form, cancellationToken: cancel);
@@ -71,7 +76,7 @@ internal sealed class ConsoleQuestions(Gate gate)
     }
 
     private async Task<BucketRow?> FindAsync(string bucket, CancellationToken cancel) => ResourceName.IsValidBucket(bucket)
-        ? (await gate.Store.QueryAsync(new Query { GetBucket = new GetBucket { Name = bucket } }, cancel)).Bucket
+        ? (await AclScanner.QueryAsync(gate, new Query { GetBucket = new GetBucket { Name = bucket } }, cancel)).Bucket
         : null;
 
     private async Task<string[]> RefusedAsync(PolicyPrincipal caller, bool isSecure, RightsQuestion asked, CancellationToken cancel)

@@ -48,6 +48,9 @@ public sealed class Identities(FixedAccounts file, IObjectStore store, MasterKey
     public Account? FindGrantee(string canonicalIdOrEmail) => file.FindGrantee(canonicalIdOrEmail) ?? _accounts.All.Values.FirstOrDefault(account =>
         account.CanonicalId == canonicalIdOrEmail || string.Equals(account.Email, canonicalIdOrEmail, StringComparison.OrdinalIgnoreCase));
 
+    /// <summary>True while the store ignores public ACLs in all buckets.</summary>
+    public bool IgnoresPublicAcls => PublicAccessOf(StoreSettings.Id).IgnoresAcls;
+
     /// <summary>Which public access an account rules out in all its buckets.</summary>
     public PublicAccess PublicAccessOf(string accountId) => _accounts.Blocked.GetValueOrDefault(accountId);
 

@@ -39,7 +39,10 @@ internal static class MinioBuckets
                     settings.Add(Documents[file.Name].Setting, text);
             }
 
-            import.Add(new ImportedBucket { Name = bucket.Key, Settings = settings, Policy = policy, QuotaBytes = quota });
+            import.Add(new ImportedBucket
+            {
+                Name = bucket.Key, Settings = settings, Policy = policy, QuotaBytes = quota, IgnoresPublicAcls = true,
+            });
         }
     }
 

@@ -142,7 +142,7 @@ internal sealed class MoveBeginning(Gate gate, MoveStart asked, string account, 
         await store.ListAsync(name, "", "", null, 1, cancel);
         Dictionary<string, string> state = await _old.StateAsync(name, cancel);
         List<ImportResult> results = [];
-        ImportedBucket item = await SettingsAsync(name, results, cancel);
+        ImportedBucket item = await SettingsAsync(name, results, cancel) with { IgnoresPublicAcls = _isMinio };
 
         // A bucket without any setting may be that of a run which broke off.
         bool replace = asked.Replace || (move is null && here is { Documents: { Count: 0 }, Tags: [], Quota: null });

@@ -18,7 +18,7 @@ public static class PublicPolicy
     public static PolicyStatement? Find(PolicyDocument document) => document.Statements.FirstOrDefault(IsPublic);
 
     // Anybody can be a user of an identity provider, so a provider fixes nobody.
-    private static bool IsPublic(PolicyStatement statement)
+    internal static bool IsPublic(PolicyStatement statement)
         => statement.Effect == PolicyEffect.Allow
             && statement.Principals is { } principals
             && Array.Exists(principals.Items, item => item.Name.Kind is PrincipalNameKind.Everybody or PrincipalNameKind.Federated)

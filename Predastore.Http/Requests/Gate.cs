@@ -28,6 +28,7 @@ public sealed class Gate
         Rules = new RuleCache(Identities);
         Rates = new RequestRates(Identities, servingNodes, Time);
         Denials = new DenialLog(denials, Time);
+        PublicAcls = new PublicAclLog(Rules, denials, Time);
         QuickWrites = new QuickWrites(Time);
         DefaultCors = options.CorsOrigins.Count == 0 ? [] : [CorsRule.Everything with { Origins = options.CorsOrigins }];
         Keyring = keyring(this);
@@ -84,6 +85,8 @@ public sealed class Gate
 
     /// <summary>Gets the reason of a denial, which clients are not told.</summary>
     internal DenialLog Denials { get; }
+
+    internal PublicAclLog PublicAcls { get; }
 
     internal QuickWrites QuickWrites { get; }
 

@@ -45,7 +45,10 @@ internal sealed class HeedfulStore(IObjectStore store, S3Request request) : IObj
     public async Task<CommandResult> ExecuteAsync(Command command, CancellationToken cancel)
     {
         SettingAudit.Attach(request, command);
-        return Tell(await store.ExecuteAsync(command, cancel));
+        CommandResult result = await store.ExecuteAsync(command, cancel);
+        if (result.Code == ResultCode.ResultOk)
+            request.Gate.PublicAcls.Note(result.Bucket ?? request.Row, command, request.RequestId);
+        return Tell(result);
     }
 
     /// <inheritdoc/>
@@ -53,14 +56,15 @@ internal sealed class HeedfulStore(IObjectStore store, S3Request request) : IObj
         => store.StageAsync(bucket, body, sizeHint, cancel);
 
     /// <inheritdoc/>
-    public async Task<CommandResult> PutAsync(IStagedObject staged, PutVersion put, CancellationToken cancel) => Tell(await store.PutAsync(staged, put, cancel));
+    public async Task<CommandResult> PutAsync(IStagedObject staged, PutVersion put, CancellationToken cancel)
+        => Tell(await store.PutAsync(staged, put, cancel), request.Row, put);
 
     /// <inheritdoc/>
     public Task<CommandResult> PutPartAsync(IStagedObject staged, PutPart put, CancellationToken cancel) => store.PutPartAsync(staged, put, cancel);
 
     /// <inheritdoc/>
     public async Task<CommandResult> CopyAsync(IObjectReader source, BucketRow target, PutVersion put, CancellationToken cancel)
-        => Tell(await store.CopyAsync(source, target, put, cancel));
+        => Tell(await store.CopyAsync(source, target, put, cancel), target, put);
 
     /// <inheritdoc/>
     public async Task AdmitAsync(GetVersion query, QueryResult found)
@@ -83,6 +87,13 @@ internal sealed class HeedfulStore(IObjectStore store, S3Request request) : IObj
             await _moving.FetchAsync(query, key, cancel);
             return await store.OpenAsync(query, cancel);
         }
+    }
+
+    private CommandResult Tell(CommandResult result, BucketRow? bucket, PutVersion put)
+    {
+        if (result.Code == ResultCode.ResultOk)
+            request.Gate.PublicAcls.Note(bucket, put, request.RequestId);
+        return Tell(result);
     }
 
     private CommandResult Tell(CommandResult result)

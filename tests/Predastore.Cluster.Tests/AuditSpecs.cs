@@ -107,6 +107,9 @@ public sealed class AuditSpecs(ITestOutputHelper output)
         yield return ("bucket/policy", "PutBucketPolicy",
             () => admin.AdminAsync("bucket-policy", "set", "--bucket", Bucket, "--file", policy));
         yield return ("bucket/policy", "DeleteBucketPolicy", Type(admin, $"bucket-policy remove --bucket {Bucket}"));
+        yield return ("public-access/set", "IgnorePublicAcls all buckets", Type(admin, "public-access set --acls ignore"));
+        yield return ("public-access/repair", $"IgnorePublicAcls bucket {Bucket}",
+            Type(admin, $"public-access repair --apply --bucket {Bucket}"));
         yield return ("quota/set", "SetQuota", Type(admin, $"quota set --bucket {Bucket} --objects 9"));
         yield return ("events/set", "SetEventTarget", () => events.SetAsync(target));
         yield return ("events/resend", "ResendEvents", Type(admin, "events resend --name hook"));

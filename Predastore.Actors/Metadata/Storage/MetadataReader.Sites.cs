@@ -24,7 +24,8 @@ public partial class MetadataReader
     /// <summary>True if the cluster has nothing that the settings of a primary would destroy.</summary>
     internal bool IsEmptySite() => Counters() is { Versions: 0, OpenUploads: 0 }
         && Moves().TrueForAll(row => row.Move.Phase >= MovePhase.MoveSweeping)
-        && Page([KeySchema.IdentityTable], [], 2).TrueForAll(row => row.Key[1] == (byte)IdentityType.IdentitySiteKey);
+        && Page([KeySchema.IdentityTable], [], 2).TrueForAll(row => row.Key[1] == (byte)IdentityType.IdentitySiteKey
+            || row.Key.AsSpan().SequenceEqual(KeySchema.Identity(IdentityType.IdentitySettings, StoreSettings.Id)));
 
     /// <summary>A setting as it is now.</summary>
     internal Setting Current(Setting name) => name.WhatCase switch

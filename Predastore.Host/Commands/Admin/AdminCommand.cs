@@ -31,6 +31,7 @@ internal static class AdminCommand
             ImportCommand.Create(context),
             EncryptionKeyCommands.Create(context),
             ProviderCommands.Create(context),
+            PublicAccessCommands.Create(context),
             LimitCommands.Create(context),
             QuotaCommands.Usage(context),
             QuotaCommands.Create(context),

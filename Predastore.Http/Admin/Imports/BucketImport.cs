@@ -1,6 +1,7 @@
 using System.Text;
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
+using Predastore.Http.Admin.Exposure;
 using Predastore.Http.Admin.Users;
 using Predastore.Http.Identity.Vault;
 using Predastore.Http.PolicyRows;
@@ -17,6 +18,8 @@ internal sealed class BucketImport(Gate gate, string account, bool dryRun, bool 
     /// <summary>What an import calls the servers to which MinIO replicates a bucket.</summary>
     public const string ReplicationTargets = "replication targets";
 
+    private const int AttemptsMax = 5;
+
     /// <summary>Takes it over. A setting that cannot be had stays behind alone.</summary>
     /// <returns>What became of the bucket, and which settings do not carry over.</returns>
     public async Task<IReadOnlyList<ImportResult>> RunAsync(ImportedBucket item, CancellationToken cancel)
@@ -29,6 +32,13 @@ internal sealed class BucketImport(Gate gate, string account, bool dryRun, bool 
         var results = new List<ImportResult>();
         BucketRow bucket = found.Bucket ?? new BucketRow { Name = item.Name, Owner = account };
         (UpdateBucket update, List<string> differences) = await ChangeAsync(item, bucket, results, cancel);
+        bool ignoresAcls = item.IgnoresPublicAcls;
+        if (ignoresAcls && found.Bucket is not null && await MayRelyOnAclsAsync(bucket, cancel))
+        {
+            differences.Add("setting for public ACLs (they are honoured)");
+            ignoresAcls = replace;
+        }
+
         string difference = $"Another {string.Join(", ", differences)} here.";
         try
         {
@@ -49,7 +59,49 @@ internal sealed class BucketImport(Gate gate, string account, bool dryRun, bool 
             results.Insert(0, ImportResult.Of(item, ImportOutcome.Lost, $"{part}: {error.Error.Message}"));
         }
 
+        // A step of its own, so that a refused setting does not leave the bucket more open than it was.
+        if (ignoresAcls && await IgnoreAclsAsync(item.Name, cancel) is { } fault)
+            results.Add(ImportResult.Of(item, ImportOutcome.Lost, fault));
+        else if (ignoresAcls)
+            results[0] = results[0] with { IgnoresPublicAcls = true };
         return results;
+    }
+
+    // The owner has put objects into it, or has switched public ACLs on after an earlier import.
+    private async Task<bool> MayRelyOnAclsAsync(BucketRow bucket, CancellationToken cancel)
+    {
+        if (PublicAclSettings.OwnBlock(bucket).IgnoresAcls)
+            return false;
+        if (bucket.Documents.ContainsKey(PublicAclSettings.FromMinio))
+            return true;
+
+        // Before the cutover it has only what the migration brought.
+        var query = new Query { ListVersions = new ListVersions { Bucket = bucket.Name, AllVersions = true, Limit = 1 } };
+        return bucket.Move is { } move
+            ? move.Phase != MovePhase.MoveCopying
+            : (await gate.Store.QueryAsync(query, cancel)).Entries.Count > 0;
+    }
+
+    // Returns why it failed, or null.
+    private async Task<string?> IgnoreAclsAsync(string name, CancellationToken cancel)
+    {
+        if (dryRun)
+            return null;
+        var result = new CommandResult { Code = ResultCode.ResultConflict };
+        for (int attempt = 0; attempt < AttemptsMax && result.Code == ResultCode.ResultConflict; attempt++)
+        {
+            QueryResult found = await gate.Store.QueryAsync(new Query { GetBucket = new GetBucket { Name = name } }, cancel);
+            if (found.Bucket is not { } bucket || bucket.Owner != account)
+                return "The account has no such bucket, so IgnorePublicAcls was not set.";
+            UpdateBucket update = PublicAclSettings.Change(bucket, ignores: true, gate.Store.FeatureLevel, isFromMinio: true);
+            if (update.PutDocuments.All(document => document.Value == bucket.Documents.GetValueOrDefault(document.Key)))
+                return null;
+            result = await gate.Store.ExecuteAsync(new Command { UpdateBucket = update }, cancel);
+        }
+
+        return result.Code == ResultCode.ResultOk ? null
+            : $"It honours public ACLs, unlike MinIO ({StoreResults.ErrorOf(result.Code, result.Message).Message}). "
+                + $"Run 's3d admin public-access set --acls ignore --bucket {name}'.";
     }
 
     private async Task<(UpdateBucket Update, List<string> Differences)> ChangeAsync(ImportedBucket item, BucketRow bucket, List<ImportResult> losses, CancellationToken cancel)

@@ -63,7 +63,7 @@ public sealed class IdentityAdmin(Gate gate, string firstAccount)
         return new ImportAnswer(results);
     }
 
-    private static IamCaller CallerOf(AdminCaller admin, string account)
+    internal static IamCaller CallerOf(AdminCaller admin, string account)
         => new(PolicyPrincipal.Root(account), account, AuditRow.Administrator(admin.KeyId), admin.From, admin.RequestId,
             new RequestKeys());
 

@@ -65,6 +65,9 @@ public sealed record ImportedBucket : ImportedItem
     /// <summary>Its quota; 0 for none.</summary>
     public long QuotaBytes { get; init; }
 
+    /// <summary>True if its old store ignores public ACLs, as MinIO does. It then gets IgnorePublicAcls.</summary>
+    public bool IgnoresPublicAcls { get; init; }
+
     /// <summary>Its policy; null for none.</summary>
     public string? Policy { get; init; }
 }
@@ -94,6 +97,10 @@ public sealed record ImportAnswer(IReadOnlyList<ImportResult> Results);
 /// <param name="Reason">What differs or does not carry over, and why.</param>
 public sealed record ImportResult(string Kind, string Name, ImportOutcome Outcome, string? Reason = null)
 {
+    /// <summary>True for a bucket that now ignores public ACLs, as it did in its old store.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IgnoresPublicAcls { get; init; }
+
     /// <summary>What became of that item.</summary>
     public static ImportResult Of(ImportedItem item, ImportOutcome outcome, string? reason = null)
     {

@@ -48,6 +48,21 @@ public sealed class AdmissionSpecs
     }
 
     [Fact]
+    public async Task Store_setting_of_the_source_should_close_its_replicas()
+    {
+        using var bench = new ReplicaBench();
+        await bench.PutAsync(Public);
+        Assert.True(ObjectAcl.IsPublic(bench.Replica()!));
+        Command setting = Setting("IgnorePublicAcls", ofAccount: true);
+        (setting.ChangeIdentities.Account, setting.ChangeIdentities.Puts[0].Id) = ("", StoreSettings.Id);
+
+        Must(bench.Source, setting);
+        await bench.SendAsync();
+
+        Assert.False(ObjectAcl.IsPublic(bench.Replica()!));
+    }
+
+    [Fact]
     public async Task Upgrade_should_close_the_replicas_of_a_source_that_was_closed_before()
     {
         using var bench = new ReplicaBench(3);

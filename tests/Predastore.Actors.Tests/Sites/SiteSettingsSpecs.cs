@@ -34,6 +34,29 @@ public sealed class SiteSettingsSpecs : IDisposable
         Assert.Equal(_pair.NowMs, West.View.UntilMs);
     }
 
+    [Fact]
+    public async Task Store_setting_should_reach_a_standby_and_not_keep_it_from_joining()
+    {
+        _pair.Upgrade();
+        East.Must(SettingOf("of the primary"));
+        West.Must(SettingOf("of the standby"));
+
+        await _pair.JoinAsync();
+
+        var name = new IdentityName { Kind = IdentityType.IdentitySettings, Id = StoreSettings.Id };
+        IdentityRow found = West.Bench.Ask(new Query { FindIdentities = new() { Names = { name } } }).Identities[0];
+        Assert.Equal("of the primary", found.Documents["publicAccessBlock"].ToStringUtf8());
+        Assert.Equal(Feature.StoreAcls, CommandLevel.Of(SettingOf("")));
+        West.WriteGoldenLog("store-setting");
+
+        static Command SettingOf(string document)
+        {
+            var row = new IdentityRow { Kind = IdentityType.IdentitySettings, Id = StoreSettings.Id, Folded = StoreSettings.Id };
+            row.Documents.Add("publicAccessBlock", ByteString.CopyFromUtf8(document));
+            return new Command { ChangeIdentities = new ChangeIdentities { Puts = { row } } };
+        }
+    }
+
     [Theory]
     [InlineData("objects", false, "must be empty")]
     [InlineData("identities", false, "must be empty")]

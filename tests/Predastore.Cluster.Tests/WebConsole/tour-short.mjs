@@ -1,5 +1,5 @@
 // The steps of the tour that every run of the tests has time for. They need only one node.
-import { look, role, run, see, visit } from './browser.mjs';
+import { click, dialog, escape, look, page, role, run, s3, see, visit } from './browser.mjs';
 import access from './tour-access.mjs';
 import objects from './tour-objects.mjs';
 
@@ -15,6 +15,20 @@ const chosen = [
 
 await run({
   ...Object.fromEntries(chosen.map(name => [name, steps[name]])),
+
+  async 'see which buckets are public, and why'() {
+    await s3('PUT', '/posters');
+    await s3('PUT', '/posters/spring.txt', { headers: { 'x-amz-acl': 'public-read' }, body: 'for all' });
+    await s3('PUT', '/salaries');
+    await visit('buckets');
+    await see(/^public$/, page.getByRole('row', { name: 'posters' }));
+    await see(/^private$/, page.getByRole('row', { name: 'salaries' }));
+    await look('bucket-access');
+    await click('Why posters is public');
+    await see('Object ACL of spring.txt: READ for anonymous callers.', dialog);
+    await look('bucket-access-reasons');
+    await escape();
+  },
 
   async 'see the health of the cluster'() {
     await visit('health');

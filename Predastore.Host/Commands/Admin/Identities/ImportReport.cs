@@ -16,6 +16,11 @@ internal static class ImportReport
         Names("Already there", ImportOutcome.Same);
         Reasons("Already there and different. It stays as it is, also for users who come over. With --replace it becomes what MinIO has", ImportOutcome.Differs);
         Reasons("Does not carry over", ImportOutcome.Lost);
+        if (results.Where(result => result.IgnoresPublicAcls).Select(result => Clean(result.Name)).ToArray() is [_, ..] ignoring)
+        {
+            to.WriteLine($"These buckets {(dryRun ? "would " : "")}ignore public ACLs, as in MinIO (IgnorePublicAcls): "
+                + string.Join(", ", ignoring));
+        }
 
         // The export does not say how much a bucket holds.
         HashSet<string> changed = [.. results

@@ -10,8 +10,8 @@ import { el, go, href } from '../ui/dom.js';
 import { count, number, size, time } from '../ui/format.js';
 import { icon } from '../ui/icons.js';
 import { empty, filteredTable, guarded, heading, named } from '../ui/layout.js';
-import { hasSettings, publicAmong } from './access.js';
-import { publicBadge } from './frame.js';
+import { hasSettings } from './access.js';
+import { accessCells } from './exposure.js';
 
 export async function bucketsView() {
   const [no, list] = await Promise.all([refusals(['s3:CreateBucket'], s3Arn(''), true), guarded('', bucketTable)]);
@@ -22,13 +22,15 @@ export async function bucketsView() {
 async function bucketTable() {
   // The list is of use without the figures, and the page Usage shows why they are missing.
   const [buckets, usage] = await Promise.all([listBuckets(), session.isAdmin && readUsage({ account: session.account }).catch(() => null)]);
-  const [open, showsSettings] = await Promise.all([publicAmong(buckets.map(({ name }) => name)), hasSettings()]);
+  const showsSettings = await hasSettings();
+  const accessOf = accessCells();
   const rows = new Map(usage ? usage.buckets.map(row => [row.name, row]) : []);
   const figure = show => ({ name }) => rows.has(name) && show(rows.get(name));
   return filteredTable('Buckets', [
-    ['Name', ({ name }) => el('div.row', {}, named('bucket', name, href('objects', name)), open.has(name) && publicBadge())],
+    ['Name', ({ name }) => named('bucket', name, href('objects', name))],
+    ['Access', ({ name }) => accessOf(name)],
     usage && ['Objects', figure(row => number(row.used.objects)), 'number.extra'],
-    usage && ['Size', figure(row => size(usedBytes(row))), 'number'],
+    usage && ['Size', figure(row => size(usedBytes(row))), 'number.extra'],
     ['Created', ({ made }) => time(made), 'number.extra.soft'],
     showsSettings && ['Actions', ({ name }) => el('a.bare', { href: href('settings', name), ariaLabel: `Settings of ${name}`, title: 'Settings' }, icon('sliders')), 'actions'],
   ], buckets, bucket => bucket.name, empty('bucket', 'No buckets yet', 'A bucket holds your objects. Create the first one with “New bucket”.'));

@@ -5,7 +5,8 @@ import { badge, heading } from '../ui/layout.js';
 import { LongList } from '../ui/longlist.js';
 import { hasSettings, publicAmong } from './access.js';
 
-export const publicBadge = () => Object.assign(badge('public', 'warn'), { title: 'Everybody can use all or a part of this bucket without a key.' });
+const publicBadge = () => Object.assign(badge('public', 'warn'),
+  { title: 'Everybody can use all or a part of this bucket without a key.' });
 
 export async function bucketHeading(view, bucket, folder, actions) {
   const [open, showsSettings] = await Promise.all([publicAmong([bucket]), hasSettings(bucket)]);

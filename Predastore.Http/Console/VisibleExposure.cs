@@ -1,0 +1,44 @@
+using Microsoft.AspNetCore.Http;
+using Predastore.Actors.Metadata;
+using Predastore.Http.Admin.Exposure;
+using Predastore.Http.Policies;
+using Predastore.Http.Protocol;
+using Predastore.Http.Requests;
+using Predastore.Http.Requests.Rights;
+
+namespace Predastore.Http.Console;
+
+/// <summary>The public access to buckets of the caller's account, with only the details that S3 would give the caller.</summary>
+internal sealed class VisibleExposure(Gate gate, PolicyPrincipal caller, HttpContext http) : IRequestKeys
+{
+    private const int BucketsMax = 10, VersionsInList = 1000, VersionsOfOne = 20_000;
+
+    public KeyValues Find(ConditionKey key) => GeneralFacts.Find(key, http, gate.Time, gate.Region);
+
+    /// <exception cref="S3Exception">The question names too many buckets.</exception>
+    public async Task<ExposureAnswer[]> OfAsync(ExposureQuestion asked, CancellationToken cancel)
+    {
+        if (asked.Buckets.Count > (asked.Deep ? 1 : BucketsMax))
+            throw S3Error.InvalidRequest.Because($"A question names at most {BucketsMax} buckets, and a deep one only one.");
+        var scanner = new AclScanner(gate, asked.Deep ? VersionsOfOne : VersionsInList);
+        List<ExposureAnswer> answers = [];
+        foreach (string name in asked.Buckets.Where(name => ResourceName.IsValidBucket(name ?? "")))
+        {
+            QueryResult found = await AclScanner.QueryAsync(
+                gate, new Query { GetBucket = new GetBucket { Name = name } }, cancel);
+            if (found.Bucket is not { } bucket || bucket.Owner != caller.Account)
+                continue;
+            bool scans = PublicAclSettings.IgnoredBy(gate, bucket) is null && May(bucket, "s3:ListBucket")
+                && May(bucket, "s3:ListBucketVersions") && May(bucket, "s3:GetObjectAcl", onAllObjects: true)
+                && May(bucket, "s3:GetObjectVersionAcl", onAllObjects: true);
+            BucketExposure exposure = Exposures.Of(
+                gate, bucket, scans ? await scanner.ScanAsync(bucket, cancel) : null, action => May(bucket, action));
+            answers.Add(new ExposureAnswer(name, exposure.Access, exposure.Reasons));
+        }
+
+        return [.. answers];
+    }
+
+    private bool May(BucketRow bucket, string action, bool onAllObjects = false) => BucketDecision.Decide(
+        caller, new Subject(bucket, "") { IsPrefix = onAllObjects }, gate.Rules.Of(bucket), action, this, out _).IsAllowed;
+}
