@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Downloads the programs that the tests use, if this machine does not have them: S3 clients, nats-server, promtool, helm and
-# Playwright. MinIO, mc, Garage and helm need micromamba. They go into a folder outside the repository, and nothing is
-# installed into the system. If a download fails, the script says so, and the tests that need the program are skipped.
+# Playwright. MinIO, mc, Garage, SeaweedFS (weed) and helm need micromamba. They go into a folder outside the repository, and
+# nothing is installed into the system. If a download fails, the script says so, and the tests that need the program are skipped.
 #   scripts/clients.sh [NAME...]     default: all that the tests need, except garage; lint.sh asks for shellcheck
 # PREDASTORE_CLIENTS is the folder (default ~/.cache/predastore/clients). CLIENT_SECONDS limits each download (default 180).
 # A download that failed is tried again after a day, or at once with CLIENT_RETRY=1.
@@ -75,12 +75,13 @@ download() {
     minio-mc) from_conda minio-client mc minio-mc ;;
     minio) from_conda minio-server minio minio ;;
     garage) from_conda garage garage garage ;;
+    weed) from_conda seaweedfs weed weed ;;
     helm) from_conda kubernetes-helm helm helm ;;
     *) die "there is no way to download '$1'" ;;
   esac
 }
 
-(($# > 0)) || set -- aws boto3 rclone restic s3cmd sdk-js nats-server promtool playwright minio minio-mc helm
+(($# > 0)) || set -- aws boto3 rclone restic s3cmd sdk-js nats-server promtool playwright minio minio-mc weed helm
 for name in "$@"; do
   have "$name" && continue
   if ! tried_today "$name"; then

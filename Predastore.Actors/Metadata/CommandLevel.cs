@@ -38,7 +38,10 @@ public static class CommandLevel
         Op.ChangeSite => Of(command.ChangeSite),
         Op.ChangeHistory => Feature.RollbackDetection,
         Op.PutRemote => Highest(Feature.Moves, From(Feature.RemoteOptions, command.PutRemote.HasOptions)),
-        Op.RemoveRemote or Op.ChangeMove or Op.MergeListing => Feature.Moves,
+        Op.RemoveRemote => Feature.Moves,
+        Op.ChangeMove => Of(command.ChangeMove),
+        Op.MergeListing => command.MergeListing.Mode == MergeMode.MergeVerify ? Feature.VerifiedMoves : Feature.Moves,
+        Op.VerifyMove => Feature.VerifiedMoves,
         Op.CountUsage or Op.SetAccountQuota => Feature.Quotas,
         Op.PutTarget or Op.RemoveTarget or Op.SettleEvents or Op.MoveOutbox => Feature.Events,
         Op.SetJobCursor => Feature.JobCursors,
@@ -102,6 +105,11 @@ public static class CommandLevel
 
     private static uint Of(PutPart put)
         => Highest(Of(put.Part), Of(put.Data), From(Feature.Moves, put.Fill is not null), From(Feature.Links, put.Link is not null));
+
+    private static uint Of(ChangeMove change)
+        => change.CurrentOnly || change.Accept || change.Notes.Any(note => note.Kind == NoteKind.NoteMismatch)
+            ? Feature.VerifiedMoves
+            : Feature.Moves;
 
     private static uint Of(DataRow? data)
         => Highest(From(Feature.Copies, data is { Copies: true }), From(Feature.Shapes, data is { Shape.IsEmpty: false }));

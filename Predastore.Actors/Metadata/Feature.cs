@@ -162,6 +162,12 @@ public static class Feature
     /// <summary>Directories have a space reserve, and the key files of <c>s3d server</c> have spare copies.</summary>
     public const uint SpareFiles = 4;
 
+    /// <summary>Migrations are verified against second listings, and can take current objects only.</summary>
+    public const uint VerifiedMoves = 4;
+
+    /// <summary>Buckets that drop the leading slashes of keys, as MinIO does.</summary>
+    public const uint LeadingSlashes = 4;
+
     /// <summary>A restore or a replication stream replaces the unreadable data of a version that exists.</summary>
     public const uint DataRepair = 4;
 

@@ -20,8 +20,11 @@ public sealed partial class ListedVersion
 
     /// <summary>True if both name the same write. A null version has no id that tells.</summary>
     public bool IsSame(ListedVersion other)
-        => Id == other.Id && DeleteMarker == other.DeleteMarker && Size == other.Size && Etag == other.Etag
-            && (!IsNull || ModifiedMs == other.ModifiedMs);
+        => Id == other.Id && HasSameContent(other) && (!IsNull || ModifiedMs == other.ModifiedMs);
+
+    /// <summary>Compares what every kind of listing and a HEAD request agree on.</summary>
+    public bool HasSameContent(ListedVersion other)
+        => DeleteMarker == other.DeleteMarker && Size == other.Size && Etag == other.Etag;
 
     /// <summary>The number of parts that the ETag names; 0 for an object of one write.</summary>
     public uint PartsByEtag()

@@ -11,6 +11,9 @@ internal sealed record BucketSource(BucketRow Bucket, MoveRow Move, IOldStore Ol
     /// <summary>Where the walk after the cut goes on; null if all keys are settled.</summary>
     public MoveNeed? Gap { get; init; }
 
+    /// <summary>True if a verification follows, which finds the keys that an unsorted listing skips.</summary>
+    public bool IsVerified { get; init; }
+
     /// <summary>For the one version that a client has brought it for.</summary>
     public ClientKey? Key { get; init; }
 

@@ -9,8 +9,7 @@ namespace Predastore.Actors.Moving;
 public interface IOldStore
 {
     /// <summary>
-    /// One page of versions and delete markers, in the order in which the store sends them. A store without ListObjectVersions
-    /// gives its objects as null versions.
+    /// One page of versions and delete markers. A store without ListObjectVersions gives its objects as null versions.
     /// </summary>
     /// <param name="bucket">Its name.</param>
     /// <param name="prefix">Of all keys.</param>
@@ -19,6 +18,19 @@ public interface IOldStore
     /// <param name="limit">Of entries.</param>
     /// <param name="cancel">Ends the call.</param>
     Task<OldPage> ListAsync(string bucket, string prefix, string after, object? next, int limit, CancellationToken cancel);
+
+    /// <summary>
+    /// One page of a second listing, which is asked for in another way than <see cref="ListAsync"/>. Entries come in any order,
+    /// and may repeat.
+    /// </summary>
+    /// <param name="bucket">Its name.</param>
+    /// <param name="history">True for all versions and delete markers, false for the current objects without their ids.</param>
+    /// <param name="cursor">Empty, or <see cref="SecondPage.Next"/> of the page before.</param>
+    /// <param name="cancel">Ends the call.</param>
+    Task<SecondPage> ListAgainAsync(string bucket, bool history, string cursor, CancellationToken cancel);
+
+    /// <summary>The same store, as if it had only its current objects and no version ids.</summary>
+    IOldStore CurrentOnly();
 
     /// <summary>The current version or delete marker of a key, asked for without a listing; null if there is none.</summary>
     Task<ListedVersion?> FindAsync(string bucket, string key, CancellationToken cancel);
@@ -41,7 +53,16 @@ public interface IOldStore
 /// <summary>A page of a listing.</summary>
 /// <param name="Versions">By key, and within a key newest first.</param>
 /// <param name="Next">The markers of the next page as the store sent them; null on the last page.</param>
-public sealed record OldPage(IReadOnlyList<ListedVersion> Versions, object? Next);
+public sealed record OldPage(IReadOnlyList<ListedVersion> Versions, object? Next)
+{
+    /// <summary>True if the store sent the keys in another order. Its key markers may then skip keys.</summary>
+    public bool WasUnsorted { get; init; }
+}
+
+/// <summary>A page of a second listing.</summary>
+/// <param name="Versions">In any order.</param>
+/// <param name="Next">A cursor that can be stored; empty on the last page.</param>
+public sealed record SecondPage(IReadOnlyList<ListedVersion> Versions, string Next);
 
 /// <summary>Names a version in the old store.</summary>
 /// <param name="Bucket">Its bucket.</param>

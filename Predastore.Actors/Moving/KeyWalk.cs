@@ -11,8 +11,11 @@ internal sealed class KeyWalk(MoveRows rows)
     /// <summary>Versions of a page.</summary>
     public const int PageRows = 1000;
 
-    // An entry of the log holds 256 KiB.
-    private const int CommandBytesMax = 192 << 10;
+    /// <summary>An entry of the log holds 256 KiB.</summary>
+    public const int CommandBytesMax = 192 << 10;
+
+    /// <summary>Single keys that are asked for at once.</summary>
+    public const int KeysAtOnce = 8;
 
     /// <summary>Compares the first keys of a prefix behind a marker.</summary>
     /// <returns>The range that was compared; null if somebody else was faster, and the step must be done again.</returns>
@@ -32,16 +35,22 @@ internal sealed class KeyWalk(MoveRows rows)
         ILookup<string, ListedVersion> listed = there.Versions.ToLookup(one => one.Key);
         ILookup<string, VersionRow> imported = here.Versions.Where(row => Stamp.IsImported(row.Position))
             .ToLookup(row => row.Key);
-        foreach (string key in listed.Select(one => one.Key).Union(imported.Select(one => one.Key)))
+        foreach (string[] keys in listed.Select(one => one.Key).Union(imported.Select(one => one.Key))
+            .Where(key => last is null || KeyRange.Compare(key, last) <= 0).Chunk(KeysAtOnce))
         {
-            if (last is not null && KeyRange.Compare(key, last) > 0)
-                continue;
-            VersionOrder.Compare([.. listed[key]], [.. imported[key]], merge);
+            MergeListing[] changes = await Task.WhenAll(
+                keys.Select(key => CompareAsync(source, merge.Mode, [.. listed[key]], [.. imported[key]], cancel)))
+                .ConfigureAwait(false);
+            merge.Found.AddRange(changes.SelectMany(change => change.Found));
+            merge.Gone.AddRange(changes.SelectMany(change => change.Gone));
 
             // A hidden key that came before the cut may have changed since, and the listing does not tell.
-            if (merge.Mode == MergeMode.MergeSettle && !listed.Contains(key) && imported[key].Any(row => row.Unlisted)
-                && !await ProbeAsync(source, key, keepsMiss: true, cancel).ConfigureAwait(false))
-                return null;
+            foreach (string key in keys)
+            {
+                if (merge.Mode == MergeMode.MergeSettle && !listed.Contains(key) && imported[key].Any(row => row.Unlisted)
+                    && !await ProbeAsync(source, key, keepsMiss: true, cancel).ConfigureAwait(false))
+                    return null;
+            }
         }
 
         KeyRange range = KeyRange.Of(
@@ -66,6 +75,59 @@ internal sealed class KeyWalk(MoveRows rows)
         if (source.IsCut && (keepsMiss || current is not null || merge.Gone.Count > 0))
             merge.Probed = key;
         return await ProposeAsync(merge, cancel).ConfigureAwait(false);
+    }
+
+    /// <summary>Adds the versions of one key that the rows lack. False if that must be done again.</summary>
+    /// <param name="source">The bucket. After the cutover, all its keys must be settled.</param>
+    /// <param name="seen">The key, as a second listing has shown it.</param>
+    /// <param name="cancel">Ends it.</param>
+    public async Task<bool> FetchAsync(BucketSource source, ListedVersion seen, CancellationToken cancel)
+    {
+        WholeKeys<VersionRow> here = await ReadRowsAsync(source, seen.Key, "", 100, cancel).ConfigureAwait(false);
+        List<VersionRow> imported = here.Versions.FindAll(row => row.Key == seen.Key && Stamp.IsImported(row.Position));
+        List<ListedVersion> listed = await OldListing.ReadKeyAsync(source, seen.Key, cancel).ConfigureAwait(false);
+        if (listed.Count == 0 && imported.Count == 0
+            && await source.Old.FindAsync(source.Bucket.Name, seen.Key, cancel).ConfigureAwait(false) is { } current)
+        {
+            // A HEAD request tells whole seconds only.
+            current.ModifiedMs = current.HasSameContent(seen) ? seen.ModifiedMs : current.ModifiedMs;
+            listed.Add(current);
+        }
+
+        MergeListing merge = MergeOf(source, source.IsCut ? MergeMode.MergeVerify : MergeMode.MergeFollow);
+        VersionOrder.Compare(listed, imported, merge);
+        merge.Gone.Clear();
+        return await ProposeAsync(merge, cancel).ConfigureAwait(false);
+    }
+
+    // Some stores omit keys where a page ends, so a row is removed only if a request for its key alone agrees.
+    private static async Task<MergeListing> CompareAsync(
+        BucketSource source, MergeMode mode, List<ListedVersion> listed, List<VersionRow> imported, CancellationToken cancel)
+    {
+        var change = new MergeListing { Mode = mode };
+        VersionOrder.Compare(listed, imported, change);
+        if (change.Gone.Count == 0)
+            return change;
+        ListedVersion newest = ListedVersion.Of(imported[0]);
+        List<ListedVersion> alone = await OldListing.ReadKeyAsync(source, newest.Key, cancel).ConfigureAwait(false);
+        change = new MergeListing { Mode = mode };
+        if (alone.Count + listed.Count > 0 || !await MayBeCurrentAsync(source, newest, cancel).ConfigureAwait(false))
+            VersionOrder.Compare(alone.Count > 0 ? alone : listed, imported, change);
+        return change;
+    }
+
+    private static async Task<bool> MayBeCurrentAsync(BucketSource source, ListedVersion version, CancellationToken cancel)
+    {
+        try
+        {
+            return await source.Old.FindAsync(source.Bucket.Name, version.Key, cancel).ConfigureAwait(false) is { } current
+                && current.Id == version.Id && current.HasSameContent(version);
+        }
+        catch (OldStoreException fault) when (fault.Fault != OldStoreFault.Unusable)
+        {
+            // The source has not said that it is gone. The verification reports the key.
+            return true;
+        }
     }
 
     private static MergeListing MergeOf(BucketSource source, MergeMode mode)

@@ -62,7 +62,12 @@ internal sealed class MoveRows(IObjectStore store, Func<RemoteRow, IOldStore> op
         {
             if (!_opened.TryGetValue(remote.Name, out (RemoteRow Row, IOldStore Old) known) || !known.Row.Equals(remote))
                 _opened[remote.Name] = known = (remote, open(remote));
-            return new BucketSource(bucket, found.Moves.Moves[0], known.Old) { Gap = found.Moves.Needs.FirstOrDefault() };
+            MoveRow row = found.Moves.Moves[0];
+            return new BucketSource(bucket, row, row.CurrentOnly ? known.Old.CurrentOnly() : known.Old)
+            {
+                Gap = found.Moves.Needs.FirstOrDefault(),
+                IsVerified = store.FeatureLevel >= Feature.VerifiedMoves,
+            };
         }
     }
 

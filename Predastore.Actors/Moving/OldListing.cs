@@ -15,6 +15,7 @@ internal static class OldListing
     public const int KeyVersionsMax = 1_000_000;
 
     private const int PagesMax = 100_000;
+    private const int KeyPageRows = 100, KeyPagesMax = 100;
     private const int TriesMax = 3;
     private const int TextBytesMax = 1024;
 
@@ -28,6 +29,36 @@ internal static class OldListing
         }
 
         throw Unsound($"repeats versions behind the key '{after}'. They may change too fast; the move tries again");
+    }
+
+    /// <summary>
+    /// The versions of one key, newest first, from a listing with the key as its prefix. Empty if it shows none.
+    /// </summary>
+    public static async Task<List<ListedVersion>> ReadKeyAsync(BucketSource source, string key, CancellationToken cancel)
+    {
+        List<ListedVersion> versions = [];
+        HashSet<string> ids = [];
+        object? next = null;
+        for (int pages = 0; pages < PagesMax && versions.Count <= KeyVersionsMax; pages++)
+        {
+            OldPage page = await source.Old
+                .ListAsync(source.Bucket.Name, key, "", next, pages == 0 ? KeyPageRows : KeyWalk.PageRows, cancel)
+                .ConfigureAwait(false);
+            int before = versions.Count;
+            versions.AddRange(page.Versions.Where(one => one.Key == key && ids.Add(one.Id)));
+            if ((next = page.Next) is null)
+                return versions;
+
+            // A sorted listing begins with the key. In another one it can be on any page, so search only for a key that exists.
+            bool isOver = versions.Count > 0
+                ? page.Versions.Count > 0 && page.Versions[^1].Key != key && (versions.Count == before || !page.WasUnsorted)
+                : pages == KeyPagesMax
+                    || (pages == 0 && await source.Old.FindAsync(source.Bucket.Name, key, cancel).ConfigureAwait(false) is null);
+            if (isOver)
+                return versions;
+        }
+
+        throw Unsound($"does not get past the key '{key}'. A key can move with up to {KeyVersionsMax} versions");
     }
 
     /// <summary>Leaves out the last key, of which more versions may follow. Null if there is no other.</summary>
@@ -44,23 +75,30 @@ internal static class OldListing
         BucketSource source, string prefix, string after, int limit, CancellationToken cancel)
     {
         List<ListedVersion> versions = [];
-        HashSet<string> ids = [];
+        HashSet<(string Key, string Id)> ids = [];
         object? next = null;
         for (int pages = 0; pages < PagesMax && versions.Count <= KeyVersionsMax; pages++)
         {
             OldPage page = await source.Old.ListAsync(source.Bucket.Name, prefix, after, next, limit, cancel)
                 .ConfigureAwait(false);
-            foreach (ListedVersion one in page.Versions.Where(one => one.Key != after))
+            bool isSorted = true;
+            foreach (ListedVersion one in page.Versions.Where(one => KeyRange.Compare(one.Key, after) > 0))
             {
-                string before = versions.Count > 0 ? versions[^1].Key : after;
-                Check(one, prefix, before);
-                if (one.Key != before)
-                    ids.Clear();
-                if (!ids.Add(one.Id))
+                Check(one, prefix);
+                isSorted &= versions.Count == 0 || KeyRange.Compare(versions[^1].Key, one.Key) <= 0;
+                if (!ids.Add((one.Key, one.Id)))
                     return null;
                 versions.Add(one);
             }
 
+            if ((!isSorted || page.WasUnsorted) && !source.IsVerified)
+            {
+                throw Unsound($"has unsorted keys behind '{after}'. Such a source can migrate once the upgrade of this cluster "
+                    + "is finished: run 's3d admin upgrade finish'");
+            }
+
+            if (!isSorted)
+                versions = [.. versions.OrderBy(one => one.Key, Comparer<string>.Create(KeyRange.Compare))];
             if ((next = page.Next) is null)
                 return new WholeKeys<ListedVersion>(versions, null);
             if (WithoutLastKey(versions, one => one.Key) is { } keys)
@@ -70,15 +108,10 @@ internal static class OldListing
         throw Unsound($"does not get past the key that follows '{after}'. A key can move with up to {KeyVersionsMax} versions");
     }
 
-    private static void Check(ListedVersion one, string prefix, string before)
+    private static void Check(ListedVersion one, string prefix)
     {
-        if (!one.Key.StartsWith(prefix, StringComparison.Ordinal) || KeyRange.Compare(one.Key, before) < 0)
-        {
-            throw Unsound(
-                $"has the key '{one.Key}' behind '{before}' for the prefix '{prefix}'. A move needs keys in the order of their "
-                + "bytes, as S3 lists them. Copy this bucket with another tool");
-        }
-
+        if (!one.Key.StartsWith(prefix, StringComparison.Ordinal))
+            throw Unsound($"has the key '{one.Key}' for the prefix '{prefix}'. Copy this bucket with another tool");
         if (Encoding.UTF8.GetByteCount(one.Key) is 0 or > TextBytesMax
             || Encoding.UTF8.GetByteCount(one.Id) is 0 or > TextBytesMax
             || one.Etag.Length > TextBytesMax || one.StorageClass.Length > TextBytesMax)

@@ -14,7 +14,7 @@ internal static class VersionOrder
     /// <param name="merge">Gets the changes. Its mode says whether rows may be removed.</param>
     public static void Compare(IReadOnlyList<ListedVersion> listed, IReadOnlyList<VersionRow> rows, MergeListing merge)
     {
-        bool onlyAdds = merge.Mode == MergeMode.MergeCheck;
+        bool onlyAdds = merge.OnlyAdds;
         Dictionary<string, ListedVersion> here = rows.Select(ListedVersion.Of).ToDictionary(row => row.Id);
         HashSet<ulong> used = [.. rows.Select(row => row.Position.Index)];
         ulong KeptStamp(ListedVersion one) => here.TryGetValue(one.Id, out ListedVersion? row) && row.IsSame(one) ? row.Stamp : 0;

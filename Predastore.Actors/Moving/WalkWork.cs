@@ -5,13 +5,15 @@ namespace Predastore.Actors.Moving;
 
 /// <summary>
 /// The walk in the background: again and again before the cut, once over what is not settled after it, and as the check at the
-/// end. Its place is in the rows, so any node can go on.
+/// end. The verification takes turns with it. Its place is in the rows, so any node can go on.
 /// </summary>
 internal sealed class WalkWork(MoveRows rows, KeyWalk walk, TimeProvider time)
 {
     // Of one bucket, before the next one has its turn.
     private const int StepsMax = 20;
     private const long PauseMinMs = 5000;
+
+    private readonly MoveVerifier _verifier = new(rows, walk);
 
     /// <summary>Gives each move a turn.</summary>
     public async Task RunAsync(JobRound round)
@@ -20,6 +22,9 @@ internal sealed class WalkWork(MoveRows rows, KeyWalk walk, TimeProvider time)
         await foreach (MoveRow move in rows.RunningAsync(round.Cancel).ConfigureAwait(false))
         {
             moves++;
+            if (move is { Verification: null, Move.Phase: <= MovePhase.MoveCut }
+                && rows.Store.FeatureLevel >= Feature.VerifiedMoves)
+                await _verifier.RequireAsync(move, round.Cancel).ConfigureAwait(false);
             if (move.Move.Phase >= MovePhase.MoveDropping)
             {
                 await rows.ChangeAsync(new ChangeMove { Bucket = move.Bucket, Sweep = KeyWalk.PageRows }, round.Cancel)
@@ -27,7 +32,7 @@ internal sealed class WalkWork(MoveRows rows, KeyWalk walk, TimeProvider time)
                 round.Pause = TimeSpan.Zero;
             }
             else if (IsDue(move)
-                && !await rows.WatchAsync(move, "The listing failed.", () => TurnAsync(move.Bucket, round), round.Cancel)
+                && !await rows.WatchAsync(move, MoveRow.ListingFailed, () => TurnAsync(move.Bucket, round), round.Cancel)
                     .ConfigureAwait(false))
             {
                 round.Fault = $"the old store does not list the bucket {move.Bucket}; 's3d admin move status' says why";
@@ -39,6 +44,9 @@ internal sealed class WalkWork(MoveRows rows, KeyWalk walk, TimeProvider time)
 
     private bool IsDue(MoveRow move)
     {
+        if (MoveVerifier.IsDue(move))
+            return true;
+
         // A millisecond for each version keeps the repeated walks to a fraction of the old store's time.
         bool hasRested = time.GetUtcNow().ToUnixTimeMilliseconds() - move.WalkedMs is var idleMs
             && (idleMs < 0 || idleMs >= Math.Max(PauseMinMs, move.Versions + move.Markers));
@@ -46,7 +54,7 @@ internal sealed class WalkWork(MoveRows rows, KeyWalk walk, TimeProvider time)
             return move.Cursor.Length > 0 || hasRested;
         return !move.Settled
             || (move.Finish && move.OnlyFailuresAreLeft
-                && (move.Cursor.Length > 0 || move.CleanChecks == 0 || move.Owed == 0 || hasRested));
+                && (move.Cursor.Length > 0 || move.CleanChecks == 0 || move.CanEnd || hasRested));
     }
 
     private async Task TurnAsync(string bucket, JobRound round)
@@ -55,6 +63,15 @@ internal sealed class WalkWork(MoveRows rows, KeyWalk walk, TimeProvider time)
         {
             BucketSource? source = await rows.FindAsync(bucket, round.Cancel).ConfigureAwait(false);
             if (source is not { Move.Move.Phase: <= MovePhase.MoveCut } || !IsDue(source.Move))
+                return;
+            if (MoveVerifier.IsDue(source.Move))
+            {
+                await _verifier.StepAsync(source, round.Cancel).ConfigureAwait(false);
+                continue;
+            }
+
+            // The level may have risen since the round began, and this step could end the migration.
+            if (source is { IsVerified: true, Move.Verification: null })
                 return;
             WalkPage page = source.Gap is { } gap
                 ? new WalkPage("", gap.After, KeyWalk.PageRows)

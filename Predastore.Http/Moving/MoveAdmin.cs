@@ -33,6 +33,7 @@ public sealed class MoveAdmin(Gate gate, string firstAccount)
         MoveActions.Finish.By(FinishAsync),
         MoveActions.Cancel.By(CancelAsync),
         MoveActions.Report.By(ReportAsync),
+        MoveActions.Slashes.By(SlashesAsync),
     ];
 
     internal static string Names(IReadOnlyCollection<string> names)
@@ -72,6 +73,15 @@ public sealed class MoveAdmin(Gate gate, string firstAccount)
         }
     }
 
+    private void RequireLevel(bool isUsed, string flag)
+    {
+        if (isUsed && gate.Store.FeatureLevel < Feature.VerifiedMoves)
+        {
+            throw new AdminException(
+                AdminFault.Refused, $"Older nodes do not know {flag}. Finish the upgrade with 's3d admin upgrade finish'.");
+        }
+    }
+
     private async Task<MoveStarted> StartAsync(MoveStart asked, AdminCaller caller, CancellationToken cancel)
     {
         await RequireResumedAsync(cancel);
@@ -79,6 +89,7 @@ public sealed class MoveAdmin(Gate gate, string firstAccount)
             throw new AdminException(AdminFault.Invalid, "The limit must not be negative, and each bucket needs a name.");
         if (asked is { NoUsers: true, RootUser: not null })
             throw new AdminException(AdminFault.Invalid, "--root-user is about users, and --no-users leaves them behind.");
+        RequireLevel(asked.CurrentOnly, "--current-only");
         using RemoteStore store = await _moves.OpenAsync(asked.Remote, cancel);
         string account = asked.Account ?? firstAccount;
         await _moves.Rows.RequireAccountAsync(account, cancel);
@@ -118,8 +129,14 @@ public sealed class MoveAdmin(Gate gate, string firstAccount)
     {
         await RequireResumedAsync(cancel);
         MoveRow[] moves = await ChangedAsync(asked.Remote, asked.Buckets, cancel);
-        string[] buckets = [.. moves.Where(move => move.Move.Phase == MovePhase.MoveCopying).Select(move => move.Bucket)];
-        List<string> warnings = [];
+        MoveRow[] uncut = [.. moves.Where(move => move.Move.Phase == MovePhase.MoveCopying)];
+        string[] buckets = [.. uncut.Select(move => move.Bucket)];
+        string[] stuck =
+            [.. uncut.Where(move => move.Error.StartsWith(MoveRow.ListingFailed, StringComparison.Ordinal))
+                .Select(move => move.Bucket)];
+        List<string> warnings = stuck.Length == 0
+            ? []
+            : [$"The last listing of these buckets failed: {Names(stuck)}. Clients get 503 for keys that cannot be listed."];
         if (buckets.Length > 0 && !asked.Force)
         {
             using RemoteStore store = await _moves.OpenAsync(asked.Remote, cancel);
@@ -127,6 +144,10 @@ public sealed class MoveAdmin(Gate gate, string firstAccount)
             List<Dictionary<string, string>> states = await StoredMoves.AskAsync(
                 () => AskAllAsync(buckets, bucket => old.StateAsync(bucket, cancel)),
                 "Nothing was cut. --force cuts without the old store, but reads fail until it is back.");
+            await StoredMoves.AskAsync(
+                () => AskAllAsync(uncut, move => (move.CurrentOnly ? store.CurrentOnly() : store)
+                    .ListAsync(move.Bucket, "", move.Cursor, null, KeysMax, cancel)),
+                "Nothing was cut, because clients would get 503 for the keys that cannot be listed. --force cuts all the same.");
             if (await LeftBehindAsync(old, asked.Remote!, cancel) is { } warning)
                 warnings.Add(warning);
             warnings.AddRange(await StaleKeysAsync(old, buckets[0], cancel));
@@ -179,6 +200,7 @@ public sealed class MoveAdmin(Gate gate, string firstAccount)
     private async Task<MoveStatus> FinishAsync(MoveFinish asked, CancellationToken cancel)
     {
         await RequireResumedAsync(cancel);
+        RequireLevel(asked.AcceptMismatches, "--accept-mismatches");
         MoveRow[] running = [.. (await ChangedAsync(asked.Remote, asked.Buckets, cancel)).Where(StoredMoves.IsRunning)];
         string[] uncut = [.. running.Where(move => move.Move.Phase == MovePhase.MoveCopying).Select(move => move.Bucket)];
         if (uncut.Length > 0)
@@ -189,8 +211,10 @@ public sealed class MoveAdmin(Gate gate, string firstAccount)
 
         foreach (MoveRow move in running)
         {
-            var finish = new ChangeMove { Bucket = move.Bucket, Finish = true, Drop = asked.DropUnreadable };
-            await _moves.ChangeAsync(finish, asked.DropUnreadable ? "FinishMoveAndDrop" : "FinishMove", cancel);
+            var finish = new ChangeMove { Bucket = move.Bucket, Finish = true };
+            (finish.Drop, finish.Accept) = (asked.DropUnreadable, asked.AcceptMismatches);
+            string action = $"FinishMove{(finish.Drop ? "AndDrop" : "")}{(finish.Accept ? "AndAccept" : "")}";
+            await _moves.ChangeAsync(finish, action, cancel);
         }
 
         return await StatusAsync(asked.Remote, asked.Buckets, [], cancel);
@@ -210,6 +234,26 @@ public sealed class MoveAdmin(Gate gate, string firstAccount)
         foreach (MoveRow move in running)
             await _moves.ChangeAsync(new ChangeMove { Bucket = move.Bucket, Cancel = true }, "CancelMove", cancel);
         return await StatusAsync(asked.Remote, asked.Buckets, [], cancel);
+    }
+
+    private async Task<SlashSetting> SlashesAsync(SlashChange asked, CancellationToken cancel)
+    {
+        if (asked.Bucket is not { Length: > 0 } name)
+            throw new AdminException(AdminFault.Invalid, "The name of the bucket is missing.");
+        BucketRow bucket = await _moves.BucketAsync(name, cancel)
+            ?? throw new AdminException(AdminFault.NotFound, $"There is no bucket {name}.");
+        if (asked.Drop is not { } drops || drops == LeadingSlashes.AreDropped(bucket))
+            return new SlashSetting(name, LeadingSlashes.AreDropped(bucket));
+        var list = new ListVersions { Bucket = name, Prefix = "/", AllVersions = true, Limit = 1 };
+        if (drops && await _moves.Rows.QueryAsync(new Query { ListVersions = list }, cancel) is { Entries: [var first, ..] })
+        {
+            throw new AdminException(AdminFault.Refused,
+                $"The bucket has keys such as '{RemoteAnswer.Quote(first.Version.Key)}', which no client could reach any more. "
+                + "Rename or delete them first, with all their versions.");
+        }
+
+        await _moves.SetSlashesAsync(name, drops, cancel);
+        return new SlashSetting(name, drops);
     }
 
     // The cursor is a bucket, and the cursor of its notes in hex.

@@ -14,6 +14,8 @@ namespace Predastore.Http.Moving;
 internal sealed class MoveBeginning(Gate gate, MoveStart asked, string account, RemoteStore store)
 {
     private const int ItemsAtOnce = 100;
+    private const string KeepsSlashes = "MinIO drops the leading slashes of keys, so a program that asks for '/a' finds nothing "
+        + "here. Finish the upgrade of this cluster, and run 's3d admin move slashes --bucket NAME --leading drop'.";
 
     private readonly StoredMoves _moves = new(gate);
     private readonly RemoteBuckets _old = new(store.Line);
@@ -22,6 +24,8 @@ internal sealed class MoveBeginning(Gate gate, MoveStart asked, string account, 
     private readonly List<ImportResult> _imported = [];
     private string[] _warnings = [];
     private bool _isMinio;
+
+    private IOldStore Source => asked.CurrentOnly ? store.CurrentOnly() : store;
 
     /// <exception cref="OldStoreException">The old store cannot be used, and no bucket was made.</exception>
     public async Task<MoveStarted> RunAsync(AdminCaller caller, CancellationToken cancel)
@@ -82,7 +86,7 @@ internal sealed class MoveBeginning(Gate gate, MoveStart asked, string account, 
         {
             try
             {
-                await store.ListAsync(name, "", "", null, 1, cancel);
+                await Source.ListAsync(name, "", "", null, 1, cancel);
                 return false;
             }
             catch (OldStoreException)
@@ -127,6 +131,9 @@ internal sealed class MoveBeginning(Gate gate, MoveStart asked, string account, 
         if (move is { Cancelled: true })
             throw Refusal("Its move was cancelled, and has not ended yet. Run the command again in a moment.");
 
+        if (asked.CurrentOnly && move is { CurrentOnly: false, Move.Phase: <= MovePhase.MoveCut })
+            throw Refusal("Its migration takes all versions. For --current-only, cancel it, empty the bucket, and start again.");
+
         // After the cut, the settings here are the ones that count.
         if (move is { Move.Phase: not MovePhase.MoveCopying })
         {
@@ -139,7 +146,7 @@ internal sealed class MoveBeginning(Gate gate, MoveStart asked, string account, 
         BucketRow? here = await _moves.BucketAsync(name, cancel);
         if (here is not null && move is null)
             await RequireFreeAsync(here, madeMs, cancel);
-        await store.ListAsync(name, "", "", null, 1, cancel);
+        await (move is { CurrentOnly: true } ? store.CurrentOnly() : Source).ListAsync(name, "", "", null, 1, cancel);
         Dictionary<string, string> state = await _old.StateAsync(name, cancel);
         List<ImportResult> results = [];
         ImportedBucket item = await SettingsAsync(name, results, cancel) with { IgnoresPublicAcls = _isMinio };
@@ -157,8 +164,18 @@ internal sealed class MoveBeginning(Gate gate, MoveStart asked, string account, 
 
         if (move is null)
         {
-            var start = new ChangeMove { Bucket = name, Start = asked.Remote, BytesPerSecond = limit };
+            if (_isMinio && gate.Store.FeatureLevel >= Feature.LeadingSlashes)
+                await _moves.SetSlashesAsync(name, drops: true, cancel);
+            else if (_isMinio)
+                results.Add(ImportResult.Of(item, ImportOutcome.Lost, KeepsSlashes));
+            var start =
+                new ChangeMove { Bucket = name, Start = asked.Remote, BytesPerSecond = limit, CurrentOnly = asked.CurrentOnly };
             await _moves.ChangeAsync(start, "StartMove", cancel);
+            if (asked.CurrentOnly)
+            {
+                results.Add(ImportResult.Of(item, ImportOutcome.Lost,
+                    "Only its current objects migrate. Older versions, delete markers and version ids stay behind."));
+            }
         }
 
         (move is null ? _started : _known).Add(name);

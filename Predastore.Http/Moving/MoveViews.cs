@@ -27,8 +27,11 @@ internal static class MoveViews
         Failing = move.Failing,
         SizeOnly = move.SizeOnly,
         Notes = move.Notes,
-        Stuck = move is { Move.Phase: MovePhase.MoveCut, Finish: true, Drop: false, CleanChecks: > 0, Failing: > 0 }
-            && move.OnlyFailuresAreLeft,
+        CurrentOnly = move.CurrentOnly,
+        Verifying = IsVerifying(move),
+        Verified = CountsOf(move),
+        Stuck = move is { Move.Phase: MovePhase.MoveCut, Finish: true, CleanChecks: > 0, OnlyFailuresAreLeft: true }
+            && !IsVerifying(move) && move is { Drop: false, Failing: > 0 } or { HasOpenMismatches: true },
         BytesPerSecond = (long)PerSecond(move, move.Rate?.Bytes ?? 0, nowMs),
         Limit = (long)move.BytesPerSecond,
         Error = move.Error.Length > 0 ? move.Error : null,
@@ -41,8 +44,24 @@ internal static class MoveViews
         _ => new(KindOf(note.Kind), bucket, note.Key, note.VersionId, note.Text),
     };
 
+    private static bool IsVerifying(MoveRow move)
+        => StoredMoves.IsRunning(move) && move.Verification is { Stage: not VerifyStage.VerifyDone };
+
+    private static VerifiedCounts? CountsOf(MoveRow move)
+        => move.Verification is not { Final: true, Stage: VerifyStage.VerifyDone } pass
+        ? null
+        : new(pass.Objects, pass.Bytes, pass.Same, pass.SameBytes)
+        {
+            Superseded = pass.Superseded,
+            Unreadable = pass.Unreadable,
+            Unlisted = pass.Unlisted,
+            Recovered = move.Recovered,
+            Mismatches = pass.Mismatches,
+        };
+
     private static string KindOf(NoteKind kind) => kind switch
     {
+        NoteKind.NoteMismatch => "mismatch",
         NoteKind.NoteUnreadable => "unreadable",
         NoteKind.NoteDropped => "dropped",
         NoteKind.NoteLateWrite => "late write",

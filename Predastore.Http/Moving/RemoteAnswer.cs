@@ -61,7 +61,9 @@ internal sealed class RemoteAnswer(HttpResponseMessage message, byte[]? body) : 
             using var reader = XmlReader.Create(
                 new MemoryStream(bytes, 0, Math.Min(bytes.Length, XmlNode.TagBytesMax)), settings);
             reader.MoveToContent();
-            return XmlNode.ParseLoose(bytes, RootNames.Proper(reader.LocalName));
+            XmlNode root = XmlNode.ParseLoose(bytes, RootNames.Proper(reader.LocalName));
+            root.Name = RemoteRoots.NameOf(root);
+            return root;
         }
         catch (Exception error) when (error is XmlException or S3Exception or ArgumentException)
         {

@@ -3,6 +3,7 @@ using Predastore.Actors.Moving;
 namespace Predastore.Http.Moving;
 
 /// <summary>Exactly so many bytes of a version. If the connection breaks, it asks for the rest.</summary>
+/// <remarks>A response without a Content-Length must end exactly there, or the last read fails.</remarks>
 /// <param name="line">For the timeout of each read.</param>
 /// <param name="answer">Its body begins with the first byte.</param>
 /// <param name="length">Of all.</param>
@@ -24,6 +25,8 @@ internal sealed class RemoteBody(
 
     public override long Position { get => _done; set => throw new NotSupportedException(); }
 
+    private bool HasNoLength => _answer["Content-Length"] is null;
+
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
         if (_done == length || buffer.IsEmpty)
@@ -31,12 +34,17 @@ internal sealed class RemoteBody(
         buffer = buffer[..(int)Math.Min(buffer.Length, length - _done)];
         for (int tries = 1; ; tries++)
         {
-            if (await TryAsync(buffer, cancellationToken) is > 0 and int count)
+            int count = await TryAsync(buffer, cancellationToken);
+            if (count > 0)
             {
+                if (_done + count == length && HasNoLength && await TryAsync(new byte[1], cancellationToken) != 0)
+                    throw OtherSize("more");
                 _done += count;
                 return count;
             }
 
+            if (count == 0 && HasNoLength)
+                throw OtherSize($"{_done:N0}");
             if (tries == RemoteLine.TriesMax)
             {
                 throw new OldStoreException(
@@ -71,7 +79,11 @@ internal sealed class RemoteBody(
         base.Dispose(disposing);
     }
 
-    // 0 if the body has ended or broken.
+    private OldStoreException OtherSize(string sent) => new(
+        OldStoreFault.Unreadable,
+        $"The source should send {length:N0} bytes, and sends {sent}. It, or a proxy, may decompress this version.");
+
+    // 0 if the body has ended, and -1 if it has broken.
     private async ValueTask<int> TryAsync(Memory<byte> buffer, CancellationToken cancel)
     {
         using var limit = new CancellationTokenSource(line.Patience, line.Time);
@@ -87,7 +99,7 @@ internal sealed class RemoteBody(
         }
         catch (Exception error) when (error is IOException or HttpRequestException)
         {
-            return 0;
+            return -1;
         }
     }
 }

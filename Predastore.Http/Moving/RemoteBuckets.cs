@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.RegularExpressions;
 using Predastore.Actors.Moving;
 using Predastore.Http.Admin.Users;
 using Predastore.Http.Minio;
@@ -10,7 +11,7 @@ namespace Predastore.Http.Moving;
 /// <summary>
 /// The buckets of another store with their settings, and the users of a MinIO. Throws <see cref="OldStoreException"/>.
 /// </summary>
-internal sealed class RemoteBuckets(RemoteLine line)
+internal sealed partial class RemoteBuckets(RemoteLine line)
 {
     private const int ListBytesMax = 32 << 20, PagesMax = 100, ExportBytesMax = 64 << 20;
 
@@ -56,7 +57,7 @@ internal sealed class RemoteBuckets(RemoteLine line)
             if (!answer.IsOk || answer.Document?.Name != root)
                 throw line.Refusal(answer, $"read the setting {name} of the bucket {bucket}");
             if (answer.Document.TextOf(element) is "Enabled" or "Suspended")
-                settings[name] = Encoding.UTF8.GetString(answer.Body!);
+                settings[name] = WithRoot(Encoding.UTF8.GetString(answer.Body!), root);
         }
 
         return settings;
@@ -129,10 +130,25 @@ internal sealed class RemoteBuckets(RemoteLine line)
         return grantees.All(one => one?["URI"] is null) && grantees.DistinctBy(one => one?.TextOf("ID")).Count() <= 1;
     }
 
+    // The import checks the children, and knows only S3's name of the root.
+    private static string WithRoot(string text, string root)
+    {
+        text = text.TrimStart('\uFEFF');
+        Match first = FirstTag().Match(text);
+        int end = text.LastIndexOf("</", StringComparison.Ordinal);
+        return !first.Success || first.Groups[1].Value == root || end < 0
+            ? text
+            : $"{text[..first.Index]}<{root}{text[(first.Index + first.Length)..end]}</{root}>";
+    }
+
+    [GeneratedRegex(@"<([A-Za-z_][\w.:-]*)")]
+    private static partial Regex FirstTag();
+
     private static string? TextOf(string name, string text, Action<string> lose)
     {
         try
         {
+            text = WithRoot(text, BucketSettings.Find(name)!.Shape!.Name);
             return name == "lifecycle" ? MinioLifecycle.Convert(text, loss => lose(loss.TrimEnd('.') + ".")) : text;
         }
         catch (System.Xml.XmlException)

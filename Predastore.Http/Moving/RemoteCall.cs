@@ -13,6 +13,9 @@ internal sealed record RemoteCall(string Path)
 
     public bool IsHead { get; init; }
 
+    /// <summary>True to accept the content encodings that an object may be stored in.</summary>
+    public bool AcceptsEncodings { get; init; }
+
     /// <summary>A parameter whose value is null is left out.</summary>
     public IReadOnlyList<(string Name, string? Value)> Query { get; init; } = [];
 

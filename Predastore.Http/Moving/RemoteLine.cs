@@ -118,6 +118,10 @@ internal sealed class RemoteLine(RemoteRow row, RemoteSecrets secrets, TimeProvi
     private async Task<RemoteAnswer> TryAsync(RemoteCall call, CancellationToken cancel)
     {
         using HttpRequestMessage request = _signer.Sign(call.IsHead ? HttpMethod.Head : HttpMethod.Get, call, SigV4.EmptySha256);
+
+        // Not signed, because the front end of Google Cloud Storage changes this header.
+        if (call.AcceptsEncodings)
+            request.Headers.TryAddWithoutValidation("Accept-Encoding", "gzip, br, deflate, zstd");
         HttpResponseMessage response = await _http.SendAsync(request, cancel);
         if (response.IsSuccessStatusCode && call is { BytesMax: 0, IsHead: false })
             return new RemoteAnswer(response, null);

@@ -20,12 +20,12 @@ public sealed partial class RemoteStore
     public async Task<OldObject> OpenAsync(OldVersion version, bool withBytes, CancellationToken cancel)
     {
         RemoteCall call = (await CallOfAsync(version, cancel)).WithHeader("x-amz-checksum-mode", "ENABLED");
-        RemoteAnswer answer = await (withBytes ? Line.SendAsync(call with { BytesMax = 0 }, cancel) : HeadAsync(call, cancel));
+        RemoteAnswer answer = await StoredAsync(call with { BytesMax = 0, IsHead = !withBytes }, version.Listed.Size, cancel);
         try
         {
             await RequireAsync(answer, version, cancel);
-            RequireSize(version, SizeOf(answer));
-            OldObject found = RemoteHeaders.Read(answer, version.Listed.Size);
+            RequireSize(version, answer);
+            OldObject found = Unarchived(RemoteHeaders.Read(answer, version.Listed.Size));
             call = call with { Headers = [] };
             await Task.WhenAll(
                 TagsAsync(call, answer, version.Bucket, withBytes, found.Headers, cancel),
@@ -53,8 +53,23 @@ public sealed partial class RemoteStore
     private static ulong? SizeOf(RemoteAnswer answer)
         => NumberOf(answer.Status == 206 ? answer["Content-Range"]?.Split('/')[^1] : answer["Content-Length"]);
 
-    private static void RequireSize(OldVersion version, ulong? size)
+    // Clients skip objects of an archive class, and here nothing could restore them.
+    private static OldObject Unarchived(OldObject found)
     {
+        string name = found.Headers.Attributes.StorageClass;
+        if (name is not ("GLACIER" or "DEEP_ARCHIVE"))
+            return found;
+        found.Headers.Attributes.StorageClass = "";
+        return found with { Loss = $"{found.Loss} Its storage class was {name}, and is STANDARD here.".TrimStart() };
+    }
+
+    private static bool IsWeak(RemoteAnswer answer) => answer["ETag"]?.StartsWith("W/", StringComparison.Ordinal) == true;
+
+    private static void RequireSize(OldVersion version, RemoteAnswer answer)
+    {
+        ulong? size = SizeOf(answer);
+        if (size is null && IsWeak(answer))
+            throw Unreadable("The source, or a proxy, decompresses this version and does not send the stored bytes.");
         if (size is not null && size != version.Listed.Size)
         {
             throw Unreadable($"The old store lists this version with {version.Listed.Size:N0} bytes, and answers with {size:N0}. "
@@ -62,13 +77,12 @@ public sealed partial class RemoteStore
         }
     }
 
-    // A store without versions may refuse the id "null". After a restart a version may be asked for before a listing.
+    // A store without versions may refuse the id "null".
     private async Task<RemoteCall> CallOfAsync(OldVersion version, CancellationToken cancel)
     {
         RemoteCall call = RemoteCall.Of(version.Bucket, version.Listed.Key);
-        if (version.Listed.Id == VersionId.Null && !_hasVersions.ContainsKey(version.Bucket))
-            await ListAsync(version.Bucket, "", "", null, 1, cancel);
-        call = call.With("versionId", _hasVersions.GetValueOrDefault(version.Bucket, true) ? version.Listed.Id : null);
+        if (!version.Listed.IsNull || await HasVersionsAsync(version.Bucket, cancel))
+            call = call.With("versionId", version.Listed.Id);
         return version.Key is null ? call : WithKey(call, version.Key);
     }
 
@@ -88,18 +102,46 @@ public sealed partial class RemoteStore
         return told;
     }
 
+    // R2 and Google Cloud Storage decompress an object with a Content-Encoding unless the request accepts that encoding. The
+    // first request accepts none, because a proxy might otherwise compress a plain object.
+    private async Task<RemoteAnswer> StoredAsync(RemoteCall call, ulong? size, CancellationToken cancel)
+    {
+        RemoteAnswer plain = await SendAsync(call);
+        if (!plain.IsOk || (HasSize(plain) && !IsWeak(plain)))
+            return plain;
+        RemoteAnswer unused = plain;
+        try
+        {
+            RemoteAnswer encoded = await SendAsync(call with { AcceptsEncodings = true });
+            bool isStored = encoded.IsOk && HasSize(encoded);
+            unused = isStored ? plain : encoded;
+            return isStored ? encoded : plain;
+        }
+        finally
+        {
+            unused.Dispose();
+        }
+
+        bool HasSize(RemoteAnswer answer) => SizeOf(answer) is { } told && told == (size ?? told);
+
+        Task<RemoteAnswer> SendAsync(RemoteCall one)
+            => one.IsHead ? HeadAsync(one with { IsHead = false }, cancel) : Line.SendAsync(one, cancel);
+    }
+
     private async Task<RemoteAnswer> RangeAsync(OldVersion version, long offset, long length, CancellationToken cancel)
     {
         string range = string.Create(CultureInfo.InvariantCulture, $"{offset}-{offset + length - 1}");
         RemoteCall call = (await CallOfAsync(version, cancel)).WithHeader("range", $"bytes={range}") with { BytesMax = 0 };
-        RemoteAnswer answer = await Line.SendAsync(call, cancel);
+        RemoteAnswer answer = await StoredAsync(call, version.Listed.Size, cancel);
         try
         {
             await RequireAsync(answer, version, cancel);
-            RequireSize(version, SizeOf(answer));
+            RequireSize(version, answer);
+
+            // Without a size, only the end of the body shows that these are the stored bytes.
             bool fits = answer.Status == 206
                 ? answer["Content-Range"]?.StartsWith($"bytes {range}/", StringComparison.Ordinal) == true
-                : offset == 0;
+                : offset == 0 && (SizeOf(answer) is not null || length == (long)version.Listed.Size);
             return fits ? answer : throw Unreadable($"The old store answers with other bytes than the range {range}.");
         }
         catch
@@ -117,7 +159,9 @@ public sealed partial class RemoteStore
         if (!answer.IsOk)
             throw await FaultAsync(answer, version.Bucket, "read", cancel);
         string etag = ETags.Bare(answer["ETag"] ?? "");
-        if (etag != version.Listed.Etag || (answer["x-amz-version-id"] is { Length: > 0 } id && id != version.Listed.Id))
+        bool isEmpty = version.Listed is { Size: 0, Etag: EmptyEtag or "" } && SizeOf(answer) == 0;
+        if ((etag != version.Listed.Etag && !isEmpty)
+            || (!IsCurrentOnly && answer["x-amz-version-id"] is { Length: > 0 } id && id != version.Listed.Id))
         {
             throw new OldStoreException(OldStoreFault.Gone,
                 $"The old store lists this version with the ETag {version.Listed.Etag}, and now sends another version, "

@@ -10,13 +10,24 @@ namespace Predastore.Http.Moving;
 /// <summary>Another S3 store, read over HTTP. This file lists it. Thread-safe.</summary>
 public sealed partial class RemoteStore : IOldStore, IDisposable
 {
-    private const int PageEntriesMax = 1000, PageBytesMax = 8 << 20;
+    internal const int PageBytesMax = 8 << 20;
+    internal const string CurrentOnlyAdvice = "migrate only the current objects with 's3d admin move start --current-only'";
+
+    private const int PageEntriesMax = 1000;
+    private const string EmptyEtag = "d41d8cd98f00b204e9800998ecf8427e";
 
     private readonly ConcurrentDictionary<string, bool> _hasVersions = new(StringComparer.Ordinal);
+
+    private RemoteStore? _currentOnly;
 
     internal RemoteStore(RemoteLine line) => Line = line;
 
     internal RemoteLine Line { get; }
+
+    /// <summary>True for the source of a migration, which verifies that an unsorted listing has skipped nothing.</summary>
+    internal bool TakesAnyOrder { get; init; }
+
+    private bool IsCurrentOnly { get; init; }
 
     /// <summary>Connects only when it is asked something.</summary>
     /// <exception cref="OldStoreException">This node cannot unwrap the secret.</exception>
@@ -24,7 +35,8 @@ public sealed partial class RemoteStore : IOldStore, IDisposable
     {
         try
         {
-            return new RemoteStore(new RemoteLine(row, RemoteSecrets.Of(row, masters), time, RemoteSockets.IsLinkLocal));
+            var line = new RemoteLine(row, RemoteSecrets.Of(row, masters), time, RemoteSockets.IsLinkLocal);
+            return new RemoteStore(line) { TakesAnyOrder = true };
         }
         catch (KeyUnwrapException error)
         {
@@ -54,22 +66,43 @@ public sealed partial class RemoteStore : IOldStore, IDisposable
             answer = await PageAsync(bucket, place, start.Length > place.Prefix.Length && isWithin ? start : null, limit, cancel);
         }
 
-        RemoteListing listing = ListingOf(answer, bucket, place.Prefix);
+        RemoteListing listing = await ListingOfAsync(answer, bucket, place.Prefix, allowsMarker: false, cancel);
         if (listing.Next is not null && listing.Next == place.Markers)
-            throw Line.Unusable($"sends the same page of the bucket {bucket} again and again. Look at its log");
+            throw SamePage(bucket);
         bool isBeyond = listing.Versions is [.., var last] && !HasPrefix(last) && KeyRange.Compare(last.Key, prefix) > 0;
         return new OldPage(
             [.. listing.Versions.Where(one => HasPrefix(one) && KeyRange.Compare(one.Key, place.After) > 0)],
-            listing.Next is null || isBeyond ? null : place with { Markers = listing.Next });
+            listing.Next is null || isBeyond ? null : place with { Markers = listing.Next })
+        {
+            WasUnsorted = listing.WasUnsorted,
+        };
 
         bool HasPrefix(ListedVersion one) => one.Key.StartsWith(prefix, StringComparison.Ordinal);
     }
 
     /// <inheritdoc/>
+    public async Task<SecondPage> ListAgainAsync(string bucket, bool history, string cursor, CancellationToken cancel)
+    {
+        var listing = new SecondListing(this, bucket);
+        bool hasVersions = await HasVersionsAsync(bucket, cancel);
+        return !history ? await listing.CurrentAsync(cursor, hasVersions, cancel)
+            : hasVersions ? await listing.HistoryAsync(cursor, cancel)
+            : new SecondPage([], "");
+    }
+
+    /// <inheritdoc/>
+    public IOldStore CurrentOnly()
+        => _currentOnly ??= new RemoteStore(Line) { IsCurrentOnly = true, TakesAnyOrder = TakesAnyOrder };
+
+    /// <inheritdoc/>
     public async Task<ListedVersion?> FindAsync(string bucket, string key, CancellationToken cancel)
     {
-        RemoteAnswer answer = await HeadAsync(RemoteCall.Of(bucket, key), cancel);
+        RemoteAnswer answer = await StoredAsync(RemoteCall.Of(bucket, key) with { IsHead = true }, null, cancel);
         bool isMarker = answer.Status == 404 && answer["x-amz-delete-marker"] == "true";
+
+        // SeaweedFS answers for the name of a directory with an empty ETag.
+        if ((isMarker && IsCurrentOnly) || (answer.IsOk && answer["ETag"] == "\"\"" && SizeOf(answer) == 0))
+            return null;
         if (!answer.IsOk && !isMarker)
             return answer.Code == "NoSuchKey" || IsBadName(answer)
                 ? null
@@ -77,7 +110,7 @@ public sealed partial class RemoteStore : IOldStore, IDisposable
         var found = new ListedVersion
         {
             Key = key,
-            Id = answer["x-amz-version-id"] is { Length: > 0 } id ? id : VersionId.Null,
+            Id = !IsCurrentOnly && answer["x-amz-version-id"] is { Length: > 0 } id ? id : VersionId.Null,
             DeleteMarker = isMarker,
             Size = isMarker ? 0 : SizeOf(answer) ?? throw Unreadable("The old store does not tell the size of this version."),
             Etag = isMarker ? "" : ETags.Bare(answer["ETag"] ?? ""),
@@ -93,10 +126,43 @@ public sealed partial class RemoteStore : IOldStore, IDisposable
     }
 
     /// <inheritdoc/>
-    public void Dispose() => Line.Dispose();
+    public void Dispose()
+    {
+        _currentOnly?.Dispose();
+        Line.Dispose();
+    }
 
     internal static bool IsBadName(RemoteAnswer answer)
         => answer.Code is "XMinioInvalidObjectName" or "XMinioInvalidResourceName" or "KeyTooLongError";
+
+    internal async Task<RemoteListing> ListingOfAsync(
+        RemoteAnswer answer, string bucket, string prefix, bool allowsMarker, CancellationToken cancel)
+    {
+        RemoteListing listing;
+        try
+        {
+            listing = answer.IsOk
+                ? RemoteListing.Read(answer.Document, prefix, allowsMarker)
+                : throw Line.Refusal(answer, $"list the bucket {bucket}");
+            if (listing.WasUnsorted && !TakesAnyOrder)
+                throw new InvalidDataException("its keys are out of order");
+        }
+        catch (InvalidDataException error)
+        {
+            throw Untrusted(bucket, error);
+        }
+
+        foreach (ListedVersion[] some in listing.Versions.Where(one => one is { DeleteMarker: false, Etag: "" })
+            .Chunk(HeadsAtOnce))
+            await Task.WhenAll(some.Select(one => AddEtagAsync(bucket, one, cancel)));
+        return listing;
+    }
+
+    internal OldStoreException Untrusted(string bucket, InvalidDataException error)
+        => Line.Unusable($"sends a listing of the bucket {bucket} that cannot be trusted: {error.Message}", error);
+
+    internal OldStoreException SamePage(string bucket)
+        => Line.Unusable($"sends the same page of the bucket {bucket} again and again. Look at its log");
 
     // The length of the text before the first name between slashes that is empty, "." or "..".
     private static int SoundLength(string text)
@@ -112,18 +178,30 @@ public sealed partial class RemoteStore : IOldStore, IDisposable
         return text.Length;
     }
 
-    private RemoteListing ListingOf(RemoteAnswer answer, string bucket, string prefix)
+    // SeaweedFS lists empty objects without an ETag. If a version cannot be read, its copy reports why.
+    private async Task AddEtagAsync(string bucket, ListedVersion listed, CancellationToken cancel)
     {
-        try
+        if (listed.Size == 0)
         {
-            return answer.IsOk
-                ? RemoteListing.Read(answer.Document, prefix)
-                : throw Line.Refusal(answer, $"list the bucket {bucket}");
+            listed.Etag = EmptyEtag;
+            return;
         }
-        catch (InvalidDataException error)
-        {
-            throw Line.Unusable($"sends a listing of the bucket {bucket} that cannot be trusted: {error.Message}", error);
-        }
+
+        RemoteCall call = RemoteCall.Of(bucket, listed.Key).With("versionId", listed.IsNull ? null : listed.Id);
+        RemoteAnswer answer = await Line.SendAsync(call with { IsHead = true }, cancel);
+        if (answer.Status is 408 or 429 or >= 500)
+            throw Line.Refusal(answer, $"read an object of the bucket {bucket}");
+        if (answer.IsOk && ETags.Bare(answer["ETag"] ?? "") is var etag
+            && RemoteListing.HasPlainNames(new ListedVersion { Etag = etag }))
+            listed.Etag = etag;
+    }
+
+    // After a restart a version may be asked for before a listing.
+    private async Task<bool> HasVersionsAsync(string bucket, CancellationToken cancel)
+    {
+        if (!IsCurrentOnly && !_hasVersions.ContainsKey(bucket))
+            await ListAsync(bucket, "", "", null, 1, cancel);
+        return !IsCurrentOnly && _hasVersions.GetValueOrDefault(bucket, true);
     }
 
     private async Task<RemoteAnswer> PageAsync(string bucket, Place place, string? start, int limit, CancellationToken cancel)
@@ -132,7 +210,7 @@ public sealed partial class RemoteStore : IOldStore, IDisposable
             .With("encoding-type", "url")
             .With("prefix", place.Prefix.Length > 0 ? place.Prefix : null)
             .With("max-keys", Math.Clamp(limit, 1, PageEntriesMax).ToString(CultureInfo.InvariantCulture));
-        if (_hasVersions.GetValueOrDefault(bucket, true))
+        if (!IsCurrentOnly && _hasVersions.GetValueOrDefault(bucket, true))
         {
             RemoteCall all = call.With("versions").With("key-marker", place.Markers?.Key ?? start);
             RemoteAnswer answer = await Line.SendAsync(all.With("version-id-marker", place.Markers?.Version), cancel);
@@ -146,7 +224,11 @@ public sealed partial class RemoteStore : IOldStore, IDisposable
             bool isOff = versioning.IsUnsupported
                 || (versioning is { IsOk: true, Document: { } state } && state["Status"] is null);
             if (!isOff || _hasVersions.GetValueOrDefault(bucket))
-                throw Line.Unusable($"does not list the versions of the bucket {bucket}: {answer.Words}");
+            {
+                string why = answer.IsOk ? "it answers in another form than S3" : answer.Words;
+                throw Line.Unusable($"does not list the versions of the bucket {bucket}: {why}. You can {CurrentOnlyAdvice}");
+            }
+
             _hasVersions[bucket] = false;
         }
 

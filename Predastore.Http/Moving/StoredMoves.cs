@@ -94,6 +94,11 @@ internal sealed class StoredMoves(Gate gate)
         }
     }
 
+    public Task SetSlashesAsync(string bucket, bool drops, CancellationToken cancel)
+        => new AdminRows(gate, Feature.LeadingSlashes, "buckets that drop leading slashes").ChangeAsync(
+            LeadingSlashes.Change(bucket, drops), drops ? "DropLeadingSlashes" : "KeepLeadingSlashes",
+            $"bucket {bucket}", cancel);
+
     /// <summary>Adds what does not carry over to the report of a bucket. The same text is noted only once.</summary>
     public async Task NoteAsync(string bucket, IEnumerable<ImportResult> results, CancellationToken cancel)
     {

@@ -32,8 +32,12 @@ internal static class DeleteObjects
             throw new S3Exception(S3Error.MalformedXml);
 
         var judged = new List<(DeleteItem Item, S3Error? Refusal, bool Bypass)>(items.Count);
+        var sentKeys = new Dictionary<DeleteItem, string>(ReferenceEqualityComparer.Instance);
         foreach (DeleteItem item in items)
+        {
+            (sentKeys[item], item.Key) = (item.Key, LeadingSlashes.KeyIn(bucket, item.Key));
             judged.Add(await JudgeAsync(request, bucket, item));
+        }
 
         // In a bucket without a policy, a caller who may delete none of the keys gets one refusal for the whole batch.
         if (request.Gate.Rules.Of(bucket).Policy is null && judged.TrueForAll(one => one.Refusal == S3Error.AccessDenied))
@@ -61,6 +65,10 @@ internal static class DeleteObjects
             .. outcomes.Select(one => new Deletion(one.Item.Key, NullIfEmpty(one.Item.VersionId), one.Result.Code == ResultCode.ResultOk ? null : StoreResults.ErrorOf(one.Result.Code).Error)),
             .. judged.Where(one => one.Refusal is not null).Select(one => new Deletion(one.Item.Key, NullIfEmpty(one.Item.VersionId), one.Refusal)),
         ];
+
+        // Clients look for their own spelling of each key in the response.
+        foreach (DeleteItem item in items)
+            item.Key = sentKeys[item];
         await request.WriteAsync(xml =>
         {
             xml.Declaration().Root("DeleteResult");

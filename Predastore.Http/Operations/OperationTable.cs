@@ -63,6 +63,7 @@ internal static class OperationTable
     /// <exception cref="S3Exception">Also where the action is recognised and not implemented: never another document.</exception>
     public static async Task RunAsync(S3Request request)
     {
+        await LeadingSlashes.ApplyAsync(request);
         await Access.RequireExpectedOwnerAsync(request);
         if (request.Key.Length > 0)
             await RequireEncryptionAsync(request);

@@ -31,6 +31,7 @@ internal static class PostObject
         UploadForm form = await UploadForm.OpenAsync(request.Http.Request.ContentType, request.Http.Request.Body, request.Cancel);
         request.Name = request.Name with { Key = KeyOf(form.Fields) };
         FormPolicy? policy = await AuthenticateAsync(request, form.Fields);
+        await LeadingSlashes.ApplyAsync(request);
         FormHeaders.Apply(form.Fields, request.Headers);
         await Access.RequireExpectedOwnerAsync(request);
         BucketRow bucket = await request.BucketAsync();

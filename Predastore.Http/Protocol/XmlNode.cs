@@ -25,7 +25,7 @@ public sealed class XmlNode
 
     private XmlNode(string name) => Name = name;
 
-    public string Name { get; }
+    public string Name { get; internal set; }
 
     /// <summary>Its own text; "" if it has none.</summary>
     public string Text { get; private set; } = "";

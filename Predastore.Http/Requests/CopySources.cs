@@ -69,8 +69,12 @@ internal static class CopySources
             isNamed ? "s3:GetObjectVersionTagging" : "s3:GetObjectTagging");
     }
 
-    private static (string Bucket, string Key, string VersionId) Of(S3Request request)
-        => Parse(HeaderText.FromWire(request.Header(Routes.CopySource) ?? throw Wrong()));
+    /// <summary>The source of a copy, as it is read and as policies see it.</summary>
+    public static (string Bucket, string Key, string VersionId) Of(S3Request request)
+    {
+        (string bucket, string key, string id) = Parse(HeaderText.FromWire(request.Header(Routes.CopySource) ?? throw Wrong()));
+        return (bucket, request.CopySourceKey ?? key, id);
+    }
 
     private static void Require(S3Request request, QueryResult found, string key, string versionId)
     {

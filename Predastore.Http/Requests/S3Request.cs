@@ -57,6 +57,9 @@ public sealed class S3Request
     /// <summary>What became of each key, where many were to be deleted.</summary>
     internal IReadOnlyList<Deletion> Deletions { get; set; } = [];
 
+    /// <summary>Takes the place of the key in the copy source header; null for none.</summary>
+    internal string? CopySourceKey { get; set; }
+
     public string Bucket => Name.Bucket;
 
     public string Key => Name.Key;

@@ -110,6 +110,7 @@ public sealed class AuditSpecs(ITestOutputHelper output)
         yield return ("public-access/set", "IgnorePublicAcls all buckets", Type(admin, "public-access set --acls ignore"));
         yield return ("public-access/repair", $"IgnorePublicAcls bucket {Bucket}",
             Type(admin, $"public-access repair --apply --bucket {Bucket}"));
+        yield return ("move/slashes", "DropLeadingSlashes", Type(admin, $"move slashes --bucket {Bucket} --leading drop"));
         yield return ("quota/set", "SetQuota", Type(admin, $"quota set --bucket {Bucket} --objects 9"));
         yield return ("events/set", "SetEventTarget", () => events.SetAsync(target));
         yield return ("events/resend", "ResendEvents", Type(admin, "events resend --name hook"));

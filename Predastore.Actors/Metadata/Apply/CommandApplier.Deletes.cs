@@ -14,6 +14,7 @@ internal sealed partial class CommandApplier
             DeleteResult outcome = item.VersionId.Length == 0
                 ? DeleteCurrent(bucket, delete, item)
                 : DeleteVersion(bucket, delete, item);
+            if (outcome.Code == ResultCode.ResultOk) BuryUnseen(bucket, item);
             outcome.Key = item.Key;
             result.Deletes.Add(outcome);
         }

@@ -25,7 +25,7 @@ internal sealed partial class CommandApplier
             _ => true,
         };
 
-        foreach (ListedVersion gone in merge.Gone.Where(one => merge.Mode != MergeMode.MergeCheck && IsOpen(one)))
+        foreach (ListedVersion gone in merge.Gone.Where(one => !merge.OnlyAdds && IsOpen(one)))
         {
             if (Imported(bucket, gone) is { } row)
                 EraseVersion(bucket, row);
@@ -63,14 +63,24 @@ internal sealed partial class CommandApplier
     private bool Import(BucketRow bucket, ListedVersion found, MergeMode mode)
     {
         byte[] tombstone = KeySchema.Tombstone(bucket.Id, found.Key, found.Id);
-        if (_rows.View.Get(tombstone) is { } buried && ListedVersion.Parser.ParseFrom(buried).IsSame(found))
+        ListedVersion? buried = _rows.View.Get(tombstone) is { } value ? ListedVersion.Parser.ParseFrom(value) : null;
+        if (buried is { Stamp: not 0 } && buried.IsSame(found))
             return true;
-        bool isLate = mode == MergeMode.MergeCheck;
+        bool isVerify = mode == MergeMode.MergeVerify;
+        bool isLate = mode == MergeMode.MergeCheck || (isVerify && found.ModifiedMs > MoveOf(bucket).CutMs);
+        if (buried is { Stamp: 0 })
+        {
+            _rows.Put(tombstone, found);
+            if (isLate)
+                NoteLate(bucket, found, NoteKind.NoteLateWriteLost, "A client has deleted it here, so it did not move.");
+            return true;
+        }
+
         VersionRow? holder = found.IsNull
             ? _rows.NullVersion(bucket.Id, found.Key)
             : _rows.ForeignPosition(bucket, found.Key, found.Id) is { } at ? _rows.Version(bucket.Id, found.Key, at) : null;
         if (holder is not null
-            && (!Stamp.IsImported(holder.Position) || (isLate && ObjectLocking.Holds(holder, ExpiryTimeMs, false))))
+            && (!Stamp.IsImported(holder.Position) || ((isLate || isVerify) && ObjectLocking.Holds(holder, ExpiryTimeMs, false))))
         {
             if (Stamp.IsImported(holder.Position) && ListedVersion.Of(holder).IsSame(found))
                 return true;
@@ -91,6 +101,8 @@ internal sealed partial class CommandApplier
         InsertVersion(bucket, RowOf(bucket, found, mode));
         if (isLate)
             NoteLate(bucket, found, NoteKind.NoteLateWrite, "It has moved too, and lies below all that was written here.");
+        else if (isVerify)
+            MoveOf(bucket).Recovered++;
         return true;
     }
 
@@ -157,7 +169,7 @@ internal sealed partial class CommandApplier
         if (mode != MergeMode.MergeCheck)
             return;
         (move.CleanChecks, move.Differs) = (move.Differs ? 0 : move.CleanChecks + 1, false);
-        if (move is { Finish: true, CleanChecks: > 0 } && (move.Drop ? move.OnlyFailuresAreLeft : move.Owed == 0))
+        if (move.CanEnd)
             Enter(bucket, MovePhase.MoveDropping);
     }
 }

@@ -22,7 +22,7 @@ internal sealed partial class CommandApplier
         if (change is { Start.Length: > 0, Finish: true })
             return Refuse(ResultCode.ResultInvalidArgument, "a move cannot start and finish at once");
         _move = _rows.Move(bucket.Id);
-        if (change.Start.Length > 0 && Start(bucket, change.Start) is { } refused)
+        if (change.Start.Length > 0 && Start(bucket, change.Start, change.CurrentOnly) is { } refused)
             return refused;
         if (_move is not { } move)
             return Refuse(
@@ -38,10 +38,20 @@ internal sealed partial class CommandApplier
         {
             (move.CutMs, move.Cursor) = (TimeMs, "");
             Enter(bucket, MovePhase.MoveCut);
+            if (move.Verification is not null)
+                new VerificationPass(_rows, move).Begin(isFinal: false);
         }
 
         if (change.Finish && move.Move.Phase == MovePhase.MoveCut)
+        {
             (move.Finish, move.Drop, move.CleanChecks, move.Asks, move.FailedSince) = (true, change.Drop, 0, move.Asks + 1, 0);
+            move.Accept = change.Accept;
+
+            // A pass that is under way continues, unless it fails: its continuation token may have expired.
+            if (move.Verification is { } pass && (pass.Stage == VerifyStage.VerifyDone || move.Error.Length > 0))
+                new VerificationPass(_rows, move).Begin(pass.Final || pass.Stage == VerifyStage.VerifyDone);
+        }
+
         if (change.Cancel && move.Move.Phase <= MovePhase.MoveCut)
         {
             move.Cancelled = true;
@@ -57,7 +67,7 @@ internal sealed partial class CommandApplier
         return new CommandResult { Bucket = bucket, Moves = new MovePage { Moves = { move } } };
     }
 
-    private CommandResult? Start(BucketRow bucket, string remote)
+    private CommandResult? Start(BucketRow bucket, string remote, bool currentOnly)
     {
         if (_rows.Remote(remote) is null)
             return NoRemote(remote);
@@ -81,6 +91,7 @@ internal sealed partial class CommandApplier
             Bucket = bucket.Name,
             BucketId = bucket.Id,
             StartedMs = TimeMs,
+            CurrentOnly = currentOnly,
             Move = new BucketMove { Id = _index, Remote = remote },
             Rate = new FillRate { SinceMs = TimeMs },
         };
@@ -88,6 +99,20 @@ internal sealed partial class CommandApplier
         AwaitMove(bucket, remote);
         Enter(bucket, MovePhase.MoveCopying);
         return null;
+    }
+
+    private CommandResult Verify(VerifyMove verify)
+    {
+        if (_rows.Bucket(verify.Bucket) is not { Move: { Phase: <= MovePhase.MoveCut } state } bucket || state.Id != verify.Move)
+            return Refuse(ResultCode.ResultConflict, "the migration has ended");
+        if (!verify.Keys.All(one => ValidKey(one.Key)))
+            return Refuse(ResultCode.ResultInvalidArgument, "a verified key is not valid");
+        if (!new VerificationPass(_rows, MoveOf(bucket)).Apply(
+            verify, one => Note(bucket, NoteKind.NoteMismatch, one.Key, one.VersionId, one.Text)))
+            return Refuse(ResultCode.ResultConflict, "the verification is at another page");
+        if (MoveOf(bucket).CanEnd)
+            Enter(bucket, MovePhase.MoveDropping);
+        return Ok();
     }
 
     private void Enter(BucketRow bucket, MovePhase phase)
@@ -105,7 +130,7 @@ internal sealed partial class CommandApplier
             return;
         byte[] tables = phase == MovePhase.MoveDropping
             ? [KeySchema.OwedBytesTable, KeySchema.OwedHeadersTable]
-            : [KeySchema.TombstoneTable, KeySchema.SettledTable];
+            : [KeySchema.TombstoneTable, KeySchema.SettledTable, KeySchema.VerifiedTable];
         foreach (byte table in tables)
         {
             List<(byte[] Key, byte[] Value)> rows = _rows.Page(KeySchema.OfBucket(table, bucket.Id), [], limit);
@@ -145,7 +170,11 @@ internal sealed partial class CommandApplier
     {
         if (!bucket.HasAliases)
             return;
-        byte[] tables = [KeySchema.TombstoneTable, KeySchema.MoveTable, KeySchema.SettledTable, KeySchema.MoveNoteTable];
+        byte[] tables =
+        [
+            KeySchema.TombstoneTable, KeySchema.MoveTable, KeySchema.SettledTable, KeySchema.MoveNoteTable,
+            KeySchema.VerifiedTable,
+        ];
         foreach (byte table in tables)
         {
             foreach ((byte[] key, _) in _rows.Page(KeySchema.OfBucket(table, bucket.Id), [], int.MaxValue))
@@ -165,6 +194,17 @@ internal sealed partial class CommandApplier
     {
         if (bucket.Move is not null && Stamp.IsImported(row.Position) && !Planted.Has(PlantedBug.MoveTombstoneDropped))
             _rows.Put(KeySchema.Tombstone(bucket.Id, row.Key, VersionId.Format(row)), ListedVersion.Of(row));
+    }
+
+    // The listing may have omitted what a client deletes. A tombstone without a stamp keeps the verification from fetching it.
+    private void BuryUnseen(BucketRow bucket, DeleteItem item)
+    {
+        if (bucket.Move is null || _rows.Cluster()!.FeatureLevel < Feature.VerifiedMoves || !ValidKey(item.Key))
+            return;
+        string id = item.VersionId.Length == 0 && bucket.Versioning == Versioning.Off ? VersionId.Null : item.VersionId;
+        byte[] tombstone = KeySchema.Tombstone(bucket.Id, item.Key, id);
+        if (id.Length > 0 && _rows.View.Get(tombstone) is null)
+            _rows.Put(tombstone, new ListedVersion { Id = id });
     }
 
     // Null if a client may change the bucket now.

@@ -158,6 +158,7 @@ internal sealed partial class CommandApplier
             Command.OpOneofCase.RemoveRemote => Remove(_command.RemoveRemote),
             Command.OpOneofCase.ChangeMove => Change(_command.ChangeMove),
             Command.OpOneofCase.MergeListing => Merge(_command.MergeListing),
+            Command.OpOneofCase.VerifyMove => Verify(_command.VerifyMove),
             Command.OpOneofCase.PutLinkKey => Put(_command.PutLinkKey),
             Command.OpOneofCase.RemoveLinkKey => Remove(_command.RemoveLinkKey),
             Command.OpOneofCase.ChangeLink => Change(_command.ChangeLink),

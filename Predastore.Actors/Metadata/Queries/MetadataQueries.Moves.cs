@@ -51,6 +51,16 @@ public sealed partial class MetadataQueries
         return result;
     }
 
+    private QueryResult Answer(MatchListing query)
+    {
+        if (_rows.Bucket(query.Bucket) is not { Move: not null } bucket
+            || _rows.Move(bucket.Id) is not { Verification: not null } move)
+            return Refuse(ResultCode.ResultNotFound);
+        var match = new ListingMatch(_rows, bucket, move);
+        IEnumerable<MatchKind> matches = query.Versions.Take(RowsMax).Select(listed => match.Of(query.Stage, listed));
+        return new QueryResult { Moves = new MovePage { Matches = { matches } } };
+    }
+
     // Bytes come first. Headers are read again only after the cut.
     private QueryResult Answer(ListOwed query)
     {

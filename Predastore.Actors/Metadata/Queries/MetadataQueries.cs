@@ -59,6 +59,7 @@ public sealed partial class MetadataQueries(IKvView view)
             Query.OpOneofCase.ListMoves => Answer(query.ListMoves),
             Query.OpOneofCase.ListMoveNotes => Answer(query.ListMoveNotes),
             Query.OpOneofCase.ListOwed => Answer(query.ListOwed),
+            Query.OpOneofCase.MatchListing => Answer(query.MatchListing),
             Query.OpOneofCase.ListLinks => Answer(query.ListLinks),
             Query.OpOneofCase.ListDue => Answer(query.ListDue),
             Query.OpOneofCase.ListLinked => Answer(query.ListLinked),

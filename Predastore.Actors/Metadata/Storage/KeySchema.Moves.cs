@@ -14,6 +14,7 @@ public static partial class KeySchema
     internal const byte OwedBytesTable = 0x83;
     internal const byte OwedHeadersTable = 0x84;
     internal const byte MoveNoteTable = 0x85;
+    internal const byte VerifiedTable = 0x86;
 
     internal static byte[] ForeignId(ulong bucketId, string key, string id)
         => OfKey(ForeignIdTable, bucketId, key, Encoding.UTF8.GetBytes(id));
@@ -42,6 +43,10 @@ public static partial class KeySchema
 
     internal static byte[] MoveNote(ulong bucketId, NoteKind kind, string key, string id)
         => OfKey(MoveNoteTable, bucketId, key, [(byte)kind, .. Encoding.UTF8.GetBytes(id)]);
+
+    // The value is the pass that has counted the key.
+    internal static byte[] Verified(ulong bucketId, string key, VerifyStage stage)
+        => OfKey(VerifiedTable, bucketId, key, [(byte)stage]);
 
     /// <summary>Prefix of a bucket's rows in a table.</summary>
     internal static byte[] OfBucket(byte table, ulong bucketId) => InBucket(table, bucketId, []);

@@ -23,6 +23,17 @@ public partial class MetadataReader
     /// <summary>The moves of all buckets.</summary>
     public List<MoveRow> Moves() => Rows([KeySchema.MoveTable], MoveRow.Parser);
 
+    /// <summary>The newest version of a key that came from the source of a migration.</summary>
+    internal VersionRow? NewestImported(ulong bucketId, string key)
+    {
+        byte[] top = KeySchema.VersionAt(bucketId, key, new Position { Index = long.MaxValue, Place = uint.MaxValue });
+        return Page(KeySchema.VersionsOf(bucketId, key), top, 1) is [var (_, value)] ? VersionRow.Parser.ParseFrom(value) : null;
+    }
+
+    /// <summary>True if the running pass of a verification has counted the key in this stage.</summary>
+    internal bool IsVerified(MoveRow move, string key, VerifyStage stage)
+        => Row(KeySchema.Verified(move.BucketId, key, stage), Verification.Parser)?.Pass == move.Verification.Pass;
+
     /// <summary>The first settled range that ends at a bound or behind it.</summary>
     internal KeyRange? SettledFrom(ulong bucketId, ReadOnlySpan<byte> bound)
     {

@@ -64,26 +64,18 @@ internal sealed class MoveNeeds
     {
         if (_walked.Probed || !key.AsSpan(1).Contains('/') || HasTombstones(key))
             return null;
-        if (NewestImported(key) is { } row)
+        if (_rows.NewestImported(_bucket.Id, key) is { } row)
             return row.Unlisted ? new MoveNeed { Probe = key } : null;
         for (int slash = key.IndexOf('/', 1); slash > 0; slash = key.IndexOf('/', slash + 1))
         {
             string above = key[..slash];
             if (!Knows(above))
                 return new MoveNeed { Prefix = above };
-            if (NewestImported(above) is not null || HasTombstones(above))
+            if (_rows.NewestImported(_bucket.Id, above) is not null || HasTombstones(above))
                 return new MoveNeed { Probe = key };
         }
 
         return null;
-    }
-
-    private VersionRow? NewestImported(string key)
-    {
-        byte[] top = KeySchema.VersionAt(_bucket.Id, key, new Position { Index = long.MaxValue, Place = uint.MaxValue });
-        return _rows.Page(KeySchema.VersionsOf(_bucket.Id, key), top, 1) is [var (_, value)]
-            ? VersionRow.Parser.ParseFrom(value)
-            : null;
     }
 
     private bool HasTombstones(string key) => _rows.Page(KeySchema.Tombstone(_bucket.Id, key), [], 1).Count > 0;

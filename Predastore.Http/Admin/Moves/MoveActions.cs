@@ -27,11 +27,15 @@ public static class MoveActions
 
     public static readonly AdminContract<MoveFinish, MoveStatus> Finish = new(
         "move/finish", AdminEffect.Converges, MoveJson.Default.MoveFinish, MoveJson.Default.MoveStatus,
-        "End the move as soon as all bytes are here, and one more comparison finds no difference.");
+        "End the move as soon as all bytes are here, and a second listing of the source shows no difference.");
 
     public static readonly AdminContract<MoveCancel, MoveStatus> Cancel = new(
         "move/cancel", AdminEffect.Converges, MoveJson.Default.MoveCancel, MoveJson.Default.MoveStatus,
         "End the move at once. The versions whose bytes have not come are removed here.");
+
+    public static readonly AdminContract<SlashChange, SlashSetting> Slashes = new(
+        "move/slashes", AdminEffect.Converges, MoveJson.Default.SlashChange, MoveJson.Default.SlashSetting,
+        "Show or set whether a bucket drops the leading slashes of keys, as MinIO does.");
 
     public static readonly AdminContract<ReportRequest, MoveReport> Report = new(
         "move/report", AdminEffect.Reads, MoveJson.Default.ReportRequest, MoveJson.Default.MoveReport,
@@ -56,6 +60,8 @@ public static class MoveActions
 [JsonSerializable(typeof(MoveFinish))]
 [JsonSerializable(typeof(MoveCancel))]
 [JsonSerializable(typeof(MoveStatus))]
+[JsonSerializable(typeof(SlashChange))]
+[JsonSerializable(typeof(SlashSetting))]
 [JsonSerializable(typeof(ReportRequest))]
 [JsonSerializable(typeof(MoveReport))]
 public sealed partial class MoveJson : JsonSerializerContext;

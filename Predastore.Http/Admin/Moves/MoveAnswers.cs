@@ -65,7 +65,16 @@ public sealed record MovedBucket(string Bucket, string Remote, string Phase)
     /// <summary>Lines of the report.</summary>
     public long Notes { get; init; }
 
-    /// <summary>True if only failing versions keep the move from its end.</summary>
+    /// <summary>True if only the current objects of the source migrate.</summary>
+    public bool CurrentOnly { get; init; }
+
+    /// <summary>True while a second listing of the source is compared, or waits for its turn.</summary>
+    public bool Verifying { get; init; }
+
+    /// <summary>The result of the final verification; null until it is complete.</summary>
+    public VerifiedCounts? Verified { get; init; }
+
+    /// <summary>True if only failing versions or mismatches keep the move from its end.</summary>
     public bool Stuck { get; init; }
 
     /// <summary>Bytes a second that came lately.</summary>
@@ -76,6 +85,29 @@ public sealed record MovedBucket(string Bucket, string Remote, string Phase)
 
     /// <summary>Why the old store cannot be used now.</summary>
     public string? Error { get; init; }
+}
+
+/// <summary>How a second listing of the source compares with the bucket.</summary>
+/// <param name="Objects">Current objects that the source lists.</param>
+/// <param name="Bytes">Their size.</param>
+/// <param name="Same">Those that have migrated with the same size and ETag.</param>
+/// <param name="SameBytes">Their size.</param>
+public sealed record VerifiedCounts(long Objects, long Bytes, long Same, long SameBytes)
+{
+    /// <summary>Objects that clients have replaced or deleted here since the cutover.</summary>
+    public long Superseded { get; init; }
+
+    /// <summary>Objects whose bytes the source does not send.</summary>
+    public long Unreadable { get; init; }
+
+    /// <summary>Further objects that both stores have, and that the listing hides.</summary>
+    public long Unlisted { get; init; }
+
+    /// <summary>Versions that the first listing omitted after the cutover, and that the verification has fetched.</summary>
+    public long Recovered { get; init; }
+
+    /// <summary>Differences that remain. The report names them.</summary>
+    public long Mismatches { get; init; }
 }
 
 /// <summary>What a read of the keys has found.</summary>
@@ -90,8 +122,13 @@ public sealed record MoveReport(IReadOnlyList<MovedBucket> Buckets, IReadOnlyLis
 
 /// <summary>Something that did not carry over, or not as it was.</summary>
 /// <param name="Kind">
-/// <c>setting</c>, <c>unreadable</c>, <c>dropped</c>, <c>late write</c>, <c>late write lost</c> or <c>changed</c>.
+/// <c>setting</c>, <c>unreadable</c>, <c>dropped</c>, <c>late write</c>, <c>late write lost</c>, <c>mismatch</c> or
+/// <c>changed</c>.
 /// </param>
 /// <param name="Bucket">Null for users, keys, groups and policies.</param>
 /// <param name="Name">The key of an object, or what it is about, such as <c>user ann</c>. Null for a setting of a bucket.</param>
 public sealed record ReportLine(string Kind, string? Bucket, string? Name, string? VersionId, string Text);
+
+/// <summary>What a bucket does with the leading slashes of keys.</summary>
+/// <param name="Drop">True if <c>/a</c> and <c>a</c> name the same object.</param>
+public sealed record SlashSetting(string Bucket, bool Drop);

@@ -23,6 +23,10 @@ public sealed record MoveStart(string? Remote = null, IReadOnlyList<string>? Buc
 
     /// <summary>True to change the users and settings that are here already and differ.</summary>
     public bool Replace { get; init; }
+
+    /// <summary>True to migrate only the current objects, without older versions, delete markers and version ids.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool CurrentOnly { get; init; }
 }
 
 /// <summary>Names moves.</summary>
@@ -42,7 +46,7 @@ public sealed record MoveKeys(string? Bucket = null, IReadOnlyList<string>? Keys
 
 /// <summary>Cuts moves.</summary>
 /// <param name="Buckets">Without any, all buckets of the remote.</param>
-/// <param name="Force">True to cut without asking the old store for versioning and object lock.</param>
+/// <param name="Force">True to cut without asking the source for its listing, versioning and object lock.</param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record MoveCut(string? Remote = null, IReadOnlyList<string>? Buckets = null, bool Force = false);
 
@@ -50,7 +54,12 @@ public sealed record MoveCut(string? Remote = null, IReadOnlyList<string>? Bucke
 /// <param name="Buckets">Without any, all buckets of the remote.</param>
 /// <param name="DropUnreadable">True to give up the versions that cannot be read.</param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
-public sealed record MoveFinish(string? Remote = null, IReadOnlyList<string>? Buckets = null, bool DropUnreadable = false);
+public sealed record MoveFinish(string? Remote = null, IReadOnlyList<string>? Buckets = null, bool DropUnreadable = false)
+{
+    /// <summary>True to end the migration although its verification reports mismatches.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool AcceptMismatches { get; init; }
+}
 
 /// <summary>Cancels moves.</summary>
 /// <param name="Buckets">Without any, all buckets of the remote.</param>
@@ -64,3 +73,8 @@ public sealed record MoveCancel(string? Remote = null, IReadOnlyList<string>? Bu
 /// <param name="After"><see cref="MoveReport.Next"/> of the page before.</param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record ReportRequest(string? Remote = null, IReadOnlyList<string>? Buckets = null, string? After = null);
+
+/// <summary>Names a bucket, and what it does with the leading slashes of keys.</summary>
+/// <param name="Drop">True to drop them, false to keep them. Without it, nothing changes.</param>
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
+public sealed record SlashChange(string? Bucket = null, bool? Drop = null);

@@ -144,9 +144,9 @@ internal sealed class RequestFacts(S3Request request, Subject on, string action)
     // Clients write it with and without a slash before the bucket, and percent-encoded.
     private string? CopySource()
     {
-        if (request.Route.Header != Routes.CopySource || request.Header(Routes.CopySource) is not { } header)
+        if (request.Route.Header != Routes.CopySource || request.Header(Routes.CopySource) is null)
             return null;
-        (string bucket, string key, _) = CopySources.Parse(HeaderText.FromWire(header));
+        (string bucket, string key, _) = CopySources.Of(request);
         return $"{bucket}/{key}";
     }
 }

@@ -11,7 +11,7 @@ using Predastore.Testing.Disk;
 
 namespace Predastore.Cluster.Tests.Moving;
 
-/// <summary>A real MinIO or Garage, with a loopback address and a folder of its own.</summary>
+/// <summary>A real MinIO, Garage or SeaweedFS, with a loopback address and a folder of its own.</summary>
 internal sealed class OtherStore : IDisposable
 {
     public const string MinioRoot = "minioadmin", KmsKey = "old-key";
@@ -104,6 +104,28 @@ internal sealed class OtherStore : IDisposable
                 "$GARAGE" key allow --create-bucket {store.KeyId}
                 """], store[""], variables);
             Assert.True(code == 0, said);
+            await store.WaitReadyAsync();
+        });
+    }
+
+    public static Task<OtherStore> SeaweedAsync()
+    {
+        string program = Program("weed");
+        return new OtherStore { KeyId = "seaweed" }.StartedAsync(isolated: false, async store =>
+        {
+            await File.WriteAllTextAsync(store["s3.json"], $$"""
+                {"identities": [{"name": "admin", "actions": ["Admin", "Read", "Write", "List", "Tagging"],
+                  "credentials": [{"accessKey": "{{store.KeyId}}", "secretKey": "{{store.Secret}}"}]}]}
+                """);
+            string[] words =
+            [
+                "server", $"-dir={Directory.CreateDirectory(store["data"]).FullName}", $"-ip={store.Host}",
+                $"-ip.bind={store.Host}",
+                "-master.telemetry=false", "-master.volumeSizeLimitMB=64", "-volume.max=100", "-volume.minFreeSpace=0",
+                $"-filer.localSocket={store["filer.sock"]}", $"-s3.localSocket={store["s3.sock"]}",
+                "-s3", "-s3.port=9000", "-s3.port.iceberg=0", $"-s3.config={store["s3.json"]}",
+            ];
+            await store.LaunchAsync(program, ["-logtostderr", .. words], []);
             await store.WaitReadyAsync();
         });
     }

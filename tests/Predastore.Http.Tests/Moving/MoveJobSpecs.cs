@@ -187,15 +187,15 @@ public sealed class MoveJobSpecs
     }
 
     [Fact]
-    public async Task Listing_out_of_order_should_be_refused_and_not_be_believed()
+    public async Task Listing_that_repeats_a_version_should_be_refused_and_not_be_believed()
     {
         await using MovingDoor door = await MovingDoor.StartAsync();
-        door.PutOld("a", isNull: true, "x").Listed.Key = "z";
+        door.PutOld("a", isNull: true, "x").Listed.Key = "b";
         door.PutOld("b", isNull: true, "x");
 
         MoveRow row = await door.FinishAsync();
         Assert.Equal((MovePhase.MoveCut, 0), (row.Move.Phase, row.Versions));
-        Assert.Contains("has the key 'b' behind 'z'", row.Error, StringComparison.Ordinal);
+        Assert.Contains("repeats versions", row.Error, StringComparison.Ordinal);
         Assert.Equal("SlowDown", (await WireDoor.RefusedAsync(door.VersionsAsync)).Code);
     }
 

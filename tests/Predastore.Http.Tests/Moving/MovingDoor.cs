@@ -29,6 +29,9 @@ internal sealed class MovingDoor : IAsyncDisposable
 
     public ModelOldStore Way { get; }
 
+    /// <summary>Takes the place of the model, if it is set before the first job runs.</summary>
+    public IOldStore? Source { get; set; }
+
     public bool IsAway { get; set; }
 
     /// <summary>Requests to the old store.</summary>
@@ -40,18 +43,19 @@ internal sealed class MovingDoor : IAsyncDisposable
 
     public string Bucket { get; private set; } = "";
 
-    public static async Task<MovingDoor> StartAsync(bool objectLock = false)
+    public static async Task<MovingDoor> StartAsync(bool objectLock = false, bool currentOnly = false)
     {
         var moving = new MovingDoor();
         moving.Door = await WireDoor.StartAsync(change: options => options with
         {
-            Store = (moving._mover = new Mover(options.Store, _ => moving.Way, moving._time)).Store,
+            Store = (moving._mover = new Mover(options.Store, _ => moving.Source ?? moving.Way, moving._time)).Store,
             AllowsKeysOverHttp = true,
         });
         moving.Door.Store.NowMs = () => moving._time.GetUtcNow().ToUnixTimeMilliseconds();
         (moving.S3, moving.Bucket) = (moving.Door.AsMain(), await moving.Door.BucketAsync(objectLock));
         await moving.Door.Store.ExecuteAsync(new Command { PutRemote = new RemoteRow { Name = "old" } }, default);
-        Assert.Equal(ResultCode.ResultOk, (await moving.ChangeAsync(new ChangeMove { Start = "old" })).Code);
+        var start = new ChangeMove { Start = "old", CurrentOnly = currentOnly };
+        Assert.Equal(ResultCode.ResultOk, (await moving.ChangeAsync(start)).Code);
         return moving;
     }
 
@@ -76,10 +80,10 @@ internal sealed class MovingDoor : IAsyncDisposable
     public void Pass(TimeSpan time) => _time.Advance(time);
 
     /// <summary>Cuts, asks for the end, and runs both jobs often enough for it.</summary>
-    public async Task<MoveRow> FinishAsync(bool drop = false)
+    public async Task<MoveRow> FinishAsync(bool drop = false, bool accept = false)
     {
-        await ChangeAsync(new ChangeMove { Cut = true, Finish = true, Drop = drop });
-        for (int i = 0; i < 8; i++)
+        await ChangeAsync(new ChangeMove { Cut = true, Finish = true, Drop = drop, Accept = accept });
+        for (int i = 0; i < 10; i++)
         {
             await WalkAsync();
             await FillAsync();

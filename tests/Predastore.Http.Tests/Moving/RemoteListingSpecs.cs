@@ -32,6 +32,8 @@ public sealed class RemoteListingSpecs
         {
             ListedVersion[] versions =
                 [.. drawn.OrderBy(one => Convert.ToHexString(Encoding.UTF8.GetBytes(one.Key)), StringComparer.Ordinal)];
+            if (versions.Zip(versions.Skip(1)).Count(pair => pair.First.DeleteMarker != pair.Second.DeleteMarker) == 1)
+                versions = [.. versions.DistinctBy(one => one.Key)];
             XNamespace s3 = "http://s3.amazonaws.com/doc/2006-03-01/";
             var root = new XElement(
                 s3 + "ListVersionsResult",
@@ -45,7 +47,8 @@ public sealed class RemoteListingSpecs
 
             RemoteListing page = Read(root.ToString(SaveOptions.DisableFormatting));
             Assert.Equal(versions, page.Versions);
-            Assert.Equal(new PageMarkers(marker, marker), page.Next);
+            Assert.Equal(
+                new PageMarkers(Encode(marker) == versions.LastOrDefault()?.Key ? Encode(marker) : marker, marker), page.Next);
 
             XElement Text(string name, string text) => new(s3 + name, text);
 
@@ -57,7 +60,6 @@ public sealed class RemoteListingSpecs
     [InlineData("</ListVersionsResult>", "", "not a whole one")]
     [InlineData("<IsTruncated>true</IsTruncated>", "", "whether more follows")]
     [InlineData("b%5B", "", "not where")]
-    [InlineData("a+a", "c", "'b' is out of order")]
     [InlineData("a+a", "a%FF", "no UTF-8")]
     [InlineData("<Size>7", "<Size>-7", "no size")]
     [InlineData("2026-01-02", "then", "no time")]
@@ -68,6 +70,55 @@ public sealed class RemoteListingSpecs
         var error = Assert.Throws<InvalidDataException>(() => Read(Page.Replace(sound, damaged, StringComparison.Ordinal)));
         Assert.Contains(why, error.Message, StringComparison.Ordinal);
     }
+
+    /// <summary>Each entry is a key, a version (v) or delete marker (m), and its second. A star marks the latest.</summary>
+    [Theory]
+    [InlineData("av1* zv1 zm2*", "av1 zm2 zv1")]
+    [InlineData("av1 zv1* am2*", "am2 av1 zv1")]
+    [InlineData("am3* am1 av2 zv1*", "am3 av2 am1 zv1")]
+    [InlineData("av1 am1*", "am1 av1")]
+    [InlineData("av1* am2", "av1 am2")]
+    [InlineData("av3* av1 am2 bv1*", "av3 av1 am2 bv1")]
+    [InlineData("bv1* av1*", "av1 bv1", true)]
+    [InlineData("av1 av2*", null)]
+    [InlineData("av1* am2*", null)]
+    [InlineData("av1 am2* bv1*", null)]
+    public void Versions_and_markers_should_be_merged_unless_they_contradict(string sent, string? wanted, bool isUnsorted = false)
+    {
+        string page = "<ListVersionsResult><IsTruncated>false</IsTruncated>" + string.Concat(sent.Split(' ').Select(one =>
+            new XElement(
+                one[1] == 'v' ? "Version" : "DeleteMarker", new XElement("Key", one[..1]), new XElement("VersionId", one[..3]),
+                new XElement("IsLatest", one.EndsWith('*')), new XElement("Size", 1),
+                new XElement("LastModified", $"2026-01-01T00:00:0{one[2]}Z")))) + "</ListVersionsResult>";
+        if (wanted is null)
+            Assert.Contains(
+                "--current-only", Assert.Throws<InvalidDataException>(() => Read(page)).Message, StringComparison.Ordinal);
+        else
+            Assert.Equal((wanted, isUnsorted),
+                (string.Join(' ', Read(page).Versions.Select(one => one.Id)), Read(page).WasUnsorted));
+    }
+
+    /// <summary>Tested only against a mock of Ceph.</summary>
+    [Theory]
+    [InlineData("100%25+done.pdf", "100% done.pdf")]
+    [InlineData("a%2Bb", "a+b")]
+    public void Marker_that_is_not_encoded_should_be_taken_as_it_is(string key, string marker) => Assert.Equal(
+        marker,
+        Read(Page.Replace("a+a", "0", StringComparison.Ordinal).Replace("<Key>b<", $"<Key>{key}<", StringComparison.Ordinal)
+            .Replace("b%5B", marker, StringComparison.Ordinal)).Next!.Key);
+
+    [Theory]
+    [InlineData("<GetBucketVersioningResponse><Status>Enabled</Status></GetBucketVersioningResponse>", "VersioningConfiguration")]
+    [InlineData("<GetBucketVersioningResponse/>", "VersioningConfiguration")]
+    [InlineData("<ListPartsResponse><UploadId>u</UploadId><IsTruncated>false</IsTruncated></ListPartsResponse>",
+        "ListPartsResult")]
+    [InlineData("<GetObjectTaggingResponse><TagSet/></GetObjectTaggingResponse>", "Tagging")]
+    [InlineData("<Any><Status>ON</Status></Any>", "LegalHold")]
+    [InlineData("<Any><IsTruncated>false</IsTruncated><KeyCount>0</KeyCount></Any>", "ListBucketResult")]
+    [InlineData("<ListBucketResult><IsTruncated>false</IsTruncated><Version/></ListBucketResult>", "ListBucketResult")]
+    [InlineData("<html><body/></html>", "html")]
+    public void Document_should_be_known_by_its_children(string text, string root)
+        => Assert.Equal(root, RemoteAnswer.DocumentOf(Encoding.UTF8.GetBytes(text))!.Name);
 
     private static Gen<string> OneOf(params string[] texts) => Gen.Int[0, texts.Length - 1].Select(at => texts[at]);
 

@@ -200,19 +200,20 @@ public sealed class RemoteStoreSpecs
         Assert.True(await new RemoteBuckets(proxied.Client.Line).IsMinioAsync("b", default));
     }
 
-    private static bool Asks(string head, string name)
+    internal static bool Asks(string head, string name)
         => head.Split('\n')[0].Split('?', '&').Skip(1).Any(one => one.Split('=')[0] == name);
 
-    private static Func<string, string?> Usual(Func<string, string?> rest)
+    internal static Func<string, string?> Usual(Func<string, string?> rest)
         => head => Asks(head, "versions") ? Answer(200, Page()) : Asks(head, "tagging") ? Answer(200, NoTags) : rest(head);
 
-    private static string Page(params string[] keys) => "<ListVersionsResult><IsTruncated>false</IsTruncated>" + string.Concat(
-        keys.Select(key => $"<Version><Key>{key}</Key><LastModified>2026-01-01T00:00:00Z</LastModified><Size>1</Size></Version>"))
+    internal static string Page(params string[] keys) => "<ListVersionsResult><IsTruncated>false</IsTruncated>" + string.Concat(
+        keys.Select(key => $"<Version><Key>{key}</Key><LastModified>2026-01-01T00:00:00Z</LastModified><Size>1</Size>"
+            + "<ETag>e</ETag></Version>"))
         + "</ListVersionsResult>";
 
-    private static Task<OldStoreException> FaultAsync(Task call) => Assert.ThrowsAsync<OldStoreException>(() => call);
+    internal static Task<OldStoreException> FaultAsync(Task call) => Assert.ThrowsAsync<OldStoreException>(() => call);
 
-    private static async Task<string> TextAsync(Stream body)
+    internal static async Task<string> TextAsync(Stream body)
     {
         using var reader = new StreamReader(body);
         return await reader.ReadToEndAsync();

@@ -26,11 +26,16 @@ internal sealed class ScriptedStore : IDisposable
         {
             Pause = TimeSpan.Zero,
             Patience = patience ?? TimeSpan.FromMinutes(1),
-        });
+        })
+        {
+            TakesAnyOrder = true,
+        };
         _ = AcceptAsync();
     }
 
     public RemoteStore Client { get; }
+
+    public string Address => $"http://{_listener.LocalEndpoint}";
 
     /// <summary>Method and target of each.</summary>
     public ConcurrentQueue<string> Requests { get; } = [];

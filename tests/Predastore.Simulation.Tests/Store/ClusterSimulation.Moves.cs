@@ -122,7 +122,7 @@ internal sealed partial class ClusterSimulation
         });
         await RepeatAsync(500, () => !AllMoves(move => move.Settled), _ => Task.CompletedTask);
         if (_wroteLate = _moveRandom.Chance(300))
-            _old.Put(Locked, LateKey, isNull: false, Clock.Now, BodyOf());
+            _old.Put(Locked, LateKey, isNull: false, 2_000_000_000_000 + Clock.Now, BodyOf());
 
         // After the move the rule would rightly remove lone markers, which the last check expects.
         await ExecuteSurelyAsync(
@@ -223,6 +223,12 @@ internal sealed partial class ClusterSimulation
         InvariantException.Check(
             _wroteLate ? notes is [{ Key: LateKey, Kind: NoteKind.NoteLateWrite }] : notes.Length == 0,
             $"the report of the move is wrong: {string.Join(' ', notes.AsEnumerable())}");
+
+        InvariantException.Check(
+            AllMoves(move => move.Verification is { Final: true, Stage: VerifyStage.VerifyDone, Mismatches: 0 } pass
+                && pass.Objects == pass.Same + pass.Superseded
+                && pass.Objects == _old.CurrentCount(move.Bucket)),
+            $"the verification has miscounted: {string.Join(' ', MovesOf())}");
 
         var list = new ListVersions { Bucket = Locked, AllVersions = true, Limit = 1000 };
         VersionRow[] rows = [.. Newest()!.Machine.Peek(new Query { ListVersions = list }).Entries.Select(entry => entry.Version)

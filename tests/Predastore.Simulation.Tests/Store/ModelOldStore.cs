@@ -38,11 +38,21 @@ internal sealed class OldBuckets
     /// <summary>Entries of a page at most.</summary>
     public int PageMax { get; set; } = 1000;
 
+    /// <summary>True for the keys that a listing omits, unless its prefix is the key. The second listings show them.</summary>
+    public Func<string, bool> Omits { get; set; } = static _ => false;
+
+    /// <summary>May change what the second listing of the current objects shows.</summary>
+    public Func<IEnumerable<ListedVersion>, IEnumerable<ListedVersion>> Distort { get; set; } = static listed => listed;
+
     /// <summary>The versions of a key, newest first.</summary>
     public List<OldEntry> Of(string bucket, string key)
         => KeysOf(bucket).TryGetValue(key, out List<OldEntry>? versions) ? versions : KeysOf(bucket)[key] = [];
 
     public IEnumerable<OldEntry> All(string bucket) => KeysOf(bucket).Values.SelectMany(versions => versions);
+
+    /// <summary>Of the objects that a listing shows.</summary>
+    public int CurrentCount(string bucket)
+        => KeysOf(bucket).Count(key => key.Value is [{ Listed.DeleteMarker: false }, ..] && !IsHidden(bucket, key.Key));
 
     /// <summary>Writes a version; without parts a delete marker.</summary>
     public OldEntry Put(string bucket, string key, bool isNull, long modifiedMs, params byte[][] parts)
@@ -74,7 +84,8 @@ internal sealed class OldBuckets
         foreach ((string key, List<OldEntry> versions) in KeysOf(bucket))
         {
             bool isPassed = marker is { } at ? KeyRange.Compare(key, at.Key) < 0 : KeyRange.Compare(key, after) <= 0;
-            if (isPassed || !key.StartsWith(prefix, StringComparison.Ordinal) || IsHidden(bucket, key))
+            if (isPassed || !key.StartsWith(prefix, StringComparison.Ordinal) || IsHidden(bucket, key)
+                || (key != prefix && Omits(key)))
                 continue;
             foreach (OldEntry entry in versions.Skip(
                 key == marker?.Key ? versions.FindIndex(one => one.Listed.Id == marker.Value.Id) + 1 : 0))
@@ -86,6 +97,16 @@ internal sealed class OldBuckets
         }
 
         return new OldPage(page, null);
+    }
+
+    /// <summary>Backwards, and with tokens that are no keys.</summary>
+    public SecondPage ListAgain(string bucket, bool history, string cursor)
+    {
+        IEnumerable<ListedVersion> all = KeysOf(bucket).Reverse().Where(key => !IsHidden(bucket, key.Key))
+            .SelectMany(key => history ? key.Value : key.Value.Take(1).Where(one => !one.Listed.DeleteMarker))
+            .Select(one => new ListedVersion(one.Listed) { Id = history ? one.Listed.Id : VersionId.Null });
+        ListedVersion[] page = [.. (history ? all : Distort(all)).Skip(cursor.Length * PageMax).Take(PageMax)];
+        return new SecondPage(page, page.Length == PageMax ? cursor + "+" : "");
     }
 
     public OldEntry Require(OldVersion version)
@@ -120,6 +141,11 @@ internal sealed class ModelOldStore(OldBuckets buckets, Func<Task> travel) : IOl
 
     public Task<OldPage> ListAsync(string bucket, string prefix, string after, object? next, int limit, CancellationToken cancel)
         => AskAsync(() => buckets.List(bucket, prefix, after, next, limit), cancel);
+
+    public Task<SecondPage> ListAgainAsync(string bucket, bool history, string cursor, CancellationToken cancel)
+        => AskAsync(() => buckets.ListAgain(bucket, history, cursor), cancel);
+
+    public IOldStore CurrentOnly() => throw new NotSupportedException("The model always gives all versions.");
 
     public Task<ListedVersion?> FindAsync(string bucket, string key, CancellationToken cancel)
         => AskAsync(() => buckets.Of(bucket, key).FirstOrDefault()?.Listed.Clone(), cancel);

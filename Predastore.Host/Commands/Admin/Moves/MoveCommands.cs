@@ -23,7 +23,7 @@ internal static class MoveCommands
     {
         MoveFlags status = new(needsRemote: false), limit = new(), cut = new(), cancel = new(), report = new(needsRemote: false);
         Option<long?> bytes = MoveFlags.Limit(required: true);
-        Option<bool> forceCut = MoveFlags.Switch("--force", "Cut without asking the old store for versioning and object lock.");
+        Option<bool> forceCut = MoveFlags.Switch("--force", "Cut without checking the listing and the settings of the source.");
         Option<bool> forceCancel = MoveFlags.Switch("--force", "Cancel after the cut too. Clients lose what has not come yet.");
         return new Command("move", "Move buckets in from another S3 store, with all versions, while clients work.")
         {
@@ -45,6 +45,7 @@ internal static class MoveCommands
                 InSteps = (ask, first, _) => WholeReportAsync(ask, first),
                 Show = (_, all) => MoveLines.Report(context, all),
             }.Create(context),
+            Slashes(context),
         };
     }
 
@@ -77,10 +78,12 @@ internal static class MoveCommands
             "--root-user", "NAME",
             "The root user of a MinIO. His service accounts become keys that may do everything in the account.");
         Option<bool> replace = MoveFlags.Switch("--replace", "Change the users and settings that are here already and differ.");
+        Option<bool> currentOnly = MoveFlags.Switch(
+            "--current-only", "Migrate only the current objects, without older versions, delete markers and version ids.");
         return new AdminVerb<MoveStart, MoveStarted>(MoveActions.Start)
         {
             Description = $"{MoveActions.Start.Description} The exit code is 6 if a bucket cannot move.",
-            Options = [which.Remote, which.Buckets, account, bytes, noUsers, root, replace],
+            Options = [which.Remote, which.Buckets, account, bytes, noUsers, root, replace, currentOnly],
             Read = flags => new MoveStart(flags.GetValue(which.Remote), flags.GetValue(which.Buckets))
             {
                 Account = flags.GetValue(account),
@@ -88,6 +91,7 @@ internal static class MoveCommands
                 NoUsers = flags.GetValue(noUsers),
                 RootUser = flags.GetValue(root),
                 Replace = flags.GetValue(replace),
+                CurrentOnly = flags.GetValue(currentOnly),
             },
             Timeout = ChangeTimeout,
             Show = (_, started) => MoveLines.Start(context.Out, started),
@@ -118,6 +122,21 @@ internal static class MoveCommands
                     context.Out.WriteLine($"  {SafeText.Line(key)}");
             },
             Exit = keys => keys.Missing.Count > 0 ? ExitCode.Failed : ExitCode.Ok,
+        }.Create(context);
+    }
+
+    private static Command Slashes(CommandContext context)
+    {
+        Option<string> bucket = Flag("--bucket", "NAME", "The bucket.", required: true);
+        Option<string> leading = Flag("--leading", "drop|keep", "What to do with leading slashes. Without it, nothing changes.");
+        leading.AcceptOnlyFromAmong("drop", "keep");
+        return new AdminVerb<SlashChange, SlashSetting>(MoveActions.Slashes)
+        {
+            Options = [bucket, leading],
+            Read = flags => new SlashChange(flags.GetValue(bucket), flags.GetValue(leading) is { } word ? word == "drop" : null),
+            Show = (_, setting) => context.Out.WriteLine(setting.Drop
+                ? $"The bucket {setting.Bucket} drops leading slashes: '/a' and 'a' are the same object."
+                : $"The bucket {setting.Bucket} keeps leading slashes: '/a' and 'a' are two objects."),
         }.Create(context);
     }
 

@@ -19,11 +19,12 @@ internal static class MoveFinishCommand
         var which = new MoveFlags();
         Option<bool> wait = MoveFlags.Switch("--wait", "Wait for the end, and print the report. Fail if the move cannot end.");
         Option<bool> drop = new("--drop-unreadable") { Description = "Give up the versions that the old store does not send." };
+        Option<bool> accept = MoveFlags.Switch("--accept-mismatches", "End although the verification reports mismatches.");
         Option<uint?> timeout = new("--timeout") { Description = "With --wait: fail after this time.", HelpName = "SECONDS" };
         Option<bool> json = new("--json") { Description = "Print the answer as JSON." };
         var command = new Command("finish", MoveActions.Finish.Description)
         {
-            which.Remote, which.Buckets, wait, drop, timeout, json,
+            which.Remote, which.Buckets, wait, drop, accept, timeout, json,
         };
         var target = new TargetOptions();
         target.AddTo(command);
@@ -34,7 +35,10 @@ internal static class MoveFinishCommand
             StatusTarget whom = target.Read(flags, context);
             var client = new AdminClient(context.Time);
             var choice = new MoveChoice(flags.GetValue(which.Remote), flags.GetValue(which.Buckets));
-            var finish = new MoveFinish(choice.Remote, choice.Buckets, flags.GetValue(drop));
+            var finish = new MoveFinish(choice.Remote, choice.Buckets, flags.GetValue(drop))
+            {
+                AcceptMismatches = flags.GetValue(accept),
+            };
             MoveStatus status = await client.RunAsync(whom, MoveActions.Finish, finish, MoveCommands.ChangeTimeout, cancel);
             if (!flags.GetValue(wait))
                 return Print(MoveActions.Finish, status, MoveLines.Status);
@@ -79,11 +83,7 @@ internal static class MoveFinishCommand
             if (open.FirstOrDefault(bucket => bucket.Phase == "cancelled") is { } cancelled)
                 return $"somebody has cancelled the move of {cancelled.Bucket}";
             if (open.All(bucket => bucket.Stuck))
-            {
-                return $"the move cannot end, because the old store does not send {open.Sum(bucket => bucket.Failing):N0} of the "
-                    + "versions. The report says why. Mend that, or give them up with --drop-unreadable";
-            }
-
+                return WhyStuck(open);
             string? error = open.All(bucket => bucket.Stuck || bucket.Error is not null)
                 ? open.Max(bucket => bucket.Error)
                 : null;
@@ -109,5 +109,16 @@ internal static class MoveFinishCommand
                 // The move survives a restart of the nodes, so the wait does too.
             }
         }
+    }
+
+    private static string WhyStuck(MovedBucket[] open)
+    {
+        long failing = open.Sum(bucket => bucket.Failing), mismatches = open.Sum(bucket => bucket.Verified?.Mismatches ?? 0);
+        string unreadable = $"the old store does not send {failing:N0} of the versions. The report says why. "
+            + "Mend that, or give them up with --drop-unreadable";
+        string different = $"the verification has found mismatches ({mismatches:N0}). The report names them. "
+            + "Repair them and run this command again, or add --accept-mismatches";
+        return "the move cannot end, because "
+            + (mismatches == 0 ? unreadable : failing == 0 ? different : $"{unreadable}. Also, {different}");
     }
 }

@@ -15,6 +15,7 @@ internal static class MoveLines
     private static readonly Dictionary<string, string> Headings = new()
     {
         ["unreadable"] = "The old store does not send these versions. The move tries again",
+        ["mismatch"] = "The verification has found these differences from the source",
         ["dropped"] = "These versions were given up",
         ["late write lost"] = "These versions were written to the old store after the cut, and did not move",
         ["late write"] = "These versions were written to the old store after the cut, and have moved",
@@ -78,6 +79,7 @@ internal static class MoveLines
         string?[] sentences =
         [
             open.Any(one => !one.Listed) ? "The old store is still being listed." : null,
+            open.Any(one => one is { Listed: true, Verifying: true }) ? "A second listing is still to be compared." : null,
             versions == 0 ? null
                 : $"Still to come: {Count(versions, "version")} with {StatusTable.Bytes(open.Sum(one => one.BytesLeft))}.",
             versions == 0 || speed == 0 ? null : $"The speed is {StatusTable.Bytes(speed)}/s.",
@@ -102,6 +104,10 @@ internal static class MoveLines
                 + $"with {StatusTable.Bytes(one.Bytes - one.BytesLeft)}, and {Count(one.DeleteMarkers, "delete marker")}."
                 + (one.VersionsLeft > 0 ? $" Still to come: {Count(one.VersionsLeft, "version")}." : "")
                 + (one.SizeOnly > 0 ? $" Compared by size only: {Count(one.SizeOnly, "version")}." : ""));
+            if (one.Verified is { } verified)
+                to.WriteLine($"  {Verification(verified)}");
+            else if (one.Phase == "done")
+                to.WriteLine("  Not verified against a second listing: the migration ended before the upgrade to 0.4.0.");
         }
 
         foreach (IGrouping<string, ReportLine> kind in report.Lines.GroupBy(line => line.Kind))
@@ -122,6 +128,15 @@ internal static class MoveLines
         else if (report.Lines.Count == 0 && report.Buckets.All(one => one.Phase == "done"))
             to.WriteLine("Everything has carried over.");
     }
+
+    private static string Verification(VerifiedCounts counts)
+        => $"Verified: the source lists {Count(counts.Objects, "current object")} with {Count(counts.Bytes, "byte")}. "
+            + $"The same here: {counts.Same:N0} with {Count(counts.SameBytes, "byte")}."
+            + (counts.Superseded > 0 ? $" Replaced or deleted here since the cutover: {counts.Superseded:N0}." : "")
+            + (counts.Unreadable > 0 ? $" Unreadable: {counts.Unreadable:N0}." : "")
+            + (counts.Unlisted > 0 ? $" In both stores, but not listed: {counts.Unlisted:N0}." : "")
+            + (counts.Recovered > 0 ? $" Omitted by the first listing, and fetched: {Count(counts.Recovered, "version")}." : "")
+            + $" Mismatches: {counts.Mismatches:N0}.";
 
     private static string Count(long number, string noun) => $"{number:N0} {noun}{(number == 1 ? "" : "s")}";
 

@@ -1,0 +1,64 @@
+using Google.Protobuf;
+using Predastore.Actors.Metadata;
+using Predastore.Http.Protocol;
+using Predastore.Http.Routing;
+
+namespace Predastore.Http.Requests;
+
+/// <summary>
+/// MinIO stores the key "/img/1" as "img/1", and a bucket with this setting does the same. A key is changed before any permission
+/// is checked, so policies always judge the key that is read or written.
+/// </summary>
+internal static class LeadingSlashes
+{
+    /// <summary>The setting is on while the bucket has this document. Its content says nothing.</summary>
+    public const string Document = "dropLeadingSlashes";
+
+    public static bool AreDropped(BucketRow bucket) => bucket.Documents.ContainsKey(Document);
+
+    public static Command Change(string bucket, bool drops) => new()
+    {
+        UpdateBucket = drops
+            ? new UpdateBucket { Name = bucket, PutDocuments = { [Document] = ByteString.CopyFromUtf8("true") } }
+            : new UpdateBucket { Name = bucket, DeleteDocuments = { Document } },
+    };
+
+    /// <summary>A key of only slashes stays as it is, because an empty key would name the bucket.</summary>
+    public static string KeyIn(BucketRow? bucket, string key)
+        => bucket is not null && AreDropped(bucket) && key.TrimStart('/') is { Length: > 0 } rest ? rest : key;
+
+    /// <summary>
+    /// Changes the key of a request and that of its copy source. Only a key with a leading slash costs a query.
+    /// </summary>
+    public static async ValueTask ApplyAsync(S3Request request)
+    {
+        if (request.Key.StartsWith('/'))
+        {
+            request.Name = request.Name with { Key = await KeyInAsync(request, request.Bucket, request.Key) };
+            RequestRecord.Of(request.Http)?.Name = request.Name;
+        }
+
+        if (request.Route.Header == Routes.CopySource && SourceOf(request) is ({ } bucket, ['/', ..] key))
+            request.CopySourceKey = await KeyInAsync(request, bucket, key);
+    }
+
+    private static async Task<string> KeyInAsync(S3Request request, string bucket, string key)
+    {
+        var query = new Query { GetBucket = new GetBucket { Name = bucket } };
+        return KeyIn((await request.Gate.Store.QueryAsync(query, request.Cancel)).Bucket, key);
+    }
+
+    private static (string? Bucket, string? Key) SourceOf(S3Request request)
+    {
+        try
+        {
+            (string bucket, string key, _) = CopySources.Of(request);
+            return (bucket, key);
+        }
+        catch (S3Exception)
+        {
+            // The copy refuses the header itself, after it has checked the permissions.
+            return default;
+        }
+    }
+}
