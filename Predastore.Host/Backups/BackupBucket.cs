@@ -17,6 +17,8 @@ namespace Predastore.Host.Backups;
 internal sealed class BackupBucket : IBackupPlace, IRepositoryFiles
 {
     private const string Scheme = "s3://";
+    private const string ArchiveAdvice = "restore the archived objects in that store, copy them to a class that can be read at "
+        + "once, and exclude the backups from lifecycle rules that archive";
     private const int FileBytesMax = 1 << 30, ExpectedBytesMax = 80 << 20;
     private const int PauseSecondsMax = 30;
 
@@ -31,7 +33,8 @@ internal sealed class BackupBucket : IBackupPlace, IRepositoryFiles
     private readonly string _prefix;
     private readonly TimeProvider _time;
     private readonly TextWriter _warnings;
-    private volatile bool _hasAnswered;
+    private volatile bool _hasAnswered, _hasMadeMarker;
+    private bool _hasWarnedOfArchive;
 
     public BackupBucket(string name, Func<string, string?> environment, TimeProvider time, TextWriter warnings)
     {
@@ -82,15 +85,48 @@ internal sealed class BackupBucket : IBackupPlace, IRepositoryFiles
             if (goesOn && (string.IsNullOrEmpty(page.NextContinuationToken) || page.NextContinuationToken == request.ContinuationToken))
                 throw new StartupException($"{Host} does not give the next page of {Name}/{prefix}; use a store that has ListObjectsV2", ExitCode.Refused);
             request.ContinuationToken = page.NextContinuationToken;
+            WarnOfArchive(page);
             foreach (S3Object found in (page.S3Objects ?? []).Where(one => one.Key.StartsWith(_prefix, StringComparison.Ordinal) && one.Key[^1] != '/'))
                 yield return new StoredFile(found.Key[_prefix.Length..], found.Size ?? 0, found.LastModified?.ToUniversalTime() ?? _time.GetUtcNow());
         }
     }
 
-    public Task DeleteAsync(string file, CancellationToken cancel)
-        => RepeatAsync($"DELETE {Name}/{file}", limit => _s3.DeleteObjectAsync(_bucket, _prefix + file, limit), cancel);
+    public async Task DeleteAsync(string file, CancellationToken cancel)
+    {
+        DeleteObjectResponse response = await RepeatAsync(
+            $"DELETE {Name}/{file}", limit => _s3.DeleteObjectAsync(_bucket, _prefix + file, limit), cancel);
+
+        // While versioning is suspended, the null marker replaces the file.
+        if (response is { DeleteMarker: "true", VersionId: not "null" })
+            _hasMadeMarker = true;
+    }
+
+    // A dry run has made no delete marker, so it needs the setting.
+    public async Task<bool> KeepsDeletedAsync(CancellationToken cancel) => _hasMadeMarker || await RepeatAsync(
+        $"GET {Name}?versioning", async limit =>
+        {
+            try
+            {
+                return (await _s3.GetBucketVersioningAsync(_bucket, limit)).VersioningConfig?.Status == VersionStatus.Enabled;
+            }
+            catch (AmazonServiceException)
+            {
+                // The key need not have this permission, and some stores have no versioning.
+                return false;
+            }
+        }, cancel);
 
     public void Dispose() => _s3.Dispose();
+
+    private void WarnOfArchive(ListObjectsV2Response page)
+    {
+        if (page.S3Objects?.Find(one => one.StorageClass?.Value is "GLACIER" or "DEEP_ARCHIVE") is { } archived
+            && !Interlocked.Exchange(ref _hasWarnedOfArchive, true))
+        {
+            _warnings.WriteLine($"s3d: warning: {Name} has files in the storage class {archived.StorageClass.Value}, which a "
+                + $"restore cannot read, and new snapshots may build on them; {ArchiveAdvice}");
+        }
+    }
 
     private Task<byte[]?> GetAsync(string file, ByteRange? range, CancellationToken cancel) => RepeatAsync($"GET {Name}/{file}", async limit =>
     {
@@ -143,6 +179,13 @@ internal sealed class BackupBucket : IBackupPlace, IRepositoryFiles
                 _hasAnswered = true;
                 string code = string.Concat((error.ErrorCode ?? "").Where(char.IsAsciiLetterOrDigit).Take(64));
                 why = $"{(int)error.StatusCode} {code}".TrimEnd();
+                if (code == "InvalidObjectState")
+                {
+                    throw new StartupException(
+                        $"{Host} refuses {what} ({why}), because the file is in an archive storage class; {ArchiveAdvice}",
+                        ExitCode.Refused);
+                }
+
                 if (!Passes(error))
                 {
                     throw new StartupException(

@@ -1,4 +1,5 @@
 using Predastore.Actors.Backups.Repositories;
+using Predastore.Host.Client;
 using Predastore.Host.Config;
 using Predastore.Shards;
 
@@ -16,7 +17,7 @@ internal static class RepositoryPlace
                 : new RepositoryFolder(name);
 
     /// <summary>The place of the schedule. It reads the secret anew, and no variable of the node counts.</summary>
-    public static IRepositoryFiles Open(BackupTable table, TimeProvider time)
+    public static IRepositoryFiles Open(BackupTable table, TimeProvider time, TextWriter? warnings = null)
     {
         var variables = new Dictionary<string, string?>
         {
@@ -26,8 +27,13 @@ internal static class RepositoryPlace
             [BucketStore.Secret] = table.SecretFile is { } file ? TextFile.Read(file).Trim() : null,
             [BucketStore.Ca] = table.Ca,
         };
-        return Open(table.Repository, variables.GetValueOrDefault, time, TextWriter.Null);
+        return Open(table.Repository, variables.GetValueOrDefault, time, warnings ?? TextWriter.Null);
     }
+
+    /// <summary>The warning after a prune whose deletes free no space.</summary>
+    public static string RetentionWarning(string name, long bytes)
+        => $"{name} is in a bucket with versioning, so deletes only add delete markers and {StatusTable.Bytes(bytes)} stay "
+            + "stored; give the bucket a lifecycle rule that expires noncurrent versions";
 
     /// <summary>A message about a bucket, with the keys of the cluster file in place of the variables.</summary>
     public static string ForTable(string text) => text

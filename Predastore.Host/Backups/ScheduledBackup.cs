@@ -64,9 +64,10 @@ internal sealed partial class ScheduledBackup(
     // Without "due" it only compares the repository, so that a clone is found before its first backup.
     private async Task AttemptAsync(ScheduleState state, ScheduledStore store, Migrations? due, string accepted, JobRound round)
     {
+        using var warnings = new StringWriter();
         try
         {
-            using IRepositoryFiles files = RepositoryPlace.Open(table, time);
+            using IRepositoryFiles files = RepositoryPlace.Open(table, time, due is null ? null : warnings);
             var cluster = new OwnCluster(file, node, text => LogWarning(log, text), time);
             Repository repository = await _owner.OpenAsync(files, store, cluster, renews: due is not null, round.Cancel);
 
@@ -92,6 +93,8 @@ internal sealed partial class ScheduledBackup(
         finally
         {
             _tried = (time.GetTimestamp(), accepted);
+            foreach (string line in warnings.ToString().Split(warnings.NewLine, StringSplitOptions.RemoveEmptyEntries))
+                LogWarning(log, line.Replace("s3d: warning: ", "", StringComparison.Ordinal));
         }
     }
 
@@ -143,8 +146,10 @@ internal sealed partial class ScheduledBackup(
             if (rule.IsEmpty || counters.Clock?.HasJumped(nowMs) == true
                 || await ScheduleState.IsPausedAsync(node.Store, cancel))
                 return null;
-            return await new RepositoryPrune(repository, time).RunAsync(rule, cancel) is { Damaged: [var pack, ..] }
-                ? $"{pack} is damaged; run 's3d admin backup verify'" : null;
+            PruneResult done = await new RepositoryPrune(repository, time).RunAsync(rule, cancel);
+            if (done.RetainedBytes > 0)
+                LogWarning(log, RepositoryPlace.RetentionWarning(repository.Name, done.RetainedBytes));
+            return done.Damaged is [var pack, ..] ? $"{pack} is damaged; run 's3d admin backup verify'" : null;
         }
         catch (Exception error) when (IsExpected(error))
         {

@@ -23,6 +23,9 @@ public interface IRepositoryFiles : IDisposable
 
     /// <summary>Deletes a file durably, if it is there.</summary>
     Task DeleteAsync(string file, CancellationToken cancel);
+
+    /// <summary>True if a deleted file is known to keep its space, as in a bucket with versioning.</summary>
+    Task<bool> KeepsDeletedAsync(CancellationToken cancel) => Task.FromResult(false);
 }
 
 /// <summary>A file in a listing.</summary>

@@ -10,6 +10,9 @@ public sealed record PruneResult(
 {
     /// <summary>Why a snapshot stays although the rule does not keep it, by its name.</summary>
     public required IReadOnlyDictionary<string, string> Spared { get; init; }
+
+    /// <summary>The size of deleted files that the store keeps as noncurrent versions. Then nothing is freed.</summary>
+    public long RetainedBytes { get; init; }
 }
 
 /// <summary>
@@ -29,7 +32,7 @@ public sealed class RepositoryPrune(Repository repository, TimeProvider time, bo
     private readonly Dictionary<string, PackUse> _uses = [];
     private readonly List<string> _damaged = [];
     private readonly Dictionary<string, string> _spared = [];
-    private long _freedBytes;
+    private long _deletedBytes, _writtenBytes;
 
     /// <summary>True to release the snapshots of a <see cref="LostHistory"/> to the rule.</summary>
     public bool Unpins { get; init; }
@@ -74,7 +77,12 @@ public sealed class RepositoryPrune(Repository repository, TimeProvider time, bo
         long owner = Repository.NewestOf(await repository.RunsInAsync(RepositoryNames.Owners, cancel).ConfigureAwait(false));
         await DeleteAsync(await SettledAsync(RepositoryNames.Owners, owner - 1, cancel).ConfigureAwait(false), cancel)
             .ConfigureAwait(false);
-        return new PruneResult(kept, removed, _freedBytes, _damaged) { Spared = _spared };
+        bool retains = _deletedBytes > 0 && await repository.Files.KeepsDeletedAsync(cancel).ConfigureAwait(false);
+        return new PruneResult(kept, removed, retains ? 0 : _deletedBytes - _writtenBytes, _damaged)
+        {
+            Spared = _spared,
+            RetainedBytes = retains ? _deletedBytes : 0,
+        };
     }
 
     private static IEnumerable<string> TablesOf(SnapshotNote note)
@@ -158,7 +166,7 @@ public sealed class RepositoryPrune(Repository repository, TimeProvider time, bo
             bool thins = IsWasteful(files[at], thin.Length);
             if (thins && !isDry)
                 await repository.Files.WriteAsync(RepositoryNames.Thinned(pack.Key), thin, cancel).ConfigureAwait(false);
-            _freedBytes -= thins ? thin.Length : 0;
+            _writtenBytes += thins ? thin.Length : 0;
             await DeleteAsync(files.Skip(thins ? at : at + 1), cancel).ConfigureAwait(false);
             return;
         }
@@ -192,7 +200,7 @@ public sealed class RepositoryPrune(Repository repository, TimeProvider time, bo
         {
             if (!isDry)
                 await repository.Files.DeleteAsync(file.Name, cancel).ConfigureAwait(false);
-            _freedBytes += file.Bytes;
+            _deletedBytes += file.Bytes;
         }
     }
 }

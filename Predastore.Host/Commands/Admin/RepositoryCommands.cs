@@ -4,6 +4,7 @@ using System.Text.Json.Serialization;
 using Predastore.Actors.Backups;
 using Predastore.Actors.Backups.Repositories;
 using Predastore.Actors.Metadata.Recovery;
+using Predastore.Host.Backups;
 using Predastore.Host.Client;
 using Predastore.Host.Config;
 using Predastore.Host.Files;
@@ -114,6 +115,8 @@ internal static class RepositoryCommands
                 context.Out.WriteLine($"Snapshot {note.Number} stays: {done.Spared[note.Name]}.");
             context.Out.WriteLine(
                 $"Snapshots that stay: {done.Kept.Count}. The repository {verb} {StatusTable.Bytes(done.FreedBytes)} smaller.");
+            if (done.RetainedBytes > 0)
+                context.Error.WriteLine($"s3d: warning: {RepositoryPlace.RetentionWarning(repository.Name, done.RetainedBytes)}");
             return done.Damaged is [var pack, ..]
                 ? throw new StartupException(
                     $"{pack} is damaged, and stays as it is; run 's3d admin backup verify'", ExitCode.Failed)

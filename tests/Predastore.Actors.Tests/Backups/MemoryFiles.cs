@@ -16,6 +16,9 @@ internal sealed class MemoryFiles : IRepositoryFiles
     /// <summary>Runs before each call, with words like "write packs/NAME". It may throw, or let others work.</summary>
     public Func<string, Task> Before { get; init; } = _ => Task.CompletedTask;
 
+    /// <summary>True to claim that deleted files keep their space.</summary>
+    public bool HasVersioning { get; set; }
+
     public string Name => "memory";
 
     public long ReadBytes => _readBytes;
@@ -58,6 +61,8 @@ internal sealed class MemoryFiles : IRepositoryFiles
         await Before($"delete {file}");
         All.TryRemove(file, out _);
     }
+
+    public Task<bool> KeepsDeletedAsync(CancellationToken cancel) => Task.FromResult(HasVersioning);
 
     public void Dispose()
     {

@@ -44,6 +44,18 @@ public sealed class RepositoryPruneSpecs
     }
 
     [Fact]
+    public async Task Prune_should_report_nothing_as_freed_where_deletes_only_add_markers()
+    {
+        await OverwriteHalfAsync();
+        long freed = (await _bench.PruneAsync(1, isDry: true)).FreedBytes;
+        _bench.Files.HasVersioning = true;
+        PruneResult done = await _bench.PruneAsync(1);
+
+        Assert.Equal(0, done.FreedBytes);
+        Assert.InRange(freed, 1, done.RetainedBytes);
+    }
+
+    [Fact]
     public async Task Reader_should_follow_a_prune()
     {
         SnapshotNote note = await OverwriteHalfAsync();

@@ -154,6 +154,51 @@ public sealed class BackupBucketSpecs : IAsyncLifetime, IDisposable
         Assert.Equal("bytes=1-2", Assert.Single(_requests).Headers["range"]);
     }
 
+    /// <summary>Tested only against a mock of AWS.</summary>
+    [Fact]
+    public async Task Archived_file_should_be_named_by_the_listing_and_by_the_read()
+    {
+        _answer = http => http.Request.Query.ContainsKey("list-type")
+            ? http.Response.WriteAsync("<ListBucketResult><Contents><Key>mö nday/packs/a</Key><Size>3</Size>"
+                + "<StorageClass>DEEP_ARCHIVE</StorageClass></Contents></ListBucketResult>")
+            : FailAsync(http, 403, "InvalidObjectState");
+        using var place = (BackupBucket)Open();
+        Assert.Single(await place.ListAsync("packs/", default).ToListAsync());
+        Assert.Single(await place.ListAsync("packs/", default).ToListAsync());
+
+        Assert.Matches(@"\As3d: warning: [^\n]+ storage class DEEP_ARCHIVE[^\n]+\n\z", _warnings.ToString());
+        StartupException error = await Assert.ThrowsAsync<StartupException>(() => place.ReadAsync("packs/a", default));
+        Assert.Contains("(403 InvalidObjectState), because the file is in an archive storage class", error.Message);
+    }
+
+    /// <summary>Tested only against a mock of B2.</summary>
+    [Theory]
+    [InlineData("v7", null, true)]
+    [InlineData(null, "Enabled", true)]
+    [InlineData("null", "Suspended", false)]
+    [InlineData(null, null, false)]
+    public async Task Delete_should_be_known_to_free_nothing_from_its_marker_or_the_versioning(
+        string? markerId, string? versioning, bool keeps)
+    {
+        _answer = http =>
+        {
+            if (http.Request.Method != "DELETE")
+            {
+                string document = $"<VersioningConfiguration><Status>{versioning}</Status></VersioningConfiguration>";
+                return versioning is null ? FailAsync(http, 403, "AccessDenied") : http.Response.WriteAsync(document);
+            }
+
+            if (markerId is not null)
+                (http.Response.Headers["x-amz-delete-marker"], http.Response.Headers["x-amz-version-id"]) = ("true", markerId);
+            http.Response.StatusCode = 204;
+            return Task.CompletedTask;
+        };
+        using var place = (BackupBucket)Open();
+        await place.DeleteAsync("packs/a", default);
+
+        Assert.Equal(keeps, await place.KeepsDeletedAsync(default));
+    }
+
     private static Task FailAsync(HttpContext http, int status, string? code)
     {
         http.Response.StatusCode = status;
