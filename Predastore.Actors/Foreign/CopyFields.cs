@@ -21,9 +21,6 @@ internal sealed class CopyFields(ForeignKey key, Slot slot)
     public static bool IsWeaker(Retention? there, Retention? wanted) => wanted is not null
         && (there is null || there.UntilMs + RoundingMs < wanted.UntilMs || there.Mode < wanted.Mode);
 
-    public static bool AreSame(IReadOnlyList<Pair> left, IReadOnlyList<Pair> right)
-        => left.Count == right.Count && left.All(right.Contains);
-
     /// <param name="top">The current version of the store, if its head was read.</param>
     /// <returns>False if the store has lost the version.</returns>
     public async Task<bool> TryUpdateAsync(VersionRow? top)
@@ -33,7 +30,7 @@ internal sealed class CopyFields(ForeignKey key, Slot slot)
         foreach (string id in slot.Ids)
         {
             VersionRow? head = id == top?.ForeignId ? top : await key.HeadAsync(id).ConfigureAwait(false);
-            if (head is null || !(version.DeleteMarker ? head.DeleteMarker : version.Position.Equals(Link.LabelOf(head)?.Stamp)))
+            if (head is null || !(version.DeleteMarker ? head.DeleteMarker : version.Position.Equals(key.LabelOf(head)?.Stamp)))
                 continue;
             isThere = true;
             if (!version.DeleteMarker)
@@ -50,7 +47,7 @@ internal sealed class CopyFields(ForeignKey key, Slot slot)
     {
         // The id "null" may name another object by now.
         if (await key.HeadAsync(id).ConfigureAwait(false) is not { } head
-            || !(head.DeleteMarker || IsRemoved(Link.LabelOf(head))))
+            || !(head.DeleteMarker || IsRemoved(key.LabelOf(head))))
             return;
 
         VersionRow gone = slot.Removed ?? new VersionRow();
@@ -112,7 +109,16 @@ internal sealed class CopyFields(ForeignKey key, Slot slot)
                 await other.SetHoldAsync(name, version.LegalHold, cancel).ConfigureAwait(false);
         }
 
-        if (Link.State.HasTags && !AreSame(await other.TagsAsync(name, cancel).ConfigureAwait(false), version.Tags))
-            await other.SetTagsAsync(name, version.Tags, cancel).ConfigureAwait(false);
+        IEnumerable<string> dropped = await new ReplicaTags(Link, name).UpdateAsync(version.Tags).ConfigureAwait(false);
+
+        // Without stamps the replica was found by its label, so nothing has checked or recorded its write.
+        if (slot.Copy.Stamps is null)
+        {
+            if (key.LabelOf(head)?.KeyHash is not null && ReplicaEncryption.IsMissing(Link, version, head))
+                throw ReplicaEncryption.StoredPlain();
+            dropped = dropped.Concat(DroppedAttributes.MissingIn(head, version, Link.View.RuleOf(version)));
+        }
+
+        slot.NoteDropped(Link, dropped.Concat(slot.Copy.Dropped.Where(one => !DroppedAttributes.IsTag(one))));
     }
 }

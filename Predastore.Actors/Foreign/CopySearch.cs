@@ -21,7 +21,7 @@ internal sealed class CopySearch(ForeignKey key)
         {
             if (_found.ContainsKey(stamp) || _seen.Count == HeadsMax)
                 break;
-            if (_seen.Add(line.Id) && key.Link.LabelOf(await key.HeadAsync(line.Id).ConfigureAwait(false)) is { } label)
+            if (_seen.Add(line.Id) && key.LabelOf(await key.HeadAsync(line.Id).ConfigureAwait(false)) is { } label)
                 _found[label.Stamp] = new ForeignWritten(line.Id, line.Etag);
         }
 

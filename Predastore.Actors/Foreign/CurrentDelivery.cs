@@ -13,7 +13,7 @@ internal sealed class CurrentDelivery(ForeignKey key) : KeyDelivery(key)
         foreach (Slot slot in Slots.Where(slot => slot != newest || !slot.Position.Equals(slot.Copy.Upload?.Position)))
             await VersionUpload.AbortAsync(Key, slot).ConfigureAwait(false);
 
-        CopyLabel? label = Link.LabelOf(Top);
+        CopyLabel? label = Key.LabelOf(Top);
         bool isRemoved = label is not null && Slots.Any(slot => slot.Removed is { } gone
             && (label.Stamp.Equals(gone.Position)
                 || (label.IsNull && slot.Name is null && Stamp.IsBelow(label.Stamp, gone.Position))));
@@ -25,13 +25,14 @@ internal sealed class CurrentDelivery(ForeignKey key) : KeyDelivery(key)
             if (Top is { DeleteMarker: false } && (isRemoved || isBehind))
                 await Link.Other.DeleteAsync(Key.Name(), bypasses: false, Link.Cancel).ConfigureAwait(false);
         }
-        else if (version.Position.Equals(label?.Stamp))
+        else if (version.Position.Equals(label?.Stamp) && !newest.Copy.Rewrite)
         {
             Add(newest);
             newest.Take(version.Position, new ForeignWritten(Top!.ForeignId, Top.Etag), erases: false);
             await new CopyFields(Key, newest).TryUpdateAsync(Top).ConfigureAwait(false);
+            await RequireSameKeyAsync().ConfigureAwait(false);
         }
-        else if (isBehind)
+        else if (isBehind || newest.Copy.Rewrite)
         {
             Add(newest);
             await PutAsync(newest).ConfigureAwait(false);

@@ -13,9 +13,13 @@ internal sealed class ForeignChecks(IForeignStore other, TimeProvider time)
 
     private readonly ConcurrentDictionary<string, (long At, ForeignBucket State)> _buckets = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<(string Bucket, string KmsKey), long> _encrypts = [];
+    private readonly ConcurrentDictionary<string, (long At, bool NeedsHeader)> _sseS3 = new(StringComparer.Ordinal);
 
     /// <summary>The kinds of checksums that the store has refused, for whole objects or for parts.</summary>
     public ConcurrentDictionary<(ChecksumAlgorithm, ChecksumType, bool InParts), bool> RefusedChecksums { get; } = [];
+
+    /// <summary>True if the store has refused parts of unequal sizes.</summary>
+    public bool WantsEqualParts { get; set; }
 
     /// <summary>The seal that names the KMS key of a copy. Without a name the store takes its default key.</summary>
     public static InnerSeal SealOf(InnerSeal seal, LinkRule? rule) => new()
@@ -66,7 +70,7 @@ internal sealed class ForeignChecks(IForeignStore other, TimeProvider time)
                 var name = new ForeignName(view.Link.Target, rule.Prefix + ProbeKey);
                 var row = new VersionRow { Attributes = new Attributes { StorageClass = rule.StorageClass } };
                 await other.HeadAsync(name, cancel).ConfigureAwait(false);
-                await other.TryWriteAsync(name, row, cancel).ConfigureAwait(false);
+                await other.TryWriteAsync(name, row, asksEncryption: false, cancel).ConfigureAwait(false);
                 if (rule.KmsKey.Length > 0)
                     await RequireKmsAsync(name, SealOf(new InnerSeal(), rule), cancel).ConfigureAwait(false);
             }
@@ -82,7 +86,8 @@ internal sealed class ForeignChecks(IForeignStore other, TimeProvider time)
     {
         if (_encrypts.TryGetValue((name.Bucket, seal.KeyId), out long at) && time.GetElapsedTime(at) < Lasts)
             return;
-        if (!await other.TryWriteAsync(name, new VersionRow { InnerSeal = seal }, cancel).ConfigureAwait(false))
+        var row = new VersionRow { InnerSeal = seal };
+        if (!(await other.TryWriteAsync(name, row, asksEncryption: true, cancel).ConfigureAwait(false)).HasKmsKey)
         {
             throw new ForeignRefusalException(
                 LinkFault.Unsupported,
@@ -91,6 +96,47 @@ internal sealed class ForeignChecks(IForeignStore other, TimeProvider time)
         }
 
         Keep(_encrypts, (name.Bucket, seal.KeyId), time.GetTimestamp());
+    }
+
+    /// <summary>Checks that the store would encrypt an object with SSE-S3, before any of its bytes go there.</summary>
+    /// <returns>False if the bucket encrypts by default. The header would then override a KMS key that its owner chose.</returns>
+    public async Task<bool> RequireSseS3Async(ForeignName name, CancellationToken cancel)
+    {
+        if (_sseS3.TryGetValue(name.Bucket, out (long At, bool NeedsHeader) known) && time.GetElapsedTime(known.At) < Lasts)
+            return known.NeedsHeader;
+        bool needsHeader = true;
+        try
+        {
+            needsHeader = !await EncryptsAsync(asks: false).ConfigureAwait(false);
+        }
+        catch (ForeignRefusalException)
+        {
+            // A policy may deny writes without the header.
+        }
+
+        try
+        {
+            if (needsHeader && !await EncryptsAsync(asks: true).ConfigureAwait(false))
+                throw ReplicaEncryption.Refusal("The target ignores the header of SSE-S3.");
+        }
+        catch (ForeignRefusalException refusal) when (refusal.Objection != Objection.None)
+        {
+            throw ReplicaEncryption.Refusal(refusal.Message);
+        }
+
+        Keep(_sseS3, name.Bucket, (time.GetTimestamp(), needsHeader));
+        return needsHeader;
+
+        async Task<bool> EncryptsAsync(bool asks) => (await other.TryWriteAsync(
+            name, new VersionRow { Attributes = new() { SseS3 = asks } }, asksEncryption: true, cancel).ConfigureAwait(false))
+            .IsEncrypted;
+    }
+
+    /// <summary>Makes the next encrypted object check the store again.</summary>
+    public void ForgetEncryption()
+    {
+        _encrypts.Clear();
+        _sseS3.Clear();
     }
 
     private static void Keep<TKey, TValue>(ConcurrentDictionary<TKey, TValue> known, TKey key, TValue value)

@@ -22,14 +22,16 @@ internal sealed class ForeignComparison(ForeignLink link, LinkedRange range)
     public async Task<Compared> RunAsync()
     {
         List<Finding> findings = [];
+        List<SkipReason> skipped = [];
         var keys = new Queue<IGrouping<string, DueVersion>>(
             range.Versions.GroupBy(row => row.Version.Key, StringComparer.Ordinal));
-        if (keys.TryPeek(out IGrouping<string, DueVersion>? first) && first.Key == _after && keys.TryDequeue(out _)
-            && link.State.HasVersions)
+        if (keys.TryPeek(out IGrouping<string, DueVersion>? first) && first.Key == _after && keys.TryDequeue(out _))
         {
             var key = new ForeignKey(link, _after);
-            findings.AddRange(await new KeyComparison(key, [.. first], await key.ListedAsync().ConfigureAwait(false), range.Deep)
-                .OfOlderAsync().ConfigureAwait(false));
+            List<ListedVersion> listed = link.State.HasVersions ? await key.ListedAsync().ConfigureAwait(false) : [];
+            var older = new KeyComparison(key, [.. first], listed, range);
+            findings.AddRange(await older.OfOlderAsync(beginsKey: false).ConfigureAwait(false));
+            skipped.AddRange(older.Skipped);
         }
 
         int extras = 0;
@@ -37,7 +39,7 @@ internal sealed class ForeignComparison(ForeignLink link, LinkedRange range)
         {
             string? there = await PeekAsync().ConfigureAwait(false), here = keys.TryPeek(out first) ? first.Key : null;
             if ((there is null || (here is not null && KeyRange.Compare(here, there) < 0) ? here : there) is not { } name)
-                return new Compared(findings, range.Until);
+                return new Compared(findings, range.Until) { Skipped = skipped };
 
             List<ListedVersion> lines = [];
             for (; await PeekAsync().ConfigureAwait(false) == name; _lines.Dequeue())
@@ -47,12 +49,13 @@ internal sealed class ForeignComparison(ForeignLink link, LinkedRange range)
             }
 
             var key = new ForeignKey(link, name);
-            var comparison = new KeyComparison(key, name == here ? [.. keys.Dequeue()] : [], lines, range.Deep);
+            var comparison = new KeyComparison(key, name == here ? [.. keys.Dequeue()] : [], lines, range);
             findings.AddRange(await comparison.OfVersionsAsync().ConfigureAwait(false));
+            skipped.AddRange(comparison.Skipped);
             List<Finding> more = await comparison.OfExtrasAsync(LinkLimits.ItemsMax / 2).ConfigureAwait(false);
             findings.AddRange(more);
             if (((extras += more.Count) >= LinkLimits.ItemsMax / 2 || _read >= LinesMax) && IsBeforeEnd(key.End))
-                return new Compared(findings, key.End);
+                return new Compared(findings, key.End) { Skipped = skipped };
         }
     }
 

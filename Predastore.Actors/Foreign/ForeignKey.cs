@@ -24,6 +24,10 @@ internal sealed record ForeignKey(ForeignLink Link, string Key)
 
     public Task<VersionRow?> HeadAsync(string? id = null) => Link.Other.HeadAsync(Name(id), Link.Cancel);
 
+    /// <summary>Null for a delete marker, and for what was written by somebody else or for another key.</summary>
+    public CopyLabel? LabelOf(VersionRow? copy)
+        => CopyLabel.Of(copy) is { } label && label.Source == Link.Source && !label.IsOfOtherKey(Key) ? label : null;
+
     /// <summary>The due rows, lowest position first, each with the link as it was read.</summary>
     public async IAsyncEnumerable<(DueVersion Row, LinkRow Link)> DueAsync()
     {

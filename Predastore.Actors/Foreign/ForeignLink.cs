@@ -14,8 +14,11 @@ internal sealed record ForeignLink(
 
     public long NowMs => Time.GetUtcNow().ToUnixTimeMilliseconds();
 
-    /// <summary>Null for what another has written, and for delete markers.</summary>
-    public CopyLabel? LabelOf(VersionRow? copy) => CopyLabel.Of(copy, Source);
+    /// <summary>True if the source bucket has default encryption.</summary>
+    public bool HasDefaultEncryption { get; init; }
+
+    /// <summary>True if the cluster can record what a replica lacks, and every node reads the short label.</summary>
+    public bool MayDegrade => Store.FeatureLevel >= Feature.DegradedReplicas;
 
     public async Task StoreAsync(IEnumerable<SettledRow> rows)
     {

@@ -16,6 +16,18 @@ public enum Objection
 
     /// <summary>It does not understand some header, which may be the checksum.</summary>
     Header,
+
+    /// <summary>The user metadata is too large.</summary>
+    MetadataSize,
+
+    /// <summary>It does not accept some tag.</summary>
+    Tag,
+
+    /// <summary>It takes no tags at all.</summary>
+    Tagging,
+
+    /// <summary>It cannot join the parts: their sizes differ, or it does not understand their checksums.</summary>
+    Parts,
 }
 
 /// <summary>One version cannot be sent. The link goes on with the others.</summary>

@@ -20,6 +20,10 @@ public sealed class ForeignTarget(ILinkStore store, IForeignStore other, ILinkKe
 
     private readonly ForeignChecks _checks = new(other, time);
     private readonly TargetProbe _probe = new(time);
+    private readonly ConcurrentDictionary<(string Bucket, string FoldedKey), bool> _underWay = [];
+
+    /// <summary>Tells whether a source bucket has default encryption. Only the gate reads that setting.</summary>
+    public Func<BucketRow, bool> HasDefaultEncryption { get; init; } = static _ => false;
 
     /// <inheritdoc/>
     public Task TestAsync(LinkView view, CancellationToken cancel) => _checks.TestAsync(view, cancel);
@@ -56,9 +60,7 @@ public sealed class ForeignTarget(ILinkStore store, IForeignStore other, ILinkKe
             {
                 while (waiting.TryDequeue(out IGrouping<string, DueVersion>? asked))
                 {
-                    var key = new ForeignKey(link, asked.Key);
-                    KeyDelivery delivery = link.State.HasVersions ? new HistoryDelivery(key) : new CurrentDelivery(key);
-                    foreach (SettledRow row in await delivery.RunAsync(asked).ConfigureAwait(false))
+                    foreach (SettledRow row in await DeliverAsync(new ForeignKey(link, asked.Key), asked).ConfigureAwait(false))
                         settled.Enqueue(row);
                 }
             }
@@ -78,6 +80,26 @@ public sealed class ForeignTarget(ILinkStore store, IForeignStore other, ILinkKe
     /// <inheritdoc/>
     public void Dispose() => other.Dispose();
 
+    // Two keys that the target maps to one must not both find the place empty. The second one stays due.
+    private async Task<IReadOnlyList<SettledRow>> DeliverAsync(ForeignKey key, IEnumerable<DueVersion> asked)
+    {
+        (string, string) place = (key.Link.View.Link.Target, KeyAliases.Fold(key.Key));
+        if (!_underWay.TryAdd(place, true))
+            return [];
+        try
+        {
+            KeyDelivery delivery = key.Link.State.HasVersions ? new HistoryDelivery(key) : new CurrentDelivery(key);
+            return await delivery.RunAsync(asked).ConfigureAwait(false);
+        }
+        finally
+        {
+            _underWay.TryRemove(place, out _);
+        }
+    }
+
     private async Task<ForeignLink> OpenAsync(LinkView view, CancellationToken cancel)
-        => new(store, other, keys, time, _checks, view, await _checks.RequireAsync(view, cancel).ConfigureAwait(false), cancel);
+        => new(store, other, keys, time, _checks, view, await _checks.RequireAsync(view, cancel).ConfigureAwait(false), cancel)
+        {
+            HasDefaultEncryption = view.Bucket is { } bucket && HasDefaultEncryption(bucket),
+        };
 }

@@ -17,7 +17,7 @@ internal sealed class HistoryDelivery(ForeignKey key) : KeyDelivery(key)
         await AddUnwalkedAsync().ConfigureAwait(false);
         Slots.Sort(
             (left, right) => (left.Position.Index, left.Position.Place).CompareTo((right.Position.Index, right.Position.Place)));
-        if (Link.LabelOf(Top) is { } label && await OwnerOfAsync(label).ConfigureAwait(false) is { } own)
+        if (Key.LabelOf(Top) is { } label && await OwnerOfAsync(label).ConfigureAwait(false) is { } own)
         {
             Add(own);
             TakeTop(own, label);
@@ -144,7 +144,8 @@ internal sealed class HistoryDelivery(ForeignKey key) : KeyDelivery(key)
             await LookForAsync(slot, below).ConfigureAwait(false);
 
         var fields = new CopyFields(Key, slot);
-        if (slot.Version is not null && !(slot.HasCopy && await fields.TryUpdateAsync(Top).ConfigureAwait(false)))
+        if (slot.Version is not null
+            && !(slot is { HasCopy: true, Copy.Rewrite: false } && await fields.TryUpdateAsync(Top).ConfigureAwait(false)))
             await PutAsync(slot).ConfigureAwait(false);
         await VersionUpload.AbortAsync(Key, slot).ConfigureAwait(false);
 
@@ -162,14 +163,16 @@ internal sealed class HistoryDelivery(ForeignKey key) : KeyDelivery(key)
             }
             finally
             {
-                Top = await Key.HeadAsync().ConfigureAwait(false);
+                await ReadTopAsync().ConfigureAwait(false);
             }
 
-            bool isDouble = !slot.IsKept && slot.Removed is not null && slot.Removed.Position.Equals(Link.LabelOf(Top)?.Stamp);
+            bool isDouble = !slot.IsKept && slot.Removed is not null && slot.Removed.Position.Equals(Key.LabelOf(Top)?.Stamp);
             ids = isDouble ? [Top!.ForeignId] : [];
         }
 
         slot.Copy.Replaced.Clear();
+        if (slot.Version is not null)
+            await RequireSameKeyAsync().ConfigureAwait(false);
     }
 
     private async Task LookForAsync(Slot slot, Slot? below)
@@ -179,7 +182,7 @@ internal sealed class HistoryDelivery(ForeignKey key) : KeyDelivery(key)
 
         // An earlier link to this bucket may have sent what existed before this one.
         bool mayLieBelow = slot.Row.Due is not { Born: true } && (Top is { DeleteMarker: true }
-            || (Link.LabelOf(Top) is { } label && Stamp.IsBelow(row.Position, label.Stamp)));
+            || (Key.LabelOf(Top) is { } label && Stamp.IsBelow(row.Position, label.Stamp)));
         ForeignWritten? found = null;
         if (!row.DeleteMarker)
         {
@@ -227,7 +230,7 @@ internal sealed class HistoryDelivery(ForeignKey key) : KeyDelivery(key)
             return;
 
         // What somebody else has written there stays on top, and so does a newer version whose deletion did not go there.
-        CopyLabel? label = Link.LabelOf(Top);
+        CopyLabel? label = Key.LabelOf(Top);
         bool isBehind = Top is null || (label is not null && Stamp.IsBelow(label.Stamp, newest.Position))
             || (Top.DeleteMarker && await IsKnownAsync(Top.ForeignId, newest.Position).ConfigureAwait(false));
         Add(newest);

@@ -18,7 +18,8 @@ public interface IForeignStore : IDisposable
     Task<OldPage> ListAsync(string bucket, string prefix, string after, object? next, CancellationToken cancel);
 
     /// <summary>
-    /// A version or delete marker without its tags, and with its id in <c>ForeignId</c>; null if there is none.
+    /// A version or delete marker without its tags, and with its id in <c>ForeignId</c>; null if there is none. <c>SseS3</c>
+    /// is true if the store has encrypted it in any way.
     /// </summary>
     Task<VersionRow?> HeadAsync(ForeignName name, CancellationToken cancel);
 
@@ -31,10 +32,13 @@ public interface IForeignStore : IDisposable
     /// <summary>
     /// Begins an upload with the headers of a row, and aborts it. So it shows the right to write, and stores nothing.
     /// </summary>
-    /// <returns>True if the store would encrypt the bytes with a KMS key.</returns>
-    Task<bool> TryWriteAsync(ForeignName name, VersionRow row, CancellationToken cancel);
+    /// <param name="name">Without an id.</param>
+    /// <param name="row">What the headers say.</param>
+    /// <param name="asksEncryption">True to find out how it would be encrypted. That may take one more request.</param>
+    /// <param name="cancel">Ends the call.</param>
+    Task<ForeignTrial> TryWriteAsync(ForeignName name, VersionRow row, bool asksEncryption, CancellationToken cancel);
 
-    /// <summary>Writes a version with the attributes, tags, locks and KMS key of a row.</summary>
+    /// <summary>Writes a version with the attributes, tags, locks and encryption of a row.</summary>
     /// <param name="name">Without an id.</param>
     /// <param name="row">What the headers say.</param>
     /// <param name="whole">Size and checksum of the body, and its MD5 as the ETag.</param>
@@ -93,4 +97,11 @@ public sealed record ForeignBucket(bool HasVersions, bool HasLocks, bool HasTags
 /// <summary>A version that a foreign store has taken.</summary>
 /// <param name="Id">"null" without versioning.</param>
 /// <param name="Etag">Without quotes.</param>
-public sealed record ForeignWritten(string Id, string Etag);
+/// <param name="IsEncrypted">True if the response names a server-side encryption.</param>
+public sealed record ForeignWritten(string Id, string Etag, bool IsEncrypted = false);
+
+/// <summary>How a foreign store would write an object.</summary>
+/// <param name="Key">Under which it would store it; empty if it does not say.</param>
+/// <param name="IsEncrypted">True for any server-side encryption.</param>
+/// <param name="HasKmsKey">True for SSE-KMS.</param>
+public sealed record ForeignTrial(string Key, bool IsEncrypted, bool HasKmsKey);

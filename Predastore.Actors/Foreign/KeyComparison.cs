@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Replication;
 
 namespace Predastore.Actors.Foreign;
 
@@ -9,8 +10,8 @@ namespace Predastore.Actors.Foreign;
 /// <param name="key">The key.</param>
 /// <param name="rows">Its versions here, newest first.</param>
 /// <param name="lines">Its versions there, newest first.</param>
-/// <param name="isDeep">True to compare tags, locks and bytes too.</param>
-internal sealed class KeyComparison(ForeignKey key, List<DueVersion> rows, List<ListedVersion> lines, bool isDeep)
+/// <param name="range">Says whether to compare tags, locks and bytes too, and whether to repair.</param>
+internal sealed class KeyComparison(ForeignKey key, List<DueVersion> rows, List<ListedVersion> lines, LinkedRange range)
 {
     private const int BufferBytes = 64 << 10;
 
@@ -20,12 +21,23 @@ internal sealed class KeyComparison(ForeignKey key, List<DueVersion> rows, List<
     private readonly ILookup<string, int> _places = lines.Index()
         .ToLookup(one => one.Item.Id, one => one.Index, StringComparer.Ordinal);
 
+    private readonly KeyAliases _aliases = new(key);
+
+    /// <summary>One entry for each covered version that has arrived, and was not compared.</summary>
+    public List<SkipReason> Skipped { get; } = [];
+
     private ForeignLink Link => key.Link;
 
     /// <summary>For rows that begin with the newest one.</summary>
     public async Task<List<Finding>> OfVersionsAsync()
     {
-        List<Finding> findings = Link.State.HasVersions ? await OfOlderAsync().ConfigureAwait(false) : [];
+        // Release 0.3.0 has sent keys that the target stores under other ones. Sent again, they fail with that reason.
+        List<Slot> arrived = [.. rows.Take(Link.State.HasVersions ? rows.Count : 1).Select(row => new Slot(row))
+            .Where(slot => slot is { Row.Due: null, HasCopy: true })];
+        if (lines.Count == 0 && arrived.Count > 0 && await _aliases.RenamingAsync().ConfigureAwait(false) is { } renaming)
+            return arrived.ConvertAll(slot => Found(slot, FindingKind.FindingBehind, renaming.Error.Text));
+
+        List<Finding> findings = await OfOlderAsync(beginsKey: true).ConfigureAwait(false);
         if (rows is [var newest, ..] && rows.TrueForAll(row => row.Due is null)
             && !findings.Exists(
                 one => one.VersionId == VersionId.Format(newest.Version) && one.Kind != FindingKind.FindingChanged)
@@ -39,15 +51,28 @@ internal sealed class KeyComparison(ForeignKey key, List<DueVersion> rows, List<
     }
 
     /// <summary>For any rows.</summary>
-    public async Task<List<Finding>> OfOlderAsync()
+    /// <param name="beginsKey">False if the newest version belongs to an earlier range.</param>
+    public async Task<List<Finding>> OfOlderAsync(bool beginsKey)
     {
         List<Finding> findings = [];
+        if (!Link.State.HasVersions)
+        {
+            // Only the current version is there. It is compared apart, unless another version of the key waits.
+            bool waits = rows.Exists(row => row.Due is not null);
+            foreach (DueVersion row in rows.Skip(beginsKey && !waits ? 1 : 0).Where(row => row.Due is null))
+                Skip(row, beginsKey && row == rows[0] ? SkipReason.SkipWaiting : SkipReason.SkipNotCurrent);
+            return findings;
+        }
+
         int above = -1;
         foreach (Slot slot in rows.Where(row => row.Due is null).Select(row => new Slot(row)))
         {
             // MinIO keeps one version of a key that ends with a slash.
             if (slot.Copy.Id == VersionId.Null && slot.HasCopy && !slot.Row.IsLatest)
+            {
+                Skip(slot.Row, SkipReason.SkipNotCurrent);
                 continue;
+            }
 
             // MinIO makes no marker for a key that it does not have.
             if (slot is { Version.DeleteMarker: true, Copy.Id: "", WasSent: true })
@@ -97,6 +122,18 @@ internal sealed class KeyComparison(ForeignKey key, List<DueVersion> rows, List<
     private Finding Found(Slot slot, FindingKind kind, string text)
         => new() { Kind = kind, Key = key.Key, Slot = slot.Name, VersionId = VersionId.Format(slot.Version!), Text = text };
 
+    // A repair writes the version again. With versioning the faulty replica stays below the new one.
+    private Finding Faulty(Slot slot, FindingKind kind, string text)
+        => range.Repair && slot is { Row.IsCovered: true, Version.DeleteMarker: false }
+            ? new Finding(Found(slot, FindingKind.FindingBehind, $"{text} It is written again.")) { Rewrite = true }
+            : Found(slot, kind, text);
+
+    private void Skip(DueVersion row, SkipReason reason)
+    {
+        if (row.IsCovered)
+            Skipped.Add(reason);
+    }
+
     private async Task<Finding?> TryAsync(Slot slot, Func<Slot, Task<Finding?>> compare)
     {
         try
@@ -114,11 +151,19 @@ internal sealed class KeyComparison(ForeignKey key, List<DueVersion> rows, List<
         (VersionRow version, ListedVersion? line) = (slot.Version!, lines.FirstOrDefault());
         if (version.DeleteMarker && line is not { DeleteMarker: false })
             return null;
-        if (line is { DeleteMarker: false } && slot.HasCopy && slot.Ids.Contains(line.Id) && line.Etag == slot.Copy.Etag)
+        if (line is { DeleteMarker: false } && slot.HasCopy && slot.Ids.Contains(line.Id) && line.Etag == slot.Copy.Etag
+            && (Link.State.HasVersions || !range.Deep))
             return Link.State.HasVersions ? null : await OfCopyAsync(slot, line).ConfigureAwait(false);
 
         VersionRow? top = await key.HeadAsync().ConfigureAwait(false);
-        CopyLabel? label = Link.LabelOf(top);
+        if (await _aliases.CollisionAsync(top, [slot]).ConfigureAwait(false) is not null)
+        {
+            return version.DeleteMarker
+                ? null
+                : Found(slot, FindingKind.FindingBehind, "The target holds the replica of another key in its place.");
+        }
+
+        CopyLabel? label = key.LabelOf(top);
         if (top is null || (top.DeleteMarker && !Link.State.HasVersions))
             return version.DeleteMarker ? null : Found(slot, FindingKind.FindingMissing, "The target does not have it.");
         bool isOlder = label is null
@@ -126,45 +171,64 @@ internal sealed class KeyComparison(ForeignKey key, List<DueVersion> rows, List<
             : Stamp.IsBelow(label.Stamp, version.Position);
         if (isOlder)
             return Found(slot, FindingKind.FindingBehind, "An older version is the current one there.");
-        if (version.Position.Equals(label?.Stamp) && slot.HasCopy && top.Etag == slot.Copy.Etag && isDeep
+        if (version.Position.Equals(label?.Stamp) && slot.HasCopy && top.Etag == slot.Copy.Etag && range.Deep
             && !Link.State.HasVersions)
-            return await OfCopyAsync(slot, null).ConfigureAwait(false);
+            return await OfHeadAsync(slot, top).ConfigureAwait(false);
         if (version.Position.Equals(label?.Stamp) && slot.HasCopy && top.Etag != slot.Copy.Etag)
-            return Found(slot, FindingKind.FindingChanged, "Its ETag has changed there.");
+            return Faulty(slot, FindingKind.FindingChanged, "Its ETag has changed there.");
 
         // With versioning, what lies on top is named as an extra version.
-        return label is null && !Link.State.HasVersions
-            ? Found(slot, FindingKind.FindingChanged, "Somebody has written another object there.")
-            : null;
+        if (Link.State.HasVersions || version.Position.Equals(label?.Stamp))
+            return null;
+        if (label is null)
+            return Faulty(slot, FindingKind.FindingChanged, "Somebody has written another object there.");
+        if (label.KeyHash is null)
+        {
+            return Faulty(
+                slot, FindingKind.FindingChanged,
+                "The target holds a newer version that was deleted here, or the replica of a key that it takes for this one.");
+        }
+
+        // The deletion of a newer version was not meant to go there.
+        Skip(slot.Row, SkipReason.SkipNotCurrent);
+        return null;
     }
 
     private async Task<Finding?> OfCopyAsync(Slot slot, ListedVersion? line)
     {
         VersionRow version = slot.Version!;
-        VersionRow? head = slot.HasCopy && (line is null || (isDeep && !version.DeleteMarker))
+        VersionRow? head = slot.HasCopy && (line is null || (range.Deep && !version.DeleteMarker))
             ? await key.HeadAsync(line?.Id ?? slot.Copy.Id).ConfigureAwait(false)
             : null;
-        if (head is null && (line is null || (isDeep && !version.DeleteMarker)))
+        if (head is null && (line is null || (range.Deep && !version.DeleteMarker)))
             return Found(slot, FindingKind.FindingMissing, "The target does not have it.");
         if (version.DeleteMarker)
             return null;
-        if (!Link.State.HasVersions && head is not null && !version.Position.Equals(Link.LabelOf(head)?.Stamp))
-            return null;
-        if ((head?.Size ?? line!.Size) != version.Size)
-            return Found(slot, FindingKind.FindingChanged, "It has another size there.");
-        if (!isDeep)
-            return null;
-
-        if (await DiffersAsync(version, head!).ConfigureAwait(false))
-            return Found(slot, FindingKind.FindingDamaged, "Its bytes differ there.");
-        bool isBehind = CopyFields.IsWeaker(head!.Retention, CopyFields.RunningOf(version, Link.NowMs))
-            || (version.LegalHold && !head.LegalHold)
-            || (Link.State.HasTags && !CopyFields.AreSame(
-                await Link.Other.TagsAsync(key.Name(head.ForeignId), Link.Cancel).ConfigureAwait(false), version.Tags));
-        return isBehind ? Found(slot, FindingKind.FindingBehind, "Its tags or locks differ there.") : null;
+        return head is not null ? await OfHeadAsync(slot, head).ConfigureAwait(false) : OfSize(slot, line!.Size);
     }
 
-    private async Task<bool> DiffersAsync(VersionRow version, VersionRow head)
+    private Finding? OfSize(Slot slot, ulong size)
+        => size == slot.Version!.Size ? null : Faulty(slot, FindingKind.FindingChanged, "It has another size there.");
+
+    private async Task<Finding?> OfHeadAsync(Slot slot, VersionRow head)
+    {
+        VersionRow version = slot.Version!;
+        if (OfSize(slot, head.Size) is var finding && (finding is not null || !range.Deep))
+            return finding;
+        if (await DamageAsync(version, head).ConfigureAwait(false) is { } damage)
+            return Faulty(slot, FindingKind.FindingDamaged, damage);
+        bool isBehind = CopyFields.IsWeaker(head.Retention, CopyFields.RunningOf(version, Link.NowMs))
+            || (version.LegalHold && !head.LegalHold)
+            || await new ReplicaTags(Link, key.Name(head.ForeignId)).AreBehindAsync(slot).ConfigureAwait(false);
+        if (isBehind)
+            return Found(slot, FindingKind.FindingBehind, "Its tags or locks differ there.");
+        return ReplicaEncryption.IsMissing(Link, version, head)
+            ? Faulty(slot, FindingKind.FindingChanged, "It is not encrypted there.")
+            : null;
+    }
+
+    // It throws if the bytes here cannot be read, so that a repair never replaces the only good copy.
+    private async Task<string?> DamageAsync(VersionRow version, VersionRow head)
     {
         const ulong ReadBytesMax = 256 << 20;
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
@@ -177,14 +241,19 @@ internal sealed class KeyComparison(ForeignKey key, List<DueVersion> rows, List<
         }
 
         byte[] here = hash.GetHashAndReset();
-        if (version.Size > 0)
+        try
         {
-            await using Stream theirs = await Link.Other.ReadAsync(Link.View.Link.Target, head, Link.Cancel)
-                .ConfigureAwait(false);
+            await using Stream theirs = version.Size == 0
+                ? Stream.Null
+                : await Link.Other.ReadAsync(Link.View.Link.Target, head, Link.Cancel).ConfigureAwait(false);
             await AppendAsync(theirs, isPaced: true).ConfigureAwait(false);
         }
+        catch (ForeignRefusalException refusal) when (head.Attributes?.StorageClass is not ("GLACIER" or "DEEP_ARCHIVE"))
+        {
+            return refusal.Error.Text;
+        }
 
-        return !here.AsSpan().SequenceEqual(hash.GetHashAndReset());
+        return here.AsSpan().SequenceEqual(hash.GetHashAndReset()) ? null : "Its bytes differ there.";
 
         async Task AppendAsync(Stream from, bool isPaced)
         {

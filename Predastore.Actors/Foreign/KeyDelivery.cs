@@ -16,6 +16,9 @@ internal abstract class KeyDelivery(ForeignKey key)
 
     private const int ReadsMax = 3;
 
+    private readonly KeyAliases _aliases = new(key);
+    private Collision? _collision;
+
     protected ForeignKey Key => key;
 
     protected ForeignLink Link => key.Link;
@@ -26,7 +29,7 @@ internal abstract class KeyDelivery(ForeignKey key)
     /// <summary>True if newer rows wait for the next delivery.</summary>
     protected bool HasMore { get; set; }
 
-    /// <summary>The current version or marker of the store.</summary>
+    /// <summary>The current version or marker of the store; null also if it belongs to another key.</summary>
     protected VersionRow? Top { get; set; }
 
     /// <param name="asked">The rows that the sender has read. The key may have more.</param>
@@ -39,7 +42,7 @@ internal abstract class KeyDelivery(ForeignKey key)
         {
             if (Slots.Count > 0)
             {
-                Top = await key.HeadAsync().ConfigureAwait(false);
+                await ReadTopAsync().ConfigureAwait(false);
                 await SendAsync().ConfigureAwait(false);
             }
         }
@@ -76,29 +79,49 @@ internal abstract class KeyDelivery(ForeignKey key)
         && (slot.Removed is not null
             || (Link.View.Remote.Deletes && slot.Version is { } row && Link.View.RuleOf(row)?.Deletes == true));
 
+    protected async Task ReadTopAsync()
+    {
+        VersionRow? top = await key.HeadAsync().ConfigureAwait(false);
+        _collision = await _aliases.CollisionAsync(top, Slots).ConfigureAwait(false);
+        Top = _collision is null ? top : null;
+    }
+
+    /// <summary>Throws if the target stores this key under another one. A replica there does not count as arrived.</summary>
+    protected async Task RequireSameKeyAsync()
+    {
+        if (await _aliases.RenamingAsync().ConfigureAwait(false) is { } refusal)
+            throw refusal;
+    }
+
     /// <summary>Writes the version of a slot on top.</summary>
     protected async Task PutAsync(Slot slot)
     {
         VersionRow version = slot.Version!;
+        if (_collision?.Refusal is { } refusal)
+            throw refusal;
+        await RequireSameKeyAsync().ConfigureAwait(false);
         await StoreCopiesAsync().ConfigureAwait(false);
         if (version.DeleteMarker)
         {
             string id = await Link.Other.DeleteAsync(key.Name(), bypasses: false, Link.Cancel).ConfigureAwait(false);
             slot.Take(version.Position, new ForeignWritten(id, ""), Erases(slot));
-            Top = id.Length > 0
-                ? new VersionRow { DeleteMarker = true, ForeignId = id }
-                : await key.HeadAsync().ConfigureAwait(false);
+            if (id.Length > 0)
+                Top = new VersionRow { DeleteMarker = true, ForeignId = id };
+            else
+                await ReadTopAsync().ConfigureAwait(false);
             return;
         }
 
         var upload = new VersionUpload(key, slot, StoreCopiesAsync);
         slot.Take(version.Position, await upload.RunAsync().ConfigureAwait(false), Erases(slot));
-        Top = new VersionRow { ForeignId = slot.Copy.Id, Attributes = CopyLabel.Labelled(version, Link.Source) };
+        slot.NoteDropped(Link, upload.Dropped);
+        var label = new Attributes { UserMetadata = { CopyLabel.EntriesFor(version, Link.Source, LabelForm.IdOnly) } };
+        Top = new VersionRow { ForeignId = slot.Copy.Id, Attributes = label };
         if (upload.WasResumed)
         {
             // The upload has the tags and locks of its beginning, and AWS orders it by that time too.
             await new CopyFields(key, slot).TryUpdateAsync(null).ConfigureAwait(false);
-            Top = await key.HeadAsync().ConfigureAwait(false);
+            await ReadTopAsync().ConfigureAwait(false);
         }
 
         slot.TakeFields();

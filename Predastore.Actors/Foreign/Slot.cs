@@ -61,6 +61,7 @@ internal sealed class Slot(DueVersion row)
             Retention = isSame ? Copy.Retention : null,
             Stamps = isSame ? Copy.Stamps : null,
             Upload = Copy.Upload,
+            Dropped = { isSame ? Copy.Dropped : [] },
             Doubles = { Others(isSame ? Ids.Reverse() : []) },
             Replaced = { Others(Copy.Replaced.Concat(erases && !isSame ? Ids : [])) },
         };
@@ -70,6 +71,14 @@ internal sealed class Slot(DueVersion row)
 
     /// <summary>Notes that the store has the tags and locks of the version.</summary>
     public void TakeFields() => (Copy.Stamps, Copy.Retention) = (Version!.Stamps ?? new FieldStamps(), Version.Retention);
+
+    /// <summary>Notes all that the replica lacks, if the cluster can store that.</summary>
+    public void NoteDropped(ForeignLink link, IEnumerable<string> names)
+    {
+        List<string> bounded = link.MayDegrade ? DroppedAttributes.Bounded(names) : [];
+        Copy.Dropped.Clear();
+        Copy.Dropped.AddRange(bounded);
+    }
 
     /// <summary>What the cluster must store. The caller sees to that.</summary>
     /// <param name="view">The link.</param>

@@ -5,7 +5,7 @@ namespace Predastore.Actors.Foreign;
 
 /// <summary>
 /// Writes one object to the store. It keeps the sizes of the parts, so the ETag stays, and goes on with an upload that was begun.
-/// If the store refuses the storage class of the object or its kind of checksum, the object goes without. Not thread-safe.
+/// If the store rejects an attribute, the checksum or the sizes of the parts, the object goes without. Not thread-safe.
 /// </summary>
 /// <param name="key">Its key.</param>
 /// <param name="slot">Its version. The copy gets the id of the upload.</param>
@@ -19,9 +19,12 @@ internal sealed class VersionUpload(ForeignKey key, Slot slot, Func<Task> storeC
 
     private readonly VersionRow _version = slot.Version!;
     private VersionRow _sent = new();
-    private bool _trustsEtags;
+    private bool _trustsEtags, _hasEqualParts;
 
     public bool WasResumed { get; private set; }
+
+    /// <summary>What the replica lacks, after <see cref="RunAsync"/>.</summary>
+    public List<string> Dropped { get; private set; } = [];
 
     private ForeignLink Link => key.Link;
 
@@ -37,44 +40,67 @@ internal sealed class VersionUpload(ForeignKey key, Slot slot, Func<Task> storeC
 
     public async Task<ForeignWritten> RunAsync()
     {
-        LinkRule? rule = Link.View.RuleOf(_version);
-        _sent = Describe(rule);
-        if (_sent.InnerSeal is { } seal)
-            await Link.Checks.RequireKmsAsync(key.Name(), seal, Link.Cancel).ConfigureAwait(false);
-
+        var headers = new ReplicaHeaders(key, _version, await DescribeAsync().ConfigureAwait(false));
         List<PartRow> parts = await PartsAsync().ConfigureAwait(false);
+        Checksum? checksum = _version.Checksum is { Algorithm: not ChecksumAlgorithm.ChecksumNone } own
+            && parts.TrueForAll(part => part.Checksum?.Algorithm == own.Algorithm) ? own : null;
         (ChecksumAlgorithm, ChecksumType, bool) kind =
-            (_sent.Checksum?.Algorithm ?? default, _sent.Checksum?.Type ?? default, parts.Count > 0);
-        if (Link.Checks.RefusedChecksums.ContainsKey(kind) || parts.Exists(part => part.Checksum?.Algorithm != kind.Item1))
-            _sent.Checksum = null;
+            (checksum?.Algorithm ?? default, checksum?.Type ?? default, parts.Count > 0);
+        if (Link.Checks.WantsEqualParts || slot.Copy.Upload is { HasEqualParts: true })
+            TryEqualize(ref parts);
         _trustsEtags = _version.InnerSeal is null && !Stamp.IsImported(_version.Position);
 
-        for (bool blamesChecksum = false; ;)
+        // After which objection the checksum was given up. A refused header is blamed on it until another cause is found.
+        for (Objection blamed = Objection.None; ;)
         {
+            bool hasChecksum = blamed == Objection.None && !_hasEqualParts && !Link.Checks.RefusedChecksums.ContainsKey(kind);
+            _sent = headers.Row();
+            _sent.Checksum = hasChecksum ? checksum : null;
+            Dropped = [.. headers.Dropped];
+            if (checksum is not null && !hasChecksum)
+                Dropped.Add(DroppedAttributes.Checksum);
+            if (_hasEqualParts)
+                Dropped.Add(DroppedAttributes.PartSizes);
             try
             {
                 ForeignWritten written = await (parts.Count > 0 ? PutPartsAsync(parts) : PutWholeAsync()).ConfigureAwait(false);
-                if (blamesChecksum)
+                if (blamed is Objection.Header or Objection.Parts)
                     Link.Checks.RefusedChecksums[kind] = true;
+                await ReplicaEncryption.ConfirmAsync(key, _version, written).ConfigureAwait(false);
                 return written;
             }
             catch (ForeignRefusalException refusal) when (refusal.Objection != Objection.None)
             {
-                if (refusal.Objection == Objection.StorageClass && _sent.Attributes.StorageClass.Length > 0
-                    && rule is not { StorageClass.Length: > 0 })
-                    _sent.Attributes.StorageClass = "";
-                else if (refusal.Objection == Objection.Digest && _trustsEtags)
+                Objection objection = refusal.Objection;
+                if (objection == Objection.Digest && _trustsEtags)
+                {
                     _trustsEtags = false;
-                else if (refusal.Objection != Objection.StorageClass && _sent.Checksum is not null)
-                    (_sent.Checksum, blamesChecksum) = (null, refusal.Objection == Objection.Header);
+                }
+                else if (objection == Objection.Parts && TryEqualize(ref parts))
+                {
+                    // With a checksum, that may have been the cause.
+                    Link.Checks.WantsEqualParts |= _sent.Checksum is null;
+                }
+                else if (objection is Objection.Digest or Objection.Header or Objection.Parts && _sent.Checksum is not null)
+                {
+                    blamed = objection;
+                }
+                else if (await headers.TryReduceAsync(objection).ConfigureAwait(false))
+                {
+                    blamed = objection == Objection.Header ? Objection.None : blamed;
+                    await AbortAsync(key, slot).ConfigureAwait(false);
+                }
                 else
+                {
                     throw;
+                }
             }
         }
     }
 
-    private VersionRow Describe(LinkRule? rule)
+    private async Task<VersionRow> DescribeAsync()
     {
+        LinkRule? rule = Link.View.RuleOf(_version);
         if (!CanSend(_version))
         {
             throw new ForeignRefusalException(
@@ -91,15 +117,18 @@ internal sealed class VersionUpload(ForeignKey key, Slot slot, Func<Task> storeC
 
         var sent = new VersionRow
         {
-            Attributes = CopyLabel.Labelled(_version, Link.Source),
-            Tags = { Link.State.HasTags ? _version.Tags : [] },
+            Attributes = new Attributes(_version.Attributes ?? new Attributes()) { SseS3 = false },
+            Tags = { _version.Tags },
             Retention = CopyFields.RunningOf(_version, Link.NowMs),
             LegalHold = _version.LegalHold,
-            Checksum = _version.Checksum is { Algorithm: not ChecksumAlgorithm.ChecksumNone } checksum ? checksum : null,
             InnerSeal = _version.InnerSeal is { } seal ? ForeignChecks.SealOf(seal, rule) : null,
         };
         if (rule is { StorageClass.Length: > 0 })
             sent.Attributes.StorageClass = rule.StorageClass;
+        if (sent.InnerSeal is not null)
+            await Link.Checks.RequireKmsAsync(key.Name(), sent.InnerSeal, Link.Cancel).ConfigureAwait(false);
+        else if (ReplicaEncryption.IsRequired(Link, _version))
+            sent.Attributes.SseS3 = await Link.Checks.RequireSseS3Async(key.Name(), Link.Cancel).ConfigureAwait(false);
         return sent;
     }
 
@@ -128,9 +157,7 @@ internal sealed class VersionUpload(ForeignKey key, Slot slot, Func<Task> storeC
             hasMore = page.Truncated;
         }
 
-        for (ulong left = parts.Count == 0 && _version.Size > BodyBytesMax ? _version.Size : 0; left > 0; left -= parts[^1].Size)
-            Add(Math.Min(left, PieceBytes), "", null);
-        return parts;
+        return parts.Count == 0 && _version.Size > BodyBytesMax ? Cut(PieceBytes) : parts;
 
         void Add(ulong size, string etag, Checksum? checksum) => parts.Add(new PartRow
         {
@@ -140,6 +167,24 @@ internal sealed class VersionUpload(ForeignKey key, Slot slot, Func<Task> storeC
             Etag = etag,
             Checksum = checksum,
         });
+    }
+
+    private List<PartRow> Cut(ulong bytes)
+    {
+        List<PartRow> parts = [];
+        for (ulong at = 0; at < _version.Size; at += bytes)
+            parts.Add(new PartRow { Number = (uint)parts.Count + 1, Offset = at, Size = Math.Min(bytes, _version.Size - at) });
+        return parts;
+    }
+
+    // With the size of the largest part there are no more parts than before, and none but the last is too small.
+    private bool TryEqualize(ref List<PartRow> parts)
+    {
+        ulong partBytes = parts.Select(part => part.Size).DefaultIfEmpty().Max();
+        if (!Link.MayDegrade || parts.SkipLast(1).All(part => part.Size == partBytes))
+            return false;
+        parts = Cut(partBytes);
+        return _hasEqualParts = true;
     }
 
     private async Task<ForeignWritten> PutWholeAsync()
@@ -154,12 +199,14 @@ internal sealed class VersionUpload(ForeignKey key, Slot slot, Func<Task> storeC
     private async Task<ForeignWritten> PutPartsAsync(List<PartRow> parts)
     {
         IReadOnlyList<PartRow>? stored = null;
-        if (slot.Copy.Upload is { } begun && begun.Position.Equals(_version.Position)
+        if (slot.Copy.Upload is { } begun && begun.Position.Equals(_version.Position) && begun.HasEqualParts == _hasEqualParts
             && (!begun.HasChecksums || _sent.Checksum is not null))
             stored = await Link.Other.PartsAsync(key.Name(), begun.Id, Link.Cancel).ConfigureAwait(false);
         if (WasResumed = stored is not null)
         {
+            // The upload has the attributes of its beginning.
             _sent.Checksum = slot.Copy.Upload!.HasChecksums ? _sent.Checksum : null;
+            Dropped = [.. Dropped.Union(slot.Copy.Upload.Dropped)];
         }
         else
         {
@@ -170,6 +217,8 @@ internal sealed class VersionUpload(ForeignKey key, Slot slot, Func<Task> storeC
                 Position = _version.Position,
                 Id = id,
                 HasChecksums = _sent.Checksum is not null,
+                HasEqualParts = _hasEqualParts,
+                Dropped = { Link.MayDegrade ? DroppedAttributes.Bounded(Dropped) : [] },
             };
             await storeCopies().ConfigureAwait(false);
         }

@@ -85,6 +85,7 @@ public static class CommandLevel
 
     private static uint Of(ChangeLink change) => Highest(
         Feature.Links,
+        OfForeignCopies(change),
         From(Feature.FullComparisons, change.Check is { Repair: true } or { Skipped: not null }),
         From(Feature.FullComparisons, change.Compared is { } range
             && (range.Skipped is not null || range.Findings.Any(one => one is not { Outrank: null, Displaced: null }))));
@@ -119,6 +120,11 @@ public static class CommandLevel
 
     private static uint Of(UpdateVersion update)
         => Highest(From(Feature.Events, update.Origin is not null), From(Feature.Lifecycle, update.HasStorageClass));
+
+    private static uint OfForeignCopies(ChangeLink change) => From(
+        Feature.DegradedReplicas,
+        change.Compared?.Findings.Any(finding => finding.Rewrite) == true || change.Settled.Any(row => row.Copy
+            is { Dropped.Count: > 0 } or { Rewrite: true } or { Upload: { HasEqualParts: true } or { Dropped.Count: > 0 } }));
 
     private static uint Of(PartRow? part)
         => Highest(From(Feature.InnerSeals, part is { InnerSalt.IsEmpty: false }), Of(part?.Checksum));

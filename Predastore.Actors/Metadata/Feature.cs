@@ -186,6 +186,11 @@ public static class Feature
     /// <summary>The nodes of two sites keep comparing their root keys and settings.</summary>
     public const uint SiteComparison = 4;
 
+    /// <summary>
+    /// Replicas at a third-party target that lack attributes or must be written again, and objects that record SSE-S3.
+    /// </summary>
+    public const uint DegradedReplicas = 4;
+
     /// <summary>The metadata records the time, so that a clock that has jumped changes no retention and expires nothing.</summary>
     public const uint ClockChecks = 4;
 

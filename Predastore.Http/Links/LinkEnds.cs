@@ -31,5 +31,8 @@ public sealed class LinkEnds
 
     private ILinkTarget Open(RemoteRow remote) => remote.Merges
         ? _ofSite(new HistoryCheckedTarget(_store, remote, _peers.Of(remote), _keys, _gate.Time))
-        : new ForeignTarget(_store, ForeignStore.Open(remote, _gate.Masters, _gate.Time), _keys, _gate.Time);
+        : new ForeignTarget(_store, ForeignStore.Open(remote, _gate.Masters, _gate.Time), _keys, _gate.Time)
+        {
+            HasDefaultEncryption = bucket => _gate.Rules.Of(bucket).Encryption is { HasDefault: true },
+        };
 }

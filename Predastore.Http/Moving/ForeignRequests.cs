@@ -33,7 +33,7 @@ internal static class ForeignRequests
             ("x-amz-object-lock-retain-until-date", row.Retention is null ? null : HttpDate.FormatIsoExact(
                 row.Retention.UntilMs)),
             ("x-amz-object-lock-legal-hold", row.LegalHold ? "ON" : null),
-            (KmsHeaders.Method, row.InnerSeal is null ? null : KmsHeaders.Kms),
+            (KmsHeaders.Method, row.InnerSeal is not null ? KmsHeaders.Kms : attributes.SseS3 ? KmsHeaders.Aes256 : null),
             (KeyName.Header, row.InnerSeal?.KeyId),
             (KmsHeaders.ContextHeader, row.InnerSeal?.Context.ToBase64()),
         ];

@@ -87,6 +87,7 @@ public sealed partial class ForeignStore
     {
         VersionRow row = RemoteHeaders.Read(answer, NumberOf(answer["Content-Length"]) ?? 0).Headers;
         (row.Key, row.ForeignId, row.Etag) = (name.Key, name.Id ?? IdOf(answer), EtagOf(answer["ETag"]));
+        row.Attributes.SseS3 = IsEncrypted(answer);
         row.LegalHold = string.Equals(answer["x-amz-object-lock-legal-hold"], "ON", StringComparison.OrdinalIgnoreCase);
         if (LockModes.Parse(answer["x-amz-object-lock-mode"]?.ToUpperInvariant()) is { } mode
             && HttpDate.TryParse(answer["x-amz-object-lock-retain-until-date"], out long untilMs))

@@ -10,16 +10,18 @@ namespace Predastore.Http.Moving;
 public sealed partial class ForeignStore
 {
     /// <inheritdoc/>
-    public async Task<bool> TryWriteAsync(ForeignName name, VersionRow row, CancellationToken cancel)
+    public async Task<ForeignTrial> TryWriteAsync(ForeignName name, VersionRow row, bool asksEncryption, CancellationToken cancel)
     {
         (string upload, RemoteAnswer answer) = await StartAsync(name, row, cancel);
         try
         {
+            string key = answer.Document?.TextOf("Key") ?? "";
+
             // MinIO names the encryption only when it takes bytes.
-            if (row.InnerSeal is not null && !IsKms(answer))
+            if (asksEncryption && !(row.InnerSeal is null ? IsEncrypted(answer) : IsKms(answer)))
                 answer = await WriteAsync(
                     HttpMethod.Put, name, ForeignRequests.CallOf(name).WithPart(upload, 1), "write a part", cancel);
-            return IsKms(answer);
+            return new ForeignTrial(key, IsEncrypted(answer), IsKms(answer));
         }
         finally
         {
@@ -99,10 +101,12 @@ public sealed partial class ForeignStore
         HttpMethod.Put, name, ForeignRequests.CallOf(name).With("legal-hold"), "set a legal hold", "LegalHold",
         xml => xml.Element("Status", isHeld ? "ON" : "OFF"), cancel);
 
+    private static bool IsEncrypted(RemoteAnswer answer) => answer[KmsHeaders.Method] is { Length: > 0 };
+
     // Any web server may answer 200, so only an ETag confirms a write.
     private async Task<ForeignWritten> WrittenAsync(RemoteAnswer answer, ForeignName name, string? etag, CancellationToken cancel)
         => etag is { Length: > 0 }
-            ? new(IdOf(answer), EtagOf(etag))
+            ? new(IdOf(answer), EtagOf(etag), IsEncrypted(answer))
             : throw await FaultAsync(answer, name, "confirm a write", cancel);
 
     private async Task<(string Upload, RemoteAnswer Answer)> StartAsync(

@@ -127,7 +127,14 @@ public sealed partial class ForeignStore : IForeignStore
     {
         { Code: "InvalidStorageClass" } => Objection.StorageClass,
         { Code: "BadDigest" or "InvalidDigest" or "XAmzContentChecksumMismatch" } => Objection.Digest,
-        { Code: "InvalidArgument" or "InvalidRequest" or "InvalidPart" or "BadRequest" } or { Status: 501 } => Objection.Header,
+        { Code: "MetadataTooLarge" } => Objection.MetadataSize,
+        { Code: "InvalidTag" } => Objection.Tag,
+        { Code: "InvalidPart" or "EntityTooSmall" } => Objection.Parts,
+        { Status: 400 or 501 } when answer.Words.Contains("x-amz-tagging", StringComparison.OrdinalIgnoreCase)
+            => Objection.Tagging,
+        { Code: "InvalidArgument" or "InvalidRequest" or "BadRequest" or "InvalidRedirectLocation" or "UnsupportedArgument" }
+            or { Code: "NotImplemented" or "XNotImplemented" or "RequestHeaderSectionTooLarge" } or { Status: 431 or 501 }
+            => Objection.Header,
         _ => Objection.None,
     };
 

@@ -111,6 +111,7 @@ internal static class CopyObject
         (inherited.Acl, inherited.Grants) = (asked.Acl, asked.Grants);
         inherited.WebsiteRedirect = asked.WebsiteRedirect;
         inherited.StorageClass = asked.StorageClass;
+        inherited.SseS3 = asked.SseS3;
         return inherited;
     }
 }

@@ -31,6 +31,7 @@ internal static class ObjectHeaders
             Expires = request.CheckedHeader("Expires"),
             StorageClass = request.Header("x-amz-storage-class") ?? "",
             WebsiteRedirect = RedirectLocation.Checked(request.CheckedHeader("x-amz-website-redirect-location")),
+            SseS3 = ServerSideEncryption.RecordsSseS3(request),
         };
         WantedAccess access = AccessHeaders.Read(request);
         (attributes.Acl, attributes.Grants) = (access.Canned, access.Grants);

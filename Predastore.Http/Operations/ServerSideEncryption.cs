@@ -12,7 +12,7 @@ namespace Predastore.Http.Operations;
 /// </summary>
 internal static class ServerSideEncryption
 {
-    private const string Aes256 = "AES256";
+    private const string Aes256 = KmsHeaders.Aes256;
 
     /// <summary>Refuses what is wrong, whatever the object is.</summary>
     /// <exception cref="S3Exception">InvalidArgument for what contradicts itself, and as <see cref="CustomerKey.Read"/>.</exception>
@@ -46,6 +46,10 @@ internal static class ServerSideEncryption
 
     /// <summary>True if a way of sealing is asked for.</summary>
     public static bool IsAsked(S3Request request) => request.Header(KmsHeaders.Method) is not null || CustomerKey.IsGiven(request, CustomerKey.Own);
+
+    /// <summary>True if SSE-S3 is asked for and can be recorded. Replicas of the object must then be encrypted.</summary>
+    public static bool RecordsSseS3(S3Request request)
+        => request.Header(KmsHeaders.Method) == Aes256 && request.Store.FeatureLevel >= Feature.DegradedReplicas;
 
     /// <summary>Says how the object is sealed.</summary>
     /// <param name="request">The request.</param>

@@ -59,7 +59,7 @@ public static class BucketSettings
             Missing = S3Error.NoSuchEncryptionConfiguration,
             Read = DefaultEncryption.Read,
             Check = (document, _) => XmlNode.Parse(document, DefaultEncryption.Shape),
-            Unreadable = new DefaultEncryption(null, false, BlocksCustomerKeys: true),
+            Unreadable = new DefaultEncryption(null, false, BlocksCustomerKeys: true) { HasDefault = true },
             MinioFile = "bucket-encryption.xml",
         });
 

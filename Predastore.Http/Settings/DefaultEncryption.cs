@@ -13,6 +13,9 @@ public sealed record DefaultEncryption(string? KeyId, bool HasBucketKey, bool Bl
         "Rule", One("ApplyServerSideEncryptionByDefault", "SSEAlgorithm", "KMSMasterKeyID"), "BucketKeyEnabled",
         One("BlockedEncryptionTypes", "EncryptionType")));
 
+    /// <summary>True if the settings name a default encryption, and do not only block SSE-C.</summary>
+    public bool HasDefault { get; init; }
+
     /// <summary>Reads a stored document.</summary>
     /// <exception cref="S3Exception">MalformedXML, InvalidArgument, NotImplemented.</exception>
     public static DefaultEncryption Read(byte[] document) => Read(XmlNode.ParseLoose(document, Shape.Name));
@@ -33,7 +36,10 @@ public sealed record DefaultEncryption(string? KeyId, bool HasBucketKey, bool Bl
             "true" => true,
             _ => throw S3Error.MalformedXml.Because("BucketKeyEnabled must be true or false."),
         };
-        return new DefaultEncryption(apply is null ? null : KeyOf(apply), hasBucketKey, blocked is not null && Blocks(blocked));
+        return new DefaultEncryption(apply is null ? null : KeyOf(apply), hasBucketKey, blocked is not null && Blocks(blocked))
+        {
+            HasDefault = apply is not null,
+        };
     }
 
     private static string? KeyOf(XmlNode apply)

@@ -194,6 +194,7 @@ internal sealed partial class CommandApplier
 
     private void SetCopy(LinkRow link, string key, Position? slot, ForeignCopy? copy)
     {
+        DegradedReplicas.Note(_rows, link, key, slot, copy);
         byte[] at = KeySchema.Slot(KeySchema.ForeignCopyTable, link.Id, key, slot);
         if (copy is not null && copy.CalculateSize() > 0)
             _rows.Put(at, copy);

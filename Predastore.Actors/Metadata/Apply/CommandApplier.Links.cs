@@ -164,7 +164,7 @@ internal sealed partial class CommandApplier
         ReadOnlySpan<byte> tables =
         [
             KeySchema.DueTable, KeySchema.WaitingTable, KeySchema.FailingTable, KeySchema.ForeignCopyTable,
-            KeySchema.FindingTable, KeySchema.HeldChangeTable,
+            KeySchema.FindingTable, KeySchema.HeldChangeTable, KeySchema.DegradedTable,
         ];
         foreach (byte table in tables)
         {

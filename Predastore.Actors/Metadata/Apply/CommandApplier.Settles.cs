@@ -188,6 +188,12 @@ internal sealed partial class CommandApplier
                 continue;
             if (finding.Kind == FindingKind.FindingMissing)
                 SetCopy(link, finding.Key, finding.Slot, null);
+            if (finding is { Kind: FindingKind.FindingBehind, Rewrite: true })
+            {
+                ForeignCopy copy = _rows.Copy(link.Id, finding.Key, finding.Slot) ?? new ForeignCopy();
+                SetCopy(link, finding.Key, finding.Slot, new ForeignCopy(copy) { Rewrite = true });
+            }
+
             if (finding.Kind is FindingKind.FindingMissing or FindingKind.FindingBehind)
             {
                 OweAgain(link, row!);

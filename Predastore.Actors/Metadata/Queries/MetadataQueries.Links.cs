@@ -35,7 +35,12 @@ public sealed partial class MetadataQueries
             return Refuse(ResultCode.ResultNotFound);
         int limit = Limit(query.Limit, RowsMax);
         IEnumerable<byte[]> rows;
-        if (query.Key.Length > 0)
+        if (query.Degraded)
+        {
+            rows = PageOf(result, KeySchema.OfLink(KeySchema.DegradedTable, link.Id), query.After, limit)
+                .Select(one => one.Value);
+        }
+        else if (query.Key.Length > 0)
         {
             rows = PageOf(result, KeySchema.Slots(KeySchema.DueTable, link.Id, query.Key), query.After, limit)
                 .Select(one => one.Value);
@@ -56,7 +61,7 @@ public sealed partial class MetadataQueries
 
         foreach (DueRow due in rows.Select(row => DueRow.Parser.ParseFrom(row)))
             result.Links.Versions.Add(
-                Describe(result, link, due, due.Live ? _rows.InSlot(link.BucketId, due.Key, due.Slot) : null));
+                Describe(result, link, due, due.Live || query.Degraded ? _rows.InSlot(link.BucketId, due.Key, due.Slot) : null));
         return result;
     }
 

@@ -19,6 +19,7 @@ public static partial class KeySchema
     internal const byte HistoryTable = 0x9A;
     internal const byte HeldChangeTable = 0x9D;
     internal const byte TargetClaimTable = 0x9E;
+    internal const byte DegradedTable = 0x9F;
 
     /// <summary>The place of a version in its bucket. It is the same in every cluster.</summary>
     public static byte[] PlaceOf(VersionRow row) => VersionAt(0, row.Key, row.Position)[BucketBytes..];

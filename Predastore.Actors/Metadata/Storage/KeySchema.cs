@@ -66,6 +66,7 @@ namespace Predastore.Actors.Metadata.Storage;
 /// 98 inlet 8, key*, slot 12                         grave            -> log index of the sender 8
 /// 99 inlet 8, log index of the sender 8, key*, slot grave by index   -> the key of the grave
 /// 9A id of a link key, 00, at a target: origin 8    history token    -> HistoryRow
+/// 9F link 8, key*, slot 12                          degraded replica -> DueRow with key and slot
 ///
 /// key* = UTF-8 of the key with 00 -> 00 FF, then the terminator 00 01: the raw byte order of keys holds, and a key never
 ///        runs into what follows it. FF never occurs in UTF-8, so a search for escaped text cannot match misaligned.

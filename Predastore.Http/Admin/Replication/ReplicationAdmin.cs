@@ -65,16 +65,29 @@ public sealed partial class ReplicationAdmin(Gate gate)
         LinkRow[][] lines = [.. ReplicationViews.Lines(rows, sumsSite)];
         int failingLines = lines.Count(line => line.Any(link => link.Failing > 0));
         int share = Math.Max(FailuresOfLineMin, FailuresMax / Math.Max(1, failingLines));
-        int room = FailuresMax;
+        int room = FailuresMax, degradedRoom = FailuresMax;
+        int degradedShare = Math.Max(FailuresOfLineMin, FailuresMax / Math.Max(1, rows.Links.Count(link => link.Degraded > 0)));
         List<OutgoingReplication> outgoing = [];
         foreach (LinkRow[] line in lines)
         {
             List<UnsentVersion> failures = await UnsentAsync(line, failing: true, Math.Min(share, room), cancel);
             room -= failures.Count;
-            outgoing.Add(ReplicationViews.Outgoing(line, rows, sumsSite && line[0].Site) with { Failures = failures });
+            List<DegradedVersion> degraded = await DegradedAsync(line[0], Math.Min(degradedShare, degradedRoom), cancel);
+            degradedRoom -= degraded.Count;
+            outgoing.Add(ReplicationViews.Outgoing(line, rows, sumsSite && line[0].Site)
+                with { Failures = failures, DegradedVersions = degraded });
         }
 
         return ReplicationViews.Report(rows, outgoing, key => sumsSite && key.Site);
+    }
+
+    private async Task<List<DegradedVersion>> DegradedAsync(LinkRow link, int max, CancellationToken cancel)
+    {
+        if (link.Degraded == 0 || max == 0)
+            return [];
+        var list = new ListDue { Link = link.Id, Degraded = true, Limit = (uint)max };
+        QueryResult page = await _rows.QueryAsync(new Query { ListDue = list }, cancel);
+        return [.. page.Links?.Versions.Select(one => ReplicationViews.Degraded(link, one)) ?? []];
     }
 
     private async Task<List<UnsentVersion>> UnsentAsync(

@@ -79,6 +79,12 @@ public sealed record OutgoingReplication(string? Bucket, string Remote, string? 
     /// <summary>Deletions that the destination has not carried out, because it has a lock or takes no deletions.</summary>
     public long Kept { get; init; }
 
+    /// <summary>Versions that have arrived without attributes which a third-party target rejects.</summary>
+    public long Degraded { get; init; }
+
+    /// <summary>Some of those. All lists of one answer have at most 100 together.</summary>
+    public IReadOnlyList<DegradedVersion> DegradedVersions { get; init; } = [];
+
     /// <summary>The comparison that runs.</summary>
     public ReplicationComparison? Comparing { get; init; }
 
@@ -101,6 +107,13 @@ public sealed record ReplicationFault(string Class, string Text, string Advice);
 /// <param name="Error">Why the last try failed; null if none has.</param>
 public sealed record UnsentVersion(
     string Bucket, string Key, string VersionId, bool Deletion, DateTimeOffset Since, ReplicationFault? Error);
+
+/// <summary>A version whose bytes, locks and encryption have arrived, but not all of its other attributes.</summary>
+/// <param name="Dropped">
+/// Up to 32 of <c>tag:NAME</c>, <c>metadata:NAME</c>, <c>header:NAME</c>, <c>checksum</c> and <c>part-sizes</c>. The last one is
+/// <c>more</c> if there are more.
+/// </param>
+public sealed record DegradedVersion(string Bucket, string Key, string VersionId, IReadOnlyList<string> Dropped);
 
 /// <summary>A comparison of both ends. In a sum the times are the oldest.</summary>
 /// <param name="Ended">Null while it runs.</param>

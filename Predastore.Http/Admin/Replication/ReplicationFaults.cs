@@ -23,7 +23,7 @@ internal static class ReplicationFaults
             LinkFault.Key => ("key", "Create or enable the encryption key."),
             LinkFault.Unreadable => ("unreadable", "Look at 's3d status' here, and run 's3d admin census'."),
             LinkFault.Unsupported => ("unsupported", "Leave such objects out of the rules, or choose another destination."),
-            LinkFault.Conflict => ("conflict", "Another version has this id there. Move it away, or choose an empty bucket."),
+            LinkFault.Conflict => ("conflict", "Another object has this id or key there. Move it, or use an empty bucket."),
             LinkFault.Role => ("role", "Look at 's3d admin site status' at both sites."),
             _ => ("other", "Look at the logs of both ends."),
         };

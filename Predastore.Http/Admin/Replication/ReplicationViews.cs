@@ -67,6 +67,7 @@ public static class ReplicationViews
             Sent = links.Sum(link => link.Sent),
             SentBytes = links.Sum(link => link.SentBytes),
             Kept = links.Sum(link => link.Kept),
+            Degraded = links.Sum(link => link.Degraded),
             Comparing = Comparison([.. links.Select(link => link.Check).OfType<LinkCheck>()]),
             Compared = Comparison([.. links.Select(link => link.Checked).OfType<LinkCheck>()]),
         };
@@ -75,6 +76,10 @@ public static class ReplicationViews
     internal static UnsentVersion Unsent(LinkRow link, DueVersion one) => new(
         link.Bucket, one.Due.Key, (one.Version ?? one.Due.Removed) is { } row ? VersionId.Format(row) : IdOf(one.Due.Slot),
         !one.Due.Live, TimeOf(one.Due.SinceMs), ReplicationFaults.Of(one.Due.Error));
+
+    internal static DegradedVersion Degraded(LinkRow link, DueVersion one) => new(
+        link.Bucket, one.Due.Key, one.Version is { } row ? VersionId.Format(row) : IdOf(one.Due.Slot),
+        [.. one.Copy?.Dropped ?? []]);
 
     internal static ReplicationFinding Finding(LinkRow link, Finding found) => new(
         found.Kind switch

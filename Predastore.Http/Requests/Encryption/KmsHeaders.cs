@@ -16,6 +16,9 @@ internal sealed record KmsHeaders(string KeyId, byte[] Context, bool HasBucketKe
     /// <summary>Value of <see cref="Method"/> for SSE-KMS.</summary>
     public const string Kms = "aws:kms";
 
+    /// <summary>Value of <see cref="Method"/> for SSE-S3.</summary>
+    public const string Aes256 = "AES256";
+
     /// <summary>The header with the encryption context: base64 of JSON.</summary>
     public const string ContextHeader = "x-amz-server-side-encryption-context";
 

@@ -26,6 +26,9 @@ internal sealed class ForeignSource(ModelStore store, string bucket = "source") 
     /// <summary>Bytes that the sender has asked the limit for.</summary>
     public long Paced { get; private set; }
 
+    /// <summary>What the last comparison has skipped.</summary>
+    public List<SkipReason> Skipped { get; } = [];
+
     public async Task CreateAsync(Versioning versioning = Versioning.Enabled, bool hasLocks = false)
     {
         store.NowMs = () => NowMs;
@@ -126,6 +129,17 @@ internal sealed class ForeignSource(ModelStore store, string bucket = "source") 
         => [.. (await ReadAsync(new Query { ListDue = new ListDue { Link = _link, Failing = true } })).Page.Links.Versions.Select(
             row => row.Due)];
 
+    /// <summary>"KEY: NAMES" for each replica that lacks something.</summary>
+    public async Task<List<string>> DroppedAsync()
+    {
+        (LinkView view, QueryResult page) = await ReadAsync(new Query { ListDue = new() { Link = _link, Degraded = true } });
+        Assert.Equal(view.Link.Degraded, page.Links.Versions.Count);
+        return [.. page.Links.Versions.Select(row => $"{row.Due.Key}: {string.Join(' ', row.Copy.Dropped)}")];
+    }
+
+    /// <summary>Makes all versions due again.</summary>
+    public Task ResendAsync() => ChangeAsync(new ChangeLink { WalkAgain = true });
+
     /// <summary>Takes a step of the walk, and sends the oldest rows that wait and that have failed.</summary>
     public async Task PassAsync(uint rows = 256)
     {
@@ -151,10 +165,11 @@ internal sealed class ForeignSource(ModelStore store, string bucket = "source") 
     }
 
     /// <summary>Compares all, so that what is missing becomes due.</summary>
-    public async Task<List<Finding>> CompareAsync(bool isDeep, uint rows = 3)
+    public async Task<List<Finding>> CompareAsync(bool isDeep, uint rows = 3, bool repairs = false)
     {
+        Skipped.Clear();
         List<Finding> findings = [];
-        long startedMs = (await ChangeAsync(new ChangeLink { Check = new LinkCheck { Deep = isDeep } }))
+        long startedMs = (await ChangeAsync(new ChangeLink { Check = new LinkCheck { Deep = isDeep, Repair = repairs } }))
             .Links.Links[0].Check.StartedMs;
         ByteString after = ByteString.Empty;
         do
@@ -162,7 +177,7 @@ internal sealed class ForeignSource(ModelStore store, string bucket = "source") 
             (LinkView view, QueryResult page) = await ReadAsync(
                 new Query { ListLinked = new ListLinked { Link = _link, After = after, Limit = rows } });
             Compared compared = await Target.CompareAsync(
-                view, new LinkedRange(after, page.NextCursor, page.Links.Versions, isDeep), default);
+                view, new LinkedRange(after, page.NextCursor, page.Links.Versions, isDeep) { Repair = repairs }, default);
             var range = new ComparedRange
             {
                 StartedMs = startedMs,
@@ -172,6 +187,7 @@ internal sealed class ForeignSource(ModelStore store, string bucket = "source") 
             };
             await ChangeAsync(new ChangeLink { Compared = range });
             findings.AddRange(compared.Findings);
+            Skipped.AddRange(compared.Skipped);
             after = compared.Until;
         }
         while (!after.IsEmpty);

@@ -189,6 +189,7 @@ public sealed partial class ForeignTargetSpecs : IDisposable
         await _source.PassAsync();
 
         Assert.Equal(("1 2", 5), (Texts(), tries));
+        Assert.Equal(["k: checksum header:x-amz-storage-class", "k: checksum"], await _source.DroppedAsync());
 
         static ForeignRefusalException Refusal(Objection objection)
             => new(LinkFault.Unsupported, "No.") { Objection = objection };

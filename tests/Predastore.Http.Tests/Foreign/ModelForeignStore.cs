@@ -16,6 +16,18 @@ internal sealed class ModelForeignStore(TimeProvider time) : IForeignStore
 
     public bool HasKms { get; set; } = true;
 
+    /// <summary>The key under which it stores what is sent for a key.</summary>
+    public Func<string, string> StoredKey { get; set; } = key => key;
+
+    /// <summary>False for a proxy that hides the stored key in the response to CreateMultipartUpload.</summary>
+    public bool TellsKey { get; set; } = true;
+
+    /// <summary>True if it encrypts a write, or a trial of one.</summary>
+    public Func<VersionRow, bool, bool> Encrypts { get; set; }
+        = (row, _) => row.InnerSeal is not null || row.Attributes?.SseS3 == true;
+
+    public bool WantsEqualParts { get; set; }
+
     /// <summary>Oldest first.</summary>
     public List<Stored> Versions { get; } = [];
 
@@ -39,11 +51,13 @@ internal sealed class ModelForeignStore(TimeProvider time) : IForeignStore
 
     public ForeignWritten Add(string key, VersionRow row, byte[] bytes, string etag)
     {
+        key = StoredKey(key);
+        row = new VersionRow(row) { Attributes = new Attributes(row.Attributes ?? new()) { SseS3 = Encrypts(row, false) } };
         string id = State.HasVersions ? $"v{++_ids}" : VersionId.Null;
         Versions.RemoveAll(one => one.Row.Key == key && one.Row.ForeignId == id);
         Versions.Add(new(new VersionRow(row) { Key = key, ForeignId = id, Etag = etag, Size = (ulong)bytes.Length }, bytes));
         LastChange = $"{key} gets {id} {(row.DeleteMarker ? "-" : etag[..Math.Min(4, etag.Length)])}";
-        return new(id, etag);
+        return new(id, etag, row.Attributes.SseS3);
     }
 
     public Task<ForeignBucket> BucketAsync(string bucket, CancellationToken cancel) => CallAsync("bucket", () => State);
@@ -70,7 +84,12 @@ internal sealed class ModelForeignStore(TimeProvider time) : IForeignStore
     public Task<IReadOnlyList<Pair>> TagsAsync(ForeignName name, CancellationToken cancel)
         => CallAsync<IReadOnlyList<Pair>>("tags", () => [.. Find(name)!.Row.Tags]);
 
-    public Task<bool> TryWriteAsync(ForeignName name, VersionRow row, CancellationToken cancel) => CallAsync("try", () => HasKms);
+    public Task<ForeignTrial> TryWriteAsync(ForeignName name, VersionRow row, bool asksEncryption, CancellationToken cancel)
+        => CallAsync("try", () =>
+    {
+        Admit(row);
+        return new ForeignTrial(TellsKey ? StoredKey(name.Key) : name.Key, Encrypts(row, true), HasKms);
+    });
 
     public async Task<ForeignWritten> PutAsync(
         ForeignName name, VersionRow row, PartRow whole, Stream body, CancellationToken cancel)
@@ -102,6 +121,8 @@ internal sealed class ModelForeignStore(TimeProvider time) : IForeignStore
         ForeignName name, string upload, VersionRow row, IReadOnlyList<PartRow> parts, CancellationToken cancel)
             => CallAsync("complete", () =>
     {
+        if (WantsEqualParts && parts.SkipLast(1).Any(part => part.Size != parts[0].Size || part.Size < parts[^1].Size))
+            throw new ForeignRefusalException(LinkFault.Unsupported, "The parts differ.") { Objection = Objection.Parts };
         Assert.True(Uploads.Remove(upload, out var begun));
         byte[][] bytes = [.. parts.Select(part => begun.Parts[part.Number])];
         Assert.Equal(parts.Select(part => part.Etag), bytes.Select(part => EtagOf(part)));
@@ -128,6 +149,7 @@ internal sealed class ModelForeignStore(TimeProvider time) : IForeignStore
 
     public Task SetTagsAsync(ForeignName name, IReadOnlyList<Pair> tags, CancellationToken cancel) => CallAsync("set tags", () =>
     {
+        Admit(new VersionRow { Attributes = new Attributes(), Tags = { tags } });
         Find(name)!.Row.Tags.Clear();
         Find(name)!.Row.Tags.AddRange(tags);
         return 0;
@@ -164,7 +186,8 @@ internal sealed class ModelForeignStore(TimeProvider time) : IForeignStore
         => row.Retention?.UntilMs > time.GetUtcNow().ToUnixTimeMilliseconds()
             && !(bypasses && row.Retention.Mode == LockMode.LockGovernance);
 
-    private Stored? Find(ForeignName name) => Of(name.Key).FindLast(one => one.Row.ForeignId == (name.Id ?? one.Row.ForeignId));
+    private Stored? Find(ForeignName name)
+        => Of(StoredKey(name.Key)).FindLast(one => one.Row.ForeignId == (name.Id ?? one.Row.ForeignId));
 
     private async Task<T> CallAsync<T>(string what, Func<T> act)
     {

@@ -83,6 +83,10 @@ internal static class ReplicationLines
             yield return $"  Deleted here: {Count(one.Deleted, "bucket")}. The last deletions are still being sent.";
         yield return $"  Sent so far: {Count(one.Sent, "version")} with {StatusTable.Bytes(one.SentBytes)}."
             + (one.Kept > 0 ? $" The destination has declined {Count(one.Kept, "deletion")}." : "");
+        if (one.Degraded > 0)
+            yield return $"  Sent without attributes that the destination rejects: {Count(one.Degraded, "version")}.";
+        foreach (DegradedVersion version in one.DegradedVersions)
+            yield return $"    {version.Bucket}/{version.Key}, version {version.VersionId}: {string.Join(", ", version.Dropped)}";
         if (one.Comparing is { } running)
             yield return $"  A {KindOf(running, one)} runs since {Moment(running.Started)}: {Figures(running)}.";
         if (one.Compared is { Ended: { } ended } last)

@@ -15,7 +15,8 @@ import { notice, say } from '../ui/messages.js';
  */
 /** @typedef {{ kind: string, bucket: string, key: string, versionId: string, text: string }} Finding */
 /**
- * @typedef {'buckets' | 'paused' | 'lagSeconds' | 'waiting' | 'waitingBytes' | 'failed' | 'sent' | 'sentBytes' | 'kept'} Figure
+ * @typedef {'buckets' | 'paused' | 'lagSeconds' | 'waiting' | 'waitingBytes' | 'failed' | 'sent' | 'sentBytes' | 'kept'
+ *   | 'degraded'} Figure
  * @typedef {Record<Figure, number> & {
  *   bucket: ?string, remote: string, target: ?string, state: string, completeUntil: ?string, failures: Unsent[],
  *   error: ?Fault, errorSince: ?string, comparing: ?Comparison, compared: ?Comparison }} Outgoing
@@ -141,6 +142,7 @@ function outgoingCard(one, reload) {
       ['Failed', one.failed > 0 && `${number(one.failed)} of these. They are tried again.`],
       ['Sent', `${count(one.sent, 'version')}, ${size(one.sentBytes)}`],
       ['Declined there', one.kept > 0 && count(one.kept, 'deletion')],
+      ['Sent without some attributes', one.degraded > 0 && count(one.degraded, 'version')],
       ['Comparison', comparing && `Runs since ${moment(comparing.started)}: ${figuresOf(comparing)}`],
       ['Last comparison', compared && `${moment(compared.ended)}: ${figuresOf(compared)}`],
     ])),
