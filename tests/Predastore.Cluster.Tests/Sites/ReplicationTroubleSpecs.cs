@@ -85,6 +85,11 @@ public sealed class ReplicationTroubleSpecs(ITestOutputHelper output)
         Assert.Equal(
             planted.Where(one => !one.StartsWith("missing", StringComparison.Ordinal)).Order(),
             (await VerifyAsync(here, exitCode: 1, "--deep")).Order());
+
+        // A repair restores the tags, and its second comparison finds only what the source has deleted.
+        Assert.Equal(
+            planted.Where(one => one.StartsWith("extra", StringComparison.Ordinal)).Order(),
+            (await VerifyAsync(here, exitCode: 0, "--repair")).Order());
     });
 
     private static async Task<long> SentAsync(Site site, long above)

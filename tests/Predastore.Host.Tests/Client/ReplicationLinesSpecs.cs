@@ -57,6 +57,27 @@ public sealed class ReplicationLinesSpecs
     }
 
     [Fact]
+    public void Status_should_say_what_a_comparison_has_skipped_and_that_it_verified_nothing()
+    {
+        var to = new StringWriter { NewLine = "\n" };
+        var check = new ReplicationComparison(Noon, Noon, false, 1, 0, 0, 0, 0)
+        {
+            Skipped = new(2, 1500, 0, 0, 1, 0, 0),
+            Unverified = 1,
+        };
+
+        ReplicationLines.Status(to, new([Photos with { Compared = check }], [], []));
+
+        Assert.EndsWith(
+            """
+              It skipped 1,503 versions: 2 not covered by a rule; 1,500 older than the rule; 1 with SSE-C.
+              Not verified: it compared no version of 1 non-empty bucket.
+
+            """,
+            to.ToString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Removal_should_name_what_has_not_arrived()
     {
         var to = new StringWriter { NewLine = "\n" };

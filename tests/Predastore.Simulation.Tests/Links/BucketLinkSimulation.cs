@@ -56,6 +56,7 @@ internal sealed class BucketLinkSimulation : TwoClusters
         Every(LinkTrouble.Lifecycle, 4 * World.Settings.ClientMs, () => With(East, AnyPlan.Source, _east.Expire));
         Every(LinkTrouble.Lifecycle, 4 * World.Settings.ClientMs, () => With(West, AnyPlan.Target, _west.Expire));
         Every(LinkTrouble.Admin, 5_000, Administer);
+        Every(LinkTrouble.Admin, 7_000, () => Link(AnyPlan));
         Every(LinkTrouble.Buckets, 15_000, () => Remake(AnyPlan));
         Every(LinkTrouble.Keys, 20_000, () => Limit(AnyPlan.Target));
         Every(LinkTrouble.Keys, 20_000, () =>
@@ -164,21 +165,28 @@ internal sealed class BucketLinkSimulation : TwoClusters
     private void Link(Plan plan)
     {
         var link = new BucketLink { Remote = Remote, Target = plan.Target };
-        for (int count = World.Random.Pick([1, 1, 2]); count > 0; count--)
+
+        // Without rules, all are disabled.
+        for (int count = World.Random.Pick([0, 1, 1, 1, 2, 2]); count > 0; count--)
         {
             link.Rules.Add(new LinkRule
             {
-                Prefix = World.Random.Chance(count == 2 ? 900 : 150) ? "a/" : "",
+                Prefix = World.Random.Chance(count == 2 ? 900 : 150) ? World.Random.Pick(["a/", "a/", "a"]) : "",
                 Tags = { World.Random.Chance(150) ? [SimClient.Tag("x")] : Array.Empty<Pair>() },
                 Markers = World.Random.Chance(850),
                 Deletes = World.Random.Chance(850),
-                Existing = World.Random.Chance(700),
+                Existing = World.Random.Chance(500),
             });
         }
 
         World.Note($"{plan.Source} gets {Brief.Of(link)}");
-        East.Apply(
-            new Command { UpdateBucket = new UpdateBucket { Name = plan.Source, Links = new BucketLinks { Items = { link } } } });
+        var update = new UpdateBucket { Name = plan.Source, Links = new BucketLinks { Items = { link } } };
+        if (East.Apply(new Command { UpdateBucket = update.Clone() }).Code != ResultCode.ResultInvalidArgument)
+            return;
+
+        // A bucket that was made again is a second source.
+        East.Apply(new Command { ShareTarget = new ShareTarget { Bucket = plan.Source, Remote = Remote, Target = plan.Target } });
+        East.Apply(new Command { UpdateBucket = update });
     }
 
     // What an administrator does after a restore, and at the end.

@@ -52,8 +52,12 @@ internal sealed partial class LinkJudge(SimCluster source, SimCluster target)
             LinkTerms? terms = _terms.GetValueOrDefault(link.Id);
             if (rows.Bucket(link.BucketId)?.Links.FirstOrDefault(one => one.Id == link.Id) is { } wanted
                 && !wanted.Equals(terms?.Wanted))
-                _allTerms.Add(terms = new LinkTerms(
-                    link, wanted, rows.Remote(link.Remote)!.Deletes, rows.Applied().Index, source.LatestMs));
+            {
+                // A restore may take the source back to before any of them.
+                LinkTerms? earlier = source.Restores > 0 ? null : _allTerms.FindLast(one => one.Link.BucketId == link.BucketId);
+                terms = new LinkTerms(link, wanted, rows.Remote(link.Remote)!.Deletes, rows.Applied().Index, source.LatestMs);
+                _allTerms.Add(terms = terms with { Earlier = earlier });
+            }
 
             if (!link.Equals(terms?.Link))
                 DueRows.Check(source, link);

@@ -8,6 +8,9 @@ namespace Predastore.Simulation.Tests.Links;
 /// </summary>
 internal sealed record LinkTerms(LinkRow Link, BucketLink Wanted, bool RemoteDeletes, ulong Index, long SinceMs)
 {
+    /// <summary>The rules that the bucket had before. A version that they covered stays covered while it fits.</summary>
+    public LinkTerms? Earlier { get; init; }
+
     public bool Fits(VersionRow row) => !row.Expired && RuleOf(row) is { } rule && (rule.Markers || !row.DeleteMarker);
 
     /// <summary>True if the link must bring this state of a slot.</summary>
@@ -25,6 +28,12 @@ internal sealed record LinkTerms(LinkRow Link, BucketLink Wanted, bool RemoteDel
         {
             if (i == 0 || !states[i - 1].Row.Position.Equals(state.Row.Position)
                 || !states[i - 1].Row.Tags.Equals(states[i].Row.Tags))
+                return true;
+        }
+
+        for (LinkTerms? terms = Earlier; terms is not null && !rule.Existing; terms = terms.Earlier)
+        {
+            if ((terms with { Earlier = null }).Owes(states, at))
                 return true;
         }
 

@@ -10,8 +10,8 @@ import { notice, say } from '../ui/messages.js';
 /** @typedef {{ class: string, text: string, advice: string }} Fault */
 /** @typedef {{ bucket: string, key: string, versionId: string, deletion: boolean, error: ?Fault }} Unsent */
 /**
- * @typedef {Record<'versions' | 'mended' | 'left' | 'extra', number>
- *   & { started: string, ended: ?string, deep: boolean }} Comparison
+ * @typedef {Record<'versions' | 'mended' | 'left' | 'extra' | 'unverified', number>
+ *   & { started: string, ended: ?string, deep: boolean, skipped: ?Record<string, number> }} Comparison
  */
 /** @typedef {{ kind: string, bucket: string, key: string, versionId: string, text: string }} Finding */
 /**
@@ -68,9 +68,11 @@ const reasonOf = fault => [
 ];
 
 /** @param {Comparison} check */
-const figuresOf = ({ deep, versions, mended, left, extra }) => [
+const figuresOf = ({ deep, versions, mended, left, extra, skipped, unverified }) => [
   `${count(versions, 'version')} compared${deep ? ' with their bytes' : ''}`, `${number(mended)} sent again`,
   `${count(left, 'difference')} left`, extra > 0 && `${number(extra)} only there`,
+  skipped && Object.values(skipped).some(Boolean) && `${number(Object.values(skipped).reduce((sum, one) => sum + one))} skipped`,
+  unverified > 0 && `${count(unverified, 'non-empty bucket')} not verified`,
 ].filter(Boolean).join(', ');
 
 /** @param {Site} site */
