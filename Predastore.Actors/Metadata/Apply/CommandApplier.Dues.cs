@@ -77,9 +77,15 @@ internal sealed partial class CommandApplier
             if (!wasNeverSent)
                 Hold(link, row, isGone: true);
             if ((wasNeverSent && !Planted.Has(PlantedBug.UnsentVersionRemembered)) || !SendsDeletion(link, row))
+            {
                 Withdraw(state, row);
-            else
-                Change(state, row, one => (one.Live, one.Size, one.Removed) = (false, 0, tombstone ??= TombstoneOf(row)));
+                continue;
+            }
+
+            // Its replica may have missed changes under earlier rules, and the walk will not find the version any more.
+            if (link.History.Count > 0 && state.Awaits(row) && HasRuleHistory)
+                OweAgain(state, row);
+            Change(state, row, one => (one.Live, one.Size, one.Removed) = (false, 0, tombstone ??= TombstoneOf(row)));
         }
     }
 

@@ -59,6 +59,14 @@ internal sealed class ForeignSource(ModelStore store, string bucket = "source") 
         _link = (await store.QueryAsync(new Query { ListLinks = new ListLinks { Bucket = bucket } }, default)).Links.Links[0].Id;
     }
 
+    /// <summary>Gives the link a rule for each prefix, without existing versions. Without a prefix it is disabled.</summary>
+    public Task EditAsync(params string[] prefixes)
+    {
+        var link = new BucketLink { Remote = "far", Target = "target" };
+        link.Rules.AddRange(prefixes.Select(prefix => new LinkRule { Prefix = prefix, Markers = true, Deletes = true }));
+        return RunAsync(new Command { UpdateBucket = new() { Name = bucket, Links = new BucketLinks { Items = { link } } } });
+    }
+
     /// <summary>Writes an object, in parts if there are several texts.</summary>
     public async Task<string> PutAsync(string key, string[] texts, VersionRow? row = null)
     {
