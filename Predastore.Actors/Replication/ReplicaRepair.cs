@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
 
@@ -29,7 +30,7 @@ internal static class ReplicaRepair
         }
     }
 
-    /// <summary>At the target. It replaces bytes that it can read only with those that the ETag proves.</summary>
+    /// <summary>At the target. It replaces readable bytes only if the ETag proves them wrong, and the new ones right.</summary>
     public static async Task<LinkAnswer> TakeAsync(
         ILinkStore store, LinkKeyRow key, BucketRow bucket, LinkRequest request, Stream body, CancellationToken cancel)
     {
@@ -44,14 +45,33 @@ internal static class ReplicaRepair
             || !row.Position.Equals(name.Position) || !(row.Replica || key.Site)
             || (part?.Data ?? found.Data) is not { } data || request.BodyBytes != data.Size + LinkBody.TrailerBytes)
             return new LinkAnswer();
-        bool differs = request.Repair.Differs;
-        if (!differs && await store.IsReadableAsync(bucket, data, cancel).ConfigureAwait(false))
+        (bool differs, string etag) = (request.Repair.Differs, part?.Row.Etag ?? row.Etag);
+        if (await store.IsReadableAsync(bucket, data, cancel).ConfigureAwait(false)
+            && !(differs && await LacksEtagAsync(new StoredVersion(store, bucket, row), piece.Part, etag, cancel)
+                .ConfigureAwait(false)))
             return new LinkAnswer { Same = true };
 
         // Disks may only be offline, and locked versions in other buckets may share the data. So a bucket's key needs proof.
-        using var bytes = new CheckedLinkBody(body, (long)data.Size, key.Site && !differs ? null : part?.Row.Etag ?? row.Etag);
+        using var bytes = new CheckedLinkBody(body, (long)data.Size, key.Site && !differs ? null : etag);
         CommandResult result = await store.ReplaceDataAsync(bucket, data, bytes, cancel).ConfigureAwait(false);
         await store.Audit.NoteAsync(key, VersionAction.VersionRepaired, bucket, row, result).ConfigureAwait(false);
         return new LinkAnswer { Same = result.Code == ResultCode.ResultOk };
+    }
+
+    // The sender's word is not enough: its own bytes may be the wrong ones, or a prepared collision.
+    private static async Task<bool> LacksEtagAsync(StoredVersion stored, uint part, string etag, CancellationToken cancel)
+    {
+        try
+        {
+            byte[] md5 = await stored.UseAsync(
+                part, 0, long.MaxValue,
+                (bytes, _, token) => CryptographicOperations.HashDataAsync(HashAlgorithmName.MD5, bytes, token).AsTask(), cancel)
+                .ConfigureAwait(false);
+            return Convert.ToHexStringLower(md5) != etag;
+        }
+        catch (VersionGoneException)
+        {
+            return false;
+        }
     }
 }

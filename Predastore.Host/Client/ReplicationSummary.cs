@@ -29,9 +29,17 @@ internal static class ReplicationSummary
             ? $"Replication of {Count(one.Buckets, "bucket")} to {(one.Site ? "the standby site " : "")}{one.Remote}: {one.State}"
             : $"Replication of {one.Bucket} to {(one.Site ? $"the standby site {one.Remote}" : $"{one.Remote}/{one.Target}")}: "
                 + one.State;
-        if (one.CompleteUntil is { } until)
+        if (one.Disabled > 0)
+        {
+            yield return $"  All rules are disabled{(one.Bucket is null ? $" for {Count(one.Disabled, "bucket")}" : "")}, "
+                + "so new changes are not sent.";
+        }
+
+        if (one.Held > 0)
+            yield return $"  Held until a rule fits again: changes or deletions of {Count(one.Held, "replicated version")}.";
+        if (one.CompleteUntil is { } until && one.Disabled < Math.Max(1, one.Buckets))
             yield return $"  Everything acknowledged before {Moment(until)} is there. The lag is {Length(one.LagSeconds)}.";
-        else if (one is not { Site: true, Bucket: null })
+        else if (one is { CompleteUntil: null } and not { Site: true, Bucket: null })
             yield return "  No time can be promised yet, because existing versions are still being listed or moved in.";
         if (one.Waiting > 0)
         {

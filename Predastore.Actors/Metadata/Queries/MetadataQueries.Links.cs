@@ -17,6 +17,11 @@ public sealed partial class MetadataQueries
             ? _rows.Links().Where(link => link.Bucket == query.Bucket)
             : PageOf(result, [KeySchema.LinkTable], query.After, RowsMax).Select(one => LinkRow.Parser.ParseFrom(one.Value));
         result.Links.Links.AddRange(links.Where(link => query.Ended || link.State != LinkState.LinkRemoved));
+        result.Links.Disabled.AddRange(
+            from link in result.Links.Links
+            where query.WithRules && !link.Site
+                && _rows.Bucket(link.BucketId)?.Links.FirstOrDefault(one => one.Id == link.Id) is { Rules.Count: 0 }
+            select link.Id);
         if (query.Bucket.Length > 0)
         {
             result.Links.Namesakes.AddRange(_rows.Links().Where(other => other is { Site: false, State: LinkState.LinkActive }

@@ -40,6 +40,12 @@ public sealed record OutgoingReplication(string? Bucket, string Remote, string? 
     /// <summary>How many of them can send nothing now.</summary>
     public int Blocked { get; init; }
 
+    /// <summary>How many of them have no enabled rule. The state and the time then say nothing of their later changes.</summary>
+    public int Disabled { get; init; }
+
+    /// <summary>Replicated versions that were deleted, replaced or retagged, and wait until a rule fits them again.</summary>
+    public long Held { get; init; }
+
     /// <summary>How many of them are deleted here, and still send their last deletions.</summary>
     public int Deleted { get; init; }
 

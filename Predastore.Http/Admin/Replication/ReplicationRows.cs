@@ -11,7 +11,7 @@ public sealed class ReplicationRows(long readMs, ReplicationChoice choice)
     public long ReadMs { get; } = readMs;
 
     /// <summary>What to ask now; null when all is read.</summary>
-    public Query? Next { get; private set; } = new() { ListLinks = new ListLinks { Bucket = choice.Bucket ?? "" } };
+    public Query? Next { get; private set; } = new() { ListLinks = new() { Bucket = choice.Bucket ?? "", WithRules = true } };
 
     /// <summary>Those that send, by id.</summary>
     public List<LinkRow> Links { get; } = [];
@@ -24,6 +24,9 @@ public sealed class ReplicationRows(long readMs, ReplicationChoice choice)
 
     /// <summary>The links of buckets that may share a target with the chosen ones, and those themselves.</summary>
     internal List<LinkRow> Namesakes { get; } = [];
+
+    /// <summary>The ids of the links that have no enabled rule.</summary>
+    internal HashSet<ulong> Disabled { get; } = [];
 
     /// <summary>All remotes, by name.</summary>
     internal Dictionary<string, RemoteRow> RemoteRows { get; } = [];
@@ -57,6 +60,7 @@ public sealed class ReplicationRows(long readMs, ReplicationChoice choice)
                 page.Links.Concat(page.Namesakes).Where(link => link is { Site: false, State: LinkState.LinkActive }));
             foreach (RemoteRow remote in page.Remotes)
                 RemoteRows[remote.Name] = remote;
+            Disabled.UnionWith(page.Disabled);
             RestoredMs = answer.Cluster?.RestoredMs ?? 0;
             Next = answer.Truncated
                 ? new Query { ListLinks = new ListLinks(asked) { After = answer.NextCursor } }

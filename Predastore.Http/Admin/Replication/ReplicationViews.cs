@@ -54,6 +54,8 @@ public static class ReplicationViews
             Buckets = links.Length,
             Paused = links.Count(link => link.Paused),
             Blocked = blocked.Length,
+            Disabled = links.Count(link => rows.Disabled.Contains(link.Id)),
+            Held = links.Sum(link => link.Held),
             Deleted = links.Count(link => link.State == LinkState.LinkDraining),
             CompleteUntil = limitMs is not null && links.All(link => link.CompleteUntilMs(readMs) is not null)
                 ? TimeOf(oldestMs)

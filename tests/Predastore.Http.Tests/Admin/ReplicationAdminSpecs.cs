@@ -206,6 +206,21 @@ public sealed class ReplicationAdminSpecs : IAsyncLifetime
             new SkippedVersions(0, 3, 0, 3, 0, 0, 0), (await Admin.AskAsync(Findings, new FindingsRequest())).Comparison!.Skipped);
     }
 
+    [Fact]
+    public async Task Status_should_say_that_all_rules_are_disabled_and_count_the_deletions_that_it_holds()
+    {
+        await RunAsync(new Command { PutRemote = new RemoteRow(Remote("dr")) { Deletes = true } });
+        await SendAsync("PUT", "/two/k", "x");
+        await RunAsync(new Command { ChangeLink = new ChangeLink { Link = (await LinksAsync())[2].Id, Take = true } });
+
+        await SendAsync(
+            "PUT", "/two", Documents.Of(Documents.Rule(to: "arn:aws:s3:::dr/second", status: "Disabled")), "replication");
+        await SendAsync("DELETE", "/two/k");
+
+        Assert.Equal(
+            [(0, 0), (0, 0), (1, 1L)], (await Admin.AskAsync(Status, All)).Outgoing.Select(one => (one.Disabled, one.Held)));
+    }
+
     private RemoteRow Remote(string name)
         => new() { Name = name, Allows = { new RemoteAllowance { Account = _owner, Pattern = "*" } } };
 

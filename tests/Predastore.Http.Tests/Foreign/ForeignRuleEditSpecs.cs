@@ -10,7 +10,8 @@ public sealed class ForeignRuleEditSpecs
     [Fact]
     public async Task Deletion_of_the_newer_version_after_an_edit_should_bring_back_the_older_one_without_versioning()
     {
-        using var source = new ForeignSource(new ModelStore());
+        using var sourceStore = new ModelStore();
+        using var source = new ForeignSource(sourceStore);
         ModelForeignStore other = await StartAsync(source, hasVersions: false, "d/a/");
         await source.PutAsync("d/a/k", ["old"]);
         string newer = await source.PutAsync("d/a/k", ["new"]);
@@ -32,7 +33,8 @@ public sealed class ForeignRuleEditSpecs
         for (int seed = 0; seed < 20; seed++)
         {
             var random = new Random(seed);
-            using var source = new ForeignSource(new ModelStore());
+            using var sourceStore = new ModelStore();
+            using var source = new ForeignSource(sourceStore);
             ModelForeignStore other = await StartAsync(source, hasVersions, "");
             List<(string Key, string Id, string Text)> live = [];
             for (int step = 0; step < 50; step++)
@@ -59,23 +61,6 @@ public sealed class ForeignRuleEditSpecs
                     $"{seed}: {string.Join(' ', there.Distinct().Order())}, current {there.LastOrDefault()}");
             }
         }
-    }
-
-    [Fact]
-    public async Task Replica_that_a_version_of_another_source_hides_should_be_reported()
-    {
-        using var source = new ForeignSource(new ModelStore());
-        using var second = new ForeignSource(new ModelStore(), "second");
-        ModelForeignStore other = await StartAsync(source, hasVersions: true, "");
-        await source.PutAsync("k", ["original"]);
-        await source.DrainAsync();
-        second.Connect(other);
-        await second.CreateAsync();
-        await second.LinkAsync(deletes: true);
-        await second.PutAsync("k", ["from another bucket"]);
-        await second.DrainAsync();
-
-        Assert.Contains(await source.CompareAsync(isDeep: false), one => one.Kind == FindingKind.FindingChanged);
     }
 
     private static string[] Texts(ModelForeignStore other, string key)

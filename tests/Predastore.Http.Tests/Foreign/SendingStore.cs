@@ -9,6 +9,9 @@ internal sealed class SendingStore(ModelStore store) : ILinkStore
 {
     public Func<string, Task> Step { get; set; } = _ => Task.CompletedTask;
 
+    /// <summary>Takes the bytes of a repair.</summary>
+    public Func<Stream, Task<CommandResult>> Replace { get; set; } = _ => throw new NotSupportedException();
+
     public uint FeatureLevel => store.FeatureLevel;
 
     public Task<QueryResult> QueryAsync(Query query, CancellationToken cancel)
@@ -32,12 +35,12 @@ internal sealed class SendingStore(ModelStore store) : ILinkStore
     public Task<CommandResult> CopyAsync(IObjectReader source, BucketRow target, PutVersion put, CancellationToken cancel)
         => throw new NotSupportedException();
 
-    public Task<IObjectReader> OpenStoredAsync(GetVersion query, CancellationToken cancel) => throw new NotSupportedException();
+    public Task<IObjectReader> OpenStoredAsync(GetVersion query, CancellationToken cancel) => store.OpenAsync(query, cancel);
 
     public Task<bool> IsReadableAsync(BucketRow bucket, DataRow data, CancellationToken cancel) => Task.FromResult(true);
 
     public Task<CommandResult> ReplaceDataAsync(BucketRow bucket, DataRow damaged, Stream storedBytes, CancellationToken cancel)
-        => throw new NotSupportedException();
+        => Replace(storedBytes);
 
     public byte[] Open(BucketRow bucket, InlineData inline) => throw new NotSupportedException();
 

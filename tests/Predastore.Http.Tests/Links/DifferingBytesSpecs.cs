@@ -1,0 +1,66 @@
+using System.Text;
+using Google.Protobuf;
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Replication;
+using Predastore.Http.Tests.Door;
+using Predastore.Http.Tests.Foreign;
+
+namespace Predastore.Http.Tests.Links;
+
+/// <summary>A deep comparison of a replica whose bytes the target can read, but which differ from those of the source.</summary>
+public sealed class DifferingBytesSpecs
+{
+    [Theory]
+    [InlineData("right", "wrong", true, "right", FindingKind.FindingMissing)]
+    [InlineData("right", "wrong", false, "wrong", FindingKind.FindingDamaged)]
+    [InlineData("wrong", "right", true, "right", FindingKind.FindingDamaged)]
+    [InlineData("other", "wrong", true, "wrong", FindingKind.FindingDamaged)]
+    public async Task Repair_should_replace_only_wrong_bytes_with_those_of_the_etag(
+        string here, string there, bool repairs, string after, FindingKind kind)
+    {
+        using ModelStore source = new(), target = new();
+        var key = new LinkKeyRow { Id = "LINK-00000000000000000001", Name = "a", Buckets = { "*" }, Deletes = true };
+        await target.ExecuteAsync(new Command { PutLinkKey = key }, default);
+        var head = new LinkHead { KeyId = key.Id, Source = "from", Target = "b", Origin = 77, ClusterId = ByteString.CopyFrom(1) };
+        (BucketRow bucket, VersionRow row) = await PutAsync(source, here, null, null);
+        await PutAsync(target, there, row, head);
+        var receiving = new SendingStore(target)
+        {
+            Replace = async bytes =>
+            {
+                byte[] all = new byte[there.Length];
+                await bytes.ReadExactlyAsync(all);
+                all.CopyTo(target.Stored.Single(), 0);
+                return new CommandResult();
+            },
+        };
+        var peer = new PeerTarget(new SendingStore(source), new Peer(new LinkReceiver(receiving, null!), key), null!);
+        var range = new LinkedRange(ByteString.Empty, ByteString.Empty, [new DueVersion { Version = row }], Deep: true);
+
+        Compared compared = await peer.CompareAsync(
+            new LinkView(new LinkRow(), bucket, new RemoteRow(), head, 0), range with { Repair = repairs }, default);
+
+        Assert.Equal((after, kind), (Encoding.UTF8.GetString(target.Stored.Single()), Assert.Single(compared.Findings).Kind));
+    }
+
+    // The ETag is always that of the text "right". With a head, the version is a replica.
+    private static async Task<(BucketRow, VersionRow)> PutAsync(ModelStore store, string text, VersionRow? row, LinkHead? head)
+    {
+        var create = new Command { CreateBucket = new CreateBucket { Name = "b", Owner = "me" } };
+        BucketRow bucket = (await store.ExecuteAsync(create, default)).Bucket;
+        if (head is not null)
+            await store.ExecuteAsync(new Command { MergeOffer = new LinkOffer { Head = head } }, default);
+        var put = new PutVersion { Bucket = "b", BucketId = bucket.Id, Merge = head is not null, Link = head };
+        put.Version = row?.Clone() ?? new VersionRow { Key = "k", Etag = ModelForeignStore.EtagOf("right"u8.ToArray()) };
+        using var bytes = new MemoryStream(Encoding.UTF8.GetBytes(text));
+        CommandResult result = await store.PutAsync(await store.StageAsync(bucket, bytes, text.Length, default), put, default);
+        Assert.True(result.Code == ResultCode.ResultOk, $"{result}");
+        return (bucket, result.Version);
+    }
+
+    private sealed class Peer(LinkReceiver receiver, LinkKeyRow key) : ILinkPeer
+    {
+        public Task<LinkAnswer> CallAsync(LinkRequest request, Stream? body, CancellationToken cancel)
+            => receiver.AnswerAsync(key, request.Clone(), body ?? Stream.Null, cancel);
+    }
+}
