@@ -23,7 +23,7 @@ internal sealed class ChangedReplica(ILinkStore store, LinkKeyRow key, BucketRow
             return new Finding(finding) { Kind = FindingKind.FindingBehind, Outrank = new(stamp) { Place = stamp.Place + 1 } };
         }
 
-        return (row.LegalHold && !holder.LegalHold) || row.Retention?.UntilMs > (holder.Retention?.UntilMs ?? 0)
+        return (row.LegalHold && !holder.LegalHold) || VersionMerge.Order(row.Retention, holder.Retention) > 0
             ? new Finding(finding) { Kind = FindingKind.FindingBehind }
             : Left(finding, "A repair keeps the ACL and the locks that the target has set.");
     }

@@ -95,6 +95,24 @@ public sealed class VerifySpecs
         Assert.Equal(Tag("later"), pair.Target.Get(Copy, "k").Version.Tags.Single());
     }
 
+    [Fact]
+    public async Task Repair_should_restore_a_legal_hold_that_the_target_has_lifted()
+    {
+        using var pair = new RulePair();
+        pair.Set(Rule());
+        string id = pair.Put("k");
+        pair.Update("k", id, new UpdateVersion { LegalHold = true });
+        await pair.SendAsync();
+        pair.Update("k", id, new UpdateVersion { LegalHold = false }, Copy);
+        Assert.Equal(1, (await pair.VerifyAsync()).Check.Left);
+
+        await pair.VerifyAsync(repair: true);
+        await pair.SendAsync();
+
+        Assert.True(pair.Target.Get(Copy, "k").Version.LegalHold);
+        Assert.Empty((await pair.VerifyAsync()).Findings);
+    }
+
     private static async Task OverwriteAsync(RulePair pair, bool bySource = true)
     {
         pair.Set(Rule());
