@@ -34,7 +34,8 @@ internal sealed class MinioActions
     // MinIO has none of these actions. Those that can publish data need the right that does so in MinIO.
     private static readonly Dictionary<string, string> Guards = new (string Guard, string[] Actions)[]
     {
-        (ReadPolicy, [.. WithReadPolicy, "s3:GetBucketWebsite", "s3:GetBucketPublicAccessBlock", "s3:GetBucketOwnershipControls"]),
+        (ReadPolicy,
+            [.. WithReadPolicy, "s3:GetBucketWebsite", "s3:GetBucketPublicAccessBlock", "s3:GetBucketOwnershipControls"]),
         (WritePolicy,
         [
             "s3:PutBucketAcl", "s3:PutObjectAcl", "s3:PutObjectVersionAcl", "s3:PutBucketPublicAccessBlock",
@@ -68,7 +69,8 @@ internal sealed class MinioActions
         .Select(pair => pair.Key);
 
     /// <summary>True for an action on the ACL of an object. MinIO checks the permission on its bucket.</summary>
-    public static bool IsObjectAcl(S3Action action) => action.Resource == S3ResourceType.Object && Guards.ContainsKey(action.Name);
+    public static bool IsObjectAcl(S3Action action)
+        => action.Resource == S3ResourceType.Object && Guards.ContainsKey(action.Name);
 
     /// <summary>True if the list names the action that MinIO checks in place of this one.</summary>
     public bool NamesGuardOf(S3Action action) => Guards.TryGetValue(action.Name, out string? guard) && Names(guard);
@@ -92,7 +94,8 @@ internal sealed class MinioActions
 
     /// <summary>True if a list of forbidden actions forbids this one. What it names itself stays forbidden.</summary>
     public bool Forbids(S3Action action)
-        => Names(action.Name) || NamesGuardOf(action) || (Versions.TryGetValue(action.Name, out string? instead) && Names(instead));
+        => Names(action.Name) || NamesGuardOf(action)
+            || (Versions.TryGetValue(action.Name, out string? instead) && Names(instead));
 
     // In MinIO the exact name s3:GetObjectVersion also means s3:GetObject. A pattern that fits it does not.
     private bool Names(string action) => Fits(action.ToLowerInvariant()) || (action == Get && _texts.Contains(GetVersion));

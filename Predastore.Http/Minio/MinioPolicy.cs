@@ -125,7 +125,8 @@ internal sealed class MinioPolicy(string? bucket = null)
         }
 
         var named = new MinioRights(
-            allows, from["NotAction"] is not null, from["NotResource"] is not null, TextsOf(from["NotAction"] ?? from["Action"]), TextsOf(from["NotResource"] ?? from["Resource"]))
+            allows, from["NotAction"] is not null, from["NotResource"] is not null,
+            TextsOf(from["NotAction"] ?? from["Action"]), TextsOf(from["NotResource"] ?? from["Resource"]))
         { IsOfBucket = bucket is not null, OnlyNarrows = OnlyNarrows };
         if (named.Foreign is { Count: > 0 } foreign)
             _losses.Add($"No effect here: {string.Join(", ", foreign)}. Keys of the cluster file manage the cluster");
@@ -135,7 +136,7 @@ internal sealed class MinioPolicy(string? bucket = null)
         if (named.Actions.Count == 0 || ConditionOf(from["Condition"], allows) is not { } condition
             || (bucket is not null && !LimitToAnonymous(named, condition)))
             return [];
-        JsonObject[] statements = [.. PartsOf(named).Select(part => new JsonObject
+        JsonObject[] statements = [.. PartsOf(named.WithObjectPatterns()).Select(part => new JsonObject
         {
             ["Effect"] = allows ? "Allow" : "Deny",
             [part.HasNotActions ? "NotAction" : "Action"] = ListOf(part.Actions),
@@ -201,7 +202,8 @@ internal sealed class MinioPolicy(string? bucket = null)
         if (named.Allows && !KeysOfCaller.Any(key => text.Contains(key, StringComparison.OrdinalIgnoreCase)))
             return true;
         JsonObject equal = (condition["StringEquals"] ??= new JsonObject()).AsObject();
-        foreach ((string key, JsonNode? values) in equal.Where(one => one.Key.Equals(TypeKey, StringComparison.OrdinalIgnoreCase)).ToList())
+        var given = equal.Where(one => one.Key.Equals(TypeKey, StringComparison.OrdinalIgnoreCase)).ToList();
+        foreach ((string key, JsonNode? values) in given)
         {
             equal.Remove(key);
             if (TextsOf(values).Contains("Anonymous"))

@@ -29,7 +29,7 @@ public static class MinioRepair
         AnonymousPolicy.RemoveAddedVersions(statements);
         string? text = Narrow(statements, bucket);
         return IsSame(text, stored) ? null : new(
-            text, "Version 0.3.0 translated it from MinIO, with permissions that MinIO did not give or that mc cannot remove.", true);
+            text, "Version 0.3.0 translated it from MinIO, with permissions that MinIO did not give or mc cannot remove.", true);
     }
 
     /// <summary>The repair of a managed policy or the policy of a key; null if it needs none. It only takes away.</summary>
@@ -65,7 +65,8 @@ public static class MinioRepair
             // Its Allows never had the resource "*", and the Denies of a bucket were only for anonymous callers.
             return members[0].Value?.ToJsonString() == "\"Allow\""
                 ? !resources.Any(IsAny)
-                : !isOfBucket || statement.ToJsonString().Contains("\"aws:PrincipalType\":\"Anonymous\"", StringComparison.Ordinal);
+                : !isOfBucket || statement.ToJsonString()
+                    .Contains("\"aws:PrincipalType\":\"Anonymous\"", StringComparison.Ordinal);
         }
 
         static bool IsAny(JsonNode? node) => node?.ToJsonString() == "\"*\"";

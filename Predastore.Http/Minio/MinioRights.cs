@@ -38,6 +38,31 @@ internal sealed record MinioRights(bool Allows, bool HasNotActions, bool HasNotR
         return ListsPermitted ? placed.WithPermitted() : placed.WithForbidden();
     }
 
+    /// <summary>
+    /// MinIO matches a pattern against a bucket's name with a slash after it, so <c>*-logs</c> fits objects and no bucket.
+    /// Where a bucket would gain by that pattern here, it gets a slash.
+    /// </summary>
+    /// <exception cref="FormatException">It cannot be said.</exception>
+    public MinioRights WithObjectPatterns()
+    {
+        // Version 0.3.0 wrote such patterns on purpose: see WithBuckets.
+        HashSet<string> named = Known(Actions);
+        if (Allows == HasNotResources || OnlyNarrows
+            || !S3Actions.All.Any(one => one.Resource == S3ResourceType.Bucket && named.Contains(one.Name) != HasNotActions))
+            return this;
+        return this with { Resources = [.. Resources.Select(WithSlash)] };
+
+        string WithSlash(string resource)
+        {
+            if (!IsBucketOnly(resource) || !resource.AsSpan().ContainsAny('*', '?') || Resources.Contains(resource + "/*"))
+                return resource;
+
+            int star = resource.IndexOf('*', StringComparison.Ordinal);
+            return star >= 0 ? resource.Insert(star, "*/")
+                : throw new FormatException($"{resource} fits other buckets here than in MinIO. Add {resource}/*, or name them");
+        }
+    }
+
     /// <summary>The Deny of object ACLs that a Deny on their bucket means in MinIO; null if the statement needs none.</summary>
     public MinioRights? OfObjectAcls()
     {
@@ -87,8 +112,9 @@ internal sealed record MinioRights(bool Allows, bool HasNotActions, bool HasNotR
         // For s3:* it is shorter to name the exceptions. The resources keep such a statement away from users and roles.
         if (Allows && !IsOfBucket && !HasNotResources && matched.Count == S3Actions.All.Count && permitted.Count < matched.Count
             && Resources.All(resource => resource.StartsWith(S3Arn.Prefix, StringComparison.Ordinal)))
-            return this with { HasNotActions = true, Actions = [.. S3Actions.All.Except(permitted).Select(action => action.Name)] };
-        return With([.. Actions.Where(pattern => new MinioActions([pattern]).Matches.All(permitted.Contains))], permitted.Contains);
+            return this with { HasNotActions = true, Actions = [.. S3Actions.All.Except(permitted).Select(one => one.Name)] };
+        return With(
+            [.. Actions.Where(pattern => new MinioActions([pattern]).Matches.All(permitted.Contains))], permitted.Contains);
     }
 
     private MinioRights WithForbidden()
@@ -100,7 +126,8 @@ internal sealed record MinioRights(bool Allows, bool HasNotActions, bool HasNotR
     private MinioRights With(IReadOnlyList<string> patterns, Func<S3Action, bool> belongs)
     {
         HashSet<string> matched = Known(patterns);
-        IEnumerable<S3Action> more = S3Actions.All.Where(action => !matched.Contains(action.Name) && belongs(action) && CanApply(action));
+        IEnumerable<S3Action> more = S3Actions.All
+            .Where(action => !matched.Contains(action.Name) && belongs(action) && CanApply(action));
         return this with { Actions = [.. patterns, .. more.Select(action => action.Name)] };
     }
 
@@ -121,7 +148,8 @@ internal sealed record MinioRights(bool Allows, bool HasNotActions, bool HasNotR
     private bool CoversBucket(string resource) => resource.IndexOf('/', StringComparison.Ordinal) is not (>= 0 and int slash)
         || Resources.Any(other => other is "*" or S3Arn.Everything || (BucketOf(other) ?? other) == resource[..slash]);
 
-    private static bool IsBucketOnly(string resource) => !resource.Contains('/', StringComparison.Ordinal) && !resource.EndsWith('*');
+    private static bool IsBucketOnly(string resource)
+        => !resource.Contains('/', StringComparison.Ordinal) && !resource.EndsWith('*');
 
     // Names of the S3 actions that fit a pattern.
     private static HashSet<string> Known(IReadOnlyList<string> patterns)

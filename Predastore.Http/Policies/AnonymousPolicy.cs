@@ -5,8 +5,8 @@ using System.Text.Json.Nodes;
 namespace Predastore.Http.Policies;
 
 /// <summary>
-/// Bucket policies that <c>mc anonymous set</c> can edit. It reads the policy, removes only the actions that it writes itself, and
-/// stores the rest again. So any other action that the store adds for everybody would survive <c>mc anonymous set none</c>.
+/// Bucket policies that <c>mc anonymous set</c> can edit. It reads the policy, removes only the actions that it writes itself,
+/// and stores the rest. So any other action that the store adds for everybody would survive <c>mc anonymous set none</c>.
 /// </summary>
 public static class AnonymousPolicy
 {
@@ -53,7 +53,8 @@ public static class AnonymousPolicy
     public static string? AfterEdit(string stored, string edited)
     {
         if (StatementsOf(edited) is not { } statements || !statements.All(IsOfMc)
-            || !RemoveVersions(statements, (version, isAlone) => isAlone && stored.Contains($"\"{version}\"", StringComparison.Ordinal)))
+            || !RemoveVersions(
+                statements, (version, isAlone) => isAlone && stored.Contains($"\"{version}\"", StringComparison.Ordinal)))
             return edited;
 
         // mc drops the last statement if it only tells the location.
@@ -63,7 +64,7 @@ public static class AnonymousPolicy
     /// <summary>Removes the actions on versions that version 0.3.0 added to the Allows of a translated policy.</summary>
     public static void RemoveAddedVersions(JsonArray statements) => RemoveVersions(statements, (_, isAlone) => !isAlone);
 
-    /// <summary>The statements of a policy that a program wrote, without white space and with its version first; else null.</summary>
+    /// <summary>The statements of a policy without white space that has its version first; else null.</summary>
     public static JsonArray? StatementsOf(string text)
     {
         if (!text.StartsWith("{\"Version\":\"", StringComparison.Ordinal))
@@ -105,7 +106,8 @@ public static class AnonymousPolicy
     {
         string[] names = [.. statement!.AsObject().Select(member => member.Key)];
         return names.SequenceEqual(names.Order(StringComparer.Ordinal)) && statement["Action"] is JsonArray
-            && statement["Resource"] is JsonArray && statement["Principal"] is JsonObject principal && principal["AWS"] is JsonArray;
+            && statement["Resource"] is JsonArray
+            && statement["Principal"] is JsonObject principal && principal["AWS"] is JsonArray;
     }
 
     private static bool IsForEverybody(JsonNode statement)
@@ -114,7 +116,8 @@ public static class AnonymousPolicy
     private static bool IsOnlyLocation(JsonNode? statement) => IsText(statement!["Effect"], "Allow") && IsForEverybody(statement)
         && statement["Action"] is JsonArray actions && actions.All(action => IsText(action, Location));
 
-    private static bool IsText(JsonNode? node, string text) => node is JsonValue value && value.TryGetValue(out string? it) && it == text;
+    private static bool IsText(JsonNode? node, string text)
+        => node is JsonValue value && value.TryGetValue(out string? it) && it == text;
 
     private static string[] If(bool holds, params string[] actions) => holds ? actions : [];
 

@@ -21,8 +21,8 @@ public enum CostlyFacts
 public sealed class Policy
 {
     /// <summary>
-    /// A value of <c>aws:PrincipalType</c> that no caller has. A Deny of a bucket policy that names it beside <c>Anonymous</c> also
-    /// limits what the policy's Allows for everybody give to signed requests. It leaves the callers' own permissions alone.
+    /// A value of <c>aws:PrincipalType</c> that no caller has. A Deny of a bucket policy that names it beside <c>Anonymous</c>
+    /// also limits what the Allows for everybody give to signed requests. It leaves the callers' own permissions alone.
     /// </summary>
     public const string PublicType = "Public";
 
@@ -40,8 +40,10 @@ public sealed class Policy
             | (Array.Exists(OfWritten, document.MayAskFor) ? CostlyFacts.Written : CostlyFacts.None);
         _statements = [.. document.Statements.Select(statement => new Statement(
             statement, [.. (statement.Principals?.Items ?? []).Select(item => (item.Name.In(account), principalIds.GetValueOrDefault(item.Name.Text)))]))];
-        _limitsOfPublic = [.. _statements.Where(statement => Kind == PolicyKind.Bucket && statement.Source.Effect == PolicyEffect.Deny
-            && Array.Exists(statement.Source.Conditions, one => one.Key.Name == "aws:principaltype" && one.Values.Contains(PublicType)))];
+        _limitsOfPublic = [.. _statements.Where(statement => Kind == PolicyKind.Bucket
+            && statement.Source.Effect == PolicyEffect.Deny
+            && Array.Exists(statement.Source.Conditions,
+                one => one.Key.Name == "aws:principaltype" && one.Values.Contains(PublicType)))];
     }
 
     /// <summary>What explanations call it: its ARN, or whose inline policy it is.</summary>
@@ -86,7 +88,8 @@ public sealed class Policy
                 answer = new PolicyAnswer(statement.Source, false, reach);
         }
 
-        return _limitsOfPublic.Length > 0 && answer.Reach == Reach.Shared && IsDeniedToPublic(request.Unsigned()) ? default : answer;
+        return _limitsOfPublic.Length > 0 && answer.Reach == Reach.Shared
+            && IsDeniedToPublic(request.Unsigned()) ? default : answer;
     }
 
     /// <summary>What became of each statement, for explanations.</summary>

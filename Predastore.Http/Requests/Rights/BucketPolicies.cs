@@ -62,7 +62,7 @@ internal static class BucketPolicies
         return PolicyPrincipals.Show(text.Span, ids, arns);
     }
 
-    /// <summary>The text to store for one that a client sends: see <see cref="AnonymousPolicy.AfterEdit"/>. Null for none.</summary>
+    /// <summary>The text to store for one that is sent: see <see cref="AnonymousPolicy.AfterEdit"/>. Null for none.</summary>
     public static byte[]? AfterEdit(BucketRow bucket, byte[] sent)
     {
         if (!bucket.Documents.TryGetValue(BucketRules.PolicyDocument, out ByteString? stored))

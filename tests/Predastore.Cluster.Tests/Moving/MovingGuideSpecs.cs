@@ -16,7 +16,7 @@ namespace Predastore.Cluster.Tests.Moving;
 public sealed partial class MovingGuideSpecs(ITestOutputHelper output)
 {
     private const string AnnSecret = "the-secret-of-ann";
-    private static readonly string Page = File.ReadAllText(Path.Combine(Root(), "docs", "moving-from-minio.md"));
+    internal static readonly string Page = File.ReadAllText(Path.Combine(Root(), "docs", "moving-from-minio.md"));
 
     [SkippableFact]
     public async Task Every_command_of_the_guide_should_work()

@@ -104,7 +104,8 @@ public sealed partial class FuzzSpecs
     [Fact]
     public void Repair_should_take_any_stored_text() => Fuzz(
         Inputs(
-            """{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":["s3:*"],"Resource":["arn:aws:s3:::b/a*"],"Principal":"*"}]}""",
+            """{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":["s3:*"],"""
+                + "\"Resource\":[\"arn:aws:s3:::b/a*\"],\"Principal\":\"*\"}]}",
             [.. PolicyGrammar, ",\"Principal\":\"*\"", "\"s3:GetObjectVersion\","]),
         input => (input.Length + UnpackingBytes) * StatementGrowth,
         input =>

@@ -22,7 +22,10 @@ public sealed class MinioPolicySpecs(ITestOutputHelper output)
         ["s3:GetObject", "s3:DeleteObject", "s3:DeleteObjectVersion", "s3:ListBucket", "s3:ListBucketVersions", "s3:PutBucketPolicy", "s3:GetObjectTagging", "s3:Get*", "s3:*", "*", "admin:*"];
 
     private static readonly string[] Resources =
-        ["*", "b", "b*", "b/*", "b/a*", "b/secret/*", "*/*", "*-logs/*", "?b/*", "${aws:username}/*", "b/${aws:userid}/*"];
+    [
+        "*", "b", "b*", "b/*", "b/a*", "b/secret/*", "*/*", "*-logs", "*-logs/*", "?b/*", "${aws:username}/*",
+        "b/${aws:userid}/*",
+    ];
 
     private static readonly string[] Conditions =
     [

@@ -40,7 +40,8 @@ public sealed class MinioRepairSpecs
     [Fact]
     public void Policy_of_a_default_bucket_should_get_the_form_of_mc()
     {
-        string stored = Policy("""{"Effect":"Allow","Principal":"*","Action":["s3:GetObject","s3:ListBucket","s3:GetBucketLocation"],"""
+        string stored = Policy(
+            """{"Effect":"Allow","Principal":"*","Action":["s3:GetObject","s3:ListBucket","s3:GetBucketLocation"],"""
             + "\"Resource\":[\"arn:aws:s3:::b\",\"arn:aws:s3:::b/*\"]}");
 
         Assert.Equal(AnonymousPolicy.Of("b", downloads: true, uploads: false), MinioRepair.OfBucket("b", stored)?.Text);
@@ -51,7 +52,8 @@ public sealed class MinioRepairSpecs
     [InlineData($$"""{"Effect":"Allow","Principal":"*","Action":["s3:GetObjectVersion"],{{Objects}}}""")]
     [InlineData($$"""{"Action":["s3:GetObject","s3:GetObjectVersion"],{{OfMc}},{{Objects}}}""")]
     [InlineData($$"""{"Effect":"Deny","Action":["s3:GetObject"],{{Objects}},"Principal":"*"}""")]
-    public void Bucket_policy_of_somebody_else_should_stay(string statement) => Assert.Null(MinioRepair.OfBucket("b", Policy(statement)));
+    public void Bucket_policy_of_somebody_else_should_stay(string statement)
+        => Assert.Null(MinioRepair.OfBucket("b", Policy(statement)));
 
     [Fact]
     public void Edit_by_mc_should_keep_an_action_that_it_adds()
@@ -89,5 +91,6 @@ public sealed class MinioRepairSpecs
         Assert.Empty(conversion.Losses);
     }
 
-    private static string Policy(params string[] statements) => $$"""{"Version":"2012-10-17","Statement":[{{string.Join(',', statements)}}]}""";
+    private static string Policy(params string[] statements)
+        => $$"""{"Version":"2012-10-17","Statement":[{{string.Join(',', statements)}}]}""";
 }
