@@ -95,7 +95,11 @@ public sealed class AwkwardKeySpecs(ITestOutputHelper output)
         }
 
         // Only MinIO drops the slash.
-        Assert.Equal(source.KeyId == OtherStore.MinioRoot, await here.TextAsync(Plain, "/logs.txt") is not null);
+        await here.PutBucketPolicyAsync(Plain, """
+            {"Statement": [{"Effect": "Allow", "Principal": "*", "Action": ["s3:GetObject", "s3:ListBucket"],
+              "Resource": ["arn:aws:s3:::plain", "arn:aws:s3:::plain/*"]}]}
+            """);
+        Assert.Equal(source.KeyId == OtherStore.MinioRoot ? 200 : 404, (int)await server.StatusOfAsync("/plain//logs.txt"));
 
         Task<string> MoveAsync(params string[] words) => server.AskAsync(["admin", "move", .. words, "--remote", "old"]);
 
