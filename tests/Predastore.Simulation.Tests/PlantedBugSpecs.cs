@@ -49,6 +49,7 @@ public sealed class PlantedBugSpecs(ITestOutputHelper output)
         [nameof(PlantedBug.SettingsNotAwaited)] = 114,
         [nameof(PlantedBug.RollbackNotDetected)] = 7,
         [nameof(PlantedBug.LinkIgnoresLock)] = 6,
+        [nameof(PlantedBug.OwnProtectionForgotten)] = 11,
         [nameof(PlantedBug.LinkedMarkerExpiredEarly)] = 40,
         [nameof(PlantedBug.PendingVersionExpired)] = 3,
     };

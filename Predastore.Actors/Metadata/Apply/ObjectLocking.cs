@@ -36,7 +36,7 @@ internal static class ObjectLocking
         return new Retention { Mode = rule.Mode, UntilMs = until };
     }
 
-    /// <summary>The later date and the stricter mode. One that has ended does not count; if both have, the second stays.</summary>
+    /// <summary>The later date and the stricter mode. One that has ended does not count. If both have: the second.</summary>
     public static Retention? Stronger(Retention? one, Retention? other, long nowMs)
         => !Active(one, nowMs) ? other : !Active(other, nowMs) ? one : new Retention
         {
