@@ -46,6 +46,21 @@ public sealed class OwnershipSpecs : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Multipart_upload_should_end_private_if_public_acls_were_blocked_meanwhile()
+    {
+        const string Block =
+            "<PublicAccessBlockConfiguration><BlockPublicAcls>true</BlockPublicAcls></PublicAccessBlockConfiguration>";
+        string id = (await _door.DoneAsync("POST", "k", "uploads", headers: ("x-amz-acl", "public-read"))).Element("UploadId")!;
+        await _door.DoneAsync("PUT", "k", $"partNumber=1&uploadId={id}", body: "x");
+        await _door.DoneAsync("PUT", query: "publicAccessBlock", body: Block);
+        string part = "<Part><PartNumber>1</PartNumber><ETag>9dd4e461268c8034f5c8564e155c67a6</ETag></Part>";
+        await _door.DoneAsync("POST", "k", $"uploadId={id}", body: $"<CompleteMultipartUpload>{part}</CompleteMultipartUpload>");
+
+        Assert.Equal("x", (await _door.DoneAsync("GET", "k")).Body);
+        Assert.Equal(403, (await _door.AskAsync(null, "GET", "k")).Status);
+    }
+
+    [Fact]
     public async Task Enforced_owner_should_be_refused_for_a_bucket_that_others_may_use()
     {
         await _door.DoneAsync("PUT", query: "acl", headers: ("x-amz-acl", "public-read"));
