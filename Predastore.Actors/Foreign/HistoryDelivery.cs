@@ -69,8 +69,11 @@ internal sealed class HistoryDelivery(ForeignKey key) : KeyDelivery(key)
     // A kill may have come between the write of the current version there and the note of it here.
     private void TakeTop(Slot slot, CopyLabel label)
     {
+        // Whoever has changed a replica may have kept its label, so finding that is no repair.
+        bool rewrites = slot.Copy.Rewrite;
         if (!slot.Ids.Contains(Top!.ForeignId) && (slot.Copy.Position is not { } known || !Stamp.IsBelow(label.Stamp, known)))
             slot.Take(label.Stamp, new ForeignWritten(Top.ForeignId, Top.Etag), Erases(slot));
+        slot.Copy.Rewrite = rewrites;
     }
 
     // Likewise for a marker, which has no label. It needs a row before anything covers it, or it would outlast its deletion here.

@@ -17,10 +17,15 @@ public sealed partial class ForeignStore
         {
             string key = answer.Document?.TextOf("Key") ?? "";
 
-            // MinIO names the encryption only when it takes bytes.
+            // MinIO names the encryption only when it takes bytes, and Garage refuses an empty part.
             if (asksEncryption && !(row.InnerSeal is null ? IsEncrypted(answer) : IsKms(answer)))
-                answer = await WriteAsync(
-                    HttpMethod.Put, name, ForeignRequests.CallOf(name).WithPart(upload, 1), "write a part", cancel);
+            {
+                byte[] part = [0];
+                RemoteCall call = ForeignRequests.CallOf(name).WithPart(upload, 1)
+                    .WithHeader("content-md5", Convert.ToBase64String(MD5.HashData(part)));
+                answer = await WriteAsync(HttpMethod.Put, name, call, "write a part", cancel, new MemoryStream(part), 1);
+            }
+
             return new ForeignTrial(key, IsEncrypted(answer), IsKms(answer));
         }
         finally

@@ -12,21 +12,22 @@ public sealed partial class ForeignTargetSpecs
     {
         _other.State = _other.State with { HasVersions = hasVersions };
         await StartAsync();
-        string[] keys = ["damaged", "fine", "plain", "resized"];
+        string[] keys = ["damaged", "fine", "plain", "replaced", "resized"];
         foreach (string key in keys)
             await _source.PutAsync(key, [key], Encrypted);
         await _source.DrainAsync();
         _other.Of("damaged")[0].Bytes[0]++;
         _other.Of("plain")[0].Row.Attributes.SseS3 = false;
+        _other.Add("replaced", _other.Of("replaced")[0].Row, [1], "other");
         _other.Of("resized")[0].Row.Size++;
 
-        Assert.Equal(keys.Except(["fine"]), (await _source.CompareAsync(isDeep: true)).Select(finding => finding.Key));
+        Assert.Equal(keys.Except(["fine"]), (await _source.CompareAsync(isDeep: true)).Select(one => one.Key).Distinct());
         Assert.Equal(0, (await _source.ViewAsync()).Link.Due);
         await _source.CompareAsync(isDeep: true, repairs: true);
         await _source.DrainAsync();
 
         Assert.Equal(keys, keys.Select(key => System.Text.Encoding.UTF8.GetString(_other.Of(key)[^1].Bytes)));
-        Assert.Equal(7, _other.Calls.Count(call => call == "put"));
+        Assert.Equal(9, _other.Calls.Count(call => call == "put"));
         Assert.Empty(await _source.CompareAsync(isDeep: true));
     }
 

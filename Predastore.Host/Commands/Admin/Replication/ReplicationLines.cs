@@ -11,7 +11,7 @@ internal static class ReplicationLines
     private static readonly Dictionary<string, string> Headings = new()
     {
         ["missing"] = "These versions were missing there, and are sent again",
-        ["behind"] = "These versions had older tags, ACLs or locks there, and are sent again",
+        ["behind"] = "These versions were outdated or wrong there, and are sent again",
         ["changed"] = "These versions differ there. 's3d admin replication verify --repair' repairs what it safely can",
         ["extra"] = "Only the destination has these versions, and they stay",
         ["damaged"] = "The bytes of these versions differ, or one end cannot read them",
