@@ -20,6 +20,7 @@ const SUMMARIES = {
  */
 export function accessCells() {
   const cells = new Map();
+  /** @type {string[]} */
   const waiting = [];
   const page = location.hash;
   let isLoading = false;
@@ -27,6 +28,7 @@ export function accessCells() {
     while (waiting.length > 0 && location.hash === page) {
       const buckets = waiting.splice(0, BUCKETS_A_QUESTION);
       // A failed question leaves "unknown". The dialog asks again, and shows the error.
+      /** @type {Exposure[]} */
       const found = await consoleAsk('exposure', { buckets }).catch(() => []);
       for (const name of buckets) show(cells.get(name), name, found.find(one => one.name === name)?.access ?? 'unknown');
     }
@@ -65,10 +67,8 @@ async function explain(cell, name) {
     el('p', {}, el('strong', {}, SUMMARIES[found.access])),
     found.reasons.map(reason => el('p', {}, reason)),
     found.access !== 'private' && el('p.hint', {}, '“s3d admin public-access list” gives administrators the full report.'),
-  ], {
-    onclose() {
-      show(cell, name, found.access);
-      cell.querySelector('button').focus();
-    },
+  ]).addEventListener('close', () => {
+    show(cell, name, found.access);
+    cell.querySelector('button')?.focus();
   });
 }
