@@ -18,7 +18,30 @@ public sealed record NatsTable(IReadOnlyList<Uri> Servers, string KeyId, string 
     /// <summary>The CA of the brokers; null for the authorities of the system.</summary>
     public string? Ca { get; init; }
 
+    /// <summary>A .creds file, with the JWT and the NKey seed of a user.</summary>
+    public string? CredsFile { get; init; }
+
+    /// <summary>Has the NKey seed of a user.</summary>
+    public string? NKeyFile { get; init; }
+
+    /// <summary>The PEM certificate that the node shows to the brokers; null for none.</summary>
+    public string? ClientCert { get; init; }
+
+    /// <summary>The private key of <see cref="ClientCert"/>.</summary>
+    public string? ClientKey { get; init; }
+
     public bool UsesTls => Servers[0].Scheme == "tls";
+
+    /// <summary>The same with the paths of all files resolved.</summary>
+    internal NatsTable WithPaths(Func<string?, string?> resolve) => this with
+    {
+        SecretFile = resolve(SecretFile),
+        Ca = resolve(Ca),
+        CredsFile = resolve(CredsFile),
+        NKeyFile = resolve(NKeyFile),
+        ClientCert = resolve(ClientCert),
+        ClientKey = resolve(ClientKey),
+    };
 
     internal static NatsTable? Read(TomlSection? nats)
     {
@@ -34,10 +57,22 @@ public sealed record NatsTable(IReadOnlyList<Uri> Servers, string KeyId, string 
             User = nats.OptionalString("user"),
             SecretFile = nats.OptionalString("secret_file"),
             Ca = nats.OptionalString("ca"),
+            CredsFile = nats.OptionalString("creds_file"),
+            NKeyFile = nats.OptionalString("nkey_file"),
+            ClientCert = nats.OptionalString("client_cert"),
+            ClientKey = nats.OptionalString("client_key"),
         };
         nats.Done();
         return table switch
         {
+            { CredsFile: not null } when (table.NKeyFile ?? table.SecretFile ?? table.User) is not null
+                => throw nats.Error("creds_file", "creds_file is a whole login; remove nkey_file, secret_file and user"),
+            { NKeyFile: not null } when (table.SecretFile ?? table.User) is not null
+                => throw nats.Error("nkey_file", "nkey_file is a whole login; remove secret_file and user"),
+            { ClientCert: not null, ClientKey: null } => throw nats.Missing("client_key", "add the private key of client_cert"),
+            { ClientCert: null, ClientKey: not null } => throw nats.Missing("client_cert", "add the certificate of client_key"),
+            { ClientCert: not null, UsesTls: false }
+                => throw nats.Error("client_cert", "client_cert has no effect without TLS; begin url with tls://"),
             { User: not null, SecretFile: null } => throw nats.Missing("secret_file", "add the file with the password of user"),
             { Ca: not null, UsesTls: false } => throw nats.Error("ca", "ca has no effect without TLS; begin url with tls://"),
             _ => table,

@@ -95,7 +95,7 @@ public static class NodeOptionsResolver
             DataBind = file.Cluster.Bind ?? data.Host,
             Tls = file.IsAlone ? null : Tls(file, flags, node),
             Certificate = file.S3.Certificate is { } own ? new CertificateFiles(OfNode(own.Cert)!, OfNode(own.Key)!) : null,
-            Nats = file.Nats is { } nats ? nats with { SecretFile = OfNode(nats.SecretFile), Ca = OfNode(nats.Ca) } : null,
+            Nats = file.Nats?.WithPaths(OfNode),
             MasterKeyFiles = keys,
             Transport = file.Transport,
             PlainReadsPort = file.PlainReadsPort,

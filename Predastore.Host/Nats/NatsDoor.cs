@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
 using NATS.Client.Core;
 using Predastore.Actors.Hosting;
@@ -6,7 +7,6 @@ using Predastore.Actors.Metadata;
 using Predastore.Host.Config;
 using Predastore.Http.Protocol;
 using Predastore.Http.Server;
-using Predastore.Shards;
 
 namespace Predastore.Host.Nats;
 
@@ -17,13 +17,21 @@ namespace Predastore.Host.Nats;
 /// <param name="log">Hears of each connection.</param>
 internal sealed partial class NatsDoor(NatsTable table, InnerDoor door, Uri endpoint, ILogger log)
 {
-    // For each subject. What waits beyond that is dropped, and its client runs into his timeout.
+    // For each subject. Further requests are refused at once.
     private const int AtOnce = 8, WaitingMax = 128;
+
+    private const int LinesInMinuteMax = 10;
 
     // A broker may allow 64 MiB, and each request holds its answer in memory.
     private const int PayloadBytesMax = 8 << 20;
 
     private static readonly TimeSpan Look = TimeSpan.FromSeconds(1), Patience = TimeSpan.FromSeconds(10);
+
+    private static readonly NatsAnswer Busy = NatsAnswer.Refusal(
+        503, "SlowDown", "This node has too many requests, and did not carry this one out. Send it again in a second.");
+
+    // Clients can cause these lines.
+    private readonly LineBudget _lines = new(TimeProvider.System, LinesInMinuteMax);
 
     public Job Job => Job.Loop("connection to NATS", JobEffects.ContactsOthers, RunAsync);
 
@@ -38,7 +46,7 @@ internal sealed partial class NatsDoor(NatsTable table, InnerDoor door, Uri endp
                 await using var connection = new NatsConnection(Options());
                 await ServeAsync(connection, cancel);
             }
-            catch (Exception error) when (error is NatsException or IOException or TimeoutException)
+            catch (Exception error) when (error is NatsException or IOException or TimeoutException or InvalidDataException)
             {
                 throw new ExpectedFault(error.GetBaseException().Message);
             }
@@ -52,7 +60,11 @@ internal sealed partial class NatsDoor(NatsTable table, InnerDoor door, Uri endp
         string? refusal = null;
         connection.ServerError += (_, said) =>
         {
-            refusal = said.Error;
+            // The broker stays connected after a permissions violation, and the other subjects still work.
+            if (said.Kind != NatsServerErrorKind.PermissionsViolation)
+                refusal = said.Error;
+            else if (MayLog())
+                LogDenied(log, SafeText.Line(said.Error), table.Prefix);
             return ValueTask.CompletedTask;
         };
         await connection.ConnectAsync().AsTask().WaitAsync(Patience, cancel);
@@ -65,18 +77,18 @@ internal sealed partial class NatsDoor(NatsTable table, InnerDoor door, Uri endp
                 INatsSub<byte[]> one = await connection.SubscribeCoreAsync<byte[]>(
                     $"{table.Prefix}.{subject}", table.Queue, cancellationToken: CancellationToken.None);
                 subscriptions.Add(one);
-                serving.Add(Parallel.ForEachAsync(
-                    one.Msgs.ReadAllAsync(CancellationToken.None), new ParallelOptions { MaxDegreeOfParallelism = AtOnce },
-                    (message, _) => ReplyAsync(connection, subject, message)));
+                serving.Add(ServeSubjectAsync(connection, subject, one));
             }
 
             LogConnected(log, table.Prefix);
             while (door.IsReady)
             {
                 await Task.Delay(Look, cancel);
-                if (refusal is not null || connection.ConnectionState != NatsConnectionState.Open)
+                if (connection.ConnectionState != NatsConnectionState.Open)
                     throw new IOException(
                         refusal is null ? "the connection to the broker is lost" : $"the broker says: {refusal}");
+                if (Interlocked.Exchange(ref refusal, null) is { } said && MayLog())
+                    LogSaid(log, SafeText.Line(said));
                 if (serving.Find(task => task.IsCompleted) is { } ended)
                     await ended;
             }
@@ -90,16 +102,52 @@ internal sealed partial class NatsDoor(NatsTable table, InnerDoor door, Uri endp
         }
     }
 
-    private async ValueTask ReplyAsync(NatsConnection connection, string subject, NatsMsg<byte[]> message)
+    private async Task ServeSubjectAsync(NatsConnection connection, string subject, INatsSub<byte[]> subscription)
     {
-        using var limit = new CancellationTokenSource(Patience);
-        int payloadMax = Math.Min(connection.ServerInfo?.MaxPayload ?? 1 << 20, PayloadBytesMax);
-        byte[] answer = Bytes(await AnswerAsync(subject, message.Data ?? [], payloadMax, limit.Token));
-        if (answer.Length > payloadMax)
-            answer = Bytes(NatsAnswer.Refusal(413, "EntityTooLarge", "The answer does not fit into max_payload of the broker."));
-        using var sending = new CancellationTokenSource(Patience);
-        if (message.ReplyTo is { Length: > 0 })
-            await message.ReplyAsync(answer, cancellationToken: sending.Token);
+        var waiting = Channel.CreateBounded<NatsMsg<byte[]>>(WaitingMax);
+        Task working = Parallel.ForEachAsync(
+            waiting.Reader.ReadAllAsync(), new ParallelOptions { MaxDegreeOfParallelism = AtOnce }, async (message, _) =>
+            {
+                using var limit = new CancellationTokenSource(Patience);
+                NatsAnswer answer = await AnswerAsync(subject, message.Data ?? [], PayloadMax(connection), limit.Token);
+                await ReplyAsync(connection, subject, message, answer);
+            });
+        try
+        {
+            await foreach (NatsMsg<byte[]> message in subscription.Msgs.ReadAllAsync())
+            {
+                if (!waiting.Writer.TryWrite(message))
+                    await ReplyAsync(connection, subject, message, Busy);
+            }
+        }
+        finally
+        {
+            waiting.Writer.Complete();
+            await working;
+        }
+    }
+
+    private static int PayloadMax(NatsConnection connection)
+        => Math.Min(connection.ServerInfo?.MaxPayload ?? 1 << 20, PayloadBytesMax);
+
+    // Never throws: one request must not end the connection that all share.
+    private async Task ReplyAsync(NatsConnection connection, string subject, NatsMsg<byte[]> message, NatsAnswer answer)
+    {
+        try
+        {
+            byte[] bytes = Bytes(answer);
+            if (bytes.Length > PayloadMax(connection))
+                bytes = Bytes(
+                    NatsAnswer.Refusal(413, "EntityTooLarge", "The answer does not fit into max_payload of the broker."));
+            using var sending = new CancellationTokenSource(Patience);
+            if (message.ReplyTo is { Length: > 0 })
+                await message.ReplyAsync(bytes, cancellationToken: sending.Token);
+        }
+        catch (Exception error)
+        {
+            if (MayLog())
+                LogFailed(log, subject, error);
+        }
 
         static byte[] Bytes(NatsAnswer answer) => JsonSerializer.SerializeToUtf8Bytes(answer, NatsJson.Default.NatsAnswer);
     }
@@ -126,24 +174,50 @@ internal sealed partial class NatsDoor(NatsTable table, InnerDoor door, Uri endp
             return NatsAnswer.Refusal(
                 503, "ServiceUnavailable", $"The request did not end, and may have been carried out: {error.Message}");
         }
+        catch (Exception error)
+        {
+            if (MayLog())
+                LogFailed(log, subject, error);
+            return NatsAnswer.Refusal(
+                500, "InternalError", "The request failed, and may have been carried out. See the node's log.");
+        }
     }
 
-    // Reads the secret anew for each connection, so that it can change while the node runs.
-    private NatsOpts Options()
+    private bool MayLog()
     {
-        string? secret = table.SecretFile is { } path ? TextFile.Read(path).Trim() : null;
-        return new NatsOpts
-        {
-            Name = Events.TargetAccess.ClientName,
-            Url = string.Join(',', table.Servers.Select(server => server.GetLeftPart(UriPartial.Authority))),
-            AuthOpts = table.User is null
-                ? new NatsAuthOpts { Token = secret }
-                : new NatsAuthOpts { Username = table.User, Password = secret },
-            TlsOpts = table.UsesTls ? new NatsTlsOpts { Mode = TlsMode.Require, CaFile = table.Ca } : NatsTlsOpts.Default,
-            SubPendingChannelCapacity = WaitingMax,
-            SubPendingChannelFullMode = System.Threading.Channels.BoundedChannelFullMode.DropWrite,
-        };
+        bool taken = _lines.TryTake(out int left);
+        if (taken && left > 0)
+            LogLeftOut(log, left);
+        return taken;
     }
+
+    private NatsOpts Options() => new()
+    {
+        Name = Events.TargetAccess.ClientName,
+        Url = string.Join(',', table.Servers.Select(server => server.GetLeftPart(UriPartial.Authority))),
+        AuthOpts = NatsLogin.Auth(table),
+        TlsOpts = NatsLogin.Tls(table),
+
+        // In this mode the library subscribes to an inbox only for its first request, and the node sends none.
+        RequestReplyMode = NatsRequestReplyMode.SharedInbox,
+
+        // The library drops nothing. Its queue is emptied at once, into that of the subject or with a refusal.
+        SubPendingChannelCapacity = AtOnce,
+        SubPendingChannelFullMode = BoundedChannelFullMode.Wait,
+    };
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "The NATS broker says: {Said}. The node stays connected. "
+        + "Its user needs the permissions to subscribe to {Prefix}.* and to publish to the reply subjects of the clients")]
+    private static partial void LogDenied(ILogger log, string said, string prefix);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "The NATS broker says: {Said}")]
+    private static partial void LogSaid(ILogger log, string said);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "A request from NATS to {Subject} failed")]
+    private static partial void LogFailed(ILogger log, string subject, Exception error);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "{Count} more warnings about NATS were left out of the log")]
+    private static partial void LogLeftOut(ILogger log, int count);
 
     [LoggerMessage(Level = LogLevel.Information, Message = "This node answers requests from NATS on the subjects {Prefix}.*")]
     private static partial void LogConnected(ILogger log, string prefix);

@@ -107,6 +107,8 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
         node.Reports.ServeTraffic(traffic.Report);
         try
         {
+            if (options.Nats is { } nats)
+                NatsLogin.Check(nats);
             running.OpenLogs();
             running._door = await S3Endpoint.StartAsync(
                 new S3EndpointOptions
