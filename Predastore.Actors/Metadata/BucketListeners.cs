@@ -53,6 +53,8 @@ public sealed class BucketListeners(TimeProvider time)
                 {
                     told.MinioForm = true;
                     EventRows.Describe(told, bucket, row);
+                    if (HidesMetadata(bucket, row))
+                        told.Headers.Clear();
                 }
 
                 listener.Bytes += told.CalculateSize();
@@ -72,6 +74,11 @@ public sealed class BucketListeners(TimeProvider time)
                 listener.Waiting.HasGap = true;
         }
     }
+
+    // HEAD needs the client's key for the one, and may need the consent of another account for the other. An event shows neither.
+    private static bool HidesMetadata(BucketRow bucket, VersionRow row)
+        => row.InnerSeal?.Kind == InnerSealKind.InnerSealCustomer
+            || (row.Owner.Length > 0 && row.Owner != bucket.Owner && bucket.Documents.ContainsKey("ownershipControls"));
 
     private void Expire()
     {

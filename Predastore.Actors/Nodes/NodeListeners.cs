@@ -10,12 +10,16 @@ namespace Predastore.Actors.Nodes;
 /// </summary>
 public sealed class NodeListeners
 {
+    /// <summary>The most listeners without a key, in the whole cluster.</summary>
+    public const int AnonymousMax = BucketListeners.ListenersMax / 4;
+
     private const int QuestionBytesMax = 16 << 10;
 
     private static readonly TimeSpan PauseBusy = TimeSpan.FromMilliseconds(25), PauseQuiet = TimeSpan.FromMilliseconds(200);
 
     private readonly NodePeers _peers;
     private readonly IReadOnlyCollection<uint> _replicas;
+    private int _anonymous;
 
     internal NodeListeners(NodePeers peers, IReadOnlyCollection<uint> replicas)
     {
@@ -29,11 +33,13 @@ public sealed class NodeListeners
     /// <summary>Yields the events of each round, also if there are none. No change is missed after the first round.</summary>
     /// <exception cref="StoreException">Changes would be missing, or there are too many listeners.</exception>
     public async IAsyncEnumerable<IReadOnlyList<EventRow>> ListenAsync(
-        ulong bucketId, NotificationRule rule, [EnumeratorCancellation] CancellationToken cancel)
+        ulong bucketId, NotificationRule rule, bool isAnonymous, [EnumeratorCancellation] CancellationToken cancel)
     {
         var question = new ListenQuestion { Id = (ulong)Random.Shared.NextInt64(), BucketId = bucketId, Rule = rule };
         uint teller = _replicas.OrderBy(node => node != _peers.Self).ThenBy(node => !_peers.Topology.IsUsable(node)).First();
         bool wantsReads = EventNames.Covers(rule, EventNames.Get) || EventNames.Covers(rule, EventNames.Head);
+        if (isAnonymous)
+            AdmitAnonymous();
         try
         {
             for (bool isFirst = true; ; isFirst = false)
@@ -51,6 +57,8 @@ public sealed class NodeListeners
         }
         finally
         {
+            if (isAnonymous)
+                Interlocked.Decrement(ref _anonymous);
             question.End = true;
             await AskAsync(CancellationToken.None).ConfigureAwait(false);
         }
@@ -64,5 +72,17 @@ public sealed class NodeListeners
                     ? Task.FromResult<ListenAnswer?>(Local.Answer(own))
                     : _peers.AskAsync(node, QuestionKinds.Listen, own.ToByteArray(), ListenAnswer.Parser, limit);
             }));
+    }
+
+    // A listener takes a slot on every node, so each node admits only its share.
+    private void AdmitAnonymous()
+    {
+        if (Interlocked.Increment(ref _anonymous) <= Math.Max(1, AnonymousMax / _peers.All.Count()))
+            return;
+        Interlocked.Decrement(ref _anonymous);
+        throw new StoreException(StoreFailure.Busy, "This node has its share of anonymous listeners.")
+        {
+            Advice = "There are too many anonymous listeners. Sign the request, or try again later.",
+        };
     }
 }

@@ -12,7 +12,7 @@ internal static class RequestSigner
 {
     private const string SignedHeaders = "host;x-amz-content-sha256;x-amz-date";
 
-    /// <summary>Adds the headers of a signed request. The URI has no query, and a path that needs no escaping.</summary>
+    /// <summary>Adds the headers of a signed request. The path needs no escaping, and a query is sorted and escaped.</summary>
     public static void Sign(HttpRequestMessage request, string accessKeyId, string secret, string region, DateTimeOffset now, ReadOnlySpan<byte> body = default)
     {
         string bodySha256 = Convert.ToHexStringLower(SHA256.HashData(body));
@@ -20,7 +20,8 @@ internal static class RequestSigner
         string time = now.UtcDateTime.ToString("yyyyMMdd'T'HHmmss'Z'", CultureInfo.InvariantCulture);
         string host = uri.Authority;
         string canonical =
-            $"{request.Method.Method}\n{uri.AbsolutePath}\n\nhost:{host}\nx-amz-content-sha256:{bodySha256}\nx-amz-date:{time}\n\n{SignedHeaders}\n{bodySha256}";
+            $"{request.Method.Method}\n{uri.AbsolutePath}\n{uri.Query.TrimStart('?')}\n"
+            + $"host:{host}\nx-amz-content-sha256:{bodySha256}\nx-amz-date:{time}\n\n{SignedHeaders}\n{bodySha256}";
         string scope = $"{time[..8]}/{region}/s3/aws4_request";
         string toSign = $"AWS4-HMAC-SHA256\n{time}\n{scope}\n{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(canonical)))}";
 

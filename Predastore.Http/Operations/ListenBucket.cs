@@ -6,7 +6,6 @@ using Predastore.Actors.Metadata;
 using Predastore.Actors.Nodes;
 using Predastore.Http.Protocol;
 using Predastore.Http.Requests;
-using Predastore.Http.Requests.Rights;
 
 namespace Predastore.Http.Operations;
 
@@ -35,7 +34,8 @@ internal static class ListenBucket
         using var end = CancellationTokenSource.CreateLinkedTokenSource(request.Cancel, request.Gate.Closing);
         try
         {
-            await SendAsync(request, bucket, listeners.ListenAsync(bucket.Id, rule, end.Token), ping, end.Token);
+            bool isAnonymous = request.Auth.Key is null;
+            await SendAsync(request, bucket, listeners.ListenAsync(bucket.Id, rule, isAnonymous, end.Token), ping, end.Token);
         }
         catch (OperationCanceledException) when (end.IsCancellationRequested)
         {
@@ -77,7 +77,7 @@ internal static class ListenBucket
                 decidedAt = Stopwatch.GetTimestamp();
             }
 
-            EventRow[] shown = [.. events.Select(told => Shown(request, bucket, told)).OfType<EventRow>()];
+            EventRow[] shown = [.. events.Select(new ListenerView(request, bucket).Show).OfType<EventRow>()];
             if (shown.Length == 0 && sentAt is { } at && Stopwatch.GetElapsedTime(at) < ping)
                 continue;
             if (sentAt is null)
@@ -89,19 +89,6 @@ internal static class ListenBucket
             await request.Response.BodyWriter.FlushAsync(cancel);
             sentAt = Stopwatch.GetTimestamp();
         }
-    }
-
-    // An event shows no key that a policy hides from listings, and no metadata to somebody who may not read the object.
-    private static EventRow? Shown(S3Request request, BucketRow bucket, EventRow told)
-    {
-        var on = new Subject(bucket, told.Key);
-        if (Access.IsDenied(request, on, "s3:ListBucket"))
-            return null;
-        if (!Access.AsksFor(request, bucket, Policies.CostlyFacts.StoredTags) && Access.May(request, on, "s3:GetObject"))
-            return told;
-        EventRow bare = told.Clone();
-        bare.Headers.Clear();
-        return bare;
     }
 
     private static NotificationRule RuleOf(S3Request request)
