@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Http;
 using Predastore.Actors.Metadata;
+using Predastore.Http.Auth;
 using Predastore.Http.Protocol;
 using Predastore.Http.Requests;
 
@@ -15,7 +16,6 @@ internal sealed class MinioPaths(Gate gate, Func<bool> isReady)
 
     private const string Bucket = "minio";
 
-    // A health check must not wait for the metadata.
     private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(500);
 
     /// <summary>True if a request has one of these paths.</summary>
@@ -24,26 +24,33 @@ internal sealed class MinioPaths(Gate gate, Func<bool> isReady)
             || name.Key.StartsWith("admin/v", StringComparison.Ordinal));
 
     /// <summary>False if such a request is about the bucket <c>minio</c>.</summary>
-    public async Task<bool> IsMeantAsync(HttpRequest request, ResourceName name)
+    public async Task<bool> IsMeantAsync(HttpRequest request, RawTarget target, ResourceName name)
     {
+        // Probes and mc never presign. Requests over NATS are all presigned, so they end here too.
+        if (target.Has("X-Amz-Signature") || target.Has(SigV2.AccessKeyId))
+            return false;
         bool isHealth = name.Key.StartsWith("health/", StringComparison.Ordinal);
         if (isHealth && !HttpMethods.IsGet(request.Method) && !HttpMethods.IsHead(request.Method))
             return false;
-        if (!isHealth && request.Headers.UserAgent.ToString().Contains("madmin", StringComparison.Ordinal))
+
+        // Nothing that users store may change the response to a probe. A proxy may add an Authorization header of its own.
+        if (isHealth && !request.Headers.Authorization.ToString().StartsWith("AWS", StringComparison.Ordinal))
+            return true;
+        if (request.Headers.UserAgent.ToString().Contains("madmin", StringComparison.Ordinal))
             return true;
         if (!isReady())
-            return isHealth;
+            return false;
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(request.HttpContext.RequestAborted);
         limit.CancelAfter(Patience);
         try
         {
             QueryResult found = await gate.Store.QueryAsync(
-                new Query { GetVersion = new GetVersion { Bucket = Bucket, Key = name.Key } }, limit.Token);
-            return isHealth ? found.Code != ResultCode.ResultOk : found.Code == ResultCode.ResultNoSuchBucket;
+                new Query { GetBucket = new GetBucket { Name = Bucket } }, limit.Token);
+            return found.Code == ResultCode.ResultNoSuchBucket;
         }
         catch (Exception error) when (error is StoreException or OperationCanceledException)
         {
-            return isHealth;
+            return false;
         }
     }
 }

@@ -43,9 +43,20 @@ internal sealed record AuditedCall(string Action, bool Changes, string? Target)
         }
     }
 
-    /// <summary>A call of <c>mc admin</c>. Its secrets are in its body, and never in its query.</summary>
-    public static AuditedCall OfMc(string call, bool changes, Protocol.RawTarget target) => new(
-        "mc admin " + Cut(call), changes, TargetOf(target.Parameters.Select(one => (one.Name == "accessKey" ? "AccessKeyId" : one.Name, one.Value))));
+    /// <summary>A call of <c>mc admin</c>, with its parameters by MinIO's names. Those that name nothing are left out.</summary>
+    public static AuditedCall OfMc(string call, bool changes, IEnumerable<(string Name, string Value)> parameters)
+    {
+        bool isGroup = parameters.Contains(("isGroup", "true"));
+        return new("mc admin " + Cut(call), changes, TargetOf(parameters.Distinct().Select(one => (one.Name switch
+        {
+            "accessKey" => "AccessKeyId",
+            "userOrGroup" => isGroup ? "GroupName" : "UserName",
+            "user" or "targetUser" => "UserName",
+            "group" => "GroupName",
+            "policies" or "policyName" => "PolicyName",
+            _ => one.Name,
+        }, one.Value))));
+    }
 
     private static IEnumerable<(string Name, string Value)> Members(JsonElement element) => element.EnumerateObject().SelectMany(member => member.Value.ValueKind switch
     {

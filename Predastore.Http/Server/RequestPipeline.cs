@@ -94,7 +94,7 @@ internal sealed class RequestPipeline
             // In virtual-host style the whole path is a key.
             if (raw.StartsWith(InternalPrefix, StringComparison.Ordinal) && !name.VirtualHost)
                 await InternalAsync(http, raw);
-            else if (MinioPaths.Fit(name) && await _minio.IsMeantAsync(http.Request, name))
+            else if (MinioPaths.Fit(name) && await _minio.IsMeantAsync(http.Request, target, name))
                 await MinioAsync(http, target);
             else if (IdentityDoor.IsFor(http.Request, target, name))
             {

@@ -50,6 +50,13 @@ internal sealed record McCall(RawTarget Target, JsonElement Body)
     public string Parameter(string name)
         => Target[name] is { Length: > 0 } value ? value : throw IamError.Invalid($"The call needs the parameter {name}.");
 
+    /// <summary>The users, groups, policies and keys that the body names. It may have secrets besides.</summary>
+    public IEnumerable<(string Name, string Value)> Names() => Body.EnumerateObject()
+        .Where(member => member.Name is "user" or "targetUser" or "group" or "policies" or "accessKey")
+        .Select(member => (member.Name, member.Value.ValueKind == JsonValueKind.Array
+            ? string.Join(',', member.Value.EnumerateArray())
+            : member.Value.ToString()));
+
     /// <summary>A member of the body; null if it is missing or null.</summary>
     public JsonElement? Member(string name)
         => Body.TryGetProperty(name, out JsonElement value) && value.ValueKind != JsonValueKind.Null ? value : null;

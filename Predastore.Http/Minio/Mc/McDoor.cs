@@ -35,7 +35,8 @@ internal sealed class McDoor(Gate gate, Func<CancellationToken, Task<ClusterStat
         string name = target.Path.Split('/', 5).ElementAtOrDefault(4) ?? "";
         string id = http.Response.Headers["x-amz-request-id"].ToString();
         CancellationToken cancel = http.RequestAborted;
-        RequestRecord.Of(http)?.Call = AuditedCall.OfMc(name, changes: !HttpMethods.IsGet(http.Request.Method), target);
+        List<(string Name, string Value)> named = [];
+        Audit(target.Parameters.Select(one => (one.Name, one.Value)));
         try
         {
             await ready(cancel);
@@ -45,12 +46,15 @@ internal sealed class McDoor(Gate gate, Func<CancellationToken, Task<ClusterStat
             byte[] body = await AdminDoor.ReadBodyAsync(http.Request, auth);
             AccessKey key = auth.Key!;
             McCall asked = McCall.Of(target, action.IsBodySealed ? await McCipher.OpenAsync(key.Secret, body, cancel) : body);
+            Audit(asked.Names());
             var caller = new IamCaller(
                 key.Principal, key.Account.Id, AuditRow.Administrator(key.Id), GeneralFacts.AddressOf(http) ?? "",
             id, new RequestKeys())
             { Key = key };
             object?[] result = await _api.RunAsync(
                 caller, action.Action, NoParameters, async call => [await action.Run(call, asked)], cancel);
+            if (name == "add-service-account" && result is [JsonNode made])
+                Audit([("accessKey", $"{made["credentials"]?["accessKey"]}")]);
             byte[] json = result is [JsonNode answer] ? Encoding.UTF8.GetBytes(answer.ToJsonString()) : [];
             await WriteAsync(http, action.Status, action.IsAnswerSealed ? McCipher.Seal(key.Secret, json) : json);
         }
@@ -60,6 +64,12 @@ internal sealed class McDoor(Gate gate, Func<CancellationToken, Task<ClusterStat
             var document =
                 new JsonObject { ["Code"] = refusal.Code, ["Message"] = refusal.Message.TrimEnd('.'), ["RequestId"] = id };
             await WriteAsync(http, refusal.Status, Encoding.UTF8.GetBytes(document.ToJsonString()));
+        }
+
+        void Audit(IEnumerable<(string Name, string Value)> more)
+        {
+            named.AddRange(more);
+            RequestRecord.Of(http)?.Call = AuditedCall.OfMc(name, changes: !HttpMethods.IsGet(http.Request.Method), named);
         }
     }
 

@@ -66,7 +66,9 @@ internal static class McKeys
 
     private static async Task<JsonNode?> RemoveAsync(IamCall call, McCall asked)
     {
-        call.Delete((await FindAsync(call, asked.Parameter("accessKey"))).Key);
+        (IdentityRow key, IdentityRow owner) = await FindAsync(call, asked.Parameter("accessKey"));
+        call.RequireNothing($"access key {key.Id} of {owner.Name}");
+        call.Delete(key);
         return null;
     }
 

@@ -124,7 +124,7 @@ internal static class McPolicies
         // mc takes this code for a success, so that a job can run again.
         if (changed.Count == 0)
             throw new IamError("XMinioAdminPolicyChangeAlreadyApplied", 400, "The policy change is already in effect.");
-        call.Put(holder);
+        Put(call, holder, changed.Select(name => $"{name}"));
         return new JsonObject
         {
             [attaches ? "policiesAttached" : "policiesDetached"] = changed,
@@ -138,10 +138,20 @@ internal static class McPolicies
         IdentityRow holder = await (
             asked.Target["isGroup"] == "true" ? McUsers.FindGroupAsync(call, name) : McUsers.FindAsync(call, name));
         holder.Policies.Clear();
-        foreach (string policy in (asked.Target["policyName"] ?? "").Split(',', StringSplitOptions.RemoveEmptyEntries).Distinct())
+        string[] policies = [.. (asked.Target["policyName"] ?? "").Split(',', StringSplitOptions.RemoveEmptyEntries).Distinct()];
+        foreach (string policy in policies)
             await AttachAsync(call, holder, policy);
-        call.Put(holder);
+        Put(call, holder, policies);
         return null;
+    }
+
+    // The audit row names the holder and the policies.
+    private static void Put(IamCall call, IdentityRow holder, IEnumerable<string> policies)
+    {
+        string kind = holder.Kind == IdentityType.IdentityGroup ? "group" : "user";
+        call.RequireNothing(
+            $"{kind} {holder.Name}, {string.Join(", ", policies.Select(name => $"policy {name}").DefaultIfEmpty("no policy"))}");
+        call.Put(holder);
     }
 
     // Returns false if he has it already.

@@ -1,0 +1,35 @@
+using Predastore.Http.Tests.Door;
+using Predastore.Http.Tests.Wire;
+
+namespace Predastore.Http.Tests.Minio;
+
+/// <summary>MinIO's health checks and admin calls beside a bucket with the name <c>minio</c>.</summary>
+public sealed class MinioPathsSpecs : DoorSpecs
+{
+    [Theory]
+    [InlineData("live")]
+    [InlineData("ready")]
+    [InlineData("cluster")]
+    [InlineData("cluster/read")]
+    public async Task Unsigned_probe_should_get_the_health_and_a_signed_request_the_object(string check)
+    {
+        S3Call get = _door.Call("GET", $"/minio/health/{check}");
+        Assert.Equal(200, (await get.SendAsync()).Status);
+        await _s3.PutBucketAsync("minio");
+        Assert.Equal("NoSuchKey", (await get.SendAsync()).Code);
+        Assert.Equal(200, (await (get with { Method = "PUT", Body = "mine"u8.ToArray() }).SendAsync()).Status);
+
+        RawAnswer probe = await (get with { Key = null }).SendAsync();
+        Assert.Equal((200, ""), (probe.Status, probe.Body));
+        Assert.Equal(200, (await (get with { Key = null, Method = "HEAD" }).SendAsync()).Status);
+        Assert.Equal("mine", (await get.SendAsync()).Body);
+        Assert.Equal("mine", (await (get with { Proof = Proof.Query }).SendAsync()).Body);
+    }
+
+    [Theory]
+    [InlineData("health/live")]
+    [InlineData("admin/v3/info")]
+    public async Task Presigned_request_should_always_mean_an_object(string key)
+        => Assert.Equal(
+            "NoSuchBucket", (await (_door.Call("GET", $"/minio/{key}") with { Proof = Proof.Query }).SendAsync()).Code);
+}
