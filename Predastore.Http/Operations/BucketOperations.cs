@@ -1,6 +1,8 @@
 using Microsoft.AspNetCore.Http;
 using Predastore.Actors.Metadata;
+using Predastore.Http.Protocol;
 using Predastore.Http.Requests;
+using Predastore.Http.Routing;
 
 namespace Predastore.Http.Operations;
 
@@ -22,9 +24,17 @@ internal static class DeleteBucket
     public static async Task RunAsync(S3Request request)
     {
         BucketRow bucket = await request.BucketAsync();
+        bool isForced = RequestHeaders.IsOn(request.Headers, RequestHeaders.ForceDelete);
         CommandResult result = await request.Store.ExecuteAsync(
             new Command { DeleteBucket = new Predastore.Actors.Metadata.DeleteBucket { Name = bucket.Name, BucketId = bucket.Id } },
             request.Cancel);
+        if (isForced && result.Code == ResultCode.ResultBucketNotEmpty)
+        {
+            throw S3Error.BucketNotEmpty.Because(
+                $"The bucket is not empty, and {RequestHeaders.ForceDelete} does not empty a bucket here. "
+                + "Delete all its versions first, as 'mc rb --force' does.");
+        }
+
         StoreResults.Require(result.Code);
         await request.Empty(StatusCodes.Status204NoContent);
     }

@@ -5,6 +5,7 @@ using Predastore.Http.Policies;
 using Predastore.Http.Protocol;
 using Predastore.Http.Requests;
 using Predastore.Http.Requests.Rights;
+using Predastore.Http.Routing;
 using Predastore.Http.Settings;
 
 namespace Predastore.Http.Operations;
@@ -13,6 +14,7 @@ namespace Predastore.Http.Operations;
 internal static class CreateBucket
 {
     private const int DocumentBytesMax = 64 << 10;
+    private const string LockHeader = "x-amz-bucket-object-lock-enabled";
 
     /// <summary>Where making one's own bucket again is no error, as in AWS.</summary>
     private const string ForgivingRegion = "us-east-1";
@@ -24,6 +26,8 @@ internal static class CreateBucket
             Access.Require(request, planned, written: new Written { BucketTags = [] });
         if (!ResourceName.IsValidBucket(request.Bucket) || ReservedBuckets.Has(request.Bucket))
             throw new S3Exception(S3Error.InvalidBucketName);
+        bool mayExist = RequestHeaders.IsOn(request.Headers, RequestHeaders.ForceCreate)
+            || request.Gate.Region == ForgivingRegion;
         WantedAccess access = AccessHeaders.Read(request);
         ObjectOwnership ownership = ReadKind(request);
         if (ownership == ObjectOwnership.BucketOwnerEnforced && !OwnershipControls.IsPrivate(AccessLists.Of(new BucketRow { Owner = request.CallerId, Acl = access.Canned, Grants = access.Grants }), request.CallerId))
@@ -45,10 +49,16 @@ internal static class CreateBucket
         if (atOnce && ownership != ObjectOwnership.None)
             create.Documents.Add(BucketSettings.Ownership.Document, ByteString.CopyFrom(RightsDocuments.BytesOf(ownership)));
         CommandResult result = await request.Store.ExecuteAsync(new Command { CreateBucket = create }, request.Cancel);
-        if (result.Code != ResultCode.ResultBucketOwnedByYou || request.Gate.Region != ForgivingRegion)
+        if (result.Code != ResultCode.ResultBucketOwnedByYou || !mayExist)
+        {
             StoreResults.Require(result.Code);
+        }
         else
+        {
+            RequireSameKind(request, result.Bucket, location is null ? null : create.Region);
             RequireSame(request, result.Bucket, access, tags, atOnce ? ownership : ObjectOwnership.None);
+        }
+
         if (result.Code == ResultCode.ResultOk && tags.Count > 0 && !atOnce)
             await SettingOperations.ExecuteAsync(request, result.Bucket, new UpdateBucket { SetTags = true, Tags = { tags } });
         request.Response.Headers.Location = "/" + request.Bucket;
@@ -60,6 +70,8 @@ internal static class CreateBucket
     {
         if (request.Header("x-amz-bucket-namespace") is not (null or "global"))
             throw S3Error.NotImplemented.Because("Buckets in a namespace of an account are not implemented.");
+        if (request.Header(LockHeader) is { } locking && !bool.TryParse(locking, out _))
+            throw S3Error.InvalidArgument.With("ArgumentName", LockHeader, $"{LockHeader} must be true or false.");
         if (request.Header("x-amz-object-ownership") is not { } ownership)
             return ObjectOwnership.None;
         return RightsDocuments.ParseOwnership(ownership) ?? throw S3Error.InvalidArgument.With("ArgumentName", "x-amz-object-ownership", $"Invalid x-amz-object-ownership header: {ownership}");
@@ -78,6 +90,15 @@ internal static class CreateBucket
             throw S3Error.IllegalLocationConstraint.Because($"The {location} location constraint is incompatible for the region specific endpoint this request was sent to. "
                 + $"Name {request.Gate.Region}, or no region.");
         return (root["Tags"] is { } tags ? Tagging.Read(tags, Tagging.BucketTagsMax) : [], location);
+    }
+
+    private static void RequireSameKind(S3Request request, BucketRow bucket, string? region)
+    {
+        if (request.Header(LockHeader) is not null && Access.AsksForLock(request) != bucket.ObjectLock)
+            throw S3Error.BucketAlreadyExists.Because(
+                $"You own the bucket, and it has {(bucket.ObjectLock ? "" : "no ")}Object Lock.");
+        if (region is not null && region != bucket.Region)
+            throw S3Error.BucketAlreadyExists.Because($"You own the bucket, and it is in the region {bucket.Region}.");
     }
 
     private static void RequireSame(S3Request request, BucketRow bucket, WantedAccess access, List<Pair> tags, ObjectOwnership ownership)

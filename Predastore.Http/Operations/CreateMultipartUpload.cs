@@ -25,6 +25,9 @@ internal static class CreateMultipartUpload
         };
         upload.Tags.AddRange(described.Tags);
         SetChecksum(request, upload);
+
+        // MinIO's SDKs send the conditions of a large upload with this request.
+        await PutObject.RefuseEarlyAsync(request, ObjectHeaders.WriteConditions(request));
         using OpenSeal? seal = await Seals.NewAsync(request, bucket);
         upload.InnerSeal = seal?.Row;
         CommandResult result = await request.Store.ExecuteAsync(

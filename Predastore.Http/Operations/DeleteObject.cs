@@ -4,6 +4,7 @@ using Predastore.Actors.Metadata;
 using Predastore.Http.Protocol;
 using Predastore.Http.Requests;
 using Predastore.Http.Requests.Rights;
+using Predastore.Http.Routing;
 
 namespace Predastore.Http.Operations;
 
@@ -17,7 +18,9 @@ internal static class DeleteObject
     {
         // A malformed version id is refused before a missing bucket.
         _ = request.VersionId;
-        if (!await request.Gate.QuickWrites.TryDeleteAsync(request, DeleteAsync))
+        if (RequestHeaders.IsOn(request.Headers, RequestHeaders.ForceDelete))
+            await ForceDelete.RunAsync(request);
+        else if (!await request.Gate.QuickWrites.TryDeleteAsync(request, DeleteAsync))
             await DeleteAsync(request, await request.Gate.QuickWrites.AskAsync(request));
     }
 
@@ -64,7 +67,8 @@ internal static class DeleteObject
             request.Response.Headers["x-amz-version-id"] = version;
     }
 
-    private static Preconditions? Conditions(S3Request request)
+    /// <summary>The conditions in the headers; null for none.</summary>
+    public static Preconditions? Conditions(S3Request request)
     {
         string? match = request.Header("If-Match");
         string? size = request.Header("x-amz-if-match-size");

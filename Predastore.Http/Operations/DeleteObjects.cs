@@ -43,28 +43,9 @@ internal static class DeleteObjects
         if (request.Gate.Rules.Of(bucket).Policy is null && judged.TrueForAll(one => one.Refusal == S3Error.AccessDenied))
             throw new S3Exception(S3Error.AccessDenied);
         var outcomes = new List<(DeleteItem Item, DeleteResult Result)>(items.Count);
-        foreach ((bool bypass, List<DeleteItem> batch) in judged.Where(one => one.Refusal is null).GroupBy(one => one.Bypass, one => one.Item)
-            .SelectMany(group => Cut(group).Select(batch => (group.Key, batch))))
-        {
-            var delete = new DeleteVersions
-            {
-                Bucket = bucket.Name,
-                BucketId = bucket.Id,
-                Origin = EventOrigins.IfWanted(request),
-                Owner = NewObjects.WriterOf(request, bucket),
-                BypassGovernance = bypass,
-            };
-            delete.Items.AddRange(batch);
-            CommandResult result = await request.Store.ExecuteAsync(new Command { DeleteVersions = delete }, request.Cancel);
-            StoreResults.Require(result.Code, result.Message);
-            outcomes.AddRange(batch.Zip(result.Deletes));
-        }
-
-        request.Deletions =
-        [
-            .. outcomes.Select(one => new Deletion(one.Item.Key, NullIfEmpty(one.Item.VersionId), one.Result.Code == ResultCode.ResultOk ? null : StoreResults.ErrorOf(one.Result.Code).Error)),
-            .. judged.Where(one => one.Refusal is not null).Select(one => new Deletion(one.Item.Key, NullIfEmpty(one.Item.VersionId), one.Refusal)),
-        ];
+        foreach (var group in judged.Where(one => one.Refusal is null).GroupBy(one => one.Bypass, one => one.Item))
+            outcomes.AddRange(await ExecuteAsync(request, bucket, group, bypass: group.Key));
+        Note(request, judged.Where(one => one.Refusal is not null).Select(one => (one.Item, one.Refusal)));
 
         // Clients look for their own spelling of each key in the response.
         foreach (DeleteItem item in items)
@@ -84,7 +65,37 @@ internal static class DeleteObjects
         });
     }
 
-    private static string? NullIfEmpty(string text) => text.Length > 0 ? text : null;
+    /// <summary>Deletes authorised items in their order. The logs get each outcome, even if a later command fails.</summary>
+    public static async Task<List<(DeleteItem Item, DeleteResult Result)>> ExecuteAsync(
+        S3Request request, BucketRow bucket, IEnumerable<DeleteItem> items, bool bypass)
+    {
+        List<(DeleteItem Item, DeleteResult Result)> outcomes = [];
+        foreach (List<DeleteItem> batch in Cut(items).DefaultIfEmpty([]))
+        {
+            var delete = new DeleteVersions
+            {
+                Bucket = bucket.Name,
+                BucketId = bucket.Id,
+                Origin = EventOrigins.IfWanted(request),
+                Owner = NewObjects.WriterOf(request, bucket),
+                BypassGovernance = bypass,
+            };
+            delete.Items.AddRange(batch);
+            CommandResult result = await request.Store.ExecuteAsync(new Command { DeleteVersions = delete }, request.Cancel);
+            StoreResults.Require(result.Code, result.Message);
+            outcomes.AddRange(batch.Zip(result.Deletes));
+            Note(request, batch.Zip(
+                result.Deletes.Select(one => one.Code == ResultCode.ResultOk ? null : StoreResults.ErrorOf(one.Code).Error)));
+        }
+
+        return outcomes;
+    }
+
+    private static void Note(S3Request request, IEnumerable<(DeleteItem Item, S3Error? Error)> outcomes) => request.Deletions =
+    [
+        .. request.Deletions,
+        .. outcomes.Select(one => new Deletion(one.Item.Key, one.Item.VersionId is "" ? null : one.Item.VersionId, one.Error)),
+    ];
 
     private static DeleteItem Read(XmlNode node)
     {

@@ -38,6 +38,8 @@ internal static class FormHeaders
         var meant = new HeaderDictionary();
         foreach (string field in fields.Names)
         {
+            if (field.StartsWith(RequestHeaders.MinioPrefix, StringComparison.OrdinalIgnoreCase))
+                throw S3Error.NotImplemented.With("ArgumentName", field, $"MinIO's form field {field} is not implemented.");
             if (HeaderOf(field) is not { } name || fields[field] is not { } text)
                 continue;
             if (name == Routes.CopySource || name.StartsWith("x-amz-write-", StringComparison.Ordinal))

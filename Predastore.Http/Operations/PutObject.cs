@@ -35,9 +35,6 @@ internal static class PutObject
     /// <param name="beforeBody">Called after all checks that need no body.</param>
     public static async Task WriteAsync(S3Request request, BucketRow bucket, DecidedOn? basis = null, Func<Task>? beforeBody = null)
     {
-        // The client would report that its objects are there, and only their archive would be.
-        if (request.Header("x-amz-meta-snowball-auto-extract") == "true")
-            throw S3Error.NotImplemented.Because("This store does not unpack archives. Upload the objects one by one.");
         BodyExpectations expected = Expect(request, BytesMax);
         PutVersion put = await PrepareAsync(request, bucket, expected);
         put.DecidedOn = basis;
@@ -114,8 +111,8 @@ internal static class PutObject
         StoreResults.Require(room.Code, room.Message);
     }
 
-    // This only saves the client a useless upload. The metadata checks the conditions again when it applies the write.
-    private static async Task RefuseEarlyAsync(S3Request request, Preconditions? conditions)
+    /// <summary>Checks conditions before a body is read. The metadata checks them again when it applies a write.</summary>
+    public static async Task RefuseEarlyAsync(S3Request request, Preconditions? conditions)
     {
         if (conditions is null)
             return;

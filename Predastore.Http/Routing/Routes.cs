@@ -80,8 +80,10 @@ public static class Routes
             {
                 if (route.Header is not null && !headers.ContainsKey(route.Header))
                     continue;
-                if (route.Missing is null)
-                    QueryNames.Check(route, target, isProgram: headers.ContainsKey("Authorization") || target.Has("X-Amz-Signature"));
+                if (route.Missing is not null)
+                    return route;
+                QueryNames.Check(route, target, isProgram: headers.ContainsKey("Authorization") || target.Has("X-Amz-Signature"));
+                RequestHeaders.Check(route, headers);
                 return route;
             }
         }

@@ -66,6 +66,17 @@ eventually grep s3:ObjectAccessed:Get events
 eventually grep s3:ObjectRemoved:Delete events
 ! grep other events || fail 'the suffix has no effect'
 
+mc mb root/kept
+mc version enable root/kept
+for key in a a a/b; do mc cp --preserve file "root/kept/$key"; done
+mc mv root/kept/a/b root/kept/a/c
+mc undo root/kept/a/b
+refuses 'does not look into archives' mc ls --zip root/kept/a.zip/
+refuses 'no Object Lock' mc mb --with-lock root/kept
+mc rm --purge --force root/kept/a
+[[ -z $(mc ls --recursive --versions root/kept) ]] || fail 'the purge has left versions'
+mc rb --force root/kept
+
 mc admin user svcacct remove root service
 refuses 'does not exist' mc cat service/two/a
 refuses 'in use' mc admin policy remove root of-two

@@ -25,6 +25,17 @@ public sealed class NotificationSpecs : EventDoor
     };
 
     [Fact]
+    public async Task Forced_delete_should_make_an_event_for_each_version()
+    {
+        await OkAsync(Configure(Rule().Replace("Created", "Removed", StringComparison.Ordinal)));
+        await OkAsync(Call("PUT", "d/a", "1"));
+        await OkAsync(Call("PUT", "d/b", "2"));
+        await OkAsync(Call("DELETE", "d") with { Headers = [("x-minio-force-delete", "true")] });
+        await DispatchAsync();
+        Assert.Equal(["d/a", "d/b"], Keys.Order());
+    }
+
+    [Fact]
     public async Task Each_operation_should_make_its_event()
     {
         await OkAsync(Configure(Rule(more: "<Event>s3:ObjectRemoved:*</Event><Event>s3:ObjectTagging:*</Event><Event>s3:ObjectAcl:Put</Event>")));

@@ -89,6 +89,7 @@ public sealed class PostObjectSpecs(PolicyDoor door) : IClassFixture<PolicyDoor>
     [InlineData("tagging", "a=b", "MalformedXML")]
     [InlineData("x-amz-server-side-encryption", "aws:kms:dsse", "NotImplemented")]
     [InlineData("x-amz-copy-source", "guarded/kept", "NotImplemented")]
+    [InlineData("x-minio-fanout-list", "{}", "NotImplemented")]
     [InlineData("x-amz-meta-a", "two\r\nlines: 1", "InvalidArgument")]
     [InlineData("x-amz-expected-bucket-owner", "222222222222", "AccessDenied")]
     [InlineData("If-None-Match", "*", "PreconditionFailed")]

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text;
 using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Http.Tests.Door;
@@ -37,6 +38,41 @@ public sealed class NewBucketSpecs : DoorSpecs
         await CreateAsync("again", new Tag { Key = "team", Value = "a" });
         Assert.Equal("BucketAlreadyExists", (await WireDoor.RefusedAsync(() => CreateAsync("again", new Tag { Key = "team", Value = "b" }))).Code);
         Assert.Equal("a", Assert.Single(await TagsAsync("again")).Value);
+    }
+
+    [Theory]
+    [InlineData("", "true", 409)]
+    [InlineData("true", "false", 409)]
+    [InlineData("true", "true", 200)]
+    [InlineData("true", "", 200)]
+    [InlineData("", "false", 200)]
+    [InlineData("", "yes", 400)]
+    public async Task Making_ones_own_bucket_again_should_need_the_same_object_lock(string first, string second, int status)
+    {
+        Assert.Equal((200, status), (await StatusAsync(first), await StatusAsync(second)));
+
+        async Task<int> StatusAsync(string locked) => (await (_door.Call("PUT", "/again") with
+        {
+            Region = Region,
+            Headers = locked.Length > 0 ? [("x-amz-bucket-object-lock-enabled", locked)] : [],
+        }).SendAsync()).Status;
+    }
+
+    [Fact]
+    public async Task Making_ones_own_bucket_again_should_need_the_same_location()
+    {
+        await using WireDoor door = await WireDoor.StartAsync(
+            change: options => options with { Region = Region, AnyBucketRegion = true });
+        List<int> statuses = [];
+        foreach (string location in (string[])["eu-west-2", "eu-west-2", "", "eu-west-3"])
+        {
+            string body =
+                $"<CreateBucketConfiguration><LocationConstraint>{location}</LocationConstraint></CreateBucketConfiguration>";
+            statuses.Add(
+                (await (door.Call("PUT", "/again", Encoding.UTF8.GetBytes(body)) with { Region = Region }).SendAsync()).Status);
+        }
+
+        Assert.Equal([200, 200, 200, 409], statuses);
     }
 
     private Task CreateAsync(string name, params Tag[] tags) => _s3.PutBucketAsync(new PutBucketRequest

@@ -256,8 +256,8 @@ public sealed class SignatureSpecs(DoorFixture fixture) : IClassFixture<DoorFixt
     {
         S3Call put = fixture.Door.Call("PUT", $"/{DoorFixture.Bucket}/internal", Encoding.Latin1.GetBytes(name)) with { Headers = [(name, value)] };
         int status = (await put.SendAsync()).Status;
-        Assert.Contains(status, new[] { 200, 400 });
-        if (status == 400)
+        Assert.Contains(status, new[] { 200, 400, 501 });
+        if (status != 200)
             return;
         S3Call get = fixture.Door.Call("GET", $"/{DoorFixture.Bucket}/internal");
         RawAnswer answer = await get.SendAsync();

@@ -48,6 +48,14 @@ public sealed class StandbyDoorSpecs : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Standby_should_refuse_a_forced_delete_even_of_a_key_that_has_not_arrived()
+    {
+        await FollowAsync();
+        await RequireRefusedAsync(
+            Put with { Method = "DELETE", Body = [], Headers = [("x-minio-force-delete", "true")] }, "site");
+    }
+
+    [Fact]
     public async Task Standby_should_refuse_a_form_before_its_file()
     {
         const string Form = "--b\r\nContent-Disposition: form-data; name=\"key\"\r\n\r\nk\r\n"
