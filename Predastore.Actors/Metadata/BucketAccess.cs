@@ -47,8 +47,8 @@ public readonly record struct BucketAccess(PublicAccess PublicAccess, ObjectOwne
         return isClosed;
     }
 
-    // A document that cannot be read allows least.
-    private static ObjectOwnership OwnershipOf(BucketRow bucket)
+    /// <summary>The ownership controls alone. A document that cannot be read allows least.</summary>
+    internal static ObjectOwnership OwnershipOf(BucketRow bucket)
         => !bucket.Documents.TryGetValue("ownershipControls", out ByteString? stored) ? ObjectOwnership.None
             : stored.Span.IndexOf(">ObjectWriter<"u8) >= 0 ? ObjectOwnership.ObjectWriter
             : stored.Span.IndexOf(">BucketOwnerPreferred<"u8) >= 0 ? ObjectOwnership.BucketOwnerPreferred

@@ -78,7 +78,8 @@ public sealed class BucketListeners(TimeProvider time)
     // HEAD needs the client's key for the one, and may need the consent of another account for the other. An event shows neither.
     private static bool HidesMetadata(BucketRow bucket, VersionRow row)
         => row.InnerSeal?.Kind == InnerSealKind.InnerSealCustomer
-            || (row.Owner.Length > 0 && row.Owner != bucket.Owner && bucket.Documents.ContainsKey("ownershipControls"));
+            || (row.Owner.Length > 0 && row.Owner != bucket.Owner
+                && BucketAccess.OwnershipOf(bucket) is ObjectOwnership.ObjectWriter or ObjectOwnership.BucketOwnerPreferred);
 
     private void Expire()
     {

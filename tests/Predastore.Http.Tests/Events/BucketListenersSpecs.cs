@@ -14,7 +14,7 @@ public sealed class BucketListenersSpecs
     {
         var bucket = new BucketRow { Id = 1, Owner = "owner" };
         if (controls)
-            bucket.Documents.Add(BucketSettings.Ownership.Document, ByteString.CopyFromUtf8("<OwnershipControls/>"));
+            bucket.Documents.Add(BucketSettings.Ownership.Document, ByteString.CopyFromUtf8("<Rule>ObjectWriter</Rule>"));
         var question = new ListenQuestion { BucketId = 1, Changes = true, Rule = new() { Events = { EventNames.Put } } };
         var listeners = new BucketListeners(TimeProvider.System);
         listeners.Answer(question);
