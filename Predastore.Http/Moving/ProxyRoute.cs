@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
@@ -28,7 +29,7 @@ internal sealed class ProxyRoute(RemoteRow row, string credentials, Func<IPAddre
 
     /// <summary>The status in the head of a response; null if it is no HTTP.</summary>
     public static int? StatusOf(string head) => head.Split([' ', '\r'], 3) is ["HTTP/1.0" or "HTTP/1.1", { Length: 3 } code, _]
-        && code.All(char.IsAsciiDigit) && int.TryParse(code, out int status) ? status : null;
+        && code.All(char.IsAsciiDigit) && int.TryParse(code, CultureInfo.InvariantCulture, out int status) ? status : null;
 
     public void AddTo(SocketsHttpHandler handler)
     {
@@ -52,7 +53,7 @@ internal sealed class ProxyRoute(RemoteRow row, string credentials, Func<IPAddre
         return "";
     }
 
-    private static async Task<Stream> WithTlsAsync(Stream inner, string host, string ca, string flag, CancellationToken cancel)
+    private static async Task<SslStream> WithTlsAsync(Stream inner, string host, string ca, string flag, CancellationToken cancel)
     {
         var tls = new SslStream(inner);
         try

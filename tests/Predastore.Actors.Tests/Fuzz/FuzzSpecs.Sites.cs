@@ -81,8 +81,8 @@ public sealed partial class FuzzSpecs
                 foreach (Job job in jobs)
                 {
                     Task round = job.Round(new JobRound(CancellationToken.None));
-                    if (await Record.ExceptionAsync(() => round) is { } error && !job.Tolerates(error))
-                        await round;
+                    if (await Record.ExceptionAsync(() => round) is not LinkException error || !job.Tolerates(error))
+                        await RefusableAsync(round);
                 }
 
                 await RefusableAsync(pair.East.SendObjectsAsync());

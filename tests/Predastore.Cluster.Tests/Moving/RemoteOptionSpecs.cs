@@ -60,8 +60,9 @@ public sealed class RemoteOptionSpecs(ITestOutputHelper output)
             await move.FinishAsync();
             Assert.Equal(2, await StoreComparison.RequireSameAsync(there, site.S3, Old));
 
-            Assert.Contains(proxy.Requests, head => head.StartsWith($"GET http://{Old}.localhost:9000/a%20b/first"));
-            Assert.Contains(proxy.Requests, head => head.StartsWith($"PUT http://{Copied}.localhost:9000/a%20b/large"));
+            string passed = string.Join('\n', proxy.Requests);
+            Assert.Contains($"GET http://{Old}.localhost:9000/a%20b/first", passed);
+            Assert.Contains($"PUT http://{Copied}.localhost:9000/a%20b/large", passed);
             string shown = await site.AdminAsync("remote list");
             Assert.Contains($"a session token, virtual-host addressing, the proxy {proxy.Url} with credentials", shown);
             shown += await site.AdminAsync("remote list --json") + await site.AdminAsync("audit --json") + files.LogOf(1);
