@@ -177,6 +177,10 @@ internal sealed class KeyComparison(ForeignKey key, List<DueVersion> rows, List<
         if (version.Position.Equals(label?.Stamp) && slot.HasCopy && top.Etag != slot.Copy.Etag)
             return Faulty(slot, FindingKind.FindingChanged, "Its ETag has changed there.");
 
+        // Sending again would only start a race between the two sources, so it is not repaired.
+        if (Link.State.HasVersions && CopyLabel.Of(top) is { } other && other.Source != Link.Source)
+            return Found(slot, FindingKind.FindingChanged, $"The version {top.ForeignId} of another source hides it there.");
+
         // With versioning, what lies on top is named as an extra version.
         if (Link.State.HasVersions || version.Position.Equals(label?.Stamp))
             return null;

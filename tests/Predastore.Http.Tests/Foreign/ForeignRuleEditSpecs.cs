@@ -63,6 +63,25 @@ public sealed class ForeignRuleEditSpecs
         }
     }
 
+    [Fact]
+    public async Task Replica_that_a_version_of_another_source_hides_should_be_reported()
+    {
+        using var sourceStore = new ModelStore();
+        using var source = new ForeignSource(sourceStore);
+        using var secondStore = new ModelStore();
+        using var second = new ForeignSource(secondStore, "second");
+        ModelForeignStore other = await StartAsync(source, hasVersions: true, "");
+        await source.PutAsync("k", ["original"]);
+        await source.DrainAsync();
+        second.Connect(other);
+        await second.CreateAsync();
+        await second.LinkAsync(deletes: true);
+        await second.PutAsync("k", ["from another bucket"]);
+        await second.DrainAsync();
+
+        Assert.Contains(await source.CompareAsync(isDeep: false), one => one.Kind == FindingKind.FindingChanged);
+    }
+
     private static string[] Texts(ModelForeignStore other, string key)
         => [.. other.Of(key).Select(one => Encoding.UTF8.GetString(one.Bytes))];
 
