@@ -165,7 +165,8 @@ public sealed class RuleEditSpecs
         pair.Set(Rule());
 
         Assert.InRange(pair.View().Bucket!.Links[0].History.Sum(one => one.CalculateSize()), 1, RuleHistory.BytesMax);
-        Assert.Equal(keys.Length, pair.Source.Ask(new Query { ListLinked = new() { Link = pair.Link().Id } }).Links.Versions.Count);
+        Assert.Equal(
+            keys.Length, pair.Source.Ask(new Query { ListLinked = new() { Link = pair.Link().Id } }).Links.Versions.Count);
     }
 
     [Fact]

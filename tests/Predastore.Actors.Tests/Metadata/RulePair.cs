@@ -104,7 +104,8 @@ internal sealed class RulePair : ILinkPeer, IDisposable
     }
 
     public void Update(string key, string id, UpdateVersion update, string bucket = Bucket) => Must(
-        BenchOf(bucket), new Command { UpdateVersion = new UpdateVersion(update) { Bucket = bucket, Key = key, VersionId = id } });
+        BenchOf(bucket),
+        new Command { UpdateVersion = new UpdateVersion(update) { Bucket = bucket, Key = key, VersionId = id } });
 
     public void Delete(string key, string id = "", string bucket = Bucket)
     {
@@ -126,7 +127,7 @@ internal sealed class RulePair : ILinkPeer, IDisposable
             Must(Source, new Command { ChangeLink = new ChangeLink { Link = link.Id, Take = true, Walk = 2 } });
             (LinkView view, QueryResult page) = Read(bucket);
             Delivered sent = await new PeerTarget(_source, this, _source).DeliverAsync(view, page.Links.Versions, default);
-            Must(Source, new Command { ChangeLink = new ChangeLink { Link = link.Id, Settled = { sent.Rows }, Peer = sent.Peer } });
+            Must(Source, new Command { ChangeLink = new() { Link = link.Id, Settled = { sent.Rows }, Peer = sent.Peer } });
         }
     }
 
@@ -156,7 +157,7 @@ internal sealed class RulePair : ILinkPeer, IDisposable
 
     private (LinkView View, QueryResult Page) Read(string bucket)
     {
-        QueryResult page = Source.Ask(new Query { ListDue = new ListDue { Link = Link(bucket).Id, Limit = LinkLimits.ItemsMax } });
+        QueryResult page = Source.Ask(new Query { ListDue = new() { Link = Link(bucket).Id, Limit = LinkLimits.ItemsMax } });
         return (LinkView.Of(page, page.Links.Links[0], page.Bucket, _time.GetUtcNow().ToUnixTimeMilliseconds()), page);
     }
 }

@@ -203,7 +203,8 @@ public sealed class ReplicationAdminSpecs : IAsyncLifetime
 
         Assert.Equal([1, 0], report.Outgoing.Select(one => one.Compared!.Unverified));
         Assert.Equal(
-            new SkippedVersions(0, 3, 0, 3, 0, 0, 0), (await Admin.AskAsync(Findings, new FindingsRequest())).Comparison!.Skipped);
+            new SkippedVersions(0, 3, 0, 3, 0, 0, 0),
+            (await Admin.AskAsync(Findings, new FindingsRequest())).Comparison!.Skipped);
     }
 
     [Fact]

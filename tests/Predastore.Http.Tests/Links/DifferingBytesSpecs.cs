@@ -21,7 +21,7 @@ public sealed class DifferingBytesSpecs
         using ModelStore source = new(), target = new();
         var key = new LinkKeyRow { Id = "LINK-00000000000000000001", Name = "a", Buckets = { "*" }, Deletes = true };
         await target.ExecuteAsync(new Command { PutLinkKey = key }, default);
-        var head = new LinkHead { KeyId = key.Id, Source = "from", Target = "b", Origin = 77, ClusterId = ByteString.CopyFrom(1) };
+        var head = new LinkHead { KeyId = key.Id, Source = "a", Target = "b", Origin = 77, ClusterId = ByteString.CopyFrom(1) };
         (BucketRow bucket, VersionRow row) = await PutAsync(source, here, null, null);
         await PutAsync(target, there, row, head);
         var receiving = new SendingStore(target)
