@@ -128,12 +128,18 @@ internal sealed record MinioRights(bool Allows, bool HasNotActions, bool HasNotR
         HashSet<string> matched = Known(patterns);
         IEnumerable<S3Action> more = S3Actions.All
             .Where(action => !matched.Contains(action.Name) && belongs(action) && CanApply(action));
-        return this with { Actions = [.. patterns, .. more.Select(action => action.Name)] };
+        return this with { Actions = [.. patterns, .. more.Select(NameOf)] };
+
+        // mc decides by exact names what to keep of a bucket policy, so it must not find one that it did not find in MinIO.
+        string NameOf(S3Action action)
+            => IsOfBucket && Allows && AnonymousPolicy.Actions.Contains(action.Name) ? action.InLowerCase : action.Name;
     }
 
-    // MinIO decides about the ACL of an object on its bucket, so an Allow for a prefix does not reach it.
-    private bool IsOutOfReach(MinioActions named, S3Action action) => Allows && MinioActions.IsObjectAcl(action)
-        && !named.SpellsOut(action) && (HasNotResources || !Resources.All(CoversBucket));
+    // MinIO decides about the ACL of an object on its bucket, so an Allow for a prefix does not reach it. And it changes a
+    // retention only for a signed request.
+    private bool IsOutOfReach(MinioActions named, S3Action action) => Allows && (MinioActions.IsObjectAcl(action)
+        ? !named.SpellsOut(action) && (HasNotResources || !Resources.All(CoversBucket))
+        : IsOfBucket && action.Name == "s3:PutObjectRetention");
 
     // A bucket policy is refused if it names an action that none of its resources can have.
     private bool CanApply(S3Action action) => HasNotResources || action.Resource switch

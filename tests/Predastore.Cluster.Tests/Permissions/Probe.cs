@@ -55,7 +55,7 @@ internal sealed record Probe(string Line, string Body = "", params string[] Head
     public static IReadOnlyList<Probe> All { get; } = [.. OfObjects(), .. OfUploads(), .. OfBuckets()];
 
     /// <summary>The line of the probe whose result in MinIO counts, because MinIO does not serve this one.</summary>
-    public string? StandIn { get; private init; }
+    public string? StandIn { get; init; }
 
     public string Name => string.Join(
         ", ", [Line + (Body.StartsWith("<Delete>", StringComparison.Ordinal) ? $" {Body}" : ""), .. Headers]);
