@@ -44,8 +44,6 @@ public sealed class MemberCalls : IAsyncLifetime
         new XElement("IndexDocument", new XElement("Suffix", "index.html")),
         new XElement("RoutingRules", new XElement("RoutingRule", new XElement("Condition", new XElement("KeyPrefixEquals", "old/")), new XElement("Redirect", new XElement("ReplaceKeyWith", "new")))));
 
-    private static readonly XElement Replication = XElement.Parse(Documents.Of(Documents.Rule()));
-
     private WireDoor _door = null!;
     private int _buckets;
 
@@ -127,7 +125,7 @@ public sealed class MemberCalls : IAsyncLifetime
             "PutBucketWebsite" => Call("PUT", await MadeBucketAsync(), "website") with { Document = Website },
             "DeleteBucketWebsite" => Call("DELETE", await AgeingBucketAsync(), "website"),
             "GetBucketReplication" => Call("GET", await AgeingBucketAsync(), "replication"),
-            "PutBucketReplication" => Call("PUT", await MadeBucketAsync(), "replication") with { Document = Replication },
+            "PutBucketReplication" => Call("PUT", await MadeBucketAsync(), "replication") with { Document = Replication() },
             "DeleteBucketReplication" => Call("DELETE", await AgeingBucketAsync(), "replication"),
             "GetBucketAccelerateConfiguration" => Call("GET", Bucket, "accelerate"),
             "GetBucketLogging" => Call("GET", Bucket, "logging"),
@@ -213,6 +211,10 @@ public sealed class MemberCalls : IAsyncLifetime
 
     private string NewBucket() => $"/made-{++_buckets}";
 
+    // A target takes only one source bucket.
+    private XElement Replication()
+        => XElement.Parse(Documents.Of(Documents.Rule(to: $"{Documents.Copies}-{Interlocked.Increment(ref _buckets)}")));
+
     private async Task<string> MadeBucketAsync()
     {
         string bucket = NewBucket();
@@ -237,7 +239,7 @@ public sealed class MemberCalls : IAsyncLifetime
         await DoneAsync(Call("PUT", bucket, "lifecycle") with { Document = Lifecycle });
         await DoneAsync(Call("PUT", bucket, "encryption") with { Document = Encryption });
         await DoneAsync(Call("PUT", bucket, "website") with { Document = Website });
-        await DoneAsync(Call("PUT", bucket, "replication") with { Document = Replication });
+        await DoneAsync(Call("PUT", bucket, "replication") with { Document = Replication() });
         return bucket;
     }
 

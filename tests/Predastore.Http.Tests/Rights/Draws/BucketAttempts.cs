@@ -140,6 +140,9 @@ internal sealed class BucketAttempts(Scene scene, DrawnCaller caller, DrawnPolic
         if (route.Method == "GET")
             return new Attempt(scene.Call("GET", "", name), new Effect([new Need($"s3:Get{setting}", Arn)]));
         bool deletes = route.Method == "DELETE";
+
+        // A target takes only one source bucket.
+        document = document.Replace(Documents.Copies, $"{Documents.Copies}-{scene.Bucket}", StringComparison.Ordinal);
         if (deletes && name != "policy")
             await scene.AsOwnerAsync(scene.Call("PUT", "", name, document));
         S3Call call = name == "acl"
