@@ -24,6 +24,8 @@ internal sealed class UpgradeGuard(
             item?.Removed?.Local = null;
         }
 
+        if (store.FeatureLevel < Feature.DegradedReplicas)
+            item?.Version?.Attributes?.SseS3 = false;
         if (isInForce || head.Site || item is null)
             return;
         long nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();

@@ -31,6 +31,19 @@ public sealed class AdmissionSpecs
     }
 
     [Theory]
+    [InlineData(3, false)]
+    [InlineData(4, true)]
+    public async Task Target_should_record_sse_s3_only_at_a_level_that_has_it(uint level, bool isRecorded)
+    {
+        using var bench = new ReplicaBench(level);
+
+        await bench.PutAsync(row => row.Attributes = new Attributes { SseS3 = true });
+
+        Assert.Equal(isRecorded, bench.Replica()!.Attributes.SseS3);
+        Assert.Empty(await bench.VerifyAsync());
+    }
+
+    [Theory]
     [InlineData("IgnorePublicAcls", false)]
     [InlineData("IgnorePublicAcls", true)]
     [InlineData(Enforced, false)]
