@@ -184,7 +184,10 @@ internal sealed class AccessRepair(Gate gate, AccessRepairRequest asked, IMinioO
             return;
         var update = new UpdateVersion
         {
-            Bucket = bucket.Name, BucketId = bucket.Id, Key = version.Key, VersionId = VersionId.Format(version),
+            Bucket = bucket.Name,
+            BucketId = bucket.Id,
+            Key = version.Key,
+            VersionId = VersionId.Format(version),
             Position = version.Position,
         };
         VersionRow closed = version.Clone();

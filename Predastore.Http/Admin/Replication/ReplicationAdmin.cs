@@ -75,7 +75,8 @@ public sealed partial class ReplicationAdmin(Gate gate)
             List<DegradedVersion> degraded = await DegradedAsync(line[0], Math.Min(degradedShare, degradedRoom), cancel);
             degradedRoom -= degraded.Count;
             outgoing.Add(ReplicationViews.Outgoing(line, rows, sumsSite && line[0].Site)
-                with { Failures = failures, DegradedVersions = degraded });
+                with
+            { Failures = failures, DegradedVersions = degraded });
         }
 
         return ReplicationViews.Report(rows, outgoing, key => sumsSite && key.Site);

@@ -196,7 +196,11 @@ public sealed class AccessRepairSpecs : ExposureDoor
         await ExecuteAsync(new Command { PutLinkKey = key });
         var head = new LinkHead
         {
-            KeyId = key.Id, Target = bucket, Source = "source", ClusterId = ByteString.CopyFrom(new byte[16]), Origin = 77,
+            KeyId = key.Id,
+            Target = bucket,
+            Source = "source",
+            ClusterId = ByteString.CopyFrom(new byte[16]),
+            Origin = 77,
             ReadIndex = 1,
         };
         ulong stamp = (await PlantAsync(bucket, "stamp", "")).Version.Position.Index;
@@ -205,7 +209,9 @@ public sealed class AccessRepairSpecs : ExposureDoor
             Key = name,
             Version = new VersionRow
             {
-                Key = name, IsNull = true, Position = new Position { Index = stamp + (ulong)number, Place = head.Origin },
+                Key = name,
+                IsNull = true,
+                Position = new Position { Index = stamp + (ulong)number, Place = head.Origin },
                 Attributes = new Attributes { Acl = "public-read" },
             },
         });

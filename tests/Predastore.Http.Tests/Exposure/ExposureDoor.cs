@@ -49,7 +49,8 @@ public abstract class ExposureDoor : IAsyncLifetime
     protected S3Call Call(AccessKey? key, string method, string target, string body = "", WireDoor? at = null)
         => (at ?? Door).Call(method, target.Split('?')[0], Encoding.UTF8.GetBytes(body)) with
         {
-            Key = key, Query = target.Split('?') is [_, var query] ? query.Split('&') : [],
+            Key = key,
+            Query = target.Split('?') is [_, var query] ? query.Split('&') : [],
         };
 
     protected async Task<CommandResult> ExecuteAsync(Command command)
@@ -67,7 +68,9 @@ public abstract class ExposureDoor : IAsyncLifetime
             Bucket = bucket,
             Version = new VersionRow
             {
-                Key = key, Owner = WireDoor.Main.Account.Id, Etag = "d41d8cd98f00b204e9800998ecf8427e",
+                Key = key,
+                Owner = WireDoor.Main.Account.Id,
+                Etag = "d41d8cd98f00b204e9800998ecf8427e",
                 Attributes = new Attributes { Acl = acl },
             },
         },
