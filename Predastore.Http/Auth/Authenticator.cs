@@ -1,6 +1,7 @@
 using System.Globalization;
 using Microsoft.AspNetCore.Http;
 using Predastore.Http.Protocol;
+using Predastore.Http.Routing;
 
 namespace Predastore.Http.Auth;
 
@@ -161,7 +162,7 @@ public sealed partial class Authenticator(FixedAccounts accounts, string region,
 
     /// <summary>
     /// Every header that changes what a request means must be signed: somebody who only has a presigned URL could otherwise add
-    /// an ACL, tags, metadata or a copy source to it.
+    /// an ACL, tags, metadata or a copy source to it, or turn a delete into a forced one.
     /// </summary>
     private static void CheckSignedHeaders(IHeaderDictionary headers, IReadOnlyList<string> signedHeaders)
     {
@@ -169,7 +170,9 @@ public sealed partial class Authenticator(FixedAccounts accounts, string region,
             throw NotSigned("host");
         foreach (KeyValuePair<string, Microsoft.Extensions.Primitives.StringValues> header in headers)
         {
-            if (!header.Key.StartsWith("x-amz-", StringComparison.OrdinalIgnoreCase)
+            bool changesMeaning = header.Key.StartsWith("x-amz-", StringComparison.OrdinalIgnoreCase)
+                || header.Key.Equals(RequestHeaders.ForceDelete, StringComparison.OrdinalIgnoreCase);
+            if (!changesMeaning
                 || header.Key.Equals(PayloadHeader.Name, StringComparison.OrdinalIgnoreCase)
                 || signedHeaders.Contains(header.Key, StringComparer.OrdinalIgnoreCase))
                 continue;

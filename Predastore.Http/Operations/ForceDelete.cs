@@ -23,6 +23,8 @@ internal static class ForceDelete
 
     public static async Task RunAsync(S3Request request)
     {
+        if (request.Auth.IsVersion2)
+            throw Refusal("is not covered by a signature of version 2. Sign the request with version 4.");
         if (request.VersionId.Length > 0 || DeleteObject.Conditions(request) is not null)
             throw Refusal("deletes all versions, so it takes no version id and no condition. Leave one of the two out.");
         BucketRow bucket = await request.FindBucketAsync(request.Bucket);

@@ -65,6 +65,23 @@ public sealed class ForceDeleteSpecs : DoorSpecs
         Assert.Equal(All, await LeftAsync());
     }
 
+    [Fact]
+    public async Task Holder_of_a_presigned_delete_should_not_be_able_to_force_it()
+    {
+        await FillAsync(versioned: true);
+        S3Call plain = _door.Call("DELETE", $"/{_bucket}/d") with { Unsigned = Force("d").Headers };
+        string expires = $"{DateTimeOffset.UtcNow.AddMinutes(10).ToUnixTimeSeconds()}";
+        string signed = $"DELETE\n\n\n{expires}\nx-amz-content-sha256:UNSIGNED-PAYLOAD\n{plain.Path}";
+        string signature = Uri.EscapeDataString(SigV2.Sign(WireDoor.Main.Secret, signed));
+        string[] version2 = [$"AWSAccessKeyId={WireDoor.Main.Id}", $"Expires={expires}", $"Signature={signature}"];
+
+        Assert.Equal("AccessDenied", (await (plain with { Proof = Proof.Query }).SendAsync()).Code);
+        Assert.Equal("AccessDenied", (await plain.SendAsync()).Code);
+        S3Call older = plain with { Proof = Proof.None, Query = version2, Payload = "UNSIGNED-PAYLOAD" };
+        Assert.Equal("InvalidRequest", (await older.SendAsync()).Code);
+        Assert.Equal(All, await LeftAsync());
+    }
+
     [Theory]
     [InlineData(2500, 204, 0)]
     [InlineData(10_001, 400, 10_001)]
