@@ -14,6 +14,17 @@ public sealed partial class Setting
         _ => false,
     };
 
+    /// <summary>The feature level from which a standby acts on all of it. Below, it would store it and ignore a part.</summary>
+    internal uint Level => WhatCase switch
+    {
+        _ when Gone => Feature.Sites,
+        WhatOneofCase.Bucket
+            => Bucket.Documents.Keys.Select(name => DocumentLevels.Buckets.GetValueOrDefault(name)).Append(Feature.Sites).Max(),
+        WhatOneofCase.Identity when Identity is { Kind: IdentityType.IdentitySettings, Id: StoreSettings.Id }
+            => Feature.StoreAcls,
+        _ => Feature.Sites,
+    };
+
     internal static Setting OfBucket(string name) => new() { Bucket = new BucketRow { Name = name }, Gone = true };
 
     internal static Setting OfQuota(string account) => new() { Quota = new UsageRow { Account = account }, Gone = true };

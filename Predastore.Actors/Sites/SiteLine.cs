@@ -34,6 +34,8 @@ internal static class SiteLine
         this SiteParts parts, SiteView view, RemoteRow remote, SiteCall call, CancellationToken cancel)
     {
         (call.From, call.TracksHistory) = (view.State, view.HasLevel);
+        foreach (Setting setting in call.Settings?.Items ?? [])
+            call.From.Level = Math.Max(call.From.Level, setting.Level);
         bool isShort = call is { CallCase: SiteCall.CallOneofCase.None } or { Settings.Items.Count: 0 };
         using var limit = new CancellationTokenSource(isShort ? ShortCall : LongCall, parts.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancel, limit.Token);

@@ -125,8 +125,9 @@ public sealed partial class SiteReceiver(SiteParts parts)
     // Settings of a higher level may say things that the programs here would pass over.
     private static void RequireLevel(SiteView view, SiteState from)
     {
-        if (from.Level > view.State.Level)
+        uint level = view.Result.Cluster.FeatureLevel;
+        if (from.Level > level)
             throw new SiteException(
-                $"The standby has feature level {view.State.Level}, and the primary {from.Level}. Upgrade it.");
+                $"The standby has feature level {level}, and the primary {from.Level}. Upgrade it.");
     }
 }

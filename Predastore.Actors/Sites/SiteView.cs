@@ -121,7 +121,7 @@ public sealed record SiteView(QueryResult Result, long ReadMs)
         // Feature level 3 cannot renew the origin, and only another origin makes the other site send everything again.
         Origin = IsOutdated ? ~Origin : Origin,
 
-        // The level that the settings need. Level 4 adds nothing to them, so a standby of level 3 can follow.
+        // The level that the settings need. A call with a setting of level 4 raises it; else a standby of level 3 can follow.
         Level = Result.Cluster.FeatureLevel == Feature.RollbackDetection ? Feature.Sites : Result.Cluster.FeatureLevel,
         Role = Row.Role,
         Era = Row.Era,

@@ -38,6 +38,8 @@ public sealed class SiteSettingsSpecs : IDisposable
     public async Task Store_setting_should_reach_a_standby_and_not_keep_it_from_joining()
     {
         _pair.Upgrade();
+        East.Make("a");
+        East.Put("a", "k", "text");
         East.Must(SettingOf("of the primary"));
         West.Must(SettingOf("of the standby"));
 
@@ -55,6 +57,32 @@ public sealed class SiteSettingsSpecs : IDisposable
             row.Documents.Add("publicAccessBlock", ByteString.CopyFromUtf8(document));
             return new Command { ChangeIdentities = new ChangeIdentities { Puts = { row } } };
         }
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Setting_of_a_higher_level_should_wait_for_the_upgrade_of_the_standby(bool ofStore)
+    {
+        await _pair.JoinAsync();
+        _pair.Upgrade(west: false);
+        East.Make("a");
+        await _pair.RunAsync();
+        Assert.Equal(["a"], West.Buckets);
+
+        var store = new IdentityRow { Kind = IdentityType.IdentitySettings, Id = StoreSettings.Id, Folded = StoreSettings.Id };
+        ulong changed = East.Bench.Ask(new Query { FindIdentities = new() }).IdentitiesChanged;
+        East.Make("b");
+        East.Must(ofStore
+            ? new Command { ChangeIdentities = new() { Puts = { store }, Expected = changed } }
+            : new Command { UpdateBucket = new() { Name = "b", PutDocuments = { ["dropLeadingSlashes"] = ByteString.Empty } } });
+        await _pair.RunAsync(withObjects: false);
+        Assert.Equal(["a"], West.Buckets);
+
+        _pair.Upgrade(east: false);
+        await _pair.RunAsync(rounds: 30);
+        _pair.AssertEqual();
+        Assert.Equal(["a", "b"], West.Buckets);
     }
 
     [Theory]
