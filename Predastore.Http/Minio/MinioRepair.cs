@@ -22,14 +22,14 @@ public static class MinioRepair
     {
         if (AnonymousPolicy.OfOldDefault(bucket, stored) is { } editable)
             return new(editable, "Version 0.3.0 wrote it for a default bucket, in another form than 'mc anonymous set'.", true);
-        if (AnonymousPolicy.AfterEdit(stored, stored) is var closed && closed != stored)
+        if (AnonymousPolicy.AfterOldEdit(stored) is var closed && closed != stored)
             return new(closed, "'mc anonymous set' has closed it only in part: everybody still reaches the versions.", true);
         if (TranslationOf(stored, isOfBucket: true) is not { } statements)
             return null;
         AnonymousPolicy.RemoveAddedVersions(statements);
         string? text = Narrow(statements, bucket);
         return IsSame(text, stored) ? null : new(
-            text, "Version 0.3.0 translated it from MinIO, with permissions that MinIO did not give or mc cannot remove.", true);
+            text, "It has the form of a policy from MinIO, with permissions that MinIO did not give or mc cannot remove.", false);
     }
 
     /// <summary>The repair of a managed policy or the policy of a key; null if it needs none. It only takes away.</summary>

@@ -50,16 +50,12 @@ public static class AnonymousPolicy
     /// <param name="stored">The policy before the edit.</param>
     /// <param name="edited">The policy after it.</param>
     /// <returns>Null if nothing is left.</returns>
-    public static string? AfterEdit(string stored, string edited)
-    {
-        if (StatementsOf(edited) is not { } statements || !statements.All(IsOfMc)
-            || !RemoveVersions(
-                statements, (version, isAlone) => isAlone && stored.Contains($"\"{version}\"", StringComparison.Ordinal)))
-            return edited;
+    public static string? AfterEdit(string stored, string edited) => Close(edited, version => StatementsOf(stored)?.Any(
+        statement => statement!["Action"] is JsonArray actions
+            && actions.Any(one => IsText(one, version)) && actions.Any(one => IsText(one, Versions[version]))) == true);
 
-        // mc drops the last statement if it only tells the location.
-        return statements.Count <= 1 && statements.All(IsOnlyLocation) ? null : statements.Root.ToJsonString();
-    }
+    /// <summary>Completes an edit that mc made under version 0.3.0. Null if nothing is left.</summary>
+    public static string? AfterOldEdit(string stored) => Close(stored, _ => true);
 
     /// <summary>Removes the actions on versions that version 0.3.0 added to the Allows of a translated policy.</summary>
     public static void RemoveAddedVersions(JsonArray statements) => RemoveVersions(statements, (_, isAlone) => !isAlone);
@@ -81,6 +77,16 @@ public static class AnonymousPolicy
             // The second is thrown for half of a surrogate pair.
             return null;
         }
+    }
+
+    private static string? Close(string policy, Func<string, bool> wasAdded)
+    {
+        if (StatementsOf(policy) is not { } statements || !statements.All(IsOfMc)
+            || !RemoveVersions(statements, (version, isAlone) => isAlone && wasAdded(version)))
+            return policy;
+
+        // mc drops the last statement if it only tells the location.
+        return statements.Count <= 1 && statements.All(IsOnlyLocation) ? null : statements.Root.ToJsonString();
     }
 
     private static bool RemoveVersions(JsonArray statements, Func<string, bool, bool> removes)

@@ -99,7 +99,7 @@ internal sealed class AccessRepair(Gate gate, AccessRepairRequest asked, IMinioO
             Before = stored.ToStringUtf8(),
             After = repair.Text,
         };
-        if (!repair.IsCertain && !IsNamed(asked.Buckets, bucket))
+        if (!repair.IsCertain && !IsNamed(asked.Buckets, bucket) && await SourceAsync(bucket, cancel) is not { IsMinio: true })
         {
             _findings.Add(finding with { Advice = $"If the bucket came from MinIO, add --bucket {bucket.Name}." });
             return;

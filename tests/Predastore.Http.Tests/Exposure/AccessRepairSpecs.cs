@@ -115,7 +115,7 @@ public sealed class AccessRepairSpecs : ExposureDoor
             "Action": ["s3:GetObject", "s3:GetObjectVersion"], "Resource": "arn:aws:s3:::b/*"}]}
             """);
         await DoneAsync("PUT", "/download?publicAccessBlock", Block("BlockPublicPolicy"));
-        Assert.Equal(["bucket-policy closed repairable", "bucket-policy download repairable"], await RepairAsync(new()));
+        Assert.Equal(["bucket-policy closed repairable", "bucket-policy download unconfirmed"], await RepairAsync(new()));
         Assert.Equal((200, 200), (await AnonymousAsync("/closed?versions"), await AnonymousAsync("/closed/k?versionId=null")));
 
         Assert.Equal(
@@ -128,9 +128,14 @@ public sealed class AccessRepairSpecs : ExposureDoor
         Assert.Contains("RepairBucketPolicy bucket closed", await AuditAsync());
         Assert.Empty(await RepairAsync(new(Apply: true, Buckets: ["download"])));
 
+        IsMinio = true;
+        await MigratedAsync("moved");
+        await PolicyAsync("moved", Download);
+        Assert.Contains("bucket-policy moved repaired", await RepairAsync(new(Apply: true)));
+
         async Task PolicyAsync(string bucket, string text)
         {
-            await DoneAsync("PUT", $"/{bucket}");
+            await Call(WireDoor.Main, "PUT", $"/{bucket}").SendAsync();
             await DoneAsync("PUT", $"/{bucket}/k", "x");
             ByteString policy = ByteString.CopyFromUtf8(text.Replace(":::b", $":::{bucket}", StringComparison.Ordinal));
             await ExecuteAsync(new Command { UpdateBucket = new() { Name = bucket, PutDocuments = { ["policy"] = policy } } });

@@ -60,6 +60,7 @@ public sealed class MinioRepairSpecs
     {
         string edited = Policy($$"""{"Action":["s3:GetObjectVersion"],{{OfMc}},{{Objects}}}""");
         Assert.Equal(edited, AnonymousPolicy.AfterEdit(AnonymousPolicy.Of("b", downloads: true, uploads: false), edited));
+        Assert.Equal(edited, AnonymousPolicy.AfterEdit(edited, edited));
     }
 
     [Theory]
