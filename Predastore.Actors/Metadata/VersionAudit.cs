@@ -19,13 +19,20 @@ public sealed class VersionAudit
     /// <summary>Writes them to the audit log; null if the node has none. It is set before the node takes versions.</summary>
     public Func<AuditedVersions, Task>? WriteAsync { get; set; }
 
+    /// <summary>Gets the principal and the bucket when a version gets a public ACL, also without an audit log.</summary>
+    public Action<string, string>? NotePublicAcl { get; set; }
+
     /// <summary>Reports a command that this node has proposed.</summary>
     /// <param name="command">The command.</param>
     /// <param name="result">Its result.</param>
     /// <param name="wasRepeated">An earlier attempt may have been applied. Its stored result lists no changes.</param>
     internal Task NoteAsync(Command command, CommandResult result, bool wasRepeated)
     {
-        if (WriteAsync is not { } write || result.Code != ResultCode.ResultOk || command.Importer is not { } principal)
+        if (result.Code != ResultCode.ResultOk || command.Importer is not { } principal)
+            return Task.CompletedTask;
+        if (result.Changed.FirstOrDefault(change => change.PublicAcl) is { } opened)
+            NotePublicAcl?.Invoke(principal, opened.Bucket);
+        if (WriteAsync is not { } write)
             return Task.CompletedTask;
         VersionChange[] changes = [.. wasRepeated && result.Changed.Count == 0 ? Asked(command, result) : result.Changed];
         string origin = command.IncomingLink is { } head ? $"source={head.Source}"

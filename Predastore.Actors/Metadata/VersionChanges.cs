@@ -25,6 +25,7 @@ internal sealed class VersionChanges
         ];
         VersionAction action = row.DeleteMarker ? VersionAction.VersionMarkerAdded : VersionAction.VersionAdded;
         All.Add(Of(action, bucket.Name, row, string.Join(' ', details.OfType<string>())));
+        All[^1].PublicAcl = ObjectAcl.IsPublic(row);
     }
 
     public void Erased(string bucket, VersionRow row) => All.Add(Of(VersionAction.VersionErased, bucket, row));
@@ -34,7 +35,7 @@ internal sealed class VersionChanges
     public void Updated(BucketRow bucket, VersionRow before, VersionRow row)
     {
         if (!ObjectAcl.Of(before).Equals(ObjectAcl.Of(row)))
-            All.Add(Of(VersionAction.VersionAclSet, bucket.Name, row, AclOf(row)));
+            All.Add(new(Of(VersionAction.VersionAclSet, bucket.Name, row, AclOf(row))) { PublicAcl = ObjectAcl.IsPublic(row) });
         if (before.LegalHold != row.LegalHold)
             All.Add(Of(VersionAction.VersionHoldSet, bucket.Name, row, HoldOf(row)));
         if (!Equals(before.Retention, row.Retention))

@@ -107,6 +107,7 @@ public sealed class S3Endpoint : IAsyncDisposable
         if (site is not null)
             gate.RequireWritableSiteAsync = site.RefuseEarlyAsync;
         LinkEnds? ends = options.LinkStore is { } linkStore ? new LinkEnds(gate, linkStore, site is null ? null : site.Sender.Ahead) : null;
+        options.LinkStore?.Audit.NotePublicAcl = gate.PublicAcls.NoteIncoming;
         gate.LinkTargets = ends is null ? null : ends.Sender.TargetOf;
         var linkDoor = new LinkDoor(
             gate, ends is null ? null : ends.Receiver.AnswerAsync, site is null ? options.SiteCalls : site.AnswerAsync);

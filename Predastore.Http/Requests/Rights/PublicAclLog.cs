@@ -6,12 +6,13 @@ using Predastore.Shards.Caching;
 
 namespace Predastore.Http.Requests.Rights;
 
-/// <summary>Logs the first public ACL that a client sets in a bucket through this node. Thread-safe.</summary>
+/// <summary>Logs the first public ACL that enters a bucket through this node. Thread-safe.</summary>
 internal sealed partial class PublicAclLog(RuleCache rules, ILogger log, TimeProvider time)
 {
     private const int BucketsMax = 4096, InMinuteMax = 30;
 
     private readonly BoundedCache<(ulong Bucket, bool IsIgnored), bool> _logged = new(BucketsMax);
+    private readonly BoundedCache<string, bool> _loggedIncoming = new(BucketsMax);
     private readonly LineBudget _budget = new(time, InMinuteMax);
 
     /// <summary>Looks at a command that succeeded. It goes by the command, so no operation can be forgotten.</summary>
@@ -32,6 +33,15 @@ internal sealed partial class PublicAclLog(RuleCache rules, ILogger log, TimePro
     /// <summary>Looks at the ACL of a version that was stored.</summary>
     public void Note(BucketRow? bucket, PutVersion put, string requestId)
         => Note(bucket, put.Version?.Attributes?.Acl, put.Version?.Attributes?.Grants, requestId);
+
+    /// <summary>Notes a public ACL that replication or a restore has stored.</summary>
+    public void NoteIncoming(string principal, string bucket)
+    {
+        if (_loggedIncoming.TryGet(bucket, out _) || !_budget.TryTake(out _))
+            return;
+        _loggedIncoming.Set(bucket, true);
+        LogIncoming(log, bucket, principal);
+    }
 
     private void Note(BucketRow? bucket, string? canned, GrantList? grants, string requestId)
     {
@@ -58,4 +68,9 @@ internal sealed partial class PublicAclLog(RuleCache rules, ILogger log, TimePro
     [LoggerMessage(11, LogLevel.Information,
         "Request {Id} set a public ACL in bucket {Bucket}, which ignores public ACLs. To publish objects, use a bucket policy")]
     private static partial void LogIgnored(ILogger log, string id, string bucket);
+
+    [LoggerMessage(12, LogLevel.Warning,
+        "A public ACL has arrived in bucket {Bucket} by {Route}. It gives everybody access, unless the bucket ignores public "
+        + "ACLs. 's3d admin public-access list' shows what is public. Further ones in this bucket are not logged")]
+    private static partial void LogIncoming(ILogger log, string bucket, string route);
 }

@@ -84,7 +84,11 @@ public sealed class IncomingVersionSpecs : IDisposable
         Assert.Contains("current again", await RestoreAsync("open", "blocking"));
         Assert.DoesNotContain("current again", await RestoreAsync("open", "blocking"));
         Assert.Equal(HttpStatusCode.Forbidden, await _server.StatusOfAsync("/blocking/open"));
+        Assert.DoesNotContain("A public ACL has arrived", _server.Process.Tail);
         await RestoreAsync("open", "plain");
+        await S3Cluster.WaitUntilAsync(
+            () => Task.FromResult(_server.Process.Tail.Contains("A public ACL has arrived in bucket plain by restore")),
+            OneServer.Limit, "the log warns");
         Assert.Equal(HttpStatusCode.OK, await _server.StatusOfAsync("/plain/open"));
     }
 
