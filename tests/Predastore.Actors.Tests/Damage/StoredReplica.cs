@@ -78,8 +78,9 @@ internal sealed class StoredReplica : IDisposable
 
     public static string HashOf(ISnapshotSource rows) => Convert.ToHexString(SHA256.HashData(BytesOf(rows)));
 
-    public static string[] Tables(string directory)
-        => [.. Directory.GetFiles(directory, "*.sst", SearchOption.AllDirectories).Order(StringComparer.Ordinal)];
+    /// <summary>The largest first, which here is the oldest. Background work can number the tables in either order.</summary>
+    public static string[] Tables(string directory) => [.. Directory.GetFiles(directory, "*.sst", SearchOption.AllDirectories)
+        .OrderByDescending(file => new FileInfo(file).Length).ThenBy(file => file, StringComparer.Ordinal)];
 
     /// <summary>Flips a bit in place, so that a database that has the file open sees it too.</summary>
     public static void Flip(string file, double share = 0.5)

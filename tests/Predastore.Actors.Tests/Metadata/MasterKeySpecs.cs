@@ -75,6 +75,9 @@ public sealed class MasterKeySpecs : IDisposable
         Assert.Equal((Wrap(_new, "secret"), Wrap(_new, "a:b")), (now.Secret, now.Proxy.Credentials));
         row.Secret = now.Secret;
         Assert.Equal(ResultCode.ResultConflict, _bench.Execute(put).Code);
+
+        // Every golden log needs an object, whose usage is counted after an upgrade.
+        _bench.Put(_bench.Bucket(), "k", "text");
         if (Environment.GetEnvironmentVariable("GOLDEN_LOGS") is { } folder)
             new GoldenLog(GoldenLog.HashOf(_bench.Store), _bench.Log).Write(Path.Combine(folder, "remote-options.log.gz"));
 
