@@ -25,8 +25,8 @@ internal static class VerifyCommand
         };
         Option<bool> wait = new("--wait")
         {
-            Description = "Wait for the end. The exit code is 1 if differences are left or no version of a non-empty bucket was "
-                + "compared, and 6 if the comparison cannot end.",
+            Description = "Wait for the end. The exit code is 1 if differences are left, a version has failed or no version of a "
+                + "non-empty bucket was compared, and 6 if the comparison cannot end.",
         };
         Option<uint?> timeout = new("--timeout") { Description = "With --wait: fail after this time.", HelpName = "SECONDS" };
         Option<bool> json = new("--json") { Description = "Print the answer as JSON." };
@@ -44,15 +44,14 @@ internal static class VerifyCommand
             var choice = new ReplicationChoice(flags.GetValue(bucket), flags.GetValue(remote));
             (StatusTarget whom, var client) = (target.Read(flags, context), new AdminClient(context.Time));
             ReplicationReport report = await CompareAsync(flags.GetValue(repair));
-            bool hasFailed = waits && report.Outgoing.Any(one => one.Compared is { Left: > 0 } or { Unverified: > 0 });
+            bool hasFailed = waits && report.Outgoing.Any(IsIncomplete);
             if (waits && flags.GetValue(repair) && report.Outgoing.Sum(one => one.Compared?.Mended) is > 0 and long sent)
             {
                 // Only a second comparison proves a repair.
                 context.Error.WriteLine($"Repairing {Count(sent, "version")}. A second comparison checks the result.");
                 await DrainAsync(StatusAsync, report, flags.GetValue(timeout), context.Time, cancel);
                 report = await CompareAsync(repairs: false);
-                hasFailed = report.Outgoing.Any(
-                    one => one.Failed > 0 || one.Compared is { Left: > 0 } or { Unverified: > 0 } or { Mended: > 0 });
+                hasFailed = report.Outgoing.Any(one => IsIncomplete(one) || one.Compared is { Mended: > 0 });
             }
 
             if (flags.GetValue(json))
@@ -75,6 +74,9 @@ internal static class VerifyCommand
         }));
         return command;
     }
+
+    private static bool IsIncomplete(OutgoingReplication one)
+        => one.Failed > 0 || one.Compared is { Left: > 0 } or { Unverified: > 0 };
 
     /// <returns>The first report in which no comparison runs.</returns>
     /// <exception cref="StartupException">The comparison cannot end now.</exception>
