@@ -17,6 +17,8 @@ internal sealed class VersionRestore(ILinkStore store, KeyCache keys, RestoreHea
     {
         QueryResult current = await FindAsync("").ConfigureAwait(false);
         BucketRow bucket = await CheckAsync(current).ConfigureAwait(false);
+        if (bucket.RefusalOfKey(_version.Key) is { } why)
+            return new RestoreAnswer { Outcome = RestoreOutcome.Failed, Message = why };
         VersionRow? holder = (await FindAsync(VersionId.Format(_version)).ConfigureAwait(false)).Version;
         var writer = new VersionWriter(store, keys, head, feed, bucket);
         var answer = new RestoreAnswer { Outcome = Plan(bucket, holder, current.Version) };

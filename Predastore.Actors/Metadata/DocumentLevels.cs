@@ -11,7 +11,7 @@ public static class DocumentLevels
     /// <summary>Documents of buckets, by name. The gate's table of settings names the others.</summary>
     public static FrozenDictionary<string, uint> Buckets { get; } = new Dictionary<string, uint>
     {
-        ["dropLeadingSlashes"] = Feature.LeadingSlashes,
+        [BucketRow.SlashesDocument] = Feature.LeadingSlashes,
         ["fromMinio"] = Feature.StoreAcls,
         ["lifecycle"] = Feature.Lifecycle,
         ["lifecycleRules"] = Feature.Lifecycle,

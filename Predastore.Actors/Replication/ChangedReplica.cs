@@ -38,6 +38,10 @@ internal sealed class ChangedReplica(ILinkStore store, LinkKeyRow key, BucketRow
         var planned = new Finding(finding) { Kind = FindingKind.FindingMissing, Displaced = holder.Position };
         if (holder.DeleteMarker)
             return planned;
+
+        // A policy may deny exactly this key or its suffix, and rules would send the new key on.
+        if (bucket.Documents.ContainsKey(BucketRow.PolicyDocument) || bucket.Links.Any(link => !link.Site))
+            return Left(finding, "The bucket has a policy or replicates onward. Move that object away, and verify again.");
         string name = $"{holder.Key}.displaced-{VersionId.Format(holder.Position)}";
         if (holder.InnerSeal is not null || !await SaveAsync(holder, name).ConfigureAwait(false))
             return Left(finding, "That object cannot be saved under another key. Move it away, and verify again.");

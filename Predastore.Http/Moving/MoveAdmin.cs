@@ -242,8 +242,8 @@ public sealed class MoveAdmin(Gate gate, string firstAccount)
             throw new AdminException(AdminFault.Invalid, "The name of the bucket is missing.");
         BucketRow bucket = await _moves.BucketAsync(name, cancel)
             ?? throw new AdminException(AdminFault.NotFound, $"There is no bucket {name}.");
-        if (asked.Drop is not { } drops || drops == LeadingSlashes.AreDropped(bucket))
-            return new SlashSetting(name, LeadingSlashes.AreDropped(bucket));
+        if (asked.Drop is not { } drops || drops == bucket.DropsLeadingSlashes)
+            return new SlashSetting(name, bucket.DropsLeadingSlashes);
         var list = new ListVersions { Bucket = name, Prefix = "/", AllVersions = true, Limit = 1 };
         if (drops && await _moves.Rows.QueryAsync(new Query { ListVersions = list }, cancel) is { Entries: [var first, ..] })
         {

@@ -191,6 +191,8 @@ internal sealed class MoveBeginning(Gate gate, MoveStart asked, string account, 
         if (here.Owner != account)
             throw Refusal(
                 $"Account {here.Owner} has a bucket of this name. Name that account with --account, or delete the bucket.");
+        if (!_isMinio && here.DropsLeadingSlashes)
+            throw Refusal($"The bucket drops leading slashes. Run 's3d admin move slashes --bucket {here.Name} --leading keep'.");
         if (!_isMinio && madeMs == here.CreatedMs / 1000 * 1000)
             throw Refusal(
                 "The remote seems to be this cluster: the bucket was made at the same time in both. Check its address.");

@@ -35,7 +35,7 @@ internal static class DeleteObjects
         var sentKeys = new Dictionary<DeleteItem, string>(ReferenceEqualityComparer.Instance);
         foreach (DeleteItem item in items)
         {
-            (sentKeys[item], item.Key) = (item.Key, LeadingSlashes.KeyIn(bucket, item.Key));
+            (sentKeys[item], item.Key) = (item.Key, bucket.KeyOf(item.Key));
             judged.Add(await JudgeAsync(request, bucket, item));
         }
 

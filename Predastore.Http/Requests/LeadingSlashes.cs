@@ -11,10 +11,7 @@ namespace Predastore.Http.Requests;
 /// </summary>
 internal static class LeadingSlashes
 {
-    /// <summary>The setting is on while the bucket has this document. Its content says nothing.</summary>
-    public const string Document = "dropLeadingSlashes";
-
-    public static bool AreDropped(BucketRow bucket) => bucket.Documents.ContainsKey(Document);
+    private const string Document = BucketRow.SlashesDocument;
 
     public static Command Change(string bucket, bool drops) => new()
     {
@@ -22,10 +19,6 @@ internal static class LeadingSlashes
             ? new UpdateBucket { Name = bucket, PutDocuments = { [Document] = ByteString.CopyFromUtf8("true") } }
             : new UpdateBucket { Name = bucket, DeleteDocuments = { Document } },
     };
-
-    /// <summary>A key of only slashes stays as it is, because an empty key would name the bucket.</summary>
-    public static string KeyIn(BucketRow? bucket, string key)
-        => bucket is not null && AreDropped(bucket) && key.TrimStart('/') is { Length: > 0 } rest ? rest : key;
 
     /// <summary>
     /// Changes the key of a request and that of its copy source. Only a key with a leading slash costs a query.
@@ -45,7 +38,7 @@ internal static class LeadingSlashes
     private static async Task<string> KeyInAsync(S3Request request, string bucket, string key)
     {
         var query = new Query { GetBucket = new GetBucket { Name = bucket } };
-        return KeyIn((await request.Gate.Store.QueryAsync(query, request.Cancel)).Bucket, key);
+        return (await request.Gate.Store.QueryAsync(query, request.Cancel)).Bucket?.KeyOf(key) ?? key;
     }
 
     private static (string? Bucket, string? Key) SourceOf(S3Request request)

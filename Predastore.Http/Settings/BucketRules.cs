@@ -10,7 +10,7 @@ namespace Predastore.Http.Settings;
 public sealed class BucketRules
 {
     /// <summary>Name of the document that holds the bucket's policy.</summary>
-    public const string PolicyDocument = "policy";
+    public const string PolicyDocument = BucketRow.PolicyDocument;
 
     /// <summary>Name of the document that is there if the policy may lock out the owner himself. Its content says nothing.</summary>
     public const string LockOutDocument = "policyLocksOutRoot";

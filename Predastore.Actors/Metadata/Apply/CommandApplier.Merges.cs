@@ -33,6 +33,8 @@ internal sealed partial class CommandApplier
             return Refuse(ResultCode.ResultInvalidState, "The bucket is being moved in. Finish the move first.");
         if (_rows.Counters().Origin == 0)
             return NoStamps();
+        if (_head is not { Site: true } && bucket.RefusalOfKey(key) is { } why)
+            return Refuse(ResultCode.ResultInvalidState, why);
         if (!row.IsNull && bucket.Versioning == Versioning.Off)
             return Refuse(
                 ResultCode.ResultInvalidState, "The version has an id, but the bucket has no versioning. Enable it first.");

@@ -124,11 +124,17 @@ internal sealed class RulePair : ILinkPeer, IDisposable
         for (int pass = 0; Link(bucket) is not { Due: 0, Walking: false } and var link; pass++)
         {
             Assert.True(pass < 200 && link.Failing == 0, $"{link}");
-            Must(Source, new Command { ChangeLink = new ChangeLink { Link = link.Id, Take = true, Walk = 2 } });
-            (LinkView view, QueryResult page) = Read(bucket);
-            Delivered sent = await new PeerTarget(_source, this, _source).DeliverAsync(view, page.Links.Versions, default);
-            Must(Source, new Command { ChangeLink = new() { Link = link.Id, Settled = { sent.Rows }, Peer = sent.Peer } });
+            await SendOnceAsync(bucket);
         }
+    }
+
+    public async Task SendOnceAsync(string bucket = Bucket)
+    {
+        ulong link = Link(bucket).Id;
+        Must(Source, new Command { ChangeLink = new ChangeLink { Link = link, Take = true, Walk = 2 } });
+        (LinkView view, QueryResult page) = Read(bucket);
+        Delivered sent = await new PeerTarget(_source, this, _source).DeliverAsync(view, page.Links.Versions, default);
+        Must(Source, new Command { ChangeLink = new() { Link = link, Settled = { sent.Rows }, Peer = sent.Peer } });
     }
 
     public async Task<(LinkCheck Check, Finding[] Findings)> VerifyAsync(bool repair = false)

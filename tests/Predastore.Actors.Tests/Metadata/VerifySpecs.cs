@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using Predastore.Actors.Metadata;
 using static Predastore.Actors.Tests.Metadata.RulePair;
 
@@ -77,6 +78,37 @@ public sealed class VerifySpecs
     }
 
     [Fact]
+    public async Task Repair_should_not_rename_an_object_that_a_bucket_policy_may_protect_by_its_key()
+    {
+        using var pair = new RulePair(Versioning.Off);
+        await OverwriteAsync(pair, bySource: false);
+        ReplicaBench.Must(pair.Target, Document("policy"));
+
+        (LinkCheck check, Finding[] findings) = await pair.VerifyAsync(repair: true);
+        await pair.SendAsync();
+
+        Assert.Equal((1, 0), (check.Left, check.Mended));
+        Assert.Contains("policy", Assert.Single(findings).Text, StringComparison.Ordinal);
+        Assert.Single(Listing(pair.Target, Copy));
+        Assert.Equal("from ann", pair.Target.Get(Copy, "k").Version.Etag);
+    }
+
+    [Fact]
+    public async Task Key_that_the_target_would_read_as_another_should_fail()
+    {
+        using var pair = new RulePair();
+        pair.Must(pair.Target, Document("dropLeadingSlashes"));
+        pair.Set(Rule());
+        pair.Put("a");
+        await pair.SendAsync();
+        pair.Put("/a");
+
+        await pair.SendOnceAsync();
+
+        Assert.Equal((1, 1), (pair.Link().Failing, Listing(pair.Target, Copy).Length));
+    }
+
+    [Fact]
     public async Task Repair_should_restore_tags_and_keep_the_legal_hold_of_the_target()
     {
         using var pair = new RulePair();
@@ -112,6 +144,9 @@ public sealed class VerifySpecs
         Assert.True(pair.Target.Get(Copy, "k").Version.LegalHold);
         Assert.Empty((await pair.VerifyAsync()).Findings);
     }
+
+    private static Command Document(string name)
+        => new() { UpdateBucket = new() { Name = Copy, PutDocuments = { [name] = ByteString.CopyFromUtf8("{}") } } };
 
     private static async Task OverwriteAsync(RulePair pair, bool bySource = true)
     {
