@@ -50,6 +50,10 @@ public sealed class ForeignKillSpecs(ITestOutputHelper output)
                 await ReplicateAsync(here, bucket, bucket == "vault" ? ["minio"] : ["minio", "garage"]);
             }
 
+            // Garage ignores SSE-S3, so that object fails there for as long as it is current.
+            await WaitAsync(admin, all => all.Any(one => one is { Remote: "garage", Failures: [{ Key: "sealed gaps" }] }));
+            await here.DeleteObjectAsync("videos", "sealed gaps");
+
             var watch = Stopwatch.StartNew();
             for (int kill = 0; kill < Kills; kill++)
                 await KillAsync(cluster, admin, kill);
