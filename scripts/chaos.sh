@@ -91,15 +91,16 @@ case $what in
   partition) filter=LinkSpecs ;;
   growth) filter=Tests.Growing ;;
   move)
-    filter=Tests.Moving verbosity=detailed
+    filter=Tests.Migration verbosity=detailed
     export MOVE_VERSIONS=${2:-100000} MOVE_KILLS=${3:-20} MOVE_MINUTES=${MOVE_MINUTES:-60}
     CLIENT_RETRY=1 "$ROOT/scripts/clients.sh" minio minio-mc garage restic
     ;;
   sites)
     case ${2:-} in
-      '') filter=Tests.Sites. ;;
-      away) filter='Tests.Sites.&FullyQualifiedName~.Puts_' ;;
-      lag | overwrites | kills | verify | revoked | switches | promotion | rejoin) filter="Tests.Sites.&FullyQualifiedName~.${2^}_" ;;
+      '') filter='Tests.Sites.|FullyQualifiedName~Tests.Replication.Replication' ;;
+      away) filter='ReplicationSpeedSpecs.Puts_' ;;
+      lag | overwrites | kills | verify) filter="Tests.Replication.Replication&FullyQualifiedName~.${2^}_" ;;
+      revoked | switches | promotion | rejoin) filter="Tests.Sites.&FullyQualifiedName~.${2^}_" ;;
       *) usage ;;
     esac
     verbosity=detailed
@@ -108,7 +109,7 @@ case $what in
     export SITES_CHANGES=${SITES_CHANGES:-5000} SITES_MINUTES=${SITES_MINUTES:-10}
     ;;
   foreign)
-    filter=ForeignKillSpecs verbosity=detailed
+    filter=S3TargetKillSpecs verbosity=detailed
     export FOREIGN_KILLS=${2:-50}
     CLIENT_RETRY=1 "$ROOT/scripts/clients.sh" minio garage
     ;;

@@ -9,7 +9,7 @@ namespace Predastore.Actors.Backups;
 /// Reads a version that the bucket has, and replaces its unreadable data with that of the backup. The version itself does not
 /// change, so this works under Object Lock and on a standby, and needs no SSE key.
 /// </summary>
-internal sealed class VersionRepair(ILinkStore store, KeyCache keys, RestoreHead head, RestoreFeed feed, BucketRow bucket)
+internal sealed class VersionRepair(IReplicationStore store, KeyCache keys, RestoreHead head, RestoreFeed feed, BucketRow bucket)
 {
     private const int PartsPerPage = 64;
 

@@ -8,20 +8,20 @@ namespace Predastore.Actors.Backups;
 /// Decides how one version of a backup comes back. It replaces and hides nothing that the bucket has, unless it is told to make
 /// the version current. It repairs a version that is there and unreadable. A repeat changes nothing. For one use.
 /// </summary>
-internal sealed class VersionRestore(ILinkStore store, KeyCache keys, RestoreHead head, RestoreFeed feed, TimeProvider time)
+internal sealed class VersionRestore(IReplicationStore store, KeyCache keys, RestoreHead head, RestoreFeed feed, TimeProvider time)
 {
     private readonly VersionRow _version = head is { Bucket: not null, Version.Position: not null }
         ? head.Version : throw new InvalidDataException("the request is not that of a restore");
 
-    public async Task<RestoreAnswer> RunAsync()
+    public async Task<RestoreResponse> RunAsync()
     {
         QueryResult current = await FindAsync("").ConfigureAwait(false);
         BucketRow bucket = await CheckAsync(current).ConfigureAwait(false);
         if (bucket.RefusalOfKey(_version.Key) is { } why)
-            return new RestoreAnswer { Outcome = RestoreOutcome.Failed, Message = why };
+            return new RestoreResponse { Outcome = RestoreOutcome.Failed, Message = why };
         VersionRow? holder = (await FindAsync(VersionId.Format(_version)).ConfigureAwait(false)).Version;
         var writer = new VersionWriter(store, keys, head, feed, bucket);
-        var answer = new RestoreAnswer { Outcome = Plan(bucket, holder, current.Version) };
+        var answer = new RestoreResponse { Outcome = Plan(bucket, holder, current.Version) };
 
         // The state machine decides the same once the cluster has the feature level.
         VersionRow row = _version.Clone();
@@ -76,7 +76,7 @@ internal sealed class VersionRestore(ILinkStore store, KeyCache keys, RestoreHea
 
     private static Attributes WithoutAcl(VersionRow row) => new(row.Attributes ?? new Attributes()) { Acl = "", Grants = null };
 
-    private static RestoreAnswer Failed(CommandResult result) => new()
+    private static RestoreResponse Failed(CommandResult result) => new()
     {
         Outcome = RestoreOutcome.Failed,
         Message = result.Message.Length > 0

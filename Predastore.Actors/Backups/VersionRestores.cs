@@ -9,7 +9,7 @@ namespace Predastore.Actors.Backups;
 /// <summary>
 /// The versions that this node takes from a backup now. One whose sender falls silent ends by itself. Thread-safe.
 /// </summary>
-public sealed class VersionRestores(ILinkStore store, MasterKeys masters, TimeProvider time)
+public sealed class VersionRestores(IReplicationStore store, MasterKeys masters, TimeProvider time)
 {
     /// <summary>The offset of a chunk that only asks for the answer.</summary>
     public const long PollOffset = -1;
@@ -19,12 +19,12 @@ public sealed class VersionRestores(ILinkStore store, MasterKeys masters, TimePr
     // Reading a large version takes longer than a request may.
     private static readonly TimeSpan PollAfter = TimeSpan.FromSeconds(10), AnswerKept = TimeSpan.FromMinutes(1);
 
-    private readonly Dictionary<Guid, (RestoreFeed Feed, Task<RestoreAnswer> Work)> _open = [];
+    private readonly Dictionary<Guid, (RestoreFeed Feed, Task<RestoreResponse> Work)> _open = [];
 
     /// <summary>Takes the first chunk of a version, and answers when it is done or wants more.</summary>
     /// <exception cref="StoreException">The cluster cannot take it now.</exception>
     /// <exception cref="RestoreRefusedException">It can take no version of this restore.</exception>
-    public Task<RestoreAnswer> BeginAsync(Guid id, ReadOnlyMemory<byte> chunk, CancellationToken cancel)
+    public Task<RestoreResponse> BeginAsync(Guid id, ReadOnlyMemory<byte> chunk, CancellationToken cancel)
     {
         lock (_open)
         {
@@ -38,7 +38,7 @@ public sealed class VersionRestores(ILinkStore store, MasterKeys masters, TimePr
     }
 
     /// <summary>The same for the next chunk. An empty one gives the version up.</summary>
-    public Task<RestoreAnswer> FeedAsync(Guid id, long offset, ReadOnlyMemory<byte> chunk, CancellationToken cancel)
+    public Task<RestoreResponse> FeedAsync(Guid id, long offset, ReadOnlyMemory<byte> chunk, CancellationToken cancel)
     {
         lock (_open)
         {
@@ -48,7 +48,7 @@ public sealed class VersionRestores(ILinkStore store, MasterKeys masters, TimePr
         }
     }
 
-    private async Task<RestoreAnswer> AnswerAsync(Guid id, RestoreFeed feed, Task<RestoreAnswer> work, CancellationToken cancel)
+    private async Task<RestoreResponse> AnswerAsync(Guid id, RestoreFeed feed, Task<RestoreResponse> work, CancellationToken cancel)
     {
         Task news = Task.WhenAny(work, feed.HungerAsync(cancel));
         await news.WaitAsync(PollAfter, time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -56,7 +56,7 @@ public sealed class VersionRestores(ILinkStore store, MasterKeys masters, TimePr
             await news.ConfigureAwait(false);
         cancel.ThrowIfCancellationRequested();
         if (!work.IsCompleted)
-            return new RestoreAnswer { Outcome = feed.TakeHunger() ? RestoreOutcome.WantsMore : RestoreOutcome.Working };
+            return new RestoreResponse { Outcome = feed.TakeHunger() ? RestoreOutcome.WantsMore : RestoreOutcome.Working };
         Forget(id);
         return await work.ConfigureAwait(false);
     }
@@ -73,7 +73,7 @@ public sealed class VersionRestores(ILinkStore store, MasterKeys masters, TimePr
             _open.Remove(id);
     }
 
-    private async Task<RestoreAnswer> RunAsync(Guid id, RestoreFeed feed, ChangeScope? asked)
+    private async Task<RestoreResponse> RunAsync(Guid id, RestoreFeed feed, ChangeScope? asked)
     {
         try
         {
@@ -95,7 +95,7 @@ public sealed class VersionRestores(ILinkStore store, MasterKeys masters, TimePr
             or TimeoutException or StoreException { Failure: StoreFailure.Damaged })
         {
             string why = error.InnerException is KeyUnwrapException unknown ? unknown.Message : error.Message;
-            return new RestoreAnswer { Outcome = RestoreOutcome.Failed, Message = why };
+            return new RestoreResponse { Outcome = RestoreOutcome.Failed, Message = why };
         }
         finally
         {

@@ -116,7 +116,7 @@ public sealed record EventMessage(string Id, string Key, byte[] Body)
         {
             WriteGroup(
                 json, "replicationEventData", ("destinationBucket", "arn:aws:s3:::" + row.Destination),
-                ("failureReason", $"{(LinkFault)row.Fault}"));
+                ("failureReason", $"{(ReplicationFaultKind)row.Fault}"));
         }
 
         json.WriteEndObject();

@@ -4,9 +4,9 @@ namespace Predastore.Actors.Metadata;
 public sealed partial class BucketLink
 {
     /// <summary>The first rule whose filter fits the version.</summary>
-    public LinkRule? RuleOf(VersionRow row)
+    public ReplicationFilter? RuleOf(VersionRow row)
     {
-        foreach (LinkRule rule in Rules)
+        foreach (ReplicationFilter rule in Rules)
         {
             if (FormerRule.Matches(rule.Prefix, rule.Tags, row))
                 return rule;

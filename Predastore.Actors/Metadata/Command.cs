@@ -4,7 +4,7 @@ namespace Predastore.Actors.Metadata;
 public sealed partial class Command
 {
     /// <summary>The head of the replication request that this command carries out; null for none.</summary>
-    internal LinkHead? IncomingLink => MergeOffer?.Head ?? PutVersion?.Link ?? CompleteUpload?.Link;
+    internal ReplicationHeader? IncomingLink => MergeOffer?.Head ?? PutVersion?.Link ?? CompleteUpload?.Link;
 
     /// <summary>What adds, changes or erases versions here without a request of a client; null for other commands.</summary>
     internal string? Importer => this switch

@@ -6,7 +6,7 @@ namespace Predastore.Actors.Metadata;
 public sealed partial class RemoteRow
 {
     /// <summary>True if its key is a link key, so that it is a Predastore which merges.</summary>
-    public bool Merges => LinkKeyRow.IsId(KeyId);
+    public bool Merges => ReplicationKeyRow.IsId(KeyId);
 
     /// <summary>True if another remote, present or former, has the name, the address or the access key of this one.</summary>
     public bool IsSameStore(string name, string address, string keyId) => Name == name || (KeyId.Length > 0 && KeyId == keyId)

@@ -14,12 +14,12 @@ internal static class RuleHistory
     /// <param name="old">The link before.</param>
     /// <param name="next">The new rules, with their times.</param>
     /// <param name="now">Index of the stamp of the change.</param>
-    public static List<FormerRule> After(BucketLink old, IList<LinkRule> next, ulong now)
+    public static List<FormerRule> After(BucketLink old, IList<ReplicationFilter> next, ulong now)
     {
         if (old.Rules.SequenceEqual(next))
             return [.. old.History];
         List<FormerRule> history = [.. old.History];
-        foreach ((int at, LinkRule rule) in old.Rules.Index())
+        foreach ((int at, ReplicationFilter rule) in old.Rules.Index())
         {
             var former = new FormerRule { Prefix = rule.Prefix, Tags = { rule.Tags }, Until = now, Deletes = rule.Deletes };
             if (!next.Any(one => one.Prefix == rule.Prefix && one.Tags.Equals(rule.Tags)))
@@ -27,7 +27,7 @@ internal static class RuleHistory
             if (!rule.Existing)
                 continue;
             former.Except.AddRange(old.Rules.Take(at).Where(higher => !higher.Existing && Overlap(higher.Prefix, rule.Prefix))
-                .Take(ExceptionsMax).Select(higher => new LinkRule { Prefix = higher.Prefix, Tags = { higher.Tags } }));
+                .Take(ExceptionsMax).Select(higher => new ReplicationFilter { Prefix = higher.Prefix, Tags = { higher.Tags } }));
             Add(history, former);
         }
 

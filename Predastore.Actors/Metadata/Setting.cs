@@ -34,7 +34,7 @@ public sealed partial class Setting
     // It clears what is local, so that a later field of buckets travels unless somebody decides otherwise.
     internal static Setting Of(BucketRow row, BucketLinks waiting)
     {
-        var bucket = new BucketRow(row) { Id = 0, Generation = 0, Move = null, HasAliases = false, HasInlets = false };
+        var bucket = new BucketRow(row) { Id = 0, Generation = 0, Move = null, HasAliases = false, HasInboundStreams = false };
         bucket.Keys.Clear();
         bucket.Links.Clear();
         bucket.Links.AddRange(row.Links.Concat(waiting.Items).Where(link => !link.Site)

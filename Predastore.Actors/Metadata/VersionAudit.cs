@@ -43,7 +43,7 @@ public sealed class VersionAudit
     }
 
     /// <summary>Reports a change that its command does not show: by replication if there is a key, else by a restore.</summary>
-    internal Task NoteAsync(LinkKeyRow? key, VersionAction action, BucketRow bucket, VersionRow row, CommandResult result)
+    internal Task NoteAsync(ReplicationKeyRow? key, VersionAction action, BucketRow bucket, VersionRow row, CommandResult result)
         => WriteAsync is not { } write || result.Code != ResultCode.ResultOk ? Task.CompletedTask : write(new AuditedVersions(
             key is null ? Restore : Replication, key?.Id, "", result.Index, [VersionChanges.Of(action, bucket.Name, row)]));
 

@@ -159,7 +159,7 @@ public sealed class ClusterNode : IAsyncDisposable
     public uint Node => _settings.System.Node;
 
     /// <summary>Buckets and objects.</summary>
-    public ILinkStore Store => _objects.Store;
+    public IReplicationStore Store => _objects.Store;
 
     /// <inheritdoc cref="NodeMasterKeys"/>
     public NodeMasterKeys Masters { get; }

@@ -16,7 +16,7 @@ internal sealed record ObjectStoreParts(
 }
 
 /// <summary>The door of this process to buckets and objects. Thread-safe.</summary>
-internal sealed class ObjectStore(ObjectStoreParts parts) : ILinkStore
+internal sealed class ObjectStore(ObjectStoreParts parts) : IReplicationStore
 {
     /// <summary>The most parts whose keys fit into one entry. A copy of an object with more parts to another bucket moves its bytes.</summary>
     public const int CopiedKeysMax = 500;

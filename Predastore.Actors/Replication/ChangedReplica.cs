@@ -7,7 +7,7 @@ namespace Predastore.Actors.Replication;
 /// At the target: prepares the repair of a replica that somebody has changed or overwritten there. The repair itself is an
 /// ordinary offer, so it passes the same checks. It restores tags and weakened locks. ACLs and stronger locks stay.
 /// </summary>
-internal sealed class ChangedReplica(ILinkStore store, LinkKeyRow key, BucketRow bucket, CancellationToken cancel)
+internal sealed class ChangedReplica(IReplicationStore store, ReplicationKeyRow key, BucketRow bucket, CancellationToken cancel)
 {
     /// <summary>A finding that makes the source send the version again; or one that says why that would not help.</summary>
     public async Task<Finding> PlanAsync(Finding finding, VersionRow row, VersionRow holder)

@@ -7,7 +7,7 @@ namespace Predastore.Actors.Replication;
 /// What one turn of a link has under way. Small versions go in batches, and large ones beside them, so that they hold up no small
 /// ones. The rows of one key are never in two deliveries at once. One caller at a time.
 /// </summary>
-internal sealed class Deliveries(LinkRows rows, LinkMemo memo, TimeProvider time, CancellationToken cancel) : IAsyncDisposable
+internal sealed class Deliveries(ReplicationMetadata rows, ReplicationSchedule memo, TimeProvider time, CancellationToken cancel) : IAsyncDisposable
 {
     private static readonly TimeSpan StreamWaitMax = TimeSpan.FromSeconds(2), LookAgain = TimeSpan.FromMilliseconds(10);
 
@@ -24,7 +24,7 @@ internal sealed class Deliveries(LinkRows rows, LinkMemo memo, TimeProvider time
     public bool TakeSkipped() => Interlocked.Exchange(ref _hasSkipped, false);
 
     /// <summary>The view with the lowest log index that something under way was read at.</summary>
-    public LinkView WithFloor(LinkView view)
+    public ReplicationView WithFloor(ReplicationView view)
     {
         view.Head.Floor = _running.Where(one => !one.Task.IsCompleted).Select(one => one.ReadIndex).Append(view.Head.ReadIndex)
             .Min();
@@ -32,18 +32,18 @@ internal sealed class Deliveries(LinkRows rows, LinkMemo memo, TimeProvider time
     }
 
     /// <summary>Starts the delivery of a page. It returns when there was room for all small rows.</summary>
-    public async Task StartAsync(LinkRead read, List<DueVersion> page)
+    public async Task StartAsync(ReplicationRead read, List<BacklogVersion> page)
     {
         WithFloor(read.View);
-        ILookup<bool, List<DueVersion>> keys = page.GroupBy(row => row.Due.Key, StringComparer.Ordinal)
+        ILookup<bool, List<BacklogVersion>> keys = page.GroupBy(row => row.Backlog.Key, StringComparer.Ordinal)
             .Select(key => key.ToList())
             .ToLookup(key => key.Exists(row => row.Version is { } version && PeerTarget.IsLarge(version)));
-        (List<DueVersion> batch, ulong bytes) = ([], 0);
-        foreach (List<DueVersion> key in keys[false])
+        (List<BacklogVersion> batch, ulong bytes) = ([], 0);
+        foreach (List<BacklogVersion> key in keys[false])
         {
             batch.AddRange(key);
-            key.ForEach(row => bytes += row.Due.Size);
-            if (bytes < LinkLimits.BodiesBytesMax / 2)
+            key.ForEach(row => bytes += row.Backlog.Size);
+            if (bytes < ReplicationLimits.BodiesBytesMax / 2)
                 continue;
             await StartAsync(read, batch, (await TakeAsync(read.End.Batches, TimeSpan.MaxValue).ConfigureAwait(false))!)
                 .ConfigureAwait(false);
@@ -53,7 +53,7 @@ internal sealed class Deliveries(LinkRows rows, LinkMemo memo, TimeProvider time
         if (batch.Count > 0)
             await StartAsync(read, batch, (await TakeAsync(read.End.Batches, TimeSpan.MaxValue).ConfigureAwait(false))!)
                 .ConfigureAwait(false);
-        foreach (List<DueVersion> key in keys[true])
+        foreach (List<BacklogVersion> key in keys[true])
         {
             // While all streams last long, the pass goes on without large versions.
             IDisposable? permit = await TakeAsync(read.End.Streams, _hasSkipped ? TimeSpan.Zero : StreamWaitMax)
@@ -105,20 +105,20 @@ internal sealed class Deliveries(LinkRows rows, LinkMemo memo, TimeProvider time
         }
     }
 
-    private Task StartAsync(LinkRead read, List<DueVersion> some, IDisposable permit)
+    private Task StartAsync(ReplicationRead read, List<BacklogVersion> some, IDisposable permit)
     {
-        _running.Add((DeliverAsync(read, some, permit), read.View.Head.ReadIndex, [.. some.Select(row => row.Due.Key)]));
+        _running.Add((DeliverAsync(read, some, permit), read.View.Head.ReadIndex, [.. some.Select(row => row.Backlog.Key)]));
         return ReapAsync();
     }
 
-    private async Task DeliverAsync(LinkRead read, List<DueVersion> some, IDisposable permit)
+    private async Task DeliverAsync(ReplicationRead read, List<BacklogVersion> some, IDisposable permit)
     {
         Delivered delivered;
         using (permit)
             delivered = await read.End.Target.DeliverAsync(read.View, some, _ending.Token).ConfigureAwait(false);
 
         await delivered.ConfirmAsync(_ending.Token).ConfigureAwait(false);
-        foreach (List<SettledRow> chunk in LinkRows.Chunks(delivered.Rows, row => row))
+        foreach (List<AcknowledgedEntry> chunk in ReplicationMetadata.Chunks(delivered.Rows, row => row))
             await rows.ChangeAsync(new ChangeLink { Peer = delivered.Peer, Settled = { chunk } }, _ending.Token)
                 .ConfigureAwait(false);
         memo.Sent();

@@ -9,9 +9,9 @@ namespace Predastore.Actors.Replication;
 /// </summary>
 internal sealed class ExtraReplicas
 {
-    public ExtraReplicas(LinkedRange range, LinkAnswer answer, Origins origins)
+    public ExtraReplicas(ReplicatedRange range, ReplicationResponse answer, Origins origins)
     {
-        ILookup<(string, Position?), DueVersion> uncovered = range.Uncovered.ToLookup(one => (one.Version.Key, one.Version.Slot));
+        ILookup<(string, Position?), BacklogVersion> uncovered = range.Uncovered.ToLookup(one => (one.Version.Key, one.Version.Slot));
 
         // The current version of the first key may lie in the range before.
         string? continued = range.After.IsEmpty ? null : KeySchema.KeyAt(range.After.Span);
@@ -37,7 +37,7 @@ internal sealed class ExtraReplicas
     }
 
     /// <summary>The uncovered versions that have a replica.</summary>
-    public List<DueVersion> Replicated { get; } = [];
+    public List<BacklogVersion> Replicated { get; } = [];
 
     public List<Finding> Findings { get; } = [];
 

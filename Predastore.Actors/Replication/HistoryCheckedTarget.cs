@@ -4,27 +4,27 @@ using Predastore.Actors.Objects;
 namespace Predastore.Actors.Replication;
 
 /// <summary>Another Predastore, which gets changes only while neither end turns out to be rolled back or cloned.</summary>
-public sealed class HistoryCheckedTarget(ILinkStore store, RemoteRow remote, ILinkPeer peer, ILinkKeys keys, TimeProvider time)
-    : ILinkTarget
+public sealed class HistoryCheckedTarget(IReplicationStore store, RemoteRow remote, IReplicationPeer peer, IReplicationKeyring keys, TimeProvider time)
+    : IReplicationTarget
 {
     private readonly HistorySource _history = new(store, remote, peer, time);
     private readonly PeerTarget _target = new(store, peer, keys);
 
-    public Task TestAsync(LinkView view, CancellationToken cancel) => _target.TestAsync(view, cancel);
+    public Task TestAsync(ReplicationView view, CancellationToken cancel) => _target.TestAsync(view, cancel);
 
-    public async Task<PeerMark?> GreetAsync(LinkView view, CancellationToken cancel)
+    public async Task<PeerMark?> GreetAsync(ReplicationView view, CancellationToken cancel)
     {
         await _history.BeforeSendingAsync(view.Head, cancel).ConfigureAwait(false);
         return await _target.GreetAsync(view, cancel).ConfigureAwait(false);
     }
 
-    public async Task<Delivered> DeliverAsync(LinkView view, IReadOnlyList<DueVersion> rows, CancellationToken cancel)
+    public async Task<Delivered> DeliverAsync(ReplicationView view, IReadOnlyList<BacklogVersion> rows, CancellationToken cancel)
     {
         await _history.BeforeSendingAsync(view.Head, cancel).ConfigureAwait(false);
         Delivered delivered = await _target.DeliverAsync(view, rows, cancel).ConfigureAwait(false);
         return delivered with { ConfirmAsync = token => _history.AfterDeliveryAsync(view.Head, token) };
     }
 
-    public Task<Compared> CompareAsync(LinkView view, LinkedRange range, CancellationToken cancel)
+    public Task<Compared> CompareAsync(ReplicationView view, ReplicatedRange range, CancellationToken cancel)
         => _target.CompareAsync(view, range, cancel);
 }

@@ -8,9 +8,9 @@ namespace Predastore.Actors.Replication;
 /// <summary>
 /// The source's half of <c>history.proto</c>. A change is sent only after a token that was made after it, so a source that has
 /// forgotten the change has forgotten the token too, whatever its log index, clock or memory. A change counts as delivered only
-/// after a further token, so the same holds for the target. Members throw <see cref="LinkException"/>. Thread-safe.
+/// after a further token, so the same holds for the target. Members throw <see cref="ReplicationException"/>. Thread-safe.
 /// </summary>
-internal sealed class HistorySource(IObjectStore store, RemoteRow remote, ILinkPeer peer, TimeProvider time)
+internal sealed class HistorySource(IObjectStore store, RemoteRow remote, IReplicationPeer peer, TimeProvider time)
 {
     private const int TriesMax = 8;
     private static readonly TimeSpan CallMax = TimeSpan.FromSeconds(10), AskOldTargetAfter = TimeSpan.FromSeconds(10);
@@ -29,10 +29,10 @@ internal sealed class HistorySource(IObjectStore store, RemoteRow remote, ILinkP
         && time.GetElapsedTime(at) < AskOldTargetAfter;
 
     /// <summary>Returns when the result of a read may be sent. Of the head, only origin and log index count.</summary>
-    public Task BeforeSendingAsync(LinkHead read, CancellationToken cancel) => PassAsync(read.ReadIndex, read, cancel);
+    public Task BeforeSendingAsync(ReplicationHeader read, CancellationToken cancel) => PassAsync(read.ReadIndex, read, cancel);
 
     /// <summary>Returns when the target can no longer lose unnoticed what it has acknowledged until now.</summary>
-    public async Task AfterDeliveryAsync(LinkHead read, CancellationToken cancel)
+    public async Task AfterDeliveryAsync(ReplicationHeader read, CancellationToken cancel)
     {
         if (_confirmed is null || IsUnsupported)
             return;
@@ -46,7 +46,7 @@ internal sealed class HistorySource(IObjectStore store, RemoteRow remote, ILinkP
     public Task VerifyAsync(uint origin, CancellationToken cancel)
         => IsUnsupported ? Task.CompletedTask : ExchangeAsync(origin, advances: false).WaitAsync(cancel);
 
-    private async Task PassAsync(ulong index, LinkHead read, CancellationToken cancel)
+    private async Task PassAsync(ulong index, ReplicationHeader read, CancellationToken cancel)
     {
         HistoryRow? row = _confirmed;
         while (!(row?.Index > index))
@@ -64,7 +64,7 @@ internal sealed class HistorySource(IObjectStore store, RemoteRow remote, ILinkP
         }
 
         if (read.Origin != row.Token.Origin)
-            throw new LinkException(LinkFault.Role, "This cluster was found rolled back. See 's3d admin recovery status'.");
+            throw new ReplicationException(ReplicationFaultKind.Role, "This cluster was found rolled back. See 's3d admin recovery status'.");
         if (read.ReadIndex < row.ResentIndex)
             throw TargetBehind();
     }
@@ -115,7 +115,7 @@ internal sealed class HistorySource(IObjectStore store, RemoteRow remote, ILinkP
             }
         }
 
-        throw new LinkException(LinkFault.Unreachable, $"The replication history could not be compared with {remote.Name}.");
+        throw new ReplicationException(ReplicationFaultKind.Unreachable, $"The replication history could not be compared with {remote.Name}.");
     }
 
     private HistoryCall CallOf(QueryResult page, HistoryToken token) => new()
@@ -142,7 +142,7 @@ internal sealed class HistorySource(IObjectStore store, RemoteRow remote, ILinkP
         return null;
     }
 
-    private async Task<LinkException> StopAsync(HistoryToken own, QueryResult page)
+    private async Task<ReplicationException> StopAsync(HistoryToken own, QueryResult page)
     {
         // The target cannot tell an outdated copy from a late request, so it warns only if it is told.
         await ((Task)CallAsync(new HistoryCall { Token = own, Forked = true }))
@@ -151,8 +151,8 @@ internal sealed class HistorySource(IObjectStore store, RemoteRow remote, ILinkP
         // A new origin forces a failover, so only the standby may cause one. The target of a bucket may have met a clone.
         if (page.Site.Row is { Leads: true } site && site.Remote != remote.Name)
         {
-            return new LinkException(
-                LinkFault.Denied,
+            return new ReplicationException(
+                ReplicationFaultKind.Denied,
                 $"The remote {remote.Name} has seen another copy of this site. Check 's3d admin site status', shut any clone "
                 + "down, and issue a new key there with 's3d admin remote accept'.");
         }
@@ -162,11 +162,11 @@ internal sealed class HistorySource(IObjectStore store, RemoteRow remote, ILinkP
         foreach (Command command in SafetyHolds.AfterRollback(reason, level, own.Origin, withDisks: true))
             await store.ExecuteAsync(command, CancellationToken.None).ConfigureAwait(false);
 
-        return new LinkException(LinkFault.Role, $"Nothing is sent, because {reason}. See 's3d admin recovery status'.");
+        return new ReplicationException(ReplicationFaultKind.Role, $"Nothing is sent, because {reason}. See 's3d admin recovery status'.");
     }
 
-    private LinkException TargetBehind()
-        => new(LinkFault.Unreachable, $"The remote {remote.Name} was rolled back, so all versions are offered to it again.");
+    private ReplicationException TargetBehind()
+        => new(ReplicationFaultKind.Unreachable, $"The remote {remote.Name} was rolled back, so all versions are offered to it again.");
 
     // To a release without this feature, the request is a test of the key.
     private async Task<HistoryToken?> CallAsync(HistoryCall call)
@@ -174,14 +174,14 @@ internal sealed class HistorySource(IObjectStore store, RemoteRow remote, ILinkP
         using var limit = new CancellationTokenSource(CallMax, time);
         try
         {
-            var request = new LinkRequest { Test = new LinkHead(), History = call };
+            var request = new ReplicationRequest { Test = new ReplicationHeader(), History = call };
             HistoryToken? held = (await PeerTarget.CallAsync(peer, request, null, limit.Token).ConfigureAwait(false)).History;
             held?.KeyId = remote.KeyId;
             return held;
         }
         catch (OperationCanceledException error)
         {
-            throw new LinkException(LinkFault.Unreachable, $"{remote.Address} does not answer in time.", error);
+            throw new ReplicationException(ReplicationFaultKind.Unreachable, $"{remote.Address} does not answer in time.", error);
         }
     }
 

@@ -5,14 +5,14 @@ using Predastore.Actors.Objects;
 namespace Predastore.Actors.Replication;
 
 /// <summary>The target's half of <c>history.proto</c>. For one use.</summary>
-internal sealed class HistoryTarget(IObjectStore store, LinkKeyRow key, CancellationToken cancel)
+internal sealed class HistoryTarget(IObjectStore store, ReplicationKeyRow key, CancellationToken cancel)
 {
     private const string Reason = "the other site has seen a later state of this site, which was rolled back or cloned";
 
     /// <returns>The token that this cluster holds afterwards; null if it lacks the feature level.</returns>
     public async Task<HistoryToken?> AnswerAsync(HistoryCall call)
     {
-        HistoryToken token = call.Token ?? throw LinkReceiver.Malformed("it has no token");
+        HistoryToken token = call.Token ?? throw ReplicationReceiver.Malformed("it has no token");
         token.KeyId = key.Id;
         (QueryResult page, HistoryToken held) = await ReadAsync(token).ConfigureAwait(false);
         (uint level, uint origin) = (page.Cluster.FeatureLevel, page.Counters.Origin);

@@ -6,24 +6,24 @@ using Predastore.Shards.Codec;
 namespace Predastore.Actors.Replication;
 
 /// <summary>Offers due rows to another Predastore, and sends the bytes that it asks for. For one use.</summary>
-internal sealed class PeerDelivery(ILinkStore store, ILinkPeer peer, ILinkKeys keys, LinkView view, CancellationToken cancel)
+internal sealed class PeerDelivery(IReplicationStore store, IReplicationPeer peer, IReplicationKeyring keys, ReplicationView view, CancellationToken cancel)
 {
     private const int ReadsAtOnce = 8;
 
-    private readonly List<SettledRow> _settled = [];
+    private readonly List<AcknowledgedEntry> _settled = [];
     private PeerMark? _peer;
 
-    public async Task<Delivered> RunAsync(IReadOnlyList<DueVersion> rows)
+    public async Task<Delivered> RunAsync(IReadOnlyList<BacklogVersion> rows)
     {
         List<Item> items = [];
-        foreach (DueVersion row in rows)
+        foreach (BacklogVersion row in rows)
             await TryAsync(row, async () => items.Add(new Item(row, await OfferedAsync(row).ConfigureAwait(false))))
                 .ConfigureAwait(false);
 
         // The target cannot have what was just written, so those bytes go with the first offer.
         List<Item> small = items.FindAll(item => item.Row.Version is not { } row || !PeerTarget.IsLarge(row));
         List<Item> wanted = await OfferAsync(
-            small, item => item.Row.Version?.Inline is not null || item.Row.Due is { Again: 0, Tries: 0 } && IsNew(item.Row))
+            small, item => item.Row.Version?.Inline is not null || item.Row.Backlog is { Again: 0, Tries: 0 } && IsNew(item.Row))
             .ConfigureAwait(false);
         await OfferAsync(wanted, _ => true).ConfigureAwait(false);
         foreach (Item item in items.Except(small))
@@ -31,18 +31,18 @@ internal sealed class PeerDelivery(ILinkStore store, ILinkPeer peer, ILinkKeys k
         return new Delivered(_settled, _peer);
     }
 
-    private static bool IsNew(DueVersion row) => row.Due.Born || row.Version is { Stamps: null, IsNull: true };
+    private static bool IsNew(BacklogVersion row) => row.Backlog.Born || row.Version is { Stamps: null, IsNull: true };
 
-    private async Task<OfferedVersion> OfferedAsync(DueVersion due)
+    private async Task<OfferedVersion> OfferedAsync(BacklogVersion due)
     {
-        var item = new OfferedVersion { Key = due.Due.Key, Removed = due.Due.Removed };
+        var item = new OfferedVersion { Key = due.Backlog.Key, Removed = due.Backlog.Removed };
         if (due.Version is null)
             return item;
         VersionRow row = item.Version = new VersionRow(due.Version) { BucketId = 0 };
         row.ClearData();
-        due.Due.RaiseStamp(row);
+        due.Backlog.RaiseStamp(row);
         (item.ChecksumAlgorithm, item.ChecksumType) = (due.ChecksumAlgorithm, due.ChecksumType);
-        LinkRule? rule = view.RuleOf(row);
+        ReplicationFilter? rule = view.RuleOf(row);
         if (rule is { StorageClass.Length: > 0 } && !row.DeleteMarker)
             (row.Attributes ??= new Attributes()).StorageClass = rule.StorageClass == "STANDARD" ? "" : rule.StorageClass;
 
@@ -65,11 +65,11 @@ internal sealed class PeerDelivery(ILinkStore store, ILinkPeer peer, ILinkKeys k
                 .ConfigureAwait(false);
             batch.AddRange(some.Where((_, at) => read[at]));
             bytes += some.Sum(item => item.Offered.Body.Length);
-            if (batch.Count == 0 || (bytes <= LinkLimits.BodiesBytesMax / 2 && some[^1] != items[^1]))
+            if (batch.Count == 0 || (bytes <= ReplicationLimits.BodiesBytesMax / 2 && some[^1] != items[^1]))
                 continue;
             await view.PaceAsync(bytes, cancel).ConfigureAwait(false);
             var offer = new LinkOffer { Head = view.Head, Items = { batch.Select(item => item.Offered) } };
-            LinkAnswer answer = await CallAsync(new LinkRequest { Offer = offer }, null, batch.Count).ConfigureAwait(false);
+            ReplicationResponse answer = await CallAsync(new ReplicationRequest { Offer = offer }, null, batch.Count).ConfigureAwait(false);
             foreach ((Item item, MergeOutcome outcome) in batch.Zip(answer.Outcomes))
             {
                 item.Offered.ClearBody();
@@ -95,11 +95,11 @@ internal sealed class PeerDelivery(ILinkStore store, ILinkPeer peer, ILinkKeys k
     private async Task SendLargeAsync(Item item)
     {
         var offer = new LinkOffer { Head = view.Head, Items = { item.Offered } };
-        LinkAnswer wants = await CallAsync(new LinkRequest { Offer = offer }, null, 1).ConfigureAwait(false);
+        ReplicationResponse wants = await CallAsync(new ReplicationRequest { Offer = offer }, null, 1).ConfigureAwait(false);
         if (Settle(item, wants.Outcomes[0]))
             return;
         var stored = new StoredVersion(store, view.Bucket!, item.Row.Version);
-        var bytes = new LinkBytes { Head = view.Head, Item = item.Offered, UploadId = wants.Outcomes[0].UploadId };
+        var bytes = new ReplicationBytes { Head = view.Head, Item = item.Offered, UploadId = wants.Outcomes[0].UploadId };
         if (bytes.UploadId.IsEmpty)
         {
             Settle(item, await StreamAsync(stored, bytes).ConfigureAwait(false));
@@ -109,7 +109,7 @@ internal sealed class PeerDelivery(ILinkStore store, ILinkPeer peer, ILinkKeys k
         HashSet<uint> there = [.. wants.Parts];
         await foreach (PartRow part in stored.PartsAsync(cancel).ConfigureAwait(false))
         {
-            if (!there.Contains(part.Number) && await StreamAsync(stored, new LinkBytes(bytes) { Part = part })
+            if (!there.Contains(part.Number) && await StreamAsync(stored, new ReplicationBytes(bytes) { Part = part })
                 .ConfigureAwait(false) is { Merged: not Merged.WantsBytes } not)
             {
                 Settle(item, not);
@@ -117,26 +117,26 @@ internal sealed class PeerDelivery(ILinkStore store, ILinkPeer peer, ILinkKeys k
             }
         }
 
-        Settle(item, (await CallAsync(new LinkRequest { Bytes = bytes }, null, 1).ConfigureAwait(false)).Outcomes[0]);
+        Settle(item, (await CallAsync(new ReplicationRequest { Bytes = bytes }, null, 1).ConfigureAwait(false)).Outcomes[0]);
     }
 
-    private Task<MergeOutcome> StreamAsync(StoredVersion stored, LinkBytes bytes) => stored.UseAsync(
+    private Task<MergeOutcome> StreamAsync(StoredVersion stored, ReplicationBytes bytes) => stored.UseAsync(
         bytes.Part?.Number ?? 0, 0, long.MaxValue,
         async (stream, length, _) =>
         {
-            using var body = new LinkBody(stream, view.PaceAsync);
-            var request = new LinkRequest { Bytes = bytes, BodyBytes = (ulong)length + LinkBody.TrailerBytes };
+            using var body = new ReplicationBody(stream, view.PaceAsync);
+            var request = new ReplicationRequest { Bytes = bytes, BodyBytes = (ulong)length + ReplicationBody.TrailerBytes };
             return (await CallAsync(request, body, 1).ConfigureAwait(false)).Outcomes[0];
         },
         cancel);
 
-    private async Task<LinkAnswer> CallAsync(LinkRequest request, Stream? body, int outcomes)
+    private async Task<ReplicationResponse> CallAsync(ReplicationRequest request, Stream? body, int outcomes)
     {
-        LinkAnswer answer = await PeerTarget.CallAsync(peer, request, body, cancel).ConfigureAwait(false);
+        ReplicationResponse answer = await PeerTarget.CallAsync(peer, request, body, cancel).ConfigureAwait(false);
 
         // What an earlier answer has confirmed counts only for the target that gave it.
         if (answer.Outcomes.Count != outcomes || answer.Peer is null || !answer.Peer.Equals(_peer ??= answer.Peer))
-            throw new LinkException(LinkFault.Unreachable, "The answers of the target do not fit together. Check its address.");
+            throw new ReplicationException(ReplicationFaultKind.Unreachable, "The answers of the target do not fit together. Check its address.");
         return answer;
     }
 
@@ -145,29 +145,29 @@ internal sealed class PeerDelivery(ILinkStore store, ILinkPeer peer, ILinkKeys k
     {
         if (outcome.Merged is Merged.Done or Merged.Kept or Merged.Refused)
         {
-            LinkError? error = outcome.Merged != Merged.Refused ? null : LinkError.Of(
-                outcome.Error?.Fault ?? LinkFault.Unsupported, outcome.Error?.Text ?? "");
-            Add(new SettledRow(view.Settle(item.Row, error)) { Kept = outcome.Merged == Merged.Kept });
+            ReplicationError? error = outcome.Merged != Merged.Refused ? null : ReplicationError.Of(
+                outcome.Error?.Fault ?? ReplicationFaultKind.Unsupported, outcome.Error?.Text ?? "");
+            Add(new AcknowledgedEntry(view.Settle(item.Row, error)) { Kept = outcome.Merged == Merged.Kept });
         }
 
         return outcome.Merged != Merged.WantsBytes;
     }
 
     // A row that cannot be read fails alone.
-    private async Task<bool> TryAsync(DueVersion row, Func<Task> work)
+    private async Task<bool> TryAsync(BacklogVersion row, Func<Task> work)
     {
         try
         {
             await work().ConfigureAwait(false);
             return true;
         }
-        catch (LinkException fault) when (fault.Error.Fault == LinkFault.Key)
+        catch (ReplicationException fault) when (fault.Error.Fault == ReplicationFaultKind.Key)
         {
             Add(view.Settle(row, fault.Error));
         }
         catch (StoreException fault)
         {
-            Add(view.Settle(row, LinkError.Of(LinkFault.Unreadable, $"The source cannot read the version: {fault.Message}")));
+            Add(view.Settle(row, ReplicationError.Of(ReplicationFaultKind.Unreadable, $"The source cannot read the version: {fault.Message}")));
         }
         catch (VersionGoneException)
         {
@@ -177,15 +177,15 @@ internal sealed class PeerDelivery(ILinkStore store, ILinkPeer peer, ILinkKeys k
         return false;
     }
 
-    private void Add(SettledRow row)
+    private void Add(AcknowledgedEntry row)
     {
         lock (_settled)
             _settled.Add(row);
     }
 
-    private sealed class Item(DueVersion row, OfferedVersion offered)
+    private sealed class Item(BacklogVersion row, OfferedVersion offered)
     {
-        public DueVersion Row => row;
+        public BacklogVersion Row => row;
 
         public OfferedVersion Offered => offered;
     }

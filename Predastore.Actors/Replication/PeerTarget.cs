@@ -5,7 +5,7 @@ using Predastore.Actors.Objects;
 namespace Predastore.Actors.Replication;
 
 /// <summary>Another Predastore. It takes versions with their stamps, so order and repeats do not matter.</summary>
-public sealed class PeerTarget(ILinkStore store, ILinkPeer peer, ILinkKeys keys) : ILinkTarget
+public sealed class PeerTarget(IReplicationStore store, IReplicationPeer peer, IReplicationKeyring keys) : IReplicationTarget
 {
     private enum Repairs
     {
@@ -14,28 +14,28 @@ public sealed class PeerTarget(ILinkStore store, ILinkPeer peer, ILinkKeys keys)
         All,
     }
 
-    public Task TestAsync(LinkView view, CancellationToken cancel)
-        => CallAsync(peer, new LinkRequest { Test = view.Head }, null, cancel);
+    public Task TestAsync(ReplicationView view, CancellationToken cancel)
+        => CallAsync(peer, new ReplicationRequest { Test = view.Head }, null, cancel);
 
-    public async Task<PeerMark?> GreetAsync(LinkView view, CancellationToken cancel)
-        => (await CallAsync(peer, new LinkRequest { Offer = new LinkOffer { Head = view.Head } }, null, cancel)
+    public async Task<PeerMark?> GreetAsync(ReplicationView view, CancellationToken cancel)
+        => (await CallAsync(peer, new ReplicationRequest { Offer = new LinkOffer { Head = view.Head } }, null, cancel)
             .ConfigureAwait(false)).Peer;
 
-    public Task<Delivered> DeliverAsync(LinkView view, IReadOnlyList<DueVersion> rows, CancellationToken cancel)
+    public Task<Delivered> DeliverAsync(ReplicationView view, IReadOnlyList<BacklogVersion> rows, CancellationToken cancel)
         => new PeerDelivery(store, peer, keys, view, cancel).RunAsync(rows);
 
-    public async Task<Compared> CompareAsync(LinkView view, LinkedRange range, CancellationToken cancel)
+    public async Task<Compared> CompareAsync(ReplicationView view, ReplicatedRange range, CancellationToken cancel)
     {
         List<VersionRow> versions = [.. range.Versions.Select(one => one.Version)];
         var compare =
-            new LinkCompare { Head = view.Head, After = range.After, Until = range.Until, Hash = RangeComparer.HashOf(versions) };
-        LinkAnswer answer = await CallAsync(peer, new LinkRequest { Compare = compare }, null, cancel).ConfigureAwait(false);
+            new ReplicationCompare { Head = view.Head, After = range.After, Until = range.Until, Hash = RangeComparer.HashOf(versions) };
+        ReplicationResponse answer = await CallAsync(peer, new ReplicationRequest { Compare = compare }, null, cancel).ConfigureAwait(false);
         if (!answer.Same)
         {
-            compare = new LinkCompare(compare) { Hash = ByteString.Empty, Repair = range.Repair };
+            compare = new ReplicationCompare(compare) { Hash = ByteString.Empty, Repair = range.Repair };
             compare.Items.AddRange(
                 versions.Select(row => new OfferedVersion { Version = new VersionRow(row) { InnerSeal = null } }));
-            answer = await CallAsync(peer, new LinkRequest { Compare = compare }, null, cancel).ConfigureAwait(false);
+            answer = await CallAsync(peer, new ReplicationRequest { Compare = compare }, null, cancel).ConfigureAwait(false);
         }
 
         ByteString until = answer.Reached.IsEmpty ? range.Until : answer.Reached;
@@ -50,7 +50,7 @@ public sealed class PeerTarget(ILinkStore store, ILinkPeer peer, ILinkKeys keys)
             IEnumerable<VersionRow> uncovered = extras.Replicated.Select(one => one.Version);
             await CompareBytesAsync(view, uncovered.Where(IsOpen), Repairs.None, findings, cancel).ConfigureAwait(false);
 
-            bool IsOpen(VersionRow row) => LinkComparison.IsWithin(row, until) && !found.Contains((row.Key, row.Slot));
+            bool IsOpen(VersionRow row) => ComparisonWorker.IsWithin(row, until) && !found.Contains((row.Key, row.Slot));
         }
 
         // A repaired part makes its version due, and a later finding about another part would then be dropped.
@@ -63,25 +63,25 @@ public sealed class PeerTarget(ILinkStore store, ILinkPeer peer, ILinkKeys keys)
     }
 
     /// <summary>True if the bytes of a version need requests of their own.</summary>
-    internal static bool IsLarge(VersionRow row) => row.Parts > 0 || row.Size > LinkLimits.SmallBytesMax;
+    internal static bool IsLarge(VersionRow row) => row.Parts > 0 || row.Size > ReplicationLimits.SmallBytesMax;
 
-    internal static async Task<LinkAnswer> CallAsync(ILinkPeer peer, LinkRequest request, Stream? body, CancellationToken cancel)
+    internal static async Task<ReplicationResponse> CallAsync(IReplicationPeer peer, ReplicationRequest request, Stream? body, CancellationToken cancel)
         => await peer.CallAsync(request, body, cancel).ConfigureAwait(false) is var answer && answer.Error is { } error
-            ? throw new LinkException(error)
+            ? throw new ReplicationException(error)
             : answer;
 
     // Only a second comparison proves a repair.
     private async Task<IEnumerable<Finding>> ComparePiecesAsync(
-        LinkView view, List<LinkPiece> pieces, Repairs repairs, CancellationToken cancel)
+        ReplicationView view, List<ReplicationPiece> pieces, Repairs repairs, CancellationToken cancel)
     {
-        var request = new LinkRequest { Compare = new LinkCompare { Head = view.Head, Pieces = { pieces } } };
-        LinkAnswer first = await CallAsync(peer, request, null, cancel).ConfigureAwait(false);
+        var request = new ReplicationRequest { Compare = new ReplicationCompare { Head = view.Head, Pieces = { pieces } } };
+        ReplicationResponse first = await CallAsync(peer, request, null, cancel).ConfigureAwait(false);
         bool isRepaired = false;
-        IEnumerable<LinkPiece> damaged = repairs == Repairs.None ? []
+        IEnumerable<ReplicationPiece> damaged = repairs == Repairs.None ? []
             : repairs == Repairs.All ? first.Unreadable.Concat(first.Differing) : first.Unreadable;
-        foreach (LinkPiece piece in pieces.Intersect(damaged).DistinctBy(piece => (piece.Version, piece.Part)))
+        foreach (ReplicationPiece piece in pieces.Intersect(damaged).DistinctBy(piece => (piece.Version, piece.Part)))
         {
-            var repair = new LinkRepair { Head = view.Head, Piece = piece, Differs = first.Differing.Contains(piece) };
+            var repair = new ReplicationRepair { Head = view.Head, Piece = piece, Differs = first.Differing.Contains(piece) };
             isRepaired |= await ReplicaRepair.SendAsync(store, peer, view, repair, cancel).ConfigureAwait(false);
         }
 
@@ -97,9 +97,9 @@ public sealed class PeerTarget(ILinkStore store, ILinkPeer peer, ILinkKeys keys)
     }
 
     private async Task CompareBytesAsync(
-        LinkView view, IEnumerable<VersionRow> versions, Repairs repairs, List<Finding> findings, CancellationToken cancel)
+        ReplicationView view, IEnumerable<VersionRow> versions, Repairs repairs, List<Finding> findings, CancellationToken cancel)
     {
-        (List<LinkPiece> pieces, long bytes) = ([], 0);
+        (List<ReplicationPiece> pieces, long bytes) = ([], 0);
         foreach (VersionRow row in versions.Where(one => one.Size > 0))
         {
             var stored = new StoredVersion(store, view.Bucket!, row);
@@ -129,8 +129,8 @@ public sealed class PeerTarget(ILinkStore store, ILinkPeer peer, ILinkKeys keys)
             for (uint number = 0; number * StoredVersion.PieceBytes < size; number++)
             {
                 ulong crc = await stored.CrcAsync(part?.Number ?? 0, number, cancel).ConfigureAwait(false);
-                pieces.Add(new LinkPiece { Version = row.Name(), Part = part?.Number ?? 0, Number = number, Crc = crc });
-                if ((bytes += size) >= StoredVersion.PieceBytes || pieces.Count == LinkLimits.ItemsMax)
+                pieces.Add(new ReplicationPiece { Version = row.Name(), Part = part?.Number ?? 0, Number = number, Crc = crc });
+                if ((bytes += size) >= StoredVersion.PieceBytes || pieces.Count == ReplicationLimits.ItemsMax)
                     await SendAsync().ConfigureAwait(false);
             }
         }

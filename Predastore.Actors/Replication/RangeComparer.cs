@@ -9,7 +9,7 @@ namespace Predastore.Actors.Replication;
 /// The target's half of a comparison. It tells only of versions that a link has brought. For one use.
 /// </summary>
 internal sealed class RangeComparer(
-    ILinkStore store, LinkKeyRow key, BucketRow bucket, LinkCompare compare, CancellationToken cancel)
+    IReplicationStore store, ReplicationKeyRow key, BucketRow bucket, ReplicationCompare compare, CancellationToken cancel)
 {
     // No client changes anything at a standby.
     private bool Repairs => compare.Repair && !key.Site && store.FeatureLevel >= Feature.FullComparisons;
@@ -43,27 +43,27 @@ internal sealed class RangeComparer(
     public static Finding FindingOf(FindingKind kind, VersionRow row, string text)
         => new() { Kind = kind, Key = row.Key, Slot = row.Slot, VersionId = VersionId.Format(row), Text = text };
 
-    public async Task<LinkAnswer> RunAsync()
+    public async Task<ReplicationResponse> RunAsync()
     {
         if (compare.Items.Select(item => item.Version).Concat(compare.Pieces.Select(piece => piece.Version))
             .Any(row => row?.Position is null))
-            throw LinkReceiver.Malformed("it names no version");
+            throw ReplicationReceiver.Malformed("it names no version");
         if (compare.Pieces.Count > 0)
             return await ReadAsync().ConfigureAwait(false);
         var query =
-            new ListLinked { Head = compare.Head, After = compare.After, Until = compare.Until, Limit = 2 * LinkLimits.ItemsMax };
+            new ListLinked { Head = compare.Head, After = compare.After, Until = compare.Until, Limit = 2 * ReplicationLimits.ItemsMax };
         QueryResult page = await store.QueryAsync(new Query { ListLinked = query }, cancel).ConfigureAwait(false);
         if (page.Links.Error is { } error)
-            throw new LinkException(error);
+            throw new ReplicationException(error);
         List<VersionRow> own = [.. page.Links.Versions.Select(one => one.Version)];
         if (!compare.Hash.IsEmpty)
-            return new LinkAnswer { Same = !page.Truncated && HashOf(own) == compare.Hash, OwnVersions = page.Links.OwnVersions };
-        var answer = new LinkAnswer { Reached = page.Truncated ? page.NextCursor : ByteString.Empty };
+            return new ReplicationResponse { Same = !page.Truncated && HashOf(own) == compare.Hash, OwnVersions = page.Links.OwnVersions };
+        var answer = new ReplicationResponse { Reached = page.Truncated ? page.NextCursor : ByteString.Empty };
         (answer.OwnVersions, answer.OtherSources) = (page.Links.OwnVersions, page.Links.OtherSources);
         var origins = new Origins(page.Links.Peer.Origin, compare.Head.Origin);
         Dictionary<(string, Position), VersionRow> holders = own.ToDictionary(row => (row.Key, row.Position));
         foreach (VersionRow row in compare.Items.Select(item => item.Version)
-            .Where(row => LinkComparison.IsWithin(row, answer.Reached)))
+            .Where(row => ComparisonWorker.IsWithin(row, answer.Reached)))
         {
             if (!holders.Remove((row.Key, row.Position), out VersionRow? holder))
                 holder = await FindAsync(row).ConfigureAwait(false);
@@ -111,10 +111,10 @@ internal sealed class RangeComparer(
             : ReplicaFit.Satisfied;
     }
 
-    private async Task<LinkAnswer> ReadAsync()
+    private async Task<ReplicationResponse> ReadAsync()
     {
-        var answer = new LinkAnswer();
-        foreach (LinkPiece piece in compare.Pieces)
+        var answer = new ReplicationResponse();
+        foreach (ReplicationPiece piece in compare.Pieces)
         {
             string? fault = null;
             try

@@ -8,7 +8,7 @@ internal sealed class RangeTally
     private const string Forgotten = "The target has a replica, but the version is older than its rule, so its changes are not "
         + "sent. Enable ExistingObjectReplication in the rule.";
 
-    public RangeTally(LinkedRange range, Compared compared)
+    public RangeTally(ReplicatedRange range, Compared compared)
     {
         List<Finding> findings = [.. compared.Findings];
         ILookup<(string, Position?), Finding> found = findings.ToLookup(one => (one.Key, (Position?)one.Slot));
@@ -16,14 +16,14 @@ internal sealed class RangeTally
         replicated.UnionWith(range.Versions.Where(one => !one.IsCovered).Select(SlotOf)
             .Where(slot => found[slot].All(one => one.Kind != FindingKind.FindingMissing)));
         long count = 0;
-        foreach (DueVersion row in range.Versions.Concat(range.Uncovered)
-            .Where(one => LinkComparison.IsWithin(one.Version, compared.Until)))
+        foreach (BacklogVersion row in range.Versions.Concat(range.Uncovered)
+            .Where(one => ComparisonWorker.IsWithin(one.Version, compared.Until)))
         {
-            bool isCompared = row.Due is null && (row.IsCovered || replicated.Contains(SlotOf(row)));
+            bool isCompared = row.Backlog is null && (row.IsCovered || replicated.Contains(SlotOf(row)));
             if (isCompared)
                 count++;
             else
-                Skipped.Add(row.Due is null ? row.Uncovered : SkipReason.SkipWaiting);
+                Skipped.Add(row.Backlog is null ? row.Uncovered : SkipReason.SkipWaiting);
             if (row.IsCovered)
                 continue;
             Finding? finding = found[SlotOf(row)].FirstOrDefault();
@@ -44,9 +44,9 @@ internal sealed class RangeTally
 
     public IReadOnlyList<Finding> Findings { get; }
 
-    private static (string, Position?) SlotOf(DueVersion row) => (row.Version.Key, row.Version.Slot);
+    private static (string, Position?) SlotOf(BacklogVersion row) => (row.Version.Key, row.Version.Slot);
 
-    private static Finding? ReportOf(DueVersion row, Finding? finding)
+    private static Finding? ReportOf(BacklogVersion row, Finding? finding)
     {
         FindingKind kind = finding?.Kind == FindingKind.FindingDamaged ? FindingKind.FindingDamaged : FindingKind.FindingChanged;
         string? text = row.Uncovered == SkipReason.SkipOlderThanRule ? $"{finding?.Text} {Forgotten}".TrimStart()

@@ -9,9 +9,9 @@ internal static class ReplicaRepair
 {
     /// <summary>At the source: sends the object or part of a piece. True if the target can read it afterwards.</summary>
     public static async Task<bool> SendAsync(
-        ILinkStore store, ILinkPeer peer, LinkView view, LinkRepair repair, CancellationToken cancel)
+        IReplicationStore store, IReplicationPeer peer, ReplicationView view, ReplicationRepair repair, CancellationToken cancel)
     {
-        LinkPiece piece = repair.Piece;
+        ReplicationPiece piece = repair.Piece;
         try
         {
             return await new StoredVersion(store, view.Bucket!, piece.Version)
@@ -24,18 +24,18 @@ internal static class ReplicaRepair
 
         async Task<bool> StreamAsync(Stream bytes, long length, CancellationToken token)
         {
-            using var body = new LinkBody(bytes, view.PaceAsync);
-            var request = new LinkRequest { Repair = repair, BodyBytes = (ulong)length + LinkBody.TrailerBytes };
+            using var body = new ReplicationBody(bytes, view.PaceAsync);
+            var request = new ReplicationRequest { Repair = repair, BodyBytes = (ulong)length + ReplicationBody.TrailerBytes };
             return (await peer.CallAsync(request, body, token).ConfigureAwait(false)).Same;
         }
     }
 
     /// <summary>At the target. It replaces readable bytes only if the ETag proves them wrong, and the new ones right.</summary>
-    public static async Task<LinkAnswer> TakeAsync(
-        ILinkStore store, LinkKeyRow key, BucketRow bucket, LinkRequest request, Stream body, CancellationToken cancel)
+    public static async Task<ReplicationResponse> TakeAsync(
+        IReplicationStore store, ReplicationKeyRow key, BucketRow bucket, ReplicationRequest request, Stream body, CancellationToken cancel)
     {
         if (request.Repair.Piece is not { Version: { Position: not null } name } piece || store.FeatureLevel < Feature.DataRepair)
-            throw LinkReceiver.Malformed("it names no version to repair");
+            throw ReplicationReceiver.Malformed("it names no version to repair");
 
         var query = new GetVersion { Bucket = bucket.Name, Key = name.Key, VersionId = VersionId.Format(name) };
         (query.PartNumber, query.WithData) = (piece.Part, true);
@@ -43,19 +43,19 @@ internal static class ReplicaRepair
         Part? part = piece.Part > 0 ? found.Parts.FirstOrDefault() : null;
         if (found is not { Code: ResultCode.ResultOk, Version: { } row } || found.Bucket.Id != bucket.Id
             || !row.Position.Equals(name.Position) || !(row.Replica || key.Site)
-            || (part?.Data ?? found.Data) is not { } data || request.BodyBytes != data.Size + LinkBody.TrailerBytes)
-            return new LinkAnswer();
+            || (part?.Data ?? found.Data) is not { } data || request.BodyBytes != data.Size + ReplicationBody.TrailerBytes)
+            return new ReplicationResponse();
         (bool differs, string etag) = (request.Repair.Differs, part?.Row.Etag ?? row.Etag);
         if (await store.IsReadableAsync(bucket, data, cancel).ConfigureAwait(false)
             && !(differs && await LacksEtagAsync(new StoredVersion(store, bucket, row), piece.Part, etag, cancel)
                 .ConfigureAwait(false)))
-            return new LinkAnswer { Same = true };
+            return new ReplicationResponse { Same = true };
 
         // Disks may only be offline, and locked versions in other buckets may share the data. So a bucket's key needs proof.
-        using var bytes = new CheckedLinkBody(body, (long)data.Size, key.Site && !differs ? null : etag);
+        using var bytes = new CheckedReplicationBody(body, (long)data.Size, key.Site && !differs ? null : etag);
         CommandResult result = await store.ReplaceDataAsync(bucket, data, bytes, cancel).ConfigureAwait(false);
         await store.Audit.NoteAsync(key, VersionAction.VersionRepaired, bucket, row, result).ConfigureAwait(false);
-        return new LinkAnswer { Same = result.Code == ResultCode.ResultOk };
+        return new ReplicationResponse { Same = result.Code == ResultCode.ResultOk };
     }
 
     // The sender's word is not enough: its own bytes may be the wrong ones, or a prepared collision.

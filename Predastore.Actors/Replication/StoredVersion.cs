@@ -9,7 +9,7 @@ namespace Predastore.Actors.Replication;
 /// Reads the stored bytes of one version. Each part has a read of its own, because an open read holds up the collection of
 /// garbage in the whole cluster. A member throws <see cref="VersionGoneException"/> if the bucket no longer has the version.
 /// </summary>
-internal sealed class StoredVersion(ILinkStore store, BucketRow bucket, VersionRow row)
+internal sealed class StoredVersion(IReplicationStore store, BucketRow bucket, VersionRow row)
 {
     /// <summary>A deep comparison has a checksum for each so many bytes of a part.</summary>
     public const long PieceBytes = 64 << 20;

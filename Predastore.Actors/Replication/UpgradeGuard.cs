@@ -8,7 +8,7 @@ namespace Predastore.Actors.Replication;
 /// offer. It misses a change that the target makes at the same moment. For one request.
 /// </summary>
 internal sealed class UpgradeGuard(
-    ILinkStore store, LinkHead head, BucketRow bucket, uint origin, TimeProvider time, CancellationToken cancel)
+    IReplicationStore store, ReplicationHeader head, BucketRow bucket, uint origin, TimeProvider time, CancellationToken cancel)
 {
     private BucketAccess? _access;
 

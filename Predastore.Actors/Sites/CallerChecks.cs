@@ -27,7 +27,7 @@ internal sealed class CallerChecks(SiteParts parts, SiteView view, CancellationT
                     + "Run 's3d admin site leave' here.");
             }
         }
-        catch (Exception error) when (error is LinkException or OperationCanceledException)
+        catch (Exception error) when (error is ReplicationException or OperationCanceledException)
         {
             // The network may be cut in one direction, and two primaries are worse than a needless failover.
         }

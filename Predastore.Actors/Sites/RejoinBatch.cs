@@ -32,7 +32,7 @@ internal sealed class RejoinBatch(
     /// <returns>A note for each row that is done.</returns>
     public async Task<IReadOnlyList<SiteNote>> BringAsync()
     {
-        (SiteAnswer answer, List<Write> writes) = await JudgeAsync(page.Links.Versions).ConfigureAwait(false);
+        (SiteResponse answer, List<Write> writes) = await JudgeAsync(page.Links.Versions).ConfigureAwait(false);
         ILookup<SiteNoteKind, Write> kinds = writes.ToLookup(write => write.Note.Kind);
         _notes.AddRange(writes.Where(write => write.Note.Kind is SiteNoteKind.SiteNoteUndone or SiteNoteKind.SiteNoteDeletedSince
             || write is { Note.Kind: SiteNoteKind.SiteNoteArrived, IsDeletion: true }).Select(write => write.Note));
@@ -43,7 +43,7 @@ internal sealed class RejoinBatch(
         List<Write> merged = await SendAsync(merging, answer.Bucket, isLost: false).ConfigureAwait(false);
 
         // A client of the primary may have taken a null slot meanwhile. Then the next pass copies the version to lost and found.
-        (_, List<Write> slots) = await JudgeAsync([.. merged.Select(write => write.Row).Where(row => row.Due.Slot is null)])
+        (_, List<Write> slots) = await JudgeAsync([.. merged.Select(write => write.Row).Where(row => row.Backlog.Slot is null)])
             .ConfigureAwait(false);
         foreach (Write write in merged)
         {
@@ -57,26 +57,26 @@ internal sealed class RejoinBatch(
 
         Unchanged.UnionWith(
             from write in kinds[SiteNoteKind.SiteNoteArrived]
-            where write is { Row.Due.Again: > 0, Note.Again: false }
+            where write is { Row.Backlog.Again: > 0, Note.Again: false }
             select write.IsDeletion ? write.Note : new SiteNote(write.Note) { Kind = SiteNoteKind.SiteNoteMerged });
         return _notes;
     }
 
-    private async Task<(SiteAnswer, List<Write>)> JudgeAsync(IReadOnlyList<DueVersion> rows)
+    private async Task<(SiteResponse, List<Write>)> JudgeAsync(IReadOnlyList<BacklogVersion> rows)
     {
         if (rows.Count == 0)
-            return (new SiteAnswer(), []);
+            return (new SiteResponse(), []);
 
         var judge = new JudgeWrites { Bucket = RejoinWork.Outline(page.Bucket) };
         judge.Items.AddRange(rows.Select(row => new RejoinedWrite
         {
-            Key = row.Due.Key,
-            Slot = row.Due.Slot,
+            Key = row.Backlog.Key,
+            Slot = row.Backlog.Slot,
             Position = row.Version?.Position,
             DeleteMarker = row.Version is { DeleteMarker: true },
             Locked = row.Version is { LegalHold: true } or { Retention: not null },
         }));
-        foreach ((RejoinedWrite write, DueVersion row) in judge.Items.Zip(rows))
+        foreach ((RejoinedWrite write, BacklogVersion row) in judge.Items.Zip(rows))
         {
             // What was written after the restore has never been sent, whatever the clocks say.
             bool isNew = view.Row.Origin != view.Origin && view.Row.Inbox is null && write.Position?.Place == view.Origin;
@@ -84,11 +84,11 @@ internal sealed class RejoinBatch(
                 write.WrittenMs = scope == RejoinScope.Replicas ? -1 : version.ModifiedMs;
         }
 
-        SiteAnswer answer = await parts.CallAsync(view, new SiteCall { Judge = judge }, cancel).ConfigureAwait(false);
+        SiteResponse answer = await parts.CallAsync(view, new SiteCall { Judge = judge }, cancel).ConfigureAwait(false);
         return (answer, [.. rows.Zip(answer.Verdicts, (row, verdict) => new Write(row, new SiteNote(verdict)
         {
-            VersionId = (row.Version ?? row.Due.Removed) is { } version ? VersionId.Format(version) : "",
-            TimeMs = row.Due.SinceMs,
+            VersionId = (row.Version ?? row.Backlog.Removed) is { } version ? VersionId.Format(version) : "",
+            TimeMs = row.Backlog.SinceMs,
         }))]);
     }
 
@@ -100,15 +100,15 @@ internal sealed class RejoinBatch(
         if (writes.Length == 0 || target is null)
             return [];
 
-        LinkView link = LinkView.Of(page, page.Links.Links[0], page.Bucket, view.ReadMs);
+        ReplicationView link = ReplicationView.Of(page, page.Links.Links[0], page.Bucket, view.ReadMs);
         (link.Head.Target, link.Head.Uid, link.Head.Era) = (target.Name, target.Uid, primary.Era);
         (link.Head.Versioned, link.Head.ObjectLock) = (target.Versioning != Versioning.Off, target.ObjectLock);
         (link.Head.UntilMs, link.Head.Peer) = (0, null);
 
-        List<DueVersion> rows = [];
+        List<BacklogVersion> rows = [];
         foreach (Write write in writes)
         {
-            DueVersion row = Offered(write.Row, isLost ? target.Owner : null);
+            BacklogVersion row = Offered(write.Row, isLost ? target.Owner : null);
             if (await ResealAsync(row.Version, write.Note).ConfigureAwait(false))
                 rows.Add(row);
         }
@@ -118,8 +118,8 @@ internal sealed class RejoinBatch(
         List<Write> arrived = [];
         foreach (Write write in writes)
         {
-            DueRow due = write.Row.Due;
-            SettledRow? outcome = sent.Rows.FirstOrDefault(row => row.Key == due.Key && Equals(row.Slot, due.Slot));
+            BacklogEntry due = write.Row.Backlog;
+            AcknowledgedEntry? outcome = sent.Rows.FirstOrDefault(row => row.Key == due.Key && Equals(row.Slot, due.Slot));
             if (outcome is { Error: null })
                 arrived.Add(write);
             else if (outcome is not null)
@@ -143,17 +143,17 @@ internal sealed class RejoinBatch(
             note.Again |= !seal.Equals(row.InnerSeal);
             return true;
         }
-        catch (LinkException error) when (error.Error.Fault == LinkFault.Key)
+        catch (ReplicationException error) when (error.Error.Fault == ReplicationFaultKind.Key)
         {
             Fail(note, error.Error);
             return false;
         }
     }
 
-    private static DueVersion Offered(DueVersion row, string? owner)
+    private static BacklogVersion Offered(BacklogVersion row, string? owner)
     {
-        DueVersion offered = row.Clone();
-        offered.Due.Removed = null;
+        BacklogVersion offered = row.Clone();
+        offered.Backlog.Removed = null;
         if (owner is null)
             return offered;
 
@@ -164,15 +164,15 @@ internal sealed class RejoinBatch(
         return offered;
     }
 
-    private void Fail(SiteNote note, LinkError error)
+    private void Fail(SiteNote note, ReplicationError error)
     {
         if (primary.GivesUp)
             _notes.Add(new SiteNote(note) { Kind = SiteNoteKind.SiteNoteGivenUp, Text = error.Text, Again = true });
         else
-            Problem = LinkError.Of(error.Fault, $"The rejoin cannot bring {note.Bucket}/{note.Key}. {error.Text}").Text;
+            Problem = ReplicationError.Of(error.Fault, $"The rejoin cannot bring {note.Bucket}/{note.Key}. {error.Text}").Text;
     }
 
-    private sealed record Write(DueVersion Row, SiteNote Note)
+    private sealed record Write(BacklogVersion Row, SiteNote Note)
     {
         public bool IsDeletion => Row.Version is null or { DeleteMarker: true };
     }

@@ -22,10 +22,10 @@ internal sealed class RejoinWork(SiteParts parts, CancellationToken cancel)
         => new() { Name = row.Name, Uid = row.Uid, Owner = row.Owner, Versioning = row.Versioning, ObjectLock = row.ObjectLock };
 
     /// <returns>Why a version cannot be brought; empty if nothing hinders.</returns>
-    /// <exception cref="LinkException">The primary does not answer.</exception>
+    /// <exception cref="ReplicationException">The primary does not answer.</exception>
     public async Task<string> RunAsync(SiteView view)
     {
-        SiteAnswer answer = await parts.CallAsync(view, new SiteCall(), cancel).ConfigureAwait(false);
+        SiteResponse answer = await parts.CallAsync(view, new SiteCall(), cancel).ConfigureAwait(false);
         SiteState primary = answer.State;
         if (primary is not { Role: SiteRole.SitePrimary, Rejoin: RejoinPhase.RejoinOpen } || primary.Era <= view.Row.Era)
             return "";
@@ -42,7 +42,7 @@ internal sealed class RejoinWork(SiteParts parts, CancellationToken cancel)
         do
         {
             page = await parts.Store.QueryAsync(new Query { ListLinks = query.Clone() }, cancel).ConfigureAwait(false);
-            foreach (LinkRow link in page.Links.Links.Where(link => link is { Site: true, State: LinkState.LinkActive }))
+            foreach (ReplicationStreamRow link in page.Links.Links.Where(link => link is { Site: true, State: ReplicationStreamState.Active }))
                 await BringAsync(view, primary, link).ConfigureAwait(false);
 
             query.After = page.NextCursor;
@@ -64,7 +64,7 @@ internal sealed class RejoinWork(SiteParts parts, CancellationToken cancel)
 
     // After a restore the backlog no longer says how the sites differ. A restored primary may lack what it has confirmed, and
     // its settings would drop the last copy of that. A restored former primary has versions that were deleted since.
-    private async Task WidenAsync(SiteView view, SiteAnswer answer)
+    private async Task WidenAsync(SiteView view, SiteResponse answer)
     {
         bool isPrimaryRestored = answer.State.Origin != view.Row.PeerOrigin;
         if (!isPrimaryRestored && !(answer.TracksHistory && (view.Row.Origin != view.Origin || view.IsOutdated)))
@@ -97,7 +97,7 @@ internal sealed class RejoinWork(SiteParts parts, CancellationToken cancel)
         }
     }
 
-    private async Task BringAsync(SiteView view, SiteState primary, LinkRow link)
+    private async Task BringAsync(SiteView view, SiteState primary, ReplicationStreamRow link)
     {
         // Versions that the first walk has not reached are not due yet.
         while (link.Walking)
@@ -112,25 +112,25 @@ internal sealed class RejoinWork(SiteParts parts, CancellationToken cancel)
             }
         }
 
-        if (link.Due == 0)
+        if (link.Backlog == 0)
             return;
 
-        await BringAsync(view, primary, new ListDue { Link = link.Id, Limit = NotesMax }).ConfigureAwait(false);
-        await BringAsync(view, primary, new ListDue { Link = link.Id, Limit = NotesMax, Failing = true }).ConfigureAwait(false);
+        await BringAsync(view, primary, new ListBacklog { Link = link.Id, Limit = NotesMax }).ConfigureAwait(false);
+        await BringAsync(view, primary, new ListBacklog { Link = link.Id, Limit = NotesMax, Failing = true }).ConfigureAwait(false);
     }
 
-    private async Task BringAsync(SiteView view, SiteState primary, ListDue query)
+    private async Task BringAsync(SiteView view, SiteState primary, ListBacklog query)
     {
         for (ByteString? after = ByteString.Empty; after is not null;)
         {
             query.After = after;
-            QueryResult page = await parts.Store.QueryAsync(new Query { ListDue = query.Clone() }, cancel).ConfigureAwait(false);
+            QueryResult page = await parts.Store.QueryAsync(new Query { ListBacklog = query.Clone() }, cancel).ConfigureAwait(false);
             after = page.Truncated ? page.NextCursor : null;
             if (page.Links is not { Versions.Count: > 0 })
                 return;
 
             // This site was promoted during the pass. If its new writes went now, their deletions would not follow.
-            if (page.Links.Versions.Any(row => row.Due.Born && row.Due.First > page.Links.Links[0].Taken))
+            if (page.Links.Versions.Any(row => row.Backlog.Born && row.Backlog.First > page.Links.Links[0].Taken))
                 return;
 
             var batch = new RejoinBatch(parts, view, primary, page, _scope, cancel);
@@ -142,7 +142,7 @@ internal sealed class RejoinWork(SiteParts parts, CancellationToken cancel)
                 await parts.CallAsync(view, new SiteCall { Notes = new TakeNotes { Items = { news } } }, cancel)
                     .ConfigureAwait(false);
                 if (!await IsUnchangedAsync(view, primary).ConfigureAwait(false))
-                    throw new LinkException(LinkFault.Role, "The primary was restored or rolled back during the rejoin.");
+                    throw new ReplicationException(ReplicationFaultKind.Role, "The primary was restored or rolled back during the rejoin.");
             }
 
             var settle = new SettleRejoin { Link = query.Link, Items = { notes } };

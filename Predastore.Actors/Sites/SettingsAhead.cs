@@ -7,29 +7,29 @@ namespace Predastore.Actors.Sites;
 /// Holds the objects of a site back until the standby has the settings that came before them. Else it could serve an object
 /// under a policy that was meant to be gone by then. It also gives each request its era.
 /// </summary>
-internal sealed class SettingsAhead(SettingsSender settings, ILinkTarget target) : ILinkTarget
+internal sealed class SettingsAhead(SettingsSender settings, IReplicationTarget target) : IReplicationTarget
 {
-    public Task TestAsync(LinkView view, CancellationToken cancel) => target.TestAsync(view, cancel);
+    public Task TestAsync(ReplicationView view, CancellationToken cancel) => target.TestAsync(view, cancel);
 
-    public async Task<PeerMark?> GreetAsync(LinkView view, CancellationToken cancel)
+    public async Task<PeerMark?> GreetAsync(ReplicationView view, CancellationToken cancel)
     {
         await WaitAsync(view, cancel).ConfigureAwait(false);
         return await target.GreetAsync(view, cancel).ConfigureAwait(false);
     }
 
-    public async Task<Delivered> DeliverAsync(LinkView view, IReadOnlyList<DueVersion> rows, CancellationToken cancel)
+    public async Task<Delivered> DeliverAsync(ReplicationView view, IReadOnlyList<BacklogVersion> rows, CancellationToken cancel)
     {
         await WaitAsync(view, cancel).ConfigureAwait(false);
         return await target.DeliverAsync(view, rows, cancel).ConfigureAwait(false);
     }
 
-    public async Task<Compared> CompareAsync(LinkView view, LinkedRange range, CancellationToken cancel)
+    public async Task<Compared> CompareAsync(ReplicationView view, ReplicatedRange range, CancellationToken cancel)
     {
         await WaitAsync(view, cancel).ConfigureAwait(false);
         return await target.CompareAsync(view, range, cancel).ConfigureAwait(false);
     }
 
-    private async Task WaitAsync(LinkView view, CancellationToken cancel)
+    private async Task WaitAsync(ReplicationView view, CancellationToken cancel)
     {
         try
         {
@@ -38,7 +38,7 @@ internal sealed class SettingsAhead(SettingsSender settings, ILinkTarget target)
         }
         catch (SiteException error)
         {
-            throw new LinkException(LinkFault.Role, error.Message, error);
+            throw new ReplicationException(ReplicationFaultKind.Role, error.Message, error);
         }
     }
 }

@@ -23,7 +23,7 @@ internal sealed class SettingsSender(SiteParts parts)
 
     /// <summary>Runs once, or waits for the run that is under way.</summary>
     /// <returns>The state of the standby; null if there was nothing to tell.</returns>
-    /// <exception cref="LinkException">The standby does not take them.</exception>
+    /// <exception cref="ReplicationException">The standby does not take them.</exception>
     public Task<SiteState?> SendAsync(CancellationToken cancel)
     {
         Task<SiteState?> running;
@@ -37,7 +37,7 @@ internal sealed class SettingsSender(SiteParts parts)
     }
 
     /// <summary>Returns when the standby has all settings that were made up to a log index.</summary>
-    /// <exception cref="LinkException">The standby does not take them.</exception>
+    /// <exception cref="ReplicationException">The standby does not take them.</exception>
     /// <returns>The era of that index.</returns>
     public async Task<ulong> ReachAsync(ulong index, CancellationToken cancel)
     {
@@ -45,13 +45,13 @@ internal sealed class SettingsSender(SiteParts parts)
         while ((sent = _sent) is null || sent.Result.ReadIndex < index)
             await SendAsync(cancel).ConfigureAwait(false);
 
-        return index >= sent.Row.LeadsFrom ? sent.Row.Era : throw new LinkException(LinkFault.Role, "The era has changed.");
+        return index >= sent.Row.LeadsFrom ? sent.Row.Era : throw new ReplicationException(ReplicationFaultKind.Role, "The era has changed.");
     }
 
     private static void RequireSending(SiteView view)
     {
         if (view is not { Row: { Leads: true, Rejoin: RejoinPhase.RejoinNone }, IsRestored: false, IsQuiet: false })
-            throw new LinkException(LinkFault.Role, "This site has no standby now. 's3d admin site status' says why.");
+            throw new ReplicationException(ReplicationFaultKind.Role, "This site has no standby now. 's3d admin site status' says why.");
     }
 
     private async Task<SiteState?> RunAsync(CancellationToken cancel)
@@ -88,7 +88,7 @@ internal sealed class SettingsSender(SiteParts parts)
             await GoOnAsync(view, peer, staged, query, cancel).ConfigureAwait(false);
         }
 
-        throw new LinkException(LinkFault.Unreachable, "The standby does not take the settings.");
+        throw new ReplicationException(ReplicationFaultKind.Unreachable, "The standby does not take the settings.");
     }
 
     private async Task CompareHistoryAsync(SiteView view, CancellationToken cancel)
@@ -131,6 +131,6 @@ internal sealed class SettingsSender(SiteParts parts)
         SiteState peer = (await parts.CallAsync(view, new SiteCall { Settings = page }, cancel).ConfigureAwait(false)).State;
         return peer.Role == SiteRole.SiteStandby && peer.Era == view.Row.Era
             ? peer
-            : throw new LinkException(LinkFault.Role, $"Its role is {SiteView.NameOf(peer.Role)}, in era {peer.Era}.");
+            : throw new ReplicationException(ReplicationFaultKind.Role, $"Its role is {SiteView.NameOf(peer.Role)}, in era {peer.Era}.");
     }
 }

@@ -21,7 +21,7 @@ public sealed class SiteComparison(SiteParts parts)
         "comparison with the other site", JobEffects.ContactsOthers | JobEffects.PausesItself, Pause, RoundAsync)
     {
         FirstPause = FirstPause,
-        Tolerates = error => error is StoreException or SiteException or LinkException,
+        Tolerates = error => error is StoreException or SiteException or ReplicationException,
     };
 
     /// <summary>The settings of this node as keyed hashes.</summary>
@@ -41,7 +41,7 @@ public sealed class SiteComparison(SiteParts parts)
     /// <param name="accepts">True if the present differences are intended. Accounts must never differ.</param>
     /// <param name="cancel">Ends the wait.</param>
     /// <returns>What differs between any nodes of the sites; null if one of the sites cannot compare yet.</returns>
-    /// <exception cref="LinkException">The other site does not respond.</exception>
+    /// <exception cref="ReplicationException">The other site does not respond.</exception>
     internal async Task<SiteDifference?> CompareAsync(SiteView view, bool accepts, CancellationToken cancel)
     {
         if (!CanCompare(view) || view.IsQuiet || view.IsRestored)
@@ -51,7 +51,7 @@ public sealed class SiteComparison(SiteParts parts)
         using (var secrets = new SiteSecrets(parts.Masters, view.Page.Remote.Secret))
             call.Facts.AddRange(Marks(secrets));
 
-        SiteAnswer answer = await parts.CallAsync(view, view.Page.Remote, new SiteCall { Compare = call }, cancel)
+        SiteResponse answer = await parts.CallAsync(view, view.Page.Remote, new SiteCall { Compare = call }, cancel)
             .ConfigureAwait(false);
         if (answer.Compared is not { } compared || !view.Row.Knows(answer.State))
             return null;
@@ -71,7 +71,7 @@ public sealed class SiteComparison(SiteParts parts)
     }
 
     /// <summary>Responds to a node of the other site. Null below the feature level, and for a stranger.</summary>
-    internal async Task<FactsAnswer?> AnswerAsync(SiteView view, LinkKeyRow key, SiteCall call, CancellationToken cancel)
+    internal async Task<FactsResponse?> AnswerAsync(SiteView view, ReplicationKeyRow key, SiteCall call, CancellationToken cancel)
     {
         if (!CanCompare(view) || !view.Row.Knows(call.From))
             return null;
@@ -83,7 +83,7 @@ public sealed class SiteComparison(SiteParts parts)
         string[] accepted = await AcceptAsync(view, differing, call.Compare.Accepts, cancel).ConfigureAwait(false);
         await StoreAsync(view, SiteDifference.OfPeer, differing.Concat(call.Compare.Found).Except(accepted), cancel)
             .ConfigureAwait(false);
-        return new FactsAnswer { Differing = { differing }, Found = { FoundByOthers(view) } };
+        return new FactsResponse { Differing = { differing }, Found = { FoundByOthers(view) } };
     }
 
     private static bool CanCompare(SiteView view) => view is { Row.Role: not SiteRole.SiteNone, Page.Remote: not null }

@@ -46,7 +46,7 @@ public sealed partial class SiteControl
             .ConfigureAwait(false) is { TracksHistory: false })
             throw new SiteException($"--proxy needs feature level {Feature.RemoteOptions} at the standby. Upgrade it first.");
 
-        LinkKeyRow key = await IssueKeyAsync(cancel).ConfigureAwait(false);
+        ReplicationKeyRow key = await IssueKeyAsync(cancel).ConfigureAwait(false);
         var offer = new SiteOffer { AllowsDifferences = allowsDifferences };
         using (var secrets = new SiteSecrets(parts.Masters, standby.Secret))
         {
@@ -55,7 +55,7 @@ public sealed partial class SiteControl
             offer.Facts.AddRange(_comparison.Marks(secrets));
         }
 
-        SiteAnswer answer;
+        SiteResponse answer;
         try
         {
             answer = await AskAsync(() => parts.CallAsync(view, standby, new SiteCall { Join = offer }, cancel))
@@ -103,16 +103,16 @@ public sealed partial class SiteControl
     }
 
     // The key of an earlier try is of no use any more.
-    private async Task<LinkKeyRow> IssueKeyAsync(CancellationToken cancel)
+    private async Task<ReplicationKeyRow> IssueKeyAsync(CancellationToken cancel)
     {
         QueryResult all = await parts.Store.QueryAsync(new Query { ListLinkKeys = new ListLinkKeys() }, cancel)
             .ConfigureAwait(false);
-        foreach (LinkKeyRow old in all.Links.Keys.Where(key => key is { Site: true, Name: WayBack }))
+        foreach (ReplicationKeyRow old in all.Links.Keys.Where(key => key is { Site: true, Name: WayBack }))
             await RevokeAsync(old, cancel).ConfigureAwait(false);
 
-        var key = new LinkKeyRow
+        var key = new ReplicationKeyRow
         {
-            Id = LinkKeyRow.IdPrefix + Convert.ToHexString(Random((LinkKeyRow.IdChars - LinkKeyRow.IdPrefix.Length) / 2)),
+            Id = ReplicationKeyRow.IdPrefix + Convert.ToHexString(Random((ReplicationKeyRow.IdChars - ReplicationKeyRow.IdPrefix.Length) / 2)),
             Name = WayBack,
             Secret = Wrapped(Encoding.ASCII.GetBytes(Convert.ToHexString(Random(20)))),
             Site = true,
@@ -123,7 +123,7 @@ public sealed partial class SiteControl
         return key;
     }
 
-    private Task<CommandResult> RevokeAsync(LinkKeyRow key, CancellationToken cancel)
+    private Task<CommandResult> RevokeAsync(ReplicationKeyRow key, CancellationToken cancel)
         => parts.RunAsync(new Command { RemoveLinkKey = new RemoveLinkKey { Id = key.Id } }, cancel);
 
     private ByteString Wrapped(byte[] secret) => ByteString.CopyFrom(parts.Masters.WrapSecret(secret));

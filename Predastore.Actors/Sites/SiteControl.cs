@@ -73,10 +73,10 @@ public sealed partial class SiteControl(SiteParts parts)
         {
             return await call().ConfigureAwait(false);
         }
-        catch (LinkException error)
+        catch (ReplicationException error)
         {
             throw new SiteException(
-                error.Error.Fault == LinkFault.Role ? error.Message : $"The other site cannot be asked. {error.Message}");
+                error.Error.Fault == ReplicationFaultKind.Role ? error.Message : $"The other site cannot be asked. {error.Message}");
         }
     }
 
@@ -91,7 +91,7 @@ public sealed partial class SiteControl(SiteParts parts)
         await parts.SetAsync(ReplicationFlags.UnverifiedName, "1", cancel).ConfigureAwait(false);
     }
 
-    private async Task<SiteAnswer> CallVerifiedAsync(SiteView view, SiteCall call, CancellationToken cancel)
+    private async Task<SiteResponse> CallVerifiedAsync(SiteView view, SiteCall call, CancellationToken cancel)
     {
         await parts.HistoryOf(view).BeforeSendingAsync(view.Read, cancel).ConfigureAwait(false);
         return await parts.CallAsync(view, call, cancel).ConfigureAwait(false);
@@ -103,14 +103,14 @@ public sealed partial class SiteControl(SiteParts parts)
         {
             await parts.CallAsync(view, new SiteCall(), cancel).ConfigureAwait(false);
         }
-        catch (LinkException error) when (error.Error.Fault is LinkFault.Denied or LinkFault.Role)
+        catch (ReplicationException error) when (error.Error.Fault is ReplicationFaultKind.Denied or ReplicationFaultKind.Role)
         {
-            throw new SiteException(error.Error.Fault == LinkFault.Role
+            throw new SiteException(error.Error.Fault == ReplicationFaultKind.Role
                 ? error.Message
                 : $"The cluster at {view.Address} does not know this site. If it was wiped, it has nothing to bring: run "
                     + $"'s3d admin site leave' here, and join it as a new standby. Otherwise: {error.Message}");
         }
-        catch (LinkException)
+        catch (ReplicationException)
         {
             // A site that is offline rejoins when it is back.
         }
@@ -124,7 +124,7 @@ public sealed partial class SiteControl(SiteParts parts)
         if (view.Progress.Moving > 0)
             return "Buckets are being moved in. Finish the move first.";
 
-        SiteAnswer answer = await AskAsync(() => CallVerifiedAsync(view, new SiteCall { Needs = true }, cancel))
+        SiteResponse answer = await AskAsync(() => CallVerifiedAsync(view, new SiteCall { Needs = true }, cancel))
             .ConfigureAwait(false);
         if (answer.State.Origin != view.Row.PeerOrigin)
             return "The standby was restored or rolled back. Wait until 's3d admin site status' shows that it has caught up.";

@@ -12,7 +12,7 @@ namespace Predastore.Actors.Sites;
 /// <param name="Open">Gives the way to the other site.</param>
 /// <param name="Time">The clock.</param>
 public sealed record SiteParts(
-    ILinkStore Store, MasterKeys Masters, ILinkKeys Keys, Func<RemoteRow, ILinkPeer> Open, TimeProvider Time)
+    IReplicationStore Store, MasterKeys Masters, IReplicationKeyring Keys, Func<RemoteRow, IReplicationPeer> Open, TimeProvider Time)
 {
     /// <summary>Two sites must never differ in facts whose names begin so.</summary>
     public const string AccountFact = "account ";

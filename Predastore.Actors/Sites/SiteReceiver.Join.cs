@@ -23,9 +23,9 @@ public sealed partial class SiteReceiver
         {
             if ((await parts.CallAsync(view, back, new SiteCall(), cancel).ConfigureAwait(false))
                 .State.ClusterId != from.ClusterId)
-                throw new LinkException(LinkFault.Role, "Another cluster answers there.");
+                throw new ReplicationException(ReplicationFaultKind.Role, "Another cluster answers there.");
         }
-        catch (LinkException error)
+        catch (ReplicationException error)
         {
             throw new SiteException(
                 $"The standby cannot reach the primary at {back.Address}. Give --address and --ca. {error.Message}");

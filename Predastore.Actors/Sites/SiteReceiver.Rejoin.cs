@@ -10,7 +10,7 @@ public sealed partial class SiteReceiver
     private const int BucketNameCharsMax = 63;
 
     private async Task RejoinAsync(
-        SiteView view, LinkKeyRow key, SiteCall call, SiteSecrets secrets, SiteAnswer answer, CancellationToken cancel)
+        SiteView view, ReplicationKeyRow key, SiteCall call, SiteSecrets secrets, SiteResponse answer, CancellationToken cancel)
     {
         if (view.Row is not { Role: SiteRole.SitePrimary, Rejoin: RejoinPhase.RejoinOpen }
             || call.From.Role != SiteRole.SiteFormer)

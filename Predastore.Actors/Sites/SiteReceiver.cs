@@ -17,12 +17,12 @@ public sealed partial class SiteReceiver(SiteParts parts)
 
     /// <summary>Answers a call whose signature was checked. A refusal is in the answer.</summary>
     /// <exception cref="StoreException">This cluster does not answer.</exception>
-    public async Task<LinkAnswer> AnswerAsync(LinkKeyRow key, SiteCall call, CancellationToken cancel)
+    public async Task<ReplicationResponse> AnswerAsync(ReplicationKeyRow key, SiteCall call, CancellationToken cancel)
     {
         if (!key.Site || call.From is null)
         {
             const string Why = "The key is not that of a site. Issue one with 's3d admin remote accept --site'.";
-            return new LinkAnswer { Error = LinkError.Of(LinkFault.Denied, Why) };
+            return new ReplicationResponse { Error = ReplicationError.Of(ReplicationFaultKind.Denied, Why) };
         }
 
         try
@@ -33,30 +33,30 @@ public sealed partial class SiteReceiver(SiteParts parts)
             // A comparison changes no role.
             if (call.Compare is not null)
             {
-                FactsAnswer? compared = await _comparison.AnswerAsync(view, key, call, cancel).ConfigureAwait(false);
-                return new LinkAnswer { Site = new() { State = view.State, TracksHistory = view.HasLevel, Compared = compared } };
+                FactsResponse? compared = await _comparison.AnswerAsync(view, key, call, cancel).ConfigureAwait(false);
+                return new ReplicationResponse { Site = new() { State = view.State, TracksHistory = view.HasLevel, Compared = compared } };
             }
 
             await new CallerChecks(parts, view, cancel).RequireNoCloneAsync(call.From).ConfigureAwait(false);
             if (await parts.MeetAsync(view, call.From, cancel).ConfigureAwait(false))
                 view = await parts.ReadAsync(query, cancel).ConfigureAwait(false);
 
-            var answer = new SiteAnswer { TracksHistory = view.HasLevel };
+            var answer = new SiteResponse { TracksHistory = view.HasLevel };
             await RunAsync(view, key, call, answer, cancel).ConfigureAwait(false);
             answer.State = (await parts.ReadAsync(new GetSite(), cancel).ConfigureAwait(false)).State;
-            return new LinkAnswer { Site = answer };
+            return new ReplicationResponse { Site = answer };
         }
-        catch (LinkException error)
+        catch (ReplicationException error)
         {
-            return new LinkAnswer { Error = error.Error };
+            return new ReplicationResponse { Error = error.Error };
         }
         catch (SiteException error)
         {
-            return new LinkAnswer { Error = LinkError.Of(LinkFault.Role, error.Message) };
+            return new ReplicationResponse { Error = ReplicationError.Of(ReplicationFaultKind.Role, error.Message) };
         }
     }
 
-    private async Task RunAsync(SiteView view, LinkKeyRow key, SiteCall call, SiteAnswer answer, CancellationToken cancel)
+    private async Task RunAsync(SiteView view, ReplicationKeyRow key, SiteCall call, SiteResponse answer, CancellationToken cancel)
     {
         using var secrets = new SiteSecrets(parts.Masters, key.Secret);
         if (call.Join is { } offer)

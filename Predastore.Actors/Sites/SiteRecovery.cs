@@ -7,7 +7,7 @@ namespace Predastore.Actors.Sites;
 internal static class SiteRecovery
 {
     public static HistorySource HistoryOf(this SiteParts parts, SiteView view) => view.IsQuiet
-        ? throw new LinkException(LinkFault.Role, RecoveryWarnings.Quiet)
+        ? throw new ReplicationException(ReplicationFaultKind.Role, RecoveryWarnings.Quiet)
         : new(parts.Store, view.Page.Remote, parts.Open(view.Page.Remote), parts.Time);
 
     /// <summary>Lets a site under a safety hold call the other one.</summary>
@@ -16,7 +16,7 @@ internal static class SiteRecovery
         : Task.CompletedTask;
 
     /// <summary>Stops a primary that has forgotten settings which its standby has. It needs no feature level.</summary>
-    /// <exception cref="LinkException">The standby is ahead.</exception>
+    /// <exception cref="ReplicationException">The standby is ahead.</exception>
     public static async Task RequireNotAheadAsync(this SiteParts parts, SiteState peer, CancellationToken cancel)
     {
         // Read after the response, because another leader may have sent more meanwhile.
@@ -38,7 +38,7 @@ internal static class SiteRecovery
         foreach (Command command in SafetyHolds.AfterRollback(Reason, level, view.Origin, withDisks: true))
             await parts.RunAsync(command, cancel).ConfigureAwait(false);
 
-        throw new LinkException(LinkFault.Role, $"Nothing is sent, because {Reason}.");
+        throw new ReplicationException(ReplicationFaultKind.Role, $"Nothing is sent, because {Reason}.");
     }
 
     /// <summary>Begins to send all settings. An outdated standby also gets all versions, and is compared.</summary>
@@ -58,7 +58,7 @@ internal static class SiteRecovery
                     .ConfigureAwait(false);
             }
 
-            await parts.ChangeLinksAsync(new ChangeLink { WalkAgain = isRestored, Check = new LinkCheck() }, cancel)
+            await parts.ChangeLinksAsync(new ChangeLink { WalkAgain = isRestored, Check = new StreamComparison() }, cancel)
                 .ConfigureAwait(false);
             await parts.SetAsync(ReplicationFlags.UnverifiedName, "1", cancel).ConfigureAwait(false);
         }
@@ -82,8 +82,8 @@ internal static class SiteRecovery
     /// <summary>Changes the links of all buckets to the other site.</summary>
     public static async Task ChangeLinksAsync(this SiteParts parts, ChangeLink change, CancellationToken cancel)
     {
-        (List<LinkRow> links, _) = await HeldLinks.ListAsync(parts.Store, cancel).ConfigureAwait(false);
-        foreach (LinkRow link in links.Where(link => link is { Site: true, State: LinkState.LinkActive }))
+        (List<ReplicationStreamRow> links, _) = await ReplicationHolds.ListAsync(parts.Store, cancel).ConfigureAwait(false);
+        foreach (ReplicationStreamRow link in links.Where(link => link is { Site: true, State: ReplicationStreamState.Active }))
         {
             await parts.Store.ExecuteAsync(new Command { ChangeLink = new ChangeLink(change) { Link = link.Id } }, cancel)
                 .ConfigureAwait(false);

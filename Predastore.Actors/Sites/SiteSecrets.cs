@@ -9,7 +9,7 @@ namespace Predastore.Actors.Sites;
 
 /// <summary>
 /// Secrets on their way between two sites, which have different master keys. They travel under a key that is derived from the
-/// secret of the link key. Members throw <see cref="LinkException"/> if a secret cannot be unwrapped.
+/// secret of the link key. Members throw <see cref="ReplicationException"/> if a secret cannot be unwrapped.
 /// </summary>
 internal sealed class SiteSecrets : IDisposable
 {
@@ -58,7 +58,7 @@ internal sealed class SiteSecrets : IDisposable
         }
         catch (Exception error) when (error is KeyUnwrapException or ArgumentException)
         {
-            throw new LinkException(LinkFault.Key, $"A secret cannot be unwrapped: {error.Message}", error);
+            throw new ReplicationException(ReplicationFaultKind.Key, $"A secret cannot be unwrapped: {error.Message}", error);
         }
         finally
         {

@@ -27,7 +27,7 @@ public sealed class SiteSender(SiteParts parts)
     };
 
     /// <summary>The same target, but settings go ahead of the objects of a site.</summary>
-    public ILinkTarget Ahead(ILinkTarget target) => new SettingsAhead(_settings, target);
+    public IReplicationTarget Ahead(IReplicationTarget target) => new SettingsAhead(_settings, target);
 
     private async Task RoundAsync(JobRound round)
     {
@@ -41,7 +41,7 @@ public sealed class SiteSender(SiteParts parts)
         {
             problem = await StepAsync(view, round).ConfigureAwait(false);
         }
-        catch (LinkException error)
+        catch (ReplicationException error)
         {
             problem = round.Fault = error.Error.Text;
         }
@@ -91,7 +91,7 @@ public sealed class SiteSender(SiteParts parts)
         view = await parts.ReadAsync(new GetSite { Progress = true }, round.Cancel).ConfigureAwait(false);
         if (view.ReadMs >= view.Row.DrainUntilMs)
         {
-            string why = view.Row.Problem.Length > 0 ? view.Row.Problem : $"{view.Progress.Due} versions were still to be sent.";
+            string why = view.Row.Problem.Length > 0 ? view.Row.Problem : $"{view.Progress.Backlog} versions were still to be sent.";
             await parts.ChangeAsync(view, new ChangeSite { GiveUp = $"Its time was over. {why}" }, round.Cancel)
                 .ConfigureAwait(false);
             return null;
@@ -112,7 +112,7 @@ public sealed class SiteSender(SiteParts parts)
         if (peer is null)
             return null;
 
-        if (view.Progress is { Due: 0, Walking: 0 } || Planted.Has(PlantedBug.SwitchNotDrained))
+        if (view.Progress is { Backlog: 0, Walking: 0 } || Planted.Has(PlantedBug.SwitchNotDrained))
             await parts.ChangeAsync(view, new ChangeSite { StepDown = peer }, round.Cancel).ConfigureAwait(false);
 
         return "";

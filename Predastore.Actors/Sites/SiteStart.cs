@@ -53,7 +53,7 @@ public sealed class SiteStart(SiteParts parts)
                 await parts.RequireNotAheadAsync(peer, cancel).ConfigureAwait(false);
                 return;
             }
-            catch (Exception error) when (error is LinkException or OperationCanceledException)
+            catch (Exception error) when (error is ReplicationException or OperationCanceledException)
             {
                 if (patience.IsCancellationRequested)
                     return;

@@ -91,7 +91,7 @@ public sealed record SiteView(QueryResult Result, long ReadMs)
 
     internal string OriginText => Origin.ToString(CultureInfo.InvariantCulture);
 
-    internal LinkHead Read => new() { Origin = Origin, ReadIndex = Result.ReadIndex };
+    internal ReplicationHeader Read => new() { Origin = Origin, ReadIndex = Result.ReadIndex };
 
     internal bool IsHeld => Result.Holds is { PausesJobs: true };
 
@@ -109,7 +109,7 @@ public sealed record SiteView(QueryResult Result, long ReadMs)
     {
         null or { Walking: > 0 } or { Moving: > 0 } => null,
         _ when IsComparing || (IsStandbyUnverified && Progress.Extra > 0 && TracksHistory) => null,
-        { Due: > 0 } due => Math.Min(ReadMs, due.OldestMs),
+        { Backlog: > 0 } due => Math.Min(ReadMs, due.OldestMs),
         _ => ReadMs,
     };
 

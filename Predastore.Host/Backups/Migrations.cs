@@ -15,9 +15,9 @@ internal readonly record struct Migrations(long EndedMs, bool IsListing)
         for (ByteString? after = ByteString.Empty; after is not null;)
         {
             QueryResult page = await store.QueryAsync(new Query { ListMoves = new ListMoves { After = after } }, cancel);
-            foreach (MoveRow move in page.Moves.Moves)
+            foreach (MigrationRow move in page.Moves.Moves)
             {
-                found = move.Move.Phase == MovePhase.MoveDone
+                found = move.Move.Phase == MigrationPhase.Done
                     ? found with { EndedMs = Math.Max(found.EndedMs, move.EndedMs) }
                     : found with { IsListing = found.IsListing || (move.Walks == 0 && !move.Settled) };
             }

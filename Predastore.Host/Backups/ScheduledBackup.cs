@@ -67,7 +67,7 @@ internal sealed partial class ScheduledBackup(
         using var warnings = new StringWriter();
         try
         {
-            using IRepositoryFiles files = RepositoryPlace.Open(table, time, due is null ? null : warnings);
+            using IRepositoryFiles files = RepositoryLocation.Open(table, time, due is null ? null : warnings);
             var cluster = new OwnCluster(file, node, text => LogWarning(log, text), time);
             Repository repository = await _owner.OpenAsync(files, store, cluster, renews: due is not null, round.Cancel);
 
@@ -84,7 +84,7 @@ internal sealed partial class ScheduledBackup(
         }
         catch (Exception error) when (!round.Cancel.IsCancellationRequested)
         {
-            (round.Progress, _failure) = (null, RepositoryPlace.ForTable(error.Message));
+            (round.Progress, _failure) = (null, RepositoryLocation.ForTable(error.Message));
             await (state with { Fault = _failure }).WriteAsync(node.Store, round.Cancel);
             if (IsExpected(error))
                 throw new ExpectedFault(_failure);
@@ -106,7 +106,7 @@ internal sealed partial class ScheduledBackup(
         {
             Reached = (done, total) => round.Progress = new("copies data", Math.Min(1, done / (total + 1.0))),
         };
-        SnapshotNote note = await cluster.HoldingAsync(backup.RunAsync, round.Cancel);
+        SnapshotManifest note = await cluster.HoldingAsync(backup.RunAsync, round.Cancel);
 
         // A clone may have started meanwhile. Then neither may prune.
         ScheduledStore store = await ScheduleOwnership.ReadAsync(node.Store, state, round.Cancel);
@@ -148,12 +148,12 @@ internal sealed partial class ScheduledBackup(
                 return null;
             PruneResult done = await new RepositoryPrune(repository, time).RunAsync(rule, cancel);
             if (done.RetainedBytes > 0)
-                LogWarning(log, RepositoryPlace.RetentionWarning(repository.Name, done.RetainedBytes));
+                LogWarning(log, RepositoryLocation.RetentionWarning(repository.Name, done.RetainedBytes));
             return done.Damaged is [var pack, ..] ? $"{pack} is damaged; run 's3d admin backup verify'" : null;
         }
         catch (Exception error) when (IsExpected(error))
         {
-            return $"the prune failed: {RepositoryPlace.ForTable(error.Message)}";
+            return $"the prune failed: {RepositoryLocation.ForTable(error.Message)}";
         }
     }
 

@@ -1,6 +1,6 @@
 using Predastore.Http.Admin.Replication;
 using Predastore.Http.Protocol;
-using static Predastore.Http.Admin.Replication.ReplicationWords;
+using static Predastore.Http.Admin.Replication.ReplicationText;
 
 namespace Predastore.Host.Client;
 

@@ -32,7 +32,7 @@ internal static class RepositoryOptions
         CommandContext context, string place, Func<Repository, Task<ExitCode>> work, CancellationToken cancel)
         => GuardAsync(context, async () =>
         {
-            using IRepositoryFiles files = RepositoryPlace.Open(place, context.Environment, context.Time, context.Error);
+            using IRepositoryFiles files = RepositoryLocation.Open(place, context.Environment, context.Time, context.Error);
             return await work(await Repository.OpenAsync(files, cancel));
         });
 

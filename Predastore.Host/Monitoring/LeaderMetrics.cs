@@ -27,7 +27,7 @@ internal sealed class LeaderMetrics : IDisposable
         _meter.CreateObservableCounter("predastore.events.failed", () => OfTargets(state => state.Outbox.Failed), null, "Attempts to send events that failed.");
         _meter.CreateObservableCounter("predastore.events.dropped", () => OfTargets(state => state.Outbox.Dropped), null, "Events that were given up.");
         _meter.CreateObservableGauge("predastore.cluster.objects", Objects, null, "Versions of objects, without delete markers.");
-        MoveMetrics.AddTo(_meter, rows.Ask);
+        MigrationMetrics.AddTo(_meter, rows.Ask);
         new ReplicationMetrics(rows.Ask, time).AddTo(_meter);
         if (bucketsMax == 0)
             return;

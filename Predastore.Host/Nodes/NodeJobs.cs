@@ -2,12 +2,12 @@ using Microsoft.Extensions.Logging;
 using Predastore.Actors.Events;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Maintenance;
-using Predastore.Actors.Moving;
+using Predastore.Actors.Migration;
 using Predastore.Actors.Nodes;
 using Predastore.Host.Config;
 using Predastore.Host.Events;
 using Predastore.Host.Files;
-using Predastore.Http.Links;
+using Predastore.Http.Replication;
 using Predastore.Shards.Transport;
 
 namespace Predastore.Host.Nodes;
@@ -16,7 +16,7 @@ namespace Predastore.Host.Nodes;
 internal static class NodeJobs
 {
     public static IEnumerable<Job> Of(
-        NodeOptions options, ClusterNode node, CurrentFile file, ClusterTrust? trust, Mover mover, LinkEnds links,
+        NodeOptions options, ClusterNode node, CurrentFile file, ClusterTrust? trust, MigrationService mover, ReplicationService links,
         ILoggerFactory loggers)
     {
         ILogger log = loggers.CreateLogger<RunningNode>();

@@ -3,7 +3,7 @@ using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
 using Predastore.Actors.Events;
 using Predastore.Actors.Hosting;
-using Predastore.Actors.Moving;
+using Predastore.Actors.Migration;
 using Predastore.Actors.Nodes;
 using Predastore.Host.Backups;
 using Predastore.Host.Config;
@@ -18,7 +18,7 @@ using Predastore.Http.Console;
 using Predastore.Http.Identity;
 using Predastore.Http.Identity.Vault;
 using Predastore.Http.Logs;
-using Predastore.Http.Moving;
+using Predastore.Http.Remotes;
 using Predastore.Http.Server;
 using Predastore.Http.Sites;
 using Predastore.Shards.Metrics;
@@ -44,7 +44,7 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
     private readonly ClusterTrust? _trust;
     private readonly PublicCertificate? _certificate;
     private readonly FileBuckets _buckets;
-    private readonly Mover _mover;
+    private readonly MigrationService _mover;
     private readonly ILoggerFactory _loggers;
     private readonly ILogger _log;
     private readonly CancellationTokenSource _stopping = new();
@@ -69,7 +69,7 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
         _status = new NodeStatusSource(_file, node);
         _certificate = options.Certificate is { } files ? new PublicCertificate(files) : null;
         _buckets = new FileBuckets(options, node.Store, () => node.IsReady, _log);
-        _mover = new Mover(node.Store, row => RemoteStore.Open(row, node.Masters.Keys, TimeProvider.System), TimeProvider.System);
+        _mover = new MigrationService(node.Store, row => RemoteStore.Open(row, node.Masters.Keys, TimeProvider.System), TimeProvider.System);
     }
 
     public NodeOptions Options { get; }
@@ -158,7 +158,7 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
             if (node.LeaderRows is { } rows)
                 running._leaderMetrics = new LeaderMetrics(meters, rows, options.Cluster.Metrics?.Buckets ?? 0, TimeProvider.System);
             node.Reports.AddWarnings(() => node.LeaderRows is { } leader ? EventPause.Warnings(leader) : []);
-            node.Reports.AddWarnings(() => node.LeaderRows is { } leader ? RunningMoves.Warnings(leader.Ask) : []);
+            node.Reports.AddWarnings(() => node.LeaderRows is { } leader ? RunningMigrations.Warnings(leader.Ask) : []);
             running._backups = new BackupWatch(options.Cluster, node, meters, loggers.CreateLogger<ScheduledBackup>(), TimeProvider.System);
             if (running._certificate is { } certificate)
                 node.Reports.AddWarnings(() => certificate.Warnings(TimeProvider.System.GetUtcNow()));

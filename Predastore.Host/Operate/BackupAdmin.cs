@@ -40,7 +40,7 @@ internal sealed class BackupAdmin(BackupTable? schedule, ClusterNode node)
         BackupActions.Accept.By(AcceptAsync),
     ];
 
-    private static async Task AnswerAsync(Task<RestoreAnswer> answer, Stream output, CancellationToken cancel)
+    private static async Task AnswerAsync(Task<RestoreResponse> answer, Stream output, CancellationToken cancel)
     {
         try
         {

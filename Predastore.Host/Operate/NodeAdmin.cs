@@ -5,11 +5,11 @@ using Predastore.Http.Admin;
 using Predastore.Http.Admin.Events;
 using Predastore.Http.Admin.Exposure;
 using Predastore.Http.Admin.Quotas;
-using Predastore.Http.Admin.Replication;
 using Predastore.Http.Admin.Users;
 using Predastore.Http.Console;
-using Predastore.Http.Links;
-using Predastore.Http.Moving;
+using Predastore.Http.Migration;
+using Predastore.Http.Remotes;
+using Predastore.Http.Replication;
 using Predastore.Http.Requests;
 using Predastore.Http.Sites;
 
@@ -27,7 +27,7 @@ internal static class NodeAdmin
         .. new RemoteAdmin(gate).Actions(),
         .. new ReplicationAdmin(gate).Actions(),
         .. new SiteAdmin(gate, site).Actions(),
-        .. new MoveAdmin(gate, current.Now.Auths[0].AccountId).Actions(),
+        .. new MigrationAdmin(gate, current.Now.Auths[0].AccountId).Actions(),
         .. new MemberAdmin(current, node).Actions(),
         .. new ReplicaAdmin(current, node).Actions(),
         .. new RingAdmin(current, node).Actions(),

@@ -37,7 +37,7 @@ internal sealed class RecoveryAdmin(IObjectStore store, TimeProvider time, param
             page = await store.QueryAsync(new() { ListBuckets = new() { After = page.NextAfter, Limit = PageRows } }, cancel);
             foreach (BucketRow bucket in page.Buckets)
             {
-                if (holds.PausesJobs && bucket.Move?.Phase <= MovePhase.MoveCut)
+                if (holds.PausesJobs && bucket.Move?.Phase <= MigrationPhase.CutOver)
                     migrations.Add(bucket.Name);
                 if (LifecycleOf.Rules(bucket)?.Rules.Any(rule => rule.Enabled) == true)
                     lifecycle.Add(bucket.Name);

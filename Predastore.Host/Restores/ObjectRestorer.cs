@@ -24,20 +24,20 @@ internal sealed class ObjectRestorer(StatusTarget cluster, WantedObjects wanted,
     private readonly Dictionary<RestoreOutcome, long> _counts = [];
     private long _onTop, _hidden, _unlocked, _closed, _repaired, _unread, _toldAt = context.Time.GetTimestamp();
 
-    public async Task<ExitCode> RunAsync(Repository repository, SnapshotNote note, CancellationToken cancel)
+    public async Task<ExitCode> RunAsync(Repository repository, SnapshotManifest note, CancellationToken cancel)
     {
         RowsKey key = await RemoteCluster.KeyAsync(
             _session, new BackupKeyRequest(note.Tables.Salt.Memory, note.Tables.MasterKey), cancel);
         using var objects = new SnapshotObjects(new OpenSnapshot(repository, note, key));
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        var sending = new Queue<(VersionRow Version, Task<RestoreAnswer> Answer)>();
+        var sending = new Queue<(VersionRow Version, Task<RestoreResponse> Answer)>();
         try
         {
             (string? Key, Task Sent) before = (null, Task.CompletedTask);
             await foreach (RestoreHead head in objects.FindAsync(wanted, cancel))
             {
                 // The versions of a key go newest first, so that no older one is current for a moment.
-                Task<RestoreAnswer> answer = SendAsync(
+                Task<RestoreResponse> answer = SendAsync(
                     objects, head, before.Key == head.Version.Key ? before.Sent : null, ending.Token);
                 sending.Enqueue((head.Version, answer));
                 before = (head.Version.Key, answer);
@@ -59,7 +59,7 @@ internal sealed class ObjectRestorer(StatusTarget cluster, WantedObjects wanted,
 
     public void Dispose() => _session.Dispose();
 
-    private async Task<RestoreAnswer> SendAsync(SnapshotObjects objects, RestoreHead head, Task? after, CancellationToken cancel)
+    private async Task<RestoreResponse> SendAsync(SnapshotObjects objects, RestoreHead head, Task? after, CancellationToken cancel)
     {
         await (after ?? Task.CompletedTask);
         for (int attempt = 1; ; attempt++)
@@ -78,7 +78,7 @@ internal sealed class ObjectRestorer(StatusTarget cluster, WantedObjects wanted,
         }
     }
 
-    private async Task<RestoreAnswer> TryAsync(SnapshotObjects objects, RestoreHead head, CancellationToken cancel)
+    private async Task<RestoreResponse> TryAsync(SnapshotObjects objects, RestoreHead head, CancellationToken cancel)
     {
         (Guid id, long offset) = (Guid.NewGuid(), 0);
         try
@@ -88,12 +88,12 @@ internal sealed class ObjectRestorer(StatusTarget cluster, WantedObjects wanted,
                 for (int at = 0; at < bytes.Length; at += ChunkBytes)
                 {
                     var chunk = new RestoreChunk(id, offset, bytes[at..Math.Min(bytes.Length, at + ChunkBytes)]);
-                    RestoreAnswer answer = RestoreAnswer.Parser.ParseFrom(
+                    RestoreResponse answer = RestoreResponse.Parser.ParseFrom(
                         await _session.AskAsync(offset == 0 ? BackupActions.Restore : BackupActions.RestoreData, chunk, cancel));
                     while (answer.Outcome == RestoreOutcome.Working)
                     {
                         var poll = new RestoreChunk(id, VersionRestores.PollOffset, default);
-                        answer = RestoreAnswer.Parser.ParseFrom(await _session.AskAsync(BackupActions.RestoreData, poll, cancel));
+                        answer = RestoreResponse.Parser.ParseFrom(await _session.AskAsync(BackupActions.RestoreData, poll, cancel));
                     }
 
                     if (answer.Outcome != RestoreOutcome.WantsMore)
@@ -108,13 +108,13 @@ internal sealed class ObjectRestorer(StatusTarget cluster, WantedObjects wanted,
         {
             if (offset > 0)
                 await _session.AskAsync(BackupActions.RestoreData, new RestoreChunk(id, offset, default), cancel);
-            return new RestoreAnswer { Outcome = RestoreOutcome.Failed, Message = error.Message };
+            return new RestoreResponse { Outcome = RestoreOutcome.Failed, Message = error.Message };
         }
     }
 
-    private async Task CountAsync((VersionRow Version, Task<RestoreAnswer> Answer) sent)
+    private async Task CountAsync((VersionRow Version, Task<RestoreResponse> Answer) sent)
     {
-        RestoreAnswer answer = await sent.Answer;
+        RestoreResponse answer = await sent.Answer;
         _counts[answer.Outcome] = _counts.GetValueOrDefault(answer.Outcome) + 1;
         (_onTop, _hidden, _unlocked) = (
             _onTop + (answer.OnTop ? 1 : 0), _hidden + (answer.Hidden ? 1 : 0), _unlocked + (answer.Unlocked ? 1 : 0));
@@ -136,7 +136,7 @@ internal sealed class ObjectRestorer(StatusTarget cluster, WantedObjects wanted,
         context.Out.WriteLine($"{_counts.Values.Sum()} versions are done.");
     }
 
-    private ExitCode Report(SnapshotNote note)
+    private ExitCode Report(SnapshotManifest note)
     {
         if (_counts.Count == 0)
         {

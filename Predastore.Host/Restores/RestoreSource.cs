@@ -41,7 +41,7 @@ internal abstract class RestoreSource(BackupNote note, IDisposable place) : IDis
                 Repository repository = await Repository.OpenAsync(files, cancel);
                 using MasterKeys? loaded = known is not null ? null
                     : MasterKeys.Load(NodeOptionsResolver.MasterKeyFiles(flags, context.Environment));
-                SnapshotNote found = await repository.FindAsync(at, cancel);
+                SnapshotManifest found = await repository.FindAsync(at, cancel);
                 return new OfRepository(Open(repository, found, known ?? loaded!), place, context);
             }
 
@@ -57,7 +57,7 @@ internal abstract class RestoreSource(BackupNote note, IDisposable place) : IDis
     }
 
     /// <exception cref="StartupException">The master key of the snapshot is not among these.</exception>
-    public static OpenSnapshot Open(Repository repository, SnapshotNote note, MasterKeys masters) => new(
+    public static OpenSnapshot Open(Repository repository, SnapshotManifest note, MasterKeys masters) => new(
         repository, note, RowsKey.Derive(masters, note.Tables.MasterKey, note.Tables.Salt.Span) ?? throw new StartupException(
             $"this backup needs the master key {note.Tables.MasterKey}, and no file of --encryption-key-file holds it: "
             + "name its file too", ExitCode.Usage));
@@ -105,7 +105,7 @@ internal abstract class RestoreSource(BackupNote note, IDisposable place) : IDis
             return snapshot.Data(Warn, done => progress.Tell(done, snapshot.Note.DataBytes), cancel);
         }
 
-        private static BackupNote NoteOf(SnapshotNote note) => new(
+        private static BackupNote NoteOf(SnapshotManifest note) => new(
             1, note.Cluster, note.ClusterId, note.Began, note.Rows, note.FeatureLevel, note.Version, note.MasterKeys,
             new Volumes(0, []), new Volumes(note.DataBytes, []), note.Unreadable, note.Remote);
 

@@ -64,7 +64,7 @@ internal static class BucketReplication
                 .SelectMany(one => one.Allows.Where(its => its.Account == owner), (one, its) => $"{one.Name}/{its.Pattern}")
                 .Take(AllowancesShownMax));
             throw Refusal(
-                name, target, LinkFaults.Advice(LinkFault.NotAllowed) + (allowed.Length > 0 ? $" It may use {allowed}." : ""));
+                name, target, ReplicationFaultTexts.Advice(ReplicationFaultKind.NotAllowed) + (allowed.Length > 0 ? $" It may use {allowed}." : ""));
         }
 
         if (rule is { Enabled: true, DemandsDeletes: true } && !remote.Deletes)
@@ -80,18 +80,18 @@ internal static class BucketReplication
     {
         BucketLink? known = page.Bucket.Links.FirstOrDefault(new ReplicationDestination(wanted.Remote, wanted.Target).IsOf);
         bool asksNothingNew = known is not null && (wanted.Rules.Count == 0
-            || known.Rules.Select(rule => new LinkRule(rule) { Since = 0 }).SequenceEqual(wanted.Rules));
+            || known.Rules.Select(rule => new ReplicationFilter(rule) { Since = 0 }).SequenceEqual(wanted.Rules));
         if (asksNothingNew || request.Gate.LinkTargets is not { } targets)
             return;
-        LinkError? error = await AskAsync(request, targets, LinkView.OfWanted(page, wanted));
-        if (error is null || (known is not null && error.Fault == LinkFault.Unreachable))
+        ReplicationError? error = await AskAsync(request, targets, ReplicationView.OfWanted(page, wanted));
+        if (error is null || (known is not null && error.Fault == ReplicationFaultKind.Unreachable))
             return;
         request.Denials.Write(
             request.RequestId, $"{request.Bucket} cannot replicate to {wanted.Remote}/{wanted.Target}: {error.Text}");
-        throw Refusal(wanted.Remote, wanted.Target, LinkFaults.Advice(error.Fault));
+        throw Refusal(wanted.Remote, wanted.Target, ReplicationFaultTexts.Advice(error.Fault));
     }
 
-    private static async Task<LinkError?> AskAsync(S3Request request, Func<RemoteRow, ILinkTarget> targets, LinkView view)
+    private static async Task<ReplicationError?> AskAsync(S3Request request, Func<RemoteRow, IReplicationTarget> targets, ReplicationView view)
     {
         using var timeout = new CancellationTokenSource(TestTimeout, request.Gate.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, request.Cancel);
@@ -100,13 +100,13 @@ internal static class BucketReplication
             await targets(view.Remote).TestAsync(view, either.Token);
             return null;
         }
-        catch (LinkException error)
+        catch (ReplicationException error)
         {
             return error.Error;
         }
         catch (OperationCanceledException) when (!request.Cancel.IsCancellationRequested)
         {
-            return LinkError.Of(LinkFault.Unreachable, $"The remote gave no answer in {TestTimeout.TotalSeconds} seconds.");
+            return ReplicationError.Of(ReplicationFaultKind.Unreachable, $"The remote gave no answer in {TestTimeout.TotalSeconds} seconds.");
         }
     }
 

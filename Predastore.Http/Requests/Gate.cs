@@ -66,7 +66,7 @@ public sealed class Gate
     /// <summary>
     /// The far end of the links to a remote; null in a gate that sends nothing. It is set before the gate opens.
     /// </summary>
-    public Func<RemoteRow, ILinkTarget>? LinkTargets { get; internal set; }
+    public Func<RemoteRow, IReplicationTarget>? LinkTargets { get; internal set; }
 
     /// <summary>Throws if this site is known to take no writes. It is set before the gate opens.</summary>
     internal Func<CancellationToken, ValueTask> RequireWritableSiteAsync { get; set; } = static _ => ValueTask.CompletedTask;

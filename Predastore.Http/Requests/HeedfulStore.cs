@@ -1,5 +1,5 @@
 using Predastore.Actors.Metadata;
-using Predastore.Actors.Moving;
+using Predastore.Actors.Migration;
 using Predastore.Actors.Objects;
 using Predastore.Http.Requests.Encryption;
 using Predastore.Http.Requests.Rights;
@@ -10,9 +10,9 @@ namespace Predastore.Http.Requests;
 /// The store as one request sees it. Before the request is decided on an answer, the caller is what he was when the answer was given: a key that
 /// was revoked before the request began is refused, however long this node has known it.
 /// </summary>
-internal sealed class HeedfulStore(IObjectStore store, S3Request request) : IObjectStore, IOldStoreGuard
+internal sealed class HeedfulStore(IObjectStore store, S3Request request) : IObjectStore, IMigrationSourceGuard
 {
-    private readonly IMovingStore? _moving = store as IMovingStore;
+    private readonly IMigratingStore? _moving = store as IMigratingStore;
 
     /// <inheritdoc/>
     public uint FeatureLevel => store.FeatureLevel;
@@ -80,7 +80,7 @@ internal sealed class HeedfulStore(IObjectStore store, S3Request request) : IObj
         {
             return await (_moving?.OpenAsync(query, this, cancel) ?? store.OpenAsync(query, cancel));
         }
-        catch (StoreException error) when (error.InnerException is OldStoreException { Fault: OldStoreFault.NeedsKey })
+        catch (StoreException error) when (error.InnerException is RemoteStoreException { Fault: RemoteStoreFault.NeedsKey })
         {
             if (_moving is null || Seals.OfMove(request) is not { } key)
                 throw;

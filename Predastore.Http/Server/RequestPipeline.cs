@@ -12,11 +12,11 @@ using Predastore.Http.Admin;
 using Predastore.Http.Auth;
 using Predastore.Http.Console;
 using Predastore.Http.Iam;
-using Predastore.Http.Links;
 using Predastore.Http.Minio;
 using Predastore.Http.Minio.Mc;
 using Predastore.Http.Operations;
 using Predastore.Http.Protocol;
+using Predastore.Http.Replication;
 using Predastore.Http.Requests;
 using Predastore.Http.Requests.Rights;
 using Predastore.Http.Routing;
@@ -50,10 +50,10 @@ internal sealed class RequestPipeline
     private readonly WebsiteDoor _websites;
     private readonly MinioPaths _minio;
     private readonly McDoor _mc;
-    private readonly LinkDoor _links;
-    private readonly SiteEnds? _site;
+    private readonly ReplicationEndpoint _links;
+    private readonly SiteService? _site;
 
-    public RequestPipeline(Gate gate, S3EndpointOptions options, RequestWatch watch, KeyUse keys, LinkDoor links, SiteEnds? site)
+    public RequestPipeline(Gate gate, S3EndpointOptions options, RequestWatch watch, KeyUse keys, ReplicationEndpoint links, SiteService? site)
     {
         (_gate, _options, _watch, _keys, _links, _site) = (gate, options, watch, keys, links, site);
         _log = options.Loggers.CreateLogger<RequestPipeline>();
@@ -228,7 +228,7 @@ internal sealed class RequestPipeline
             case "/_/health/stoppable":
                 http.Response.StatusCode = await _stopCheck.IsStoppableAsync() ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable;
                 return;
-            case LinkDoor.Path:
+            case ReplicationEndpoint.Path:
                 await _links.HandleAsync(http, RawTarget.Parse(raw), RequireReadyAsync);
                 return;
             case "/_/status":

@@ -15,9 +15,9 @@ using Predastore.Actors.Hosting;
 using Predastore.Http.Console;
 using Predastore.Http.Iam;
 using Predastore.Http.Identity.Vault;
-using Predastore.Http.Links;
 using Predastore.Http.Logs;
 using Predastore.Http.Protocol;
+using Predastore.Http.Replication;
 using Predastore.Http.Requests;
 using Predastore.Http.Sites;
 
@@ -50,10 +50,10 @@ public sealed class S3Endpoint : IAsyncDisposable
     public required InnerDoor Inner { get; init; }
 
     /// <summary>Sends and takes replication; null without <see cref="S3EndpointOptions.LinkStore"/>.</summary>
-    public LinkEnds? Links { get; private init; }
+    public ReplicationService? Links { get; private init; }
 
     /// <summary>Its part in a pair of sites; null without <see cref="S3EndpointOptions.Site"/>.</summary>
-    public SiteEnds? Site { get; private init; }
+    public SiteService? Site { get; private init; }
 
     /// <summary>Where it listens, HTTPS first; with the port that was chosen where 0 was asked for.</summary>
     public IReadOnlyList<Uri> Addresses => [.. _app.Urls.Select(url => new Uri(url))];
@@ -103,13 +103,13 @@ public sealed class S3Endpoint : IAsyncDisposable
         var gate = new Gate(options, () => options.Health.ServingNodes, options.Loggers.CreateLogger<RequestPipeline>(),
             self => new Keyrings(new StoredKeyring(self), vaultKeys))
         { Closing = ending.Token };
-        SiteEnds? site = options.Site is { } ofSite ? new SiteEnds(ofSite.PartsOf(gate)) : null;
+        SiteService? site = options.Site is { } ofSite ? new SiteService(ofSite.PartsOf(gate)) : null;
         if (site is not null)
             gate.RequireWritableSiteAsync = site.RefuseEarlyAsync;
-        LinkEnds? ends = options.LinkStore is { } linkStore ? new LinkEnds(gate, linkStore, site is null ? null : site.Sender.Ahead) : null;
+        ReplicationService? ends = options.LinkStore is { } linkStore ? new ReplicationService(gate, linkStore, site is null ? null : site.Sender.Ahead) : null;
         options.LinkStore?.Audit.NotePublicAcl = gate.PublicAcls.NoteIncoming;
         gate.LinkTargets = ends is null ? null : ends.Sender.TargetOf;
-        var linkDoor = new LinkDoor(
+        var linkDoor = new ReplicationEndpoint(
             gate, ends is null ? null : ends.Receiver.AnswerAsync, site is null ? options.SiteCalls : site.AnswerAsync);
         var keys = new KeyUse(gate);
         WebApplication app = builder.Build();

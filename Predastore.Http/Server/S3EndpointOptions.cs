@@ -8,8 +8,8 @@ using Predastore.Actors.Tracing;
 using Predastore.Http.Admin;
 using Predastore.Http.Console;
 using Predastore.Http.Identity.Vault;
-using Predastore.Http.Links;
 using Predastore.Http.Logs;
+using Predastore.Http.Replication;
 using Predastore.Http.Requests;
 using Predastore.Http.Sites;
 using Predastore.Shards.Metrics;
@@ -64,13 +64,13 @@ public sealed record S3EndpointOptions : GateOptions
     public Func<Gate, AdminActions> Admin { get; init; } = _ => AdminActions.None;
 
     /// <summary>The store for replication; null for a gate that neither sends nor takes any.</summary>
-    public ILinkStore? LinkStore { get; init; }
+    public IReplicationStore? LinkStore { get; init; }
 
     /// <summary>Null for a gate that knows no second site.</summary>
     public SiteOptions? Site { get; init; }
 
     /// <summary>For tests of the link door: it answers in place of <see cref="Site"/>, and may stall or read a body.</summary>
-    internal LinkHandler? SiteCalls { get; init; }
+    internal ReplicationHandler? SiteCalls { get; init; }
 
     public required ILoggerFactory Loggers { get; init; }
 

@@ -16,7 +16,7 @@ internal sealed record ReplicationDestination(string Remote, string Bucket)
 
     /// <summary>Reads the element, and puts into the rule what it says of the copies.</summary>
     /// <exception cref="S3Exception">It asks for something that is not carried out.</exception>
-    public static ReplicationDestination Read(XmlNode? node, LinkRule rule)
+    public static ReplicationDestination Read(XmlNode? node, ReplicationFilter rule)
     {
         if (node?.TextOf("Bucket") is not { } arn)
             throw S3Error.MalformedXml.Because($"It needs a Destination with a Bucket: {ArnPrefix}REMOTE/BUCKET.");

@@ -12,7 +12,7 @@ namespace Predastore.Http.Settings;
 /// <param name="Node">As the client wrote it.</param>
 /// <param name="Destination">Where its copies go.</param>
 /// <param name="Link">As the nodes carry it out.</param>
-internal sealed record ReplicationRule(XmlNode Node, ReplicationDestination Destination, LinkRule Link)
+internal sealed record ReplicationRule(XmlNode Node, ReplicationDestination Destination, ReplicationFilter Link)
 {
     private const int IdCharsMax = 255;
 
@@ -36,7 +36,7 @@ internal sealed record ReplicationRule(XmlNode Node, ReplicationDestination Dest
     public static ReplicationRule Read(XmlNode node)
     {
         bool enabled = IsEnabled(node) ?? throw S3Error.MalformedXml.Because("It needs a Status: Enabled or Disabled.");
-        var link = new LinkRule { Existing = IsEnabled(node["ExistingObjectReplication"]) == true };
+        var link = new ReplicationFilter { Existing = IsEnabled(node["ExistingObjectReplication"]) == true };
         ReplicationDestination destination = ReplicationDestination.Read(node["Destination"], link);
         ReadFilter(node, link);
         RefuseCriteria(node["SourceSelectionCriteria"]);
@@ -91,7 +91,7 @@ internal sealed record ReplicationRule(XmlNode Node, ReplicationDestination Dest
             : throw S3Error.InvalidArgument.Because($"Priority must be a whole number from 0 to {int.MaxValue}.");
 
     // MinIO's clients send Prefix, Tag and And side by side, and leave empty what they do not use.
-    private static void ReadFilter(XmlNode node, LinkRule link)
+    private static void ReadFilter(XmlNode node, ReplicationFilter link)
     {
         XmlNode? filter = node["Filter"];
         if (filter is not null && node["Prefix"] is not null)

@@ -2,10 +2,10 @@ using Google.Protobuf;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Sites;
 using Predastore.Http.Admin;
-using Predastore.Http.Admin.Moves;
+using Predastore.Http.Admin.Remotes;
 using Predastore.Http.Admin.Sites;
-using Predastore.Http.Links;
-using Predastore.Http.Moving;
+using Predastore.Http.Remotes;
+using Predastore.Http.Replication;
 using Predastore.Http.Requests;
 
 namespace Predastore.Http.Sites;

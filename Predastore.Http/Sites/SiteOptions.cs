@@ -1,7 +1,7 @@
 using System.Globalization;
 using Predastore.Actors.Objects;
 using Predastore.Actors.Sites;
-using Predastore.Http.Links;
+using Predastore.Http.Replication;
 using Predastore.Http.Requests;
 
 namespace Predastore.Http.Sites;
@@ -10,7 +10,7 @@ namespace Predastore.Http.Sites;
 /// <param name="Store">The cluster.</param>
 /// <param name="Facts">What both sites must have alike, by name.</param>
 /// <param name="Administrator">The account that owns lost-and-found buckets.</param>
-public sealed record SiteOptions(ILinkStore Store, Func<IReadOnlyDictionary<string, string>> Facts, string Administrator)
+public sealed record SiteOptions(IReplicationStore Store, Func<IReadOnlyDictionary<string, string>> Facts, string Administrator)
 {
     /// <summary>Where the other site reaches this one, unless an administrator says otherwise.</summary>
     public Func<Uri?> Address { get; init; } = static () => null;
@@ -22,7 +22,7 @@ public sealed record SiteOptions(ILinkStore Store, Func<IReadOnlyDictionary<stri
     public uint Node { get; init; } = 1;
 
     internal SiteParts PartsOf(Gate gate)
-        => new(Store, gate.Masters, new LinkKeys(gate.Keyring, gate.Masters), new LinkPeers(gate.Masters, gate.Time).Of,
+        => new(Store, gate.Masters, new ReplicationKeyring(gate.Keyring, gate.Masters), new ReplicationPeers(gate.Masters, gate.Time).Of,
             gate.Time)
         {
             Facts = Facts,

@@ -43,7 +43,7 @@ public sealed class AuditSpecs(ITestOutputHelper output)
         // The ring lets go of a disk only after every session has reported. Its command gets its row like that of storage/drain.
         "storage/remove",
 
-        // They need another store. MovingGuideSpecs looks for their rows.
+        // They need another store. MigrationGuideSpecs looks for their rows.
         "move/start", "move/limit", "move/cut", "move/finish", "move/cancel", "remote/set", "remote/remove",
 
         // They need a destination. ReplicationAdminSpecs looks for their rows.

@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using Predastore.Actors.Raft.Core;
 using Predastore.Shards;
-using Predastore.Simulation.Tests.Links;
 using Predastore.Simulation.Tests.Raft;
+using Predastore.Simulation.Tests.Replication;
 using Predastore.Simulation.Tests.Store;
 using Predastore.Simulation.Tests.Store.Recovery;
 using Xunit;

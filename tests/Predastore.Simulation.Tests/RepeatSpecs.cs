@@ -1,6 +1,6 @@
 using Predastore.Actors.Objects;
-using Predastore.Simulation.Tests.Links;
 using Predastore.Simulation.Tests.Raft;
+using Predastore.Simulation.Tests.Replication;
 using Predastore.Simulation.Tests.Store;
 using Predastore.Simulation.Tests.Store.Recovery;
 using Xunit;

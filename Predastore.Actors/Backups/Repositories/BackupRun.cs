@@ -22,7 +22,7 @@ internal sealed class BackupRun(RepositoryBackup backup, long number)
     private int _progress;
 
     /// <returns>Null if another run has finished first.</returns>
-    public async Task<SnapshotNote?> RunAsync(SnapshotNote? parent, CancellationToken cancel)
+    public async Task<SnapshotManifest?> RunAsync(SnapshotManifest? parent, CancellationToken cancel)
     {
         BackupMoment moment = await backup.Source.TakeAsync(cancel).ConfigureAwait(false);
         using SnapshotFile snapshot = moment.Snapshot;
@@ -38,7 +38,7 @@ internal sealed class BackupRun(RepositoryBackup backup, long number)
 
         parent = backup.CopiesAll ? null : parent;
         RowsKey key = await ChooseBaseAsync(parent, cancel).ConfigureAwait(false);
-        var note = new SnapshotNote
+        var note = new SnapshotManifest
         {
             Name = _name,
             Cluster = moment.Cluster,
@@ -70,7 +70,7 @@ internal sealed class BackupRun(RepositoryBackup backup, long number)
         => Repository.NewestOf(await _repository.NamesAsync(cancel).ConfigureAwait(false)) >= number;
 
     // A difference is right on top of any layers, also on the half of one that a broken run has left.
-    private async Task<RowsKey> ChooseBaseAsync(SnapshotNote? parent, CancellationToken cancel)
+    private async Task<RowsKey> ChooseBaseAsync(SnapshotManifest? parent, CancellationToken cancel)
     {
         TableSet? next = parent?.Tables is { Differences: < DifferencesMax } tables ? tables.Clone() : null;
         next?.Differences += 1;
@@ -109,7 +109,7 @@ internal sealed class BackupRun(RepositoryBackup backup, long number)
             tables => RepositoryNames.FilesOf(tables).Count(file => RepositoryNames.NumberOf(file.Name) == number));
     }
 
-    private async Task CopyDataAsync(SnapshotNote? parent, BackupRows rows, SnapshotNote note, CancellationToken cancel)
+    private async Task CopyDataAsync(SnapshotManifest? parent, BackupRows rows, SnapshotManifest note, CancellationToken cancel)
     {
         long total = rows.StoredBytes();
         var packs = new PackWriter(_files, _name, backup.Sizes.PackBytes);
@@ -141,7 +141,7 @@ internal sealed class BackupRun(RepositoryBackup backup, long number)
     }
 
     // The first look spares a prune the wait for a claim that leads to nothing. The second one decides.
-    private async Task<bool> CommitAsync(SnapshotNote note, CancellationToken cancel)
+    private async Task<bool> CommitAsync(SnapshotManifest note, CancellationToken cancel)
     {
         if (await IsOvertakenAsync(cancel).ConfigureAwait(false))
             return false;

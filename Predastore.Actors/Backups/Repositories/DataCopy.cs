@@ -9,7 +9,7 @@ internal sealed class DataCopy(IBackupSource source, KnownPieces known, PackWrit
     private const int FetchesMax = 8, StepsMax = 4096;
 
     private readonly Queue<Step> _steps = new();
-    private DataPlace _place = new();
+    private DataLocation _place = new();
     private int _fetches;
 
     public long DataBytes { get; private set; }
@@ -73,7 +73,7 @@ internal sealed class DataCopy(IBackupSource source, KnownPieces known, PackWrit
             return null;
 
         // One lost object must not prevent the backup of all others.
-        (DataPlace place, _place) = (_place, new DataPlace());
+        (DataLocation place, _place) = (_place, new DataLocation());
         place.Mark = item.Mark;
         Unreadable += place.Extents.Sum(extent => extent.Count) < item.Pieces ? 1 : 0;
         return new TableRow(item.Row.DataId.Memory, place.ToByteArray());

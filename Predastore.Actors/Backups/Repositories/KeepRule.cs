@@ -14,24 +14,24 @@ public sealed record KeepRule(int Last = 0, int Daily = 0, int Weekly = 0, int M
     public bool IsEmpty => this == new KeepRule();
 
     /// <summary>The names to keep, of notes that come oldest first. The newest are always among them.</summary>
-    public HashSet<string> Choose(IReadOnlyList<SnapshotNote> notes, DateTimeOffset now)
+    public HashSet<string> Choose(IReadOnlyList<SnapshotManifest> notes, DateTimeOffset now)
     {
-        SnapshotNote[] newestFirst = [.. notes.Reverse()];
+        SnapshotManifest[] newestFirst = [.. notes.Reverse()];
 
         // A wrongly dated snapshot must not take the place of another. If two dates contradict their order, either clock may
         // have been wrong, so keep what each reading keeps. Dates in the future count by themselves.
-        ILookup<bool, SnapshotNote> isFuture = newestFirst.ToLookup(note => note.Began - now > ClockSkewMax);
-        IEnumerable<SnapshotNote> kept = newestFirst.Where(note => note.Number == newestFirst[0].Number)
+        ILookup<bool, SnapshotManifest> isFuture = newestFirst.ToLookup(note => note.Began - now > ClockSkewMax);
+        IEnumerable<SnapshotManifest> kept = newestFirst.Where(note => note.Number == newestFirst[0].Number)
             .Concat(newestFirst.Take(Last))
             .Concat(isFuture.SelectMany(some => ByPeriod([.. Rising(some, note => -note.BeganMs)])
                 .Concat(ByPeriod([.. Rising(some.Reverse(), note => note.BeganMs).Reverse()]))));
         return [.. kept.Select(note => note.Name)];
     }
 
-    private static IEnumerable<SnapshotNote> Rising(IEnumerable<SnapshotNote> notes, Func<SnapshotNote, long> timeMs)
+    private static IEnumerable<SnapshotManifest> Rising(IEnumerable<SnapshotManifest> notes, Func<SnapshotManifest, long> timeMs)
     {
         long highest = long.MinValue;
-        foreach (SnapshotNote note in notes)
+        foreach (SnapshotManifest note in notes)
         {
             highest = Math.Max(highest, timeMs(note));
             if (highest - timeMs(note) <= ClockSkewMax.TotalMilliseconds)
@@ -39,13 +39,13 @@ public sealed record KeepRule(int Last = 0, int Daily = 0, int Weekly = 0, int M
         }
     }
 
-    private IEnumerable<SnapshotNote> ByPeriod(SnapshotNote[] newestFirst)
+    private IEnumerable<SnapshotManifest> ByPeriod(SnapshotManifest[] newestFirst)
     {
         return Each(Daily, day => (day.Year, day.DayOfYear))
             .Concat(Each(Weekly, day => (ISOWeek.GetYear(day), ISOWeek.GetWeekOfYear(day))))
             .Concat(Each(Monthly, day => (day.Year, day.Month)));
 
-        IEnumerable<SnapshotNote> Each(int count, Func<DateTime, (int, int)> period)
+        IEnumerable<SnapshotManifest> Each(int count, Func<DateTime, (int, int)> period)
             => newestFirst.DistinctBy(note => period(note.Began.UtcDateTime)).Take(count);
     }
 }

@@ -12,10 +12,10 @@ internal sealed class KnownPieces : IAsyncDisposable
     private readonly HashSet<string> _packs;
     private readonly RowCursor _places;
     private readonly RowCursor[] _broken;
-    private (BackupItem? Item, DataPlace? Place) _last;
+    private (BackupItem? Item, DataLocation? Place) _last;
 
     public KnownPieces(
-        IRepositoryFiles files, SnapshotNote? parent, long number, List<StoredFile> packs, CancellationToken cancel)
+        IRepositoryFiles files, SnapshotManifest? parent, long number, List<StoredFile> packs, CancellationToken cancel)
     {
         StoredFile[] whole = [.. packs.Where(file => RepositoryNames.PackOf(file.Name) is not null)];
         _packs = [.. whole.Select(file => RepositoryNames.PackOf(file.Name)!)];
@@ -30,7 +30,7 @@ internal sealed class KnownPieces : IAsyncDisposable
     }
 
     /// <summary>The slot of a piece in a place; null if it has none.</summary>
-    public static PackSlot? SlotOf(DataPlace? place, BackupItem item, int piece) => place?.Mark == item.Mark
+    public static PackSlot? SlotOf(DataLocation? place, BackupItem item, int piece) => place?.Mark == item.Mark
         && place.Extents.FirstOrDefault(extent => piece >= extent.Piece && piece - extent.Piece < extent.Count) is { } found
         ? new PackSlot(found.Pack, found.Slot + piece - found.Piece) : null;
 

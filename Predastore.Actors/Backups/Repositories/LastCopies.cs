@@ -13,9 +13,9 @@ internal sealed class LastCopies(Repository repository)
 
     /// <summary>Adds their names to <paramref name="kept"/>, preferring newer snapshots.</summary>
     /// <exception cref="InvalidDataException">A table of a kept snapshot is damaged.</exception>
-    public async Task KeepAsync(IReadOnlyList<SnapshotNote> notes, HashSet<string> kept, CancellationToken cancel)
+    public async Task KeepAsync(IReadOnlyList<SnapshotManifest> notes, HashSet<string> kept, CancellationToken cancel)
     {
-        foreach (SnapshotNote[] some in notes.Where(note => !kept.Contains(note.Name)).Reverse().Chunk(CandidatesAtOnce))
+        foreach (SnapshotManifest[] some in notes.Where(note => !kept.Contains(note.Name)).Reverse().Chunk(CandidatesAtOnce))
         {
             List<Scan> scans = [.. notes.Where(note => kept.Contains(note.Name)).Reverse().Concat(some).Select(note => new Scan(
                 note, new RowCursor(Table.PlacesOf(repository.Files, note.Tables).ScanAsync(default, cancel), cancel)))];
@@ -31,7 +31,7 @@ internal sealed class LastCopies(Repository repository)
         }
     }
 
-    private static IEnumerable<int> PiecesOf(DataPlace place)
+    private static IEnumerable<int> PiecesOf(DataLocation place)
         => place.Extents.SelectMany(extent => Enumerable.Range(extent.Piece, extent.Count));
 
     private static async ValueTask<bool> AdvanceAsync(Scan scan, HashSet<string> kept)
@@ -75,11 +75,11 @@ internal sealed class LastCopies(Repository repository)
     {
         if (kept.Count == 0 || kept.Exists(one => one.Row.Value.Span.SequenceEqual(candidate.Row.Value.Span)))
             return false;
-        DataPlace place = NoteFormat.ReadPlace(candidate.Row.Value.Span);
+        DataLocation place = NoteFormat.ReadPlace(candidate.Row.Value.Span);
         foreach (Scan one in kept)
         {
             // Without the key, only the manifest or the same bytes elsewhere tell that no piece is missing at the end.
-            DataPlace other = NoteFormat.ReadPlace(one.Row.Value.Span);
+            DataLocation other = NoteFormat.ReadPlace(one.Row.Value.Span);
             if ((one.Note.Unreadable == 0 || (other.Mark == place.Mark && !PiecesOf(place).Except(PiecesOf(other)).Any()))
                 && await _check.IsIntactAsync(other, cancel).ConfigureAwait(false))
                 return false;
@@ -88,7 +88,7 @@ internal sealed class LastCopies(Repository repository)
         return place.Extents.Count > 0 && await _check.IsIntactAsync(place, cancel).ConfigureAwait(false);
     }
 
-    private sealed record Scan(SnapshotNote Note, RowCursor Places)
+    private sealed record Scan(SnapshotManifest Note, RowCursor Places)
     {
         public TableRow Row => Places.Row!.Value;
     }

@@ -26,7 +26,7 @@ public sealed class LostHistory(Repository repository)
 
     /// <summary>Pins what a store has forgotten, if it does not descend from the newest snapshot.</summary>
     internal async Task PinAsync(
-        SnapshotNote newest, ClusterRow cluster, ulong index, IBackupSource source, CancellationToken cancel)
+        SnapshotManifest newest, ClusterRow cluster, ulong index, IBackupSource source, CancellationToken cancel)
     {
         (ulong Index, long RestoredMs)? saved = await StateOfAsync(newest, source, cancel).ConfigureAwait(false);
         if (saved is null ? newest.BeganMs < cluster.RestoredMs : saved.Value.RestoredMs < cluster.RestoredMs)
@@ -37,7 +37,7 @@ public sealed class LostHistory(Repository repository)
 
     /// <summary>The log index of a snapshot, and when its store was restored. Null if the key in force cannot read it.</summary>
     internal async Task<(ulong Index, long RestoredMs)?> StateOfAsync(
-        SnapshotNote note, IBackupSource source, CancellationToken cancel)
+        SnapshotManifest note, IBackupSource source, CancellationToken cancel)
     {
         RowsKey key = await source.KeyAsync(note.Tables.Salt.Memory, cancel).ConfigureAwait(false);
         try

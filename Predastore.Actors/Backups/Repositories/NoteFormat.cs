@@ -13,7 +13,7 @@ internal static class NoteFormat
     }
 
     /// <summary>Null if it is damaged.</summary>
-    public static SnapshotNote? ReadNote(byte[] file) => Read(file, SnapshotNote.Parser) is { Tables: { } tables } note
+    public static SnapshotManifest? ReadNote(byte[] file) => Read(file, SnapshotManifest.Parser) is { Tables: { } tables } note
         && IsSound(tables) && IsTime(note.BeganMs) && IsTime(note.EndedMs) ? note : null;
 
     /// <summary>Null if it is damaged.</summary>
@@ -21,7 +21,7 @@ internal static class NoteFormat
         => Read(file, TableSet.Parser) is { } tables && IsSound(tables) ? tables : null;
 
     /// <exception cref="InvalidDataException">It is damaged.</exception>
-    public static DataPlace ReadPlace(ReadOnlySpan<byte> value) => Parse(value, DataPlace.Parser) is { } place
+    public static DataLocation ReadPlace(ReadOnlySpan<byte> value) => Parse(value, DataLocation.Parser) is { } place
         && place.Extents.All(extent => RepositoryNames.IsPlain(extent.Pack) && extent is { Slot: >= 0, Piece: >= 0, Count: > 0 }
             && (long)extent.Slot + extent.Count <= PackIndex.SlotsMax)
         ? place : throw new InvalidDataException("the place of an object is damaged");

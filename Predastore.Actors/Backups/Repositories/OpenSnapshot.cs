@@ -12,7 +12,7 @@ public sealed class OpenSnapshot
     private readonly SnapshotFrame _frame;
 
     /// <exception cref="InvalidDataException">The key does not open the snapshot.</exception>
-    public OpenSnapshot(Repository repository, SnapshotNote note, RowsKey key)
+    public OpenSnapshot(Repository repository, SnapshotManifest note, RowsKey key)
     {
         byte[] frame = new BlockSeal(key, note.Name).Open(0, 0, note.Frame.Span)
             ?? throw Repository.Damaged(repository.Files, RepositoryNames.Snapshots + note.Name);
@@ -22,7 +22,7 @@ public sealed class OpenSnapshot
     }
 
     /// <summary>What it is.</summary>
-    public SnapshotNote Note { get; }
+    public SnapshotManifest Note { get; }
 
     /// <summary>Empty if the backup had none.</summary>
     public ReadOnlyMemory<byte> ClusterFile => _frame.ClusterFile.Memory;
@@ -69,7 +69,7 @@ public sealed class OpenSnapshot
         : IBackupData
     {
         private readonly RowCursor _places = new(snapshot.Places.ScanAsync(default, ending), ending);
-        private DataPlace? _place;
+        private DataLocation? _place;
         private long _bytes;
 
         public async Task<ReadOnlyMemory<byte>?> ReadAsync(BackupItem item, int piece, bool isWanted, CancellationToken cancel)

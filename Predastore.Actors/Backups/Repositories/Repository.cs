@@ -56,7 +56,7 @@ public sealed class Repository
     public Task<List<string>> NamesAsync(CancellationToken cancel) => RunsInAsync(RepositoryNames.Snapshots, cancel);
 
     /// <exception cref="InvalidDataException">The note is missing or damaged.</exception>
-    public async Task<SnapshotNote> NoteAsync(string name, CancellationToken cancel)
+    public async Task<SnapshotManifest> NoteAsync(string name, CancellationToken cancel)
     {
         string file = RepositoryNames.Snapshots + name;
         byte[] bytes = await Files.ReadAsync(file, cancel).ConfigureAwait(false) ?? throw Missing(Files, file);
@@ -67,7 +67,7 @@ public sealed class Repository
     /// <param name="at">A name, a number, or a time for the last snapshot that began until then. Null for the newest.</param>
     /// <param name="cancel">Ends it.</param>
     /// <exception cref="RepositoryException">There is none.</exception>
-    public async Task<SnapshotNote> FindAsync(string? at, CancellationToken cancel)
+    public async Task<SnapshotManifest> FindAsync(string? at, CancellationToken cancel)
     {
         List<string> names = await NamesAsync(cancel).ConfigureAwait(false);
         if (names.Count == 0)
@@ -83,7 +83,7 @@ public sealed class Repository
         {
             foreach (string one in Enumerable.Reverse(names))
             {
-                SnapshotNote note = await NoteAsync(one, cancel).ConfigureAwait(false);
+                SnapshotManifest note = await NoteAsync(one, cancel).ConfigureAwait(false);
                 if (note.BeganMs / 1000 <= time.ToUnixTimeSeconds())
                     return note;
             }
@@ -107,14 +107,14 @@ public sealed class Repository
     ];
 
     /// <summary>Null if the note is missing or damaged.</summary>
-    internal async Task<SnapshotNote?> TryNoteAsync(string name, CancellationToken cancel)
+    internal async Task<SnapshotManifest?> TryNoteAsync(string name, CancellationToken cancel)
         => await Files.ReadAsync(RepositoryNames.Snapshots + name, cancel).ConfigureAwait(false) is { } bytes
             ? NoteFormat.ReadNote(bytes) : null;
 
     /// <summary>Writes a file whose name says everything.</summary>
     internal Task MarkAsync(string file, CancellationToken cancel) => Files.WriteAsync(file, "\n"u8.ToArray(), cancel);
 
-    internal void RequireCluster(SnapshotNote? newest, string clusterId)
+    internal void RequireCluster(SnapshotManifest? newest, string clusterId)
     {
         if (newest is not null && newest.ClusterId != clusterId)
             throw new RepositoryException($"{Name} has the backups of another cluster ({newest.ClusterId}); name another place");

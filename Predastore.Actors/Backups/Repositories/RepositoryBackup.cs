@@ -23,7 +23,7 @@ public sealed class RepositoryBackup(Repository repository, IBackupSource source
     /// <exception cref="RepositoryException">
     /// The repository is of another cluster, is damaged, or other runs keep ending first.
     /// </exception>
-    public async Task<SnapshotNote> RunAsync(CancellationToken cancel)
+    public async Task<SnapshotManifest> RunAsync(CancellationToken cancel)
     {
         for (int attempt = 0; attempt < AttemptsMax; attempt++)
         {
@@ -46,7 +46,7 @@ public sealed class RepositoryBackup(Repository repository, IBackupSource source
         throw new RepositoryException($"other backups to {repository.Name} ended first {AttemptsMax} times; run one at a time");
     }
 
-    private async Task<SnapshotNote?> ParentAsync(List<string> names, CancellationToken cancel)
+    private async Task<SnapshotManifest?> ParentAsync(List<string> names, CancellationToken cancel)
     {
         try
         {

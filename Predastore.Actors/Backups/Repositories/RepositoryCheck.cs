@@ -21,7 +21,7 @@ public sealed class RepositoryCheck(Repository repository)
         Dictionary<string, long> lacking = [];
         try
         {
-            SnapshotNote note = await repository.NoteAsync(name, cancel).ConfigureAwait(false);
+            SnapshotManifest note = await repository.NoteAsync(name, cancel).ConfigureAwait(false);
             foreach ((string table, TableFile file) in RepositoryNames.FilesOf(note.Tables))
             {
                 if (await FaultOfAsync(table, file, cancel).ConfigureAwait(false) is { } fault)
@@ -49,7 +49,7 @@ public sealed class RepositoryCheck(Repository repository)
     }
 
     /// <summary>True if every piece that a place names fits its checksum.</summary>
-    internal ValueTask<bool> IsIntactAsync(DataPlace place, CancellationToken cancel)
+    internal ValueTask<bool> IsIntactAsync(DataLocation place, CancellationToken cancel)
         => place.Extents.ToAsyncEnumerable().AllAsync(IsIntactAsync, cancel);
 
     private async ValueTask<bool> IsIntactAsync(PackExtent extent, CancellationToken cancel)

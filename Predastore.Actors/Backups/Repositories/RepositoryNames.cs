@@ -12,7 +12,7 @@ namespace Predastore.Actors.Backups.Repositories;
 /// tables/RUN-rows-N           a layer of the metadata; tables/RUN-places-N is one of the places of pieces
 /// progress/RUN-N              a TableSet with the table files that an unfinished run has written
 /// claims/RUN                  the run is about to write its note
-/// snapshots/RUN               the SnapshotNote, written last
+/// snapshots/RUN               the SnapshotManifest, written last
 /// pins/RUN                    a prune keeps this snapshot; see LostHistory
 /// owners/TOKEN                which copy of the store runs the schedule; see RepositoryOwner. A token looks like a RUN
 ///

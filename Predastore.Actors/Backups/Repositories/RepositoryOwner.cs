@@ -60,7 +60,7 @@ public sealed class RepositoryOwner
             throw new RepositoryException($"the repository is gone; mount its disk, or run {Accept} to begin a new one");
         Repository repository = await Repository.CreateAsync(files, cancel).ConfigureAwait(false);
         List<string> names = await repository.NamesAsync(cancel).ConfigureAwait(false);
-        SnapshotNote? newest = names is [.., var name] ? await repository.TryNoteAsync(name, cancel).ConfigureAwait(false) : null;
+        SnapshotManifest? newest = names is [.., var name] ? await repository.TryNoteAsync(name, cancel).ConfigureAwait(false) : null;
         repository.RequireCluster(newest, store.ClusterId);
         List<string> tokens = await repository.RunsInAsync(RepositoryNames.Owners, cancel).ConfigureAwait(false);
         long top = Repository.NewestOf(tokens);

@@ -6,7 +6,7 @@ namespace Predastore.Actors.Backups.Repositories;
 /// <param name="FreedBytes">By which the repository shrinks.</param>
 /// <param name="Damaged">Packs that it has left as they are.</param>
 public sealed record PruneResult(
-    IReadOnlyList<SnapshotNote> Kept, IReadOnlyList<SnapshotNote> Removed, long FreedBytes, IReadOnlyList<string> Damaged)
+    IReadOnlyList<SnapshotManifest> Kept, IReadOnlyList<SnapshotManifest> Removed, long FreedBytes, IReadOnlyList<string> Damaged)
 {
     /// <summary>Why a snapshot stays although the rule does not keep it, by its name.</summary>
     public required IReadOnlyDictionary<string, string> Spared { get; init; }
@@ -52,7 +52,7 @@ public sealed class RepositoryPrune(Repository repository, TimeProvider time, bo
                 $"a backup may be writing its last file; prune when it has ended, or after {end:HH:mm} UTC");
 
         StoredFile[] tables = await SettledAsync(RepositoryNames.Tables, newest, cancel).ConfigureAwait(false);
-        (SnapshotNote[] kept, SnapshotNote[] removed) = await PlanAsync(names, rule, tables, cancel).ConfigureAwait(false);
+        (SnapshotManifest[] kept, SnapshotManifest[] removed) = await PlanAsync(names, rule, tables, cancel).ConfigureAwait(false);
 
         // Notes go before what they name, so that every snapshot that is listed can be restored.
         await DeleteAsync(claims, cancel).ConfigureAwait(false);
@@ -85,7 +85,7 @@ public sealed class RepositoryPrune(Repository repository, TimeProvider time, bo
         };
     }
 
-    private static IEnumerable<string> TablesOf(SnapshotNote note)
+    private static IEnumerable<string> TablesOf(SnapshotManifest note)
         => RepositoryNames.FilesOf(note.Tables).Select(file => file.Name);
 
     // Files with a higher number belong to a run that works, or to one that the next run takes up.
@@ -93,21 +93,21 @@ public sealed class RepositoryPrune(Repository repository, TimeProvider time, bo
         => [.. (await repository.ListAsync(folder, cancel).ConfigureAwait(false))
             .Where(file => RepositoryNames.NumberOf(file.Name) <= newest)];
 
-    private async Task<(SnapshotNote[] Kept, SnapshotNote[] Removed)> PlanAsync(
+    private async Task<(SnapshotManifest[] Kept, SnapshotManifest[] Removed)> PlanAsync(
         List<string> names, KeepRule rule, StoredFile[] tables, CancellationToken cancel)
     {
         try
         {
-            List<SnapshotNote> notes = [];
+            List<SnapshotManifest> notes = [];
             foreach (string name in names)
                 notes.Add(await repository.NoteAsync(name, cancel).ConfigureAwait(false));
             HashSet<string> kept = await ChooseAsync(notes, rule, cancel).ConfigureAwait(false);
-            ILookup<bool, SnapshotNote> isKept = notes.ToLookup(note => kept.Contains(note.Name));
+            ILookup<bool, SnapshotManifest> isKept = notes.ToLookup(note => kept.Contains(note.Name));
 
             // A damaged snapshot must not take the place of older ones that are whole.
             if (isKept[true].SelectMany(TablesOf).Except(tables.Select(file => file.Name)).FirstOrDefault() is { } missing)
                 throw Repository.Missing(repository.Files, missing);
-            foreach (SnapshotNote note in isKept[true])
+            foreach (SnapshotManifest note in isKept[true])
                 await MarkAsync(note, cancel).ConfigureAwait(false);
             return ([.. isKept[true]], [.. isKept[false]]);
         }
@@ -119,10 +119,10 @@ public sealed class RepositoryPrune(Repository repository, TimeProvider time, bo
         }
     }
 
-    private async Task<HashSet<string>> ChooseAsync(List<SnapshotNote> notes, KeepRule rule, CancellationToken cancel)
+    private async Task<HashSet<string>> ChooseAsync(List<SnapshotManifest> notes, KeepRule rule, CancellationToken cancel)
     {
         HashSet<string> pinned = Unpins ? [] : await new LostHistory(repository).PinnedAsync(cancel).ConfigureAwait(false);
-        List<SnapshotNote> own = notes.FindAll(note => !pinned.Contains(note.Name));
+        List<SnapshotManifest> own = notes.FindAll(note => !pinned.Contains(note.Name));
         HashSet<string> kept = rule.Choose(own, time.GetUtcNow());
         Spare(pinned, "it is pinned, because it may have changes that a restore or rollback has lost (--unpin releases it)");
         Spare(own.Where(note => note.IsComplete).TakeLast(1).Select(note => note.Name), "it is the newest complete snapshot");
@@ -138,7 +138,7 @@ public sealed class RepositoryPrune(Repository repository, TimeProvider time, bo
         }
     }
 
-    private async Task MarkAsync(SnapshotNote note, CancellationToken cancel)
+    private async Task MarkAsync(SnapshotManifest note, CancellationToken cancel)
     {
         await foreach (
             TableRow row in Table.PlacesOf(repository.Files, note.Tables).ScanAsync(default, cancel).ConfigureAwait(false))

@@ -72,7 +72,7 @@ public sealed class SnapshotObjects(OpenSnapshot snapshot) : IDisposable
         {
             waiting = [.. waiting, .. RestoreFeed.Frame(body)];
             BackupItem? item = body.Data is null ? null : new BackupItem(body.Data, head.Bucket);
-            DataPlace? place = item is null ? null : await PlaceAsync(item, cancel).ConfigureAwait(false);
+            DataLocation? place = item is null ? null : await PlaceAsync(item, cancel).ConfigureAwait(false);
             for (int piece = 0; piece < item?.Pieces; piece++)
             {
                 PackSlot slot = KnownPieces.SlotOf(place, item, piece)
@@ -121,7 +121,7 @@ public sealed class SnapshotObjects(OpenSnapshot snapshot) : IDisposable
         : await RowAsync(KeySchema.Data(id.Span), DataRow.Parser, cancel).ConfigureAwait(false)
             ?? throw new InvalidDataException("its data row is missing");
 
-    private async Task<DataPlace?> PlaceAsync(BackupItem item, CancellationToken cancel)
+    private async Task<DataLocation?> PlaceAsync(BackupItem item, CancellationToken cancel)
         => await InTurnAsync(() => snapshot.Places.FindAsync(item.Row.DataId.Memory, cancel), cancel)
             .ConfigureAwait(false) is { } row
             ? NoteFormat.ReadPlace(row.Value.Span) : null;

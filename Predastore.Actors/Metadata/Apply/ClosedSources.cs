@@ -12,7 +12,7 @@ internal static class ClosedSources
     /// <param name="command">It has succeeded.</param>
     /// <param name="result">Its result.</param>
     /// <param name="change">Gives the row of a link, and stores it afterwards.</param>
-    public static void Follow(MetadataWriter rows, Command command, CommandResult result, Func<ulong, LinkRow> change)
+    public static void Follow(MetadataWriter rows, Command command, CommandResult result, Func<ulong, ReplicationStreamRow> change)
     {
         bool isForAll = command.RaiseLevel is not null || (command.ChangeIdentities is { } identities
             && identities.Puts.Select(row => row.Kind).Concat(identities.Deletes.Select(name => name.Kind))
@@ -31,7 +31,7 @@ internal static class ClosedSources
         }
     }
 
-    private static void Follow(LinkRow link, bool isVoid)
+    private static void Follow(ReplicationStreamRow link, bool isVoid)
     {
         if (isVoid && link is { AclsVoid: false, Changes: > 0 })
             link.WalkAgain();

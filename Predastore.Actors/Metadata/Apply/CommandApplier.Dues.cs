@@ -10,20 +10,20 @@ namespace Predastore.Actors.Metadata.Apply;
 internal sealed partial class CommandApplier
 {
     // The links that this command has read. They are stored once, at its end.
-    private Dictionary<ulong, LinkRow>? _links;
+    private Dictionary<ulong, ReplicationStreamRow>? _links;
 
     private bool IsOfLifecycle => _command.DeleteVersions?.Origin?.Cause == EventCause.Lifecycle;
 
-    private LinkRow LinkOf(ulong id)
+    private ReplicationStreamRow LinkOf(ulong id)
     {
         _links ??= [];
-        return _links.TryGetValue(id, out LinkRow? link) ? link : _links[id] = _rows.Link(id)!;
+        return _links.TryGetValue(id, out ReplicationStreamRow? link) ? link : _links[id] = _rows.Link(id)!;
     }
 
     // The order does not matter, because the overlay sorts.
     private void StoreLinks()
     {
-        foreach (LinkRow link in _links!.Values)
+        foreach (ReplicationStreamRow link in _links!.Values)
             _rows.Put(KeySchema.OfLink(KeySchema.LinkTable, link.Id), link);
     }
 
@@ -57,7 +57,7 @@ internal sealed partial class CommandApplier
         foreach (BucketLink link in LinksFor(bucket, row))
         {
             bool isSent = _rows.Covers(link, before) || _rows.Covers(link, row)
-                || _rows.Due(link.Id, row.Key, row.Slot) is { Live: true };
+                || _rows.Backlog(link.Id, row.Key, row.Slot) is { Live: true };
             if (isSent && (link.Site || !isTransition))
                 Owe(LinkOf(link.Id), row, isBorn: false);
             else if (!before.Tags.Equals(row.Tags))
@@ -70,8 +70,8 @@ internal sealed partial class CommandApplier
         VersionRow? tombstone = null;
         foreach (BucketLink link in LinksFor(bucket, row))
         {
-            LinkRow state = LinkOf(link.Id);
-            DueRow? due = _rows.Due(link.Id, row.Key, row.Slot);
+            ReplicationStreamRow state = LinkOf(link.Id);
+            BacklogEntry? due = _rows.Backlog(link.Id, row.Key, row.Slot);
             bool wasNeverSent = due is { Born: true }
                 && (due.First > state.Taken || Planted.Has(PlantedBug.TakenVersionForgotten));
             if (!wasNeverSent)
@@ -128,18 +128,18 @@ internal sealed partial class CommandApplier
         return tombstone;
     }
 
-    private void Owe(LinkRow link, VersionRow row, bool isBorn) => Change(link, row, due =>
+    private void Owe(ReplicationStreamRow link, VersionRow row, bool isBorn) => Change(link, row, due =>
     {
         due.Born |= isBorn && due.First == due.Last;
         (due.Live, due.Size, due.Removed) = (true, row.Size, row.IsNull ? due.Removed : null);
     });
 
     // The row keeps its place in the order. Else a key that changes all the time would starve unseen.
-    private void Change(LinkRow link, VersionRow row, Action<DueRow> change)
+    private void Change(ReplicationStreamRow link, VersionRow row, Action<BacklogEntry> change)
     {
-        DueRow? before = _rows.Due(link.Id, row.Key, row.Slot);
-        DueRow due = before?.Clone()
-            ?? new DueRow { Key = row.Key, Slot = row.Slot, First = link.Changes + 1, SinceMs = long.MaxValue };
+        BacklogEntry? before = _rows.Backlog(link.Id, row.Key, row.Slot);
+        BacklogEntry due = before?.Clone()
+            ?? new BacklogEntry { Key = row.Key, Slot = row.Slot, First = link.Changes + 1, SinceMs = long.MaxValue };
         (due.Last, due.NextMs) = (++link.Changes, 0);
         due.SinceMs = Math.Max(0, Planted.Has(PlantedBug.DueRowMovedBack) ? TimeMs : Math.Min(due.SinceMs, TimeMs));
         change(due);
@@ -147,9 +147,9 @@ internal sealed partial class CommandApplier
     }
 
     // The version in the slot is not to be sent. An earlier deletion still is.
-    private void Withdraw(LinkRow link, VersionRow row)
+    private void Withdraw(ReplicationStreamRow link, VersionRow row)
     {
-        DueRow? due = _rows.Due(link.Id, row.Key, row.Slot);
+        BacklogEntry? due = _rows.Backlog(link.Id, row.Key, row.Slot);
         if (due?.Removed is not null)
         {
             Change(link, row, one => (one.Live, one.Size) = (false, 0));
@@ -161,17 +161,17 @@ internal sealed partial class CommandApplier
             SetCopy(link, row.Key, row.Slot, null);
     }
 
-    private void SetDue(LinkRow link, DueRow? before, DueRow? due)
+    private void SetDue(ReplicationStreamRow link, BacklogEntry? before, BacklogEntry? due)
     {
         if ((due ?? before) is not { } any)
             return;
-        byte[] key = KeySchema.Slot(KeySchema.DueTable, link.Id, any.Key, any.Slot);
+        byte[] key = KeySchema.Slot(KeySchema.BacklogTable, link.Id, any.Key, any.Slot);
         bool moves = before is null || due is null || before.SinceMs != due.SinceMs || before.Tries > 0 != due.Tries > 0;
         if (before is not null)
         {
             Count(link, before, -1);
             if (moves)
-                _rows.Delete(KeySchema.DueInOrder(link.Id, before));
+                _rows.Delete(KeySchema.BacklogInOrder(link.Id, before));
         }
 
         if (due is null)
@@ -183,22 +183,22 @@ internal sealed partial class CommandApplier
         if (due.Tries > 0)
             link.FailingSinceMs = link.Failing > 0 ? Math.Min(link.FailingSinceMs, due.SinceMs) : due.SinceMs;
         else
-            link.WaitingSinceMs = link.Due > link.Failing ? Math.Min(link.WaitingSinceMs, due.SinceMs) : due.SinceMs;
+            link.WaitingSinceMs = link.Backlog > link.Failing ? Math.Min(link.WaitingSinceMs, due.SinceMs) : due.SinceMs;
         Count(link, due, 1);
         _rows.Put(key, due);
         if (moves)
-            _rows.PutRaw(KeySchema.DueInOrder(link.Id, due), key);
+            _rows.PutRaw(KeySchema.BacklogInOrder(link.Id, due), key);
     }
 
-    private static void Count(LinkRow link, DueRow due, int sign)
+    private static void Count(ReplicationStreamRow link, BacklogEntry due, int sign)
     {
-        link.Due += sign;
-        link.DueBytes += sign < 0 && Planted.Has(PlantedBug.DueBytesOnlyGrow) ? 0 : sign * (long)due.Size;
+        link.Backlog += sign;
+        link.BacklogBytes += sign < 0 && Planted.Has(PlantedBug.DueBytesOnlyGrow) ? 0 : sign * (long)due.Size;
         link.Failing += due.Tries > 0 ? sign : 0;
         link.Again += due.Again > 0 ? sign : 0;
     }
 
-    private void SetCopy(LinkRow link, string key, Position? slot, ForeignCopy? copy)
+    private void SetCopy(ReplicationStreamRow link, string key, Position? slot, S3Replica? copy)
     {
         DegradedReplicas.Note(_rows, link, key, slot, copy);
         byte[] at = KeySchema.Slot(KeySchema.ForeignCopyTable, link.Id, key, slot);
@@ -216,10 +216,10 @@ internal sealed partial class CommandApplier
         if (bucket.Links.Any(link => !link.Site && IsPending(link)) && !Planted.Has(PlantedBug.PendingVersionExpired))
             return true;
         return row is { DeleteMarker: true, Replica: true } && !Planted.Has(PlantedBug.LinkedMarkerExpiredEarly)
-            && _rows.Inlets(bucket.Id).Exists(inlet => inlet.UntilMs <= row.ModifiedMs);
+            && _rows.InboundStreams(bucket.Id).Exists(inlet => inlet.UntilMs <= row.ModifiedMs);
 
         bool IsPending(BucketLink link)
-            => _rows.Due(link.Id, row.Key, row.Slot) is { Live: true }
+            => _rows.Backlog(link.Id, row.Key, row.Slot) is { Live: true }
                 || (_rows.Covers(link, row) && _rows.Link(link.Id)!.Awaits(row));
     }
 }

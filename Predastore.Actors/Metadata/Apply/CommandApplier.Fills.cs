@@ -117,7 +117,7 @@ internal sealed partial class CommandApplier
     {
         byte[] key = OwedKeyOf(row)!;
         OwedRow before = OwedRow.Parser.ParseFrom(_rows.View.Get(key));
-        MoveRow move = MoveOf(bucket);
+        MigrationRow move = MoveOf(bucket);
         move.Failing += before.Tries == 0 ? 1 : 0;
         move.FailedSince += before.Tries == 0 || before.Asks != move.Asks ? 1 : 0;
         _rows.Put(key, new OwedRow(failure) { Tries = before.Tries + 1, Asks = move.Asks });
@@ -165,7 +165,7 @@ internal sealed partial class CommandApplier
     {
         if (bucket.Move is null || !Stamp.IsImported(row.Position))
             return;
-        MoveRow move = MoveOf(bucket);
+        MigrationRow move = MoveOf(bucket);
         (long one, long bytes) = (sign, sign * (long)row.Size);
         move.Markers += row.DeleteMarker ? one : 0;
         move.Versions += row.DeleteMarker ? 0 : one;
@@ -185,14 +185,14 @@ internal sealed partial class CommandApplier
         {
             move.FailedSince -= OwedRow.Parser.ParseFrom(failed).Asks == move.Asks ? 1 : 0;
             (move.Failing, move.Notes) = (move.Failing - 1, move.Notes - 1);
-            _rows.Delete(KeySchema.MoveNote(bucket.Id, NoteKind.NoteUnreadable, row.Key, VersionId.Format(row)));
+            _rows.Delete(KeySchema.MigrationNote(bucket.Id, NoteKind.NoteUnreadable, row.Key, VersionId.Format(row)));
         }
 
         _rows.Delete(owed);
     }
 
     // The older half fades, so the rate is that of the last minutes.
-    private void CountFilled(MoveRow move, long versions, long bytes)
+    private void CountFilled(MigrationRow move, long versions, long bytes)
     {
         FillRate rate = move.Rate;
         while (TimeMs - rate.SinceMs > FillRateWindowMs)

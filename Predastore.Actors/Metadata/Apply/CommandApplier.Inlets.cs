@@ -11,13 +11,13 @@ internal sealed partial class CommandApplier
 {
     private const int LinkKeysMax = 256;
     private const int FormerOriginsMax = 8;
-    private const int GravesSweptMax = 2000;
+    private const int TombstonesSweptMax = 2000;
 
-    private CommandResult Put(LinkKeyRow key)
+    private CommandResult Put(ReplicationKeyRow key)
     {
-        if (!LinkKeyRow.IsId(key.Id) || key.Name.Length == 0)
+        if (!ReplicationKeyRow.IsId(key.Id) || key.Name.Length == 0)
             return Refuse(ResultCode.ResultInvalidArgument, "A link key needs an id and a name.");
-        List<LinkKeyRow> others = _rows.LinkKeys().FindAll(one => one.Id != key.Id);
+        List<ReplicationKeyRow> others = _rows.ReplicationKeyring().FindAll(one => one.Id != key.Id);
         if (others.Exists(one => one.Name == key.Name))
             return Refuse(ResultCode.ResultTaken, $"Another key has the name {key.Name}.");
         if (others.Count >= LinkKeysMax)
@@ -33,34 +33,34 @@ internal sealed partial class CommandApplier
     {
         if (_rows.LinkKey(remove.Id) is null)
             return Refuse(ResultCode.ResultNotFound);
-        _rows.Inlets().FindAll(inlet => inlet.KeyId == remove.Id).ForEach(ForgetInlet);
+        _rows.InboundStreams().FindAll(inlet => inlet.KeyId == remove.Id).ForEach(ForgetInlet);
         HistoryChain.ForgetSources(_rows, remove.Id);
         _rows.Delete(KeySchema.LinkKey(remove.Id));
         return Ok();
     }
 
-    private void ForgetInlet(InletRow inlet)
+    private void ForgetInlet(InboundStreamRow inlet)
     {
-        SweepGraves(inlet, ulong.MaxValue, int.MaxValue);
+        SweepTombstones(inlet, ulong.MaxValue, int.MaxValue);
         _rows.Delete(KeySchema.Inlet(inlet.BucketId, inlet.KeyId, inlet.Source));
     }
 
     // The caller stores the inlet.
-    private InletRow Hear(BucketRow bucket, LinkHead head)
+    private InboundStreamRow Hear(BucketRow bucket, ReplicationHeader head)
     {
-        InletRow? inlet = _rows.Inlet(bucket.Id, head);
+        InboundStreamRow? inlet = _rows.Inlet(bucket.Id, head);
         if (inlet is null)
         {
-            inlet = new InletRow { Id = ++_rows.Counters().LastLink, Bucket = bucket.Name, BucketId = bucket.Id };
+            inlet = new InboundStreamRow { Id = ++_rows.Counters().LastLink, Bucket = bucket.Name, BucketId = bucket.Id };
             (inlet.KeyId, inlet.Source, inlet.Origin) = (head.KeyId, head.Source, head.Origin);
-            if (!bucket.HasInlets)
-                ChangeBucket(bucket, () => bucket.HasInlets = true);
+            if (!bucket.HasInboundStreams)
+                ChangeBucket(bucket, () => bucket.HasInboundStreams = true);
         }
         else if (inlet.Origin != head.Origin)
         {
             // The sender was restored, and its log indexes are those of another history.
             Assign(inlet.FormerOrigins, [.. inlet.FormerOrigins.TakeLast(FormerOriginsMax - 1), inlet.Origin]);
-            SweepGraves(inlet, ulong.MaxValue, int.MaxValue);
+            SweepTombstones(inlet, ulong.MaxValue, int.MaxValue);
             (inlet.Origin, inlet.Floor) = (head.Origin, 0);
         }
 
@@ -74,45 +74,45 @@ internal sealed partial class CommandApplier
         // Only then does the sender know what this target has.
         if (_rows.MarkOf(bucket).Equals(head.Peer))
             inlet.UntilMs = head.UntilMs;
-        SweepGraves(inlet, inlet.Floor, GravesSweptMax);
+        SweepTombstones(inlet, inlet.Floor, TombstonesSweptMax);
         return inlet;
     }
 
-    private bool IsStale(InletRow inlet, LinkHead head, VersionRow row) => !Planted.Has(PlantedBug.NoFloor)
-        && (head.ReadIndex < inlet.Floor || (inlet.Graves > 0 && head.ReadIndex < _rows.Grave(GraveOf(inlet, row))));
+    private bool IsStale(InboundStreamRow inlet, ReplicationHeader head, VersionRow row) => !Planted.Has(PlantedBug.NoFloor)
+        && (head.ReadIndex < inlet.Floor || (inlet.InboundTombstones > 0 && head.ReadIndex < _rows.Grave(GraveOf(inlet, row))));
 
     // A version that comes back into its slot takes the grave along, so that a late copy of the deletion does not remove it.
-    private void Mourn(InletRow inlet, LinkHead head, VersionRow row, bool isDeletion)
+    private void Mourn(InboundStreamRow inlet, ReplicationHeader head, VersionRow row, bool isDeletion)
     {
         byte[] key = GraveOf(inlet, row);
-        ulong? before = inlet.Graves > 0 ? _rows.Grave(key) : null;
+        ulong? before = inlet.InboundTombstones > 0 ? _rows.Grave(key) : null;
         if (before >= head.ReadIndex || (before is null && !isDeletion) || Planted.Has(PlantedBug.NoGrave))
             return;
-        inlet.GravesFrom = inlet.Graves > 0 ? Math.Min(inlet.GravesFrom, head.ReadIndex) : head.ReadIndex;
+        inlet.InboundTombstonesFrom = inlet.InboundTombstones > 0 ? Math.Min(inlet.InboundTombstonesFrom, head.ReadIndex) : head.ReadIndex;
         if (before is { } index)
-            _rows.Delete(KeySchema.GraveInOrder(inlet.Id, index, key));
+            _rows.Delete(KeySchema.InboundTombstoneInOrder(inlet.Id, index, key));
         else
-            inlet.Graves++;
+            inlet.InboundTombstones++;
         _rows.PutRaw(key, KeySchema.BytesOf(head.ReadIndex));
-        _rows.PutRaw(KeySchema.GraveInOrder(inlet.Id, head.ReadIndex, key), key);
+        _rows.PutRaw(KeySchema.InboundTombstoneInOrder(inlet.Id, head.ReadIndex, key), key);
     }
 
-    private void SweepGraves(InletRow inlet, ulong below, int limit)
+    private void SweepTombstones(InboundStreamRow inlet, ulong below, int limit)
     {
-        if (inlet.Graves == 0 || inlet.GravesFrom >= below || Planted.Has(PlantedBug.GravesKept))
+        if (inlet.InboundTombstones == 0 || inlet.InboundTombstonesFrom >= below || Planted.Has(PlantedBug.GravesKept))
             return;
-        const byte Table = KeySchema.GraveIndexTable;
+        const byte Table = KeySchema.InboundTombstoneIndexTable;
         foreach ((byte[] key, byte[] grave) in _rows.Page(
-            KeySchema.OfLink(Table, inlet.Id), KeySchema.Numbered(Table, inlet.Id, inlet.GravesFrom), limit))
+            KeySchema.OfLink(Table, inlet.Id), KeySchema.Numbered(Table, inlet.Id, inlet.InboundTombstonesFrom), limit))
         {
-            if ((inlet.GravesFrom = KeySchema.NumberIn(key)) >= below && below != ulong.MaxValue)
+            if ((inlet.InboundTombstonesFrom = KeySchema.NumberIn(key)) >= below && below != ulong.MaxValue)
                 return;
             _rows.Delete(key);
             _rows.Delete(grave);
-            inlet.Graves--;
+            inlet.InboundTombstones--;
         }
     }
 
-    private static byte[] GraveOf(InletRow inlet, VersionRow row)
-        => KeySchema.Slot(KeySchema.GraveTable, inlet.Id, row.Key, row.Slot);
+    private static byte[] GraveOf(InboundStreamRow inlet, VersionRow row)
+        => KeySchema.Slot(KeySchema.InboundTombstoneTable, inlet.Id, row.Key, row.Slot);
 }

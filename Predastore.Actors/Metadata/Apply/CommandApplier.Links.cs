@@ -50,7 +50,7 @@ internal sealed partial class CommandApplier
         foreach (BucketLink link in wanted)
         {
             BucketLink? same = old.Find(one => one.Remote == link.Remote && one.Target == link.Target);
-            foreach (LinkRule rule in link.Rules)
+            foreach (ReplicationFilter rule in link.Rules)
             {
                 rule.Since = same?.Rules.FirstOrDefault(one => one.Prefix == rule.Prefix && one.Tags.Equals(rule.Tags))?.Since
                     ?? (bucket.Move is null ? now : 0);
@@ -93,12 +93,12 @@ internal sealed partial class CommandApplier
         => !link.Site && HasTargetClaims && new TargetSources(_rows).Claim(bucket.Id, link.Remote, link.Target);
 
     // The caller stores the bucket.
-    private LinkRow AddLink(BucketRow bucket, BucketLink link, bool walks)
+    private ReplicationStreamRow AddLink(BucketRow bucket, BucketLink link, bool walks)
     {
         link.Id = ++_rows.Counters().LastLink;
         link.SkipsImported = LeadsBack(bucket, link, _rows.Move(bucket.Id)?.Move.Remote);
         bucket.Links.Add(link);
-        return (_links ??= [])[link.Id] = new LinkRow
+        return (_links ??= [])[link.Id] = new ReplicationStreamRow
         {
             Id = link.Id,
             Bucket = bucket.Name,
@@ -122,14 +122,14 @@ internal sealed partial class CommandApplier
         foreach (BucketLink link in bucket.Links)
         {
             link.SkipsImported = LeadsBack(bucket, link, remote);
-            foreach (LinkRule rule in link.Rules)
+            foreach (ReplicationFilter rule in link.Rules)
                 rule.Since = 0;
             LinkOf(link.Id).WalkAgain();
         }
     }
 
     // The caller takes it out of its bucket. The sender sweeps its rows, and keeps its place in the field of the walk.
-    private static void EndLink(LinkRow link) => (link.State, link.Walked) = (LinkState.LinkRemoved, ByteString.Empty);
+    private static void EndLink(ReplicationStreamRow link) => (link.State, link.Walked) = (ReplicationStreamState.Removed, ByteString.Empty);
 
     // The deletions that emptied the bucket must still arrive. A standby learns of the end from the settings.
     private void ForgetLinks(BucketRow bucket)
@@ -137,17 +137,17 @@ internal sealed partial class CommandApplier
         foreach (BucketLink rules in bucket.Links)
         {
             Claim(bucket, rules);
-            LinkRow link = LinkOf(rules.Id);
-            (link.State, link.Walking, link.Check) = (LinkState.LinkDraining, false, null);
-            if (link.Site || link.Due == 0)
+            ReplicationStreamRow link = LinkOf(rules.Id);
+            (link.State, link.Walking, link.Check) = (ReplicationStreamState.Draining, false, null);
+            if (link.Site || link.Backlog == 0)
                 EndLink(link);
         }
 
-        if (bucket.HasInlets)
-            _rows.Inlets(bucket.Id).ForEach(ForgetInlet);
+        if (bucket.HasInboundStreams)
+            _rows.InboundStreams(bucket.Id).ForEach(ForgetInlet);
     }
 
-    private void RemoveLink(LinkRow link)
+    private void RemoveLink(ReplicationStreamRow link)
     {
         if (_rows.Bucket(link.BucketId) is { } bucket)
         {
@@ -159,11 +159,11 @@ internal sealed partial class CommandApplier
         EndLink(link);
     }
 
-    private void SweepLink(LinkRow link, int limit)
+    private void SweepLink(ReplicationStreamRow link, int limit)
     {
         ReadOnlySpan<byte> tables =
         [
-            KeySchema.DueTable, KeySchema.WaitingTable, KeySchema.FailingTable, KeySchema.ForeignCopyTable,
+            KeySchema.BacklogTable, KeySchema.WaitingTable, KeySchema.FailingTable, KeySchema.ForeignCopyTable,
             KeySchema.FindingTable, KeySchema.HeldChangeTable, KeySchema.DegradedTable,
         ];
         foreach (byte table in tables)

@@ -17,7 +17,7 @@ internal sealed partial class CommandApplier
             one => !ValidKey(one.Key) || one.Id.Length == 0 || !ValidForeignId(one.Id) || !Stamp.IsImported(one.Stamp)))
             return Refuse(ResultCode.ResultInvalidArgument, "a listed version needs a key, an id and an imported stamp");
 
-        MoveNeeds needs = MoveNeeds.Of(_rows, bucket)!;
+        MigrationNeeds needs = MigrationNeeds.Of(_rows, bucket)!;
         bool IsOpen(ListedVersion one) => merge.Mode switch
         {
             MergeMode.MergeSettle => !needs.Knows(one.Key),
@@ -36,7 +36,7 @@ internal sealed partial class CommandApplier
         foreach (ListedVersion found in merge.Found.Where(IsOpen))
             isWhole &= Import(bucket, found, merge.Mode);
         if (!isWhole)
-            return new CommandResult { Moves = new MovePage { Again = true } };
+            return new CommandResult { Moves = new MigrationPage { Again = true } };
         if (merge.Probed.Length > 0)
             _rows.PutRaw(KeySchema.Tombstone(bucket.Id, merge.Probed), []);
         if (merge is { Mode: MergeMode.MergeSettle, Settles: { } range })
@@ -46,11 +46,11 @@ internal sealed partial class CommandApplier
         return Ok();
     }
 
-    private static bool Fits(MergeListing merge, MovePhase phase)
+    private static bool Fits(MergeListing merge, MigrationPhase phase)
     {
         if (merge.Mode == MergeMode.MergeFollow || merge is { Mode: MergeMode.MergeProbe, Probed: "" })
-            return phase == MovePhase.MoveCopying || Planted.Has(PlantedBug.StaleListingMerged);
-        return phase == MovePhase.MoveCut;
+            return phase == MigrationPhase.Copying || Planted.Has(PlantedBug.StaleListingMerged);
+        return phase == MigrationPhase.CutOver;
     }
 
     private VersionRow? Imported(BucketRow bucket, ListedVersion listed)
@@ -149,7 +149,7 @@ internal sealed partial class CommandApplier
         }
 
         _rows.PutRaw(KeySchema.Settled(bucket.Id, range.To.Span), range.From.ToByteArray());
-        MoveRow move = MoveOf(bucket);
+        MigrationRow move = MoveOf(bucket);
         if (move.Settled || !range.Equals(KeyRange.Of([], KeyRange.BehindAll(""))))
             return;
         (move.Settled, move.WalkedMs) = (true, TimeMs);
@@ -158,7 +158,7 @@ internal sealed partial class CommandApplier
 
     private void Step(BucketRow bucket, WalkStep step, MergeMode mode)
     {
-        MoveRow move = MoveOf(bucket);
+        MigrationRow move = MoveOf(bucket);
         if (step.From != move.Cursor || (mode == MergeMode.MergeCheck && !move.Settled))
             return;
         move.Cursor = step.To;
@@ -170,6 +170,6 @@ internal sealed partial class CommandApplier
             return;
         (move.CleanChecks, move.Differs) = (move.Differs ? 0 : move.CleanChecks + 1, false);
         if (move.CanEnd)
-            Enter(bucket, MovePhase.MoveDropping);
+            Enter(bucket, MigrationPhase.Dropping);
     }
 }

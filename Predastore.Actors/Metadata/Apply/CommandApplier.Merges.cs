@@ -22,7 +22,7 @@ internal sealed partial class CommandApplier
         return new CommandResult { Version = WithoutData(row) };
     }
 
-    private CommandResult? CheckMerge(BucketRow bucket, LinkHead? head, string key, VersionRow row)
+    private CommandResult? CheckMerge(BucketRow bucket, ReplicationHeader? head, string key, VersionRow row)
         => head is null ? CheckMerge(bucket, key, row) : CheckLinked(bucket, head, key, row);
 
     private CommandResult? CheckMerge(BucketRow bucket, string key, VersionRow row)

@@ -11,9 +11,9 @@ internal sealed partial class CommandApplier
     private const int MoveRowsSweptMax = 1000;
 
     // The move that this command changes. It is stored once, if the command succeeds.
-    private MoveRow? _move;
+    private MigrationRow? _move;
 
-    private MoveRow MoveOf(BucketRow bucket) => _move ??= _rows.Move(bucket.Id)!;
+    private MigrationRow MoveOf(BucketRow bucket) => _move ??= _rows.Move(bucket.Id)!;
 
     private CommandResult Change(ChangeMove change)
     {
@@ -27,22 +27,22 @@ internal sealed partial class CommandApplier
         if (_move is not { } move)
             return Refuse(
                 ResultCode.ResultNotFound, $"The bucket {bucket.Name} is in no move. Begin one with 's3d admin move start'.");
-        if (change.Finish && !change.Cut && move.Move.Phase == MovePhase.MoveCopying)
+        if (change.Finish && !change.Cut && move.Move.Phase == MigrationPhase.Copying)
         {
             return Refuse(
                 ResultCode.ResultInvalidState,
                 $"The move of {bucket.Name} is not cut. Stop the writes to the old store, and run 's3d admin move cut'.");
         }
 
-        if (change.Cut && move.Move.Phase == MovePhase.MoveCopying)
+        if (change.Cut && move.Move.Phase == MigrationPhase.Copying)
         {
             (move.CutMs, move.Cursor) = (TimeMs, "");
-            Enter(bucket, MovePhase.MoveCut);
+            Enter(bucket, MigrationPhase.CutOver);
             if (move.Verification is not null)
                 new VerificationPass(_rows, move).Begin(isFinal: false);
         }
 
-        if (change.Finish && move.Move.Phase == MovePhase.MoveCut)
+        if (change.Finish && move.Move.Phase == MigrationPhase.CutOver)
         {
             (move.Finish, move.Drop, move.CleanChecks, move.Asks, move.FailedSince) = (true, change.Drop, 0, move.Asks + 1, 0);
             move.Accept = change.Accept;
@@ -52,28 +52,28 @@ internal sealed partial class CommandApplier
                 new VerificationPass(_rows, move).Begin(pass.Final || pass.Stage == VerifyStage.VerifyDone);
         }
 
-        if (change.Cancel && move.Move.Phase <= MovePhase.MoveCut)
+        if (change.Cancel && move.Move.Phase <= MigrationPhase.CutOver)
         {
             move.Cancelled = true;
-            Enter(bucket, MovePhase.MoveDropping);
+            Enter(bucket, MigrationPhase.Dropping);
         }
 
         move.BytesPerSecond = change.HasBytesPerSecond ? change.BytesPerSecond : move.BytesPerSecond;
-        move.Error = change.HasError && move.Move.Phase <= MovePhase.MoveCut ? change.Error : move.Error;
-        foreach (MoveNote note in change.Notes)
+        move.Error = change.HasError && move.Move.Phase <= MigrationPhase.CutOver ? change.Error : move.Error;
+        foreach (MigrationNote note in change.Notes)
             Note(bucket, note.Kind, note.Key, note.VersionId, note.Text);
         if (change.Sweep > 0)
             Sweep(bucket, (int)Math.Min(change.Sweep, MoveRowsSweptMax));
-        return new CommandResult { Bucket = bucket, Moves = new MovePage { Moves = { move } } };
+        return new CommandResult { Bucket = bucket, Moves = new MigrationPage { Moves = { move } } };
     }
 
     private CommandResult? Start(BucketRow bucket, string remote, bool currentOnly)
     {
         if (_rows.Remote(remote) is null)
             return NoRemote(remote);
-        if (_move is { Move.Phase: < MovePhase.MoveDone } or { Cancelled: false } && _move.Move.Remote == remote)
+        if (_move is { Move.Phase: < MigrationPhase.Done } or { Cancelled: false } && _move.Move.Remote == remote)
             return null;
-        if (_move is { Move.Phase: < MovePhase.MoveDone })
+        if (_move is { Move.Phase: < MigrationPhase.Done })
             return Refuse(ResultCode.ResultInvalidState, $"The bucket {bucket.Name} is being moved in from {_move.Move.Remote}.");
         if (_rows.Counters().Origin == 0)
             return NoStamps();
@@ -86,24 +86,24 @@ internal sealed partial class CommandApplier
         }
 
         ForgetMove(bucket);
-        _move = new MoveRow
+        _move = new MigrationRow
         {
             Bucket = bucket.Name,
             BucketId = bucket.Id,
             StartedMs = TimeMs,
             CurrentOnly = currentOnly,
-            Move = new BucketMove { Id = _index, Remote = remote },
+            Move = new BucketMigration { Id = _index, Remote = remote },
             Rate = new FillRate { SinceMs = TimeMs },
         };
         bucket.HasAliases = true;
         AwaitMove(bucket, remote);
-        Enter(bucket, MovePhase.MoveCopying);
+        Enter(bucket, MigrationPhase.Copying);
         return null;
     }
 
     private CommandResult Verify(VerifyMove verify)
     {
-        if (_rows.Bucket(verify.Bucket) is not { Move: { Phase: <= MovePhase.MoveCut } state } bucket || state.Id != verify.Move)
+        if (_rows.Bucket(verify.Bucket) is not { Move: { Phase: <= MigrationPhase.CutOver } state } bucket || state.Id != verify.Move)
             return Refuse(ResultCode.ResultConflict, "the migration has ended");
         if (!verify.Keys.All(one => ValidKey(one.Key)))
             return Refuse(ResultCode.ResultInvalidArgument, "a verified key is not valid");
@@ -111,24 +111,24 @@ internal sealed partial class CommandApplier
             verify, one => Note(bucket, NoteKind.NoteMismatch, one.Key, one.VersionId, one.Text)))
             return Refuse(ResultCode.ResultConflict, "the verification is at another page");
         if (MoveOf(bucket).CanEnd)
-            Enter(bucket, MovePhase.MoveDropping);
+            Enter(bucket, MigrationPhase.Dropping);
         return Ok();
     }
 
-    private void Enter(BucketRow bucket, MovePhase phase)
+    private void Enter(BucketRow bucket, MigrationPhase phase)
     {
-        MoveRow move = MoveOf(bucket);
+        MigrationRow move = MoveOf(bucket);
         (move.Move.Phase, move.Error) = (phase, "");
-        move.EndedMs = phase == MovePhase.MoveDone ? TimeMs : 0;
-        ChangeBucket(bucket, () => bucket.Move = phase < MovePhase.MoveSweeping ? move.Move.Clone() : null);
+        move.EndedMs = phase == MigrationPhase.Done ? TimeMs : 0;
+        ChangeBucket(bucket, () => bucket.Move = phase < MigrationPhase.Sweeping ? move.Move.Clone() : null);
     }
 
     private void Sweep(BucketRow bucket, int limit)
     {
-        MovePhase phase = MoveOf(bucket).Move.Phase;
-        if (phase is not (MovePhase.MoveDropping or MovePhase.MoveSweeping))
+        MigrationPhase phase = MoveOf(bucket).Move.Phase;
+        if (phase is not (MigrationPhase.Dropping or MigrationPhase.Sweeping))
             return;
-        byte[] tables = phase == MovePhase.MoveDropping
+        byte[] tables = phase == MigrationPhase.Dropping
             ? [KeySchema.OwedBytesTable, KeySchema.OwedHeadersTable]
             : [KeySchema.TombstoneTable, KeySchema.SettledTable, KeySchema.VerifiedTable];
         foreach (byte table in tables)
@@ -136,7 +136,7 @@ internal sealed partial class CommandApplier
             List<(byte[] Key, byte[] Value)> rows = _rows.Page(KeySchema.OfBucket(table, bucket.Id), [], limit);
             foreach ((byte[] key, byte[] value) in rows)
             {
-                if (phase == MovePhase.MoveDropping)
+                if (phase == MigrationPhase.Dropping)
                     GiveUp(bucket, KeySchema.VersionOfOwed(key), OwedRow.Parser.ParseFrom(value).Error);
                 else
                     _rows.Delete(key);
@@ -184,9 +184,9 @@ internal sealed partial class CommandApplier
 
     private void Note(BucketRow bucket, NoteKind kind, string key, string id, string text)
     {
-        byte[] at = KeySchema.MoveNote(bucket.Id, kind, key, id);
+        byte[] at = KeySchema.MigrationNote(bucket.Id, kind, key, id);
         if (_rows.View.Get(at) is not null || ++MoveOf(bucket).Notes <= MoveNotesMax)
-            _rows.Put(at, new MoveNote { Kind = kind, Key = key, VersionId = id, Text = text });
+            _rows.Put(at, new MigrationNote { Kind = kind, Key = key, VersionId = id, Text = text });
     }
 
     // Without it, the check at the end would take a version that was deleted here for a late write.
@@ -208,14 +208,14 @@ internal sealed partial class CommandApplier
     }
 
     // Null if a client may change the bucket now.
-    private CommandResult? CheckMove(BucketRow bucket, Func<MoveNeeds, IEnumerable<MoveNeed?>> needsOf)
+    private CommandResult? CheckMove(BucketRow bucket, Func<MigrationNeeds, IEnumerable<MigrationNeed?>> needsOf)
     {
-        if (MoveNeeds.Of(_rows, bucket) is not { } needs)
+        if (MigrationNeeds.Of(_rows, bucket) is not { } needs)
             return null;
-        var result = new CommandResult { Code = ResultCode.ResultMoving, Moves = new MovePage() };
-        if (bucket.Move.Phase == MovePhase.MoveCopying)
+        var result = new CommandResult { Code = ResultCode.ResultMoving, Moves = new MigrationPage() };
+        if (bucket.Move.Phase == MigrationPhase.Copying)
             return result;
-        result.Moves.Needs.AddRange(needsOf(needs).OfType<MoveNeed>().Distinct().Take(MoveNeedsMax));
+        result.Moves.Needs.AddRange(needsOf(needs).OfType<MigrationNeed>().Distinct().Take(MoveNeedsMax));
         return result.Moves.Needs.Count > 0 ? result : null;
     }
 
@@ -223,7 +223,7 @@ internal sealed partial class CommandApplier
     private CommandResult? CheckMove(BucketRow bucket, string key, Preconditions? wanted, VersionRow? newest)
         => bucket.Move is null ? null : CheckMove(bucket, needs => wanted is null ? [] : [needs.OfKey(key, newest)]);
 
-    private MoveNeed? NeedOf(MoveNeeds needs, BucketRow bucket, DeleteItem item)
+    private MigrationNeed? NeedOf(MigrationNeeds needs, BucketRow bucket, DeleteItem item)
     {
         if (!ValidKey(item.Key))
             return null;

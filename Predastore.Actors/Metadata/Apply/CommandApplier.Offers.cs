@@ -9,26 +9,26 @@ namespace Predastore.Actors.Metadata.Apply;
 internal sealed partial class CommandApplier
 {
     private const string ReplicationPrincipal = "replication";
-    private const long GravesMax = 100_000;
+    private const long InboundTombstonesMax = 100_000;
 
     // Of the link whose request this command carries out.
-    private LinkHead? _head;
+    private ReplicationHeader? _head;
 
     private CommandResult Merge(LinkOffer offer)
     {
         BucketRow? bucket = offer.Head is null ? null : BucketFor(offer.Head.Target, offer.BucketId);
         if (Admit(bucket, offer.Head) is { } refused)
             return refused;
-        InletRow inlet = Hear(bucket!, offer.Head!);
-        LinkKeyRow key = _rows.LinkKey(inlet.KeyId)!;
-        var page = new LinkPage();
+        InboundStreamRow inlet = Hear(bucket!, offer.Head!);
+        ReplicationKeyRow key = _rows.LinkKey(inlet.KeyId)!;
+        var page = new ReplicationPage();
         foreach (OfferedVersion item in offer.Items)
             page.Outcomes.Add(Merge(bucket!, key, inlet, item));
         _rows.Put(KeySchema.Inlet(inlet.BucketId, inlet.KeyId, inlet.Source), inlet);
         return new CommandResult { Links = page };
     }
 
-    private CommandResult? Admit(BucketRow? bucket, LinkHead? head)
+    private CommandResult? Admit(BucketRow? bucket, ReplicationHeader? head)
     {
         if (head is not { Target.Length: > 0 } || head.Floor > head.ReadIndex
             || (bucket is not null && bucket.Name != head.Target))
@@ -36,18 +36,18 @@ internal sealed partial class CommandApplier
         if (_rows.Counters().Origin == 0)
             return NoStamps();
         _head = head;
-        return InletRules.Refusal(_rows, head, bucket) is { } error
-            ? new CommandResult { Code = ResultCode.ResultRefused, Links = new LinkPage { Error = error } }
+        return InboundStreamRules.Refusal(_rows, head, bucket) is { } error
+            ? new CommandResult { Code = ResultCode.ResultRefused, Links = new ReplicationPage { Error = error } }
             : null;
     }
 
-    private MergeOutcome Merge(BucketRow bucket, LinkKeyRow key, InletRow inlet, OfferedVersion item)
+    private MergeOutcome Merge(BucketRow bucket, ReplicationKeyRow key, InboundStreamRow inlet, OfferedVersion item)
     {
         if ((item.Version ?? item.Removed) is not { } any || !Equals(any.Slot, (item.Removed ?? any).Slot))
-            return Refused(LinkFault.Unsupported, "The offer names no version, or two.");
+            return Refused(ReplicationFaultKind.Unsupported, "The offer names no version, or two.");
         if ((Unfit(key, item.Key, item.Removed) ?? Unfit(key, item.Key, item.Version)) is { } unfit)
             return unfit;
-        if (IsStale(inlet, _head!, any) || (item.Removed is not null && inlet.Graves >= GravesMax))
+        if (IsStale(inlet, _head!, any) || (item.Removed is not null && inlet.InboundTombstones >= InboundTombstonesMax))
             return new MergeOutcome { Merged = Merged.Stale };
         Mourn(inlet, _head!, any, isDeletion: item.Removed is not null);
         MergeOutcome removal = item.Removed is null ? new MergeOutcome() : Remove(bucket, key, item.Removed, item.Version);
@@ -58,40 +58,40 @@ internal sealed partial class CommandApplier
         if (Hindrance(bucket, key, row) is { } hindered)
             return hindered;
         if (Quotas.Refusal(_rows, bucket, row.Key, row.Size) is { } full && !row.DeleteMarker && Intake.Route.CountsQuota)
-            return Refused(LinkFault.Quota, full);
+            return Refused(ReplicationFaultKind.Quota, full);
         if (row.Parts > 0)
             return new MergeOutcome { Merged = Merged.WantsBytes, UploadId = UploadFor(bucket, item) };
         if (row.Size > 0 && row.Inline is null)
             return new MergeOutcome { Merged = Merged.WantsBytes };
         if (TakeData(bucket, new PutVersion(), row) is { } wrong)
-            return Refused(LinkFault.Unsupported, wrong.Message);
+            return Refused(ReplicationFaultKind.Unsupported, wrong.Message);
         AddMerged(bucket, row);
         return new MergeOutcome();
     }
 
     // For a version that brings its bytes in a command of its own. Null if it is still wanted; else nothing is written.
-    private CommandResult? CheckLinked(BucketRow bucket, LinkHead head, string name, VersionRow row)
+    private CommandResult? CheckLinked(BucketRow bucket, ReplicationHeader head, string name, VersionRow row)
     {
         if (Admit(bucket, head) is { } refused)
             return refused;
-        LinkKeyRow key = _rows.LinkKey(head.KeyId)!;
+        ReplicationKeyRow key = _rows.LinkKey(head.KeyId)!;
         bool isStale = _rows.Inlet(bucket.Id, head) is not { } inlet || inlet.Origin != head.Origin || IsStale(inlet, head, row)
             || (row.Position is not null && _rows.Version(bucket.Id, name, row.Position) is not null);
         return (Unfit(key, name, row)
             ?? (isStale ? new MergeOutcome { Merged = Merged.Stale } : Hindrance(bucket, key, row))) is { } not
-            ? new CommandResult { Code = ResultCode.ResultConflict, Links = new LinkPage { Outcomes = { not } } }
+            ? new CommandResult { Code = ResultCode.ResultConflict, Links = new ReplicationPage { Outcomes = { not } } }
             : null;
     }
 
-    private MergeOutcome? Unfit(LinkKeyRow key, string name, VersionRow? row)
+    private MergeOutcome? Unfit(ReplicationKeyRow key, string name, VersionRow? row)
     {
         if (row is null)
             return null;
         if (!ValidKey(name) || row.Key != name || !VersionMerge.IsWellFormed(row) || !ValidForeignId(row.ForeignId))
-            return Refused(LinkFault.Unsupported, "The row of the version is not valid.");
+            return Refused(ReplicationFaultKind.Unsupported, "The row of the version is not valid.");
         long limitMs = Math.Max(TimeMs + VersionMerge.AheadMaxMs, key.AcceptsUntilMs);
         return VersionMerge.AheadMs(row, limitMs, _rows.Counters()) is not { } aheadMs ? null : Refused(
-            LinkFault.Clock,
+            ReplicationFaultKind.Clock,
             string.Create(
                 CultureInfo.InvariantCulture,
                 $"The version was written more than 15 minutes ahead of the target's clock. Set both clocks. It goes when "
@@ -100,7 +100,7 @@ internal sealed partial class CommandApplier
     }
 
     // Null if the bucket has a place for a version that it lacks.
-    private MergeOutcome? Hindrance(BucketRow bucket, LinkKeyRow key, VersionRow row)
+    private MergeOutcome? Hindrance(BucketRow bucket, ReplicationKeyRow key, VersionRow row)
     {
         if (WasChangedSinceVerdict(bucket, row))
             return new MergeOutcome { Merged = Merged.Stale };
@@ -109,15 +109,15 @@ internal sealed partial class CommandApplier
             if (Stamp.IsBelow(row.Position, holder.Position))
                 return new MergeOutcome();
             if (!key.Deletes && !key.Site)
-                return Refused(LinkFault.Denied, "It would replace a null version, and the target takes no deletions.");
+                return Refused(ReplicationFaultKind.Denied, "It would replace a null version, and the target takes no deletions.");
         }
 
         return CheckMerge(bucket, row.Key, row) switch
         {
             null => null,
             { Code: ResultCode.ResultTaken } => Another(),
-            { Code: ResultCode.ResultObjectLocked } => Refused(LinkFault.Locked, "It would replace a locked null version."),
-            var other => Refused(LinkFault.BucketState, other.Message),
+            { Code: ResultCode.ResultObjectLocked } => Refused(ReplicationFaultKind.Locked, "It would replace a locked null version."),
+            var other => Refused(ReplicationFaultKind.BucketState, other.Message),
         };
     }
 
@@ -126,7 +126,7 @@ internal sealed partial class CommandApplier
         if (!VersionMerge.IsSame(holder, offered))
             return Another();
         if ((offered.LegalHold || offered.Retention is not null) && !bucket.ObjectLock)
-            return Refused(LinkFault.BucketState, NoLock().Message);
+            return Refused(ReplicationFaultKind.BucketState, NoLock().Message);
         VersionRow before = holder.Clone();
         bool waits = Intake.Merge(bucket, holder, offered);
         if (!holder.Equals(before))
@@ -141,7 +141,7 @@ internal sealed partial class CommandApplier
         return waits ? NotEnded() : new MergeOutcome();
     }
 
-    private MergeOutcome Remove(BucketRow bucket, LinkKeyRow key, VersionRow tombstone, VersionRow? successor)
+    private MergeOutcome Remove(BucketRow bucket, ReplicationKeyRow key, VersionRow tombstone, VersionRow? successor)
     {
         if (tombstone.Parts > 0 && LinkedUpload(bucket, tombstone) is { } upload)
             Abort(new AbortUpload { Bucket = bucket.Name, Key = upload.Key, UploadId = upload.UploadId });
@@ -173,7 +173,7 @@ internal sealed partial class CommandApplier
 
     private void Adopt(BucketRow bucket, VersionRow row)
     {
-        if (_rows.Inlet(bucket.Id, _head!) is { Graves: > 0 } inlet && _command.MergeOffer is null)
+        if (_rows.Inlet(bucket.Id, _head!) is { InboundTombstones: > 0 } inlet && _command.MergeOffer is null)
             Mourn(inlet, _head!, row, isDeletion: false);
         if (!_head!.Site)
             (row.Replica, row.Expired) = (true, false);
@@ -210,11 +210,11 @@ internal sealed partial class CommandApplier
             .Select(one => _rows.Upload(ByteString.CopyFrom(KeySchema.UploadIdOfOpenUpload(one.Key)))!)
             .FirstOrDefault(upload => row.Position.Equals(upload.Linked));
 
-    private static MergeOutcome Another() => Refused(LinkFault.Conflict, "The target has another version with this id.");
+    private static MergeOutcome Another() => Refused(ReplicationFaultKind.Conflict, "The target has another version with this id.");
 
     private static MergeOutcome NotEnded()
-        => Refused(LinkFault.Locked, "By the clock of the target, the retention has not ended yet. Check both clocks.");
+        => Refused(ReplicationFaultKind.Locked, "By the clock of the target, the retention has not ended yet. Check both clocks.");
 
-    private static MergeOutcome Refused(LinkFault fault, string why)
-        => new() { Merged = Merged.Refused, Error = LinkError.Of(fault, why) };
+    private static MergeOutcome Refused(ReplicationFaultKind fault, string why)
+        => new() { Merged = Merged.Refused, Error = ReplicationError.Of(fault, why) };
 }

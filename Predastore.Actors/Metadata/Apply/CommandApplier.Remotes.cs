@@ -23,14 +23,14 @@ internal sealed partial class CommandApplier
     {
         if (_rows.Remote(remove.Name) is null)
             return NoRemote(remove.Name);
-        if (_rows.Moves().Find(row => row.Move.Remote == remove.Name && row.Move.Phase < MovePhase.MoveSweeping) is { } move)
+        if (_rows.Moves().Find(row => row.Move.Remote == remove.Name && row.Move.Phase < MigrationPhase.Sweeping) is { } move)
         {
             return Refuse(
                 ResultCode.ResultInvalidState,
                 $"The bucket {move.Bucket} is being moved in from {remove.Name}. Finish or cancel the move first.");
         }
 
-        if (_rows.Links().Find(row => row.Remote == remove.Name && row.State != LinkState.LinkRemoved) is { } link)
+        if (_rows.Links().Find(row => row.Remote == remove.Name && row.State != ReplicationStreamState.Removed) is { } link)
         {
             return Refuse(
                 ResultCode.ResultInvalidState,

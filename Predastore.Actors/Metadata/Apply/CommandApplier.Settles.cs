@@ -13,21 +13,21 @@ internal sealed partial class CommandApplier
 
     private CommandResult Change(ChangeLink change)
     {
-        if (_rows.Link(change.Link) is not { } found || (found.State == LinkState.LinkRemoved && change.Sweep == 0))
+        if (_rows.Link(change.Link) is not { } found || (found.State == ReplicationStreamState.Removed && change.Sweep == 0))
             return Refuse(ResultCode.ResultNotFound, "The bucket does not replicate there any more.");
         if (change.Remove && found.Site)
             return Refuse(ResultCode.ResultInvalidState, "This belongs to the standby site. End it with 's3d admin site leave'.");
-        LinkRow link = LinkOf(change.Link);
-        if (link.State == LinkState.LinkRemoved)
+        ReplicationStreamRow link = LinkOf(change.Link);
+        if (link.State == ReplicationStreamState.Removed)
             SweepLink(link, (int)Math.Min(change.Sweep, LinkRowsMax));
         else if (change.Remove)
             RemoveLink(link);
         else
             Report(link, _rows.Bucket(link.BucketId), change);
-        return new CommandResult { Links = new LinkPage { Links = { link } } };
+        return new CommandResult { Links = new ReplicationPage { Links = { link } } };
     }
 
-    private void Report(LinkRow link, BucketRow? bucket, ChangeLink change)
+    private void Report(ReplicationStreamRow link, BucketRow? bucket, ChangeLink change)
     {
         // A target that was restored or made anew may lack what it has confirmed.
         bool isAnother = change.Peer is not null && link.Peer is not null && !change.Peer.Equals(link.Peer);
@@ -37,11 +37,11 @@ internal sealed partial class CommandApplier
         link.Paused = change.HasPaused ? change.Paused : link.Paused;
         if (change.Error is { } error)
         {
-            link.ErrorSinceMs = error.Fault == LinkFault.None ? 0 : link.Error is null ? TimeMs : link.ErrorSinceMs;
-            link.Error = error.Fault == LinkFault.None ? null : error;
+            link.ErrorSinceMs = error.Fault == ReplicationFaultKind.None ? 0 : link.Error is null ? TimeMs : link.ErrorSinceMs;
+            link.Error = error.Fault == ReplicationFaultKind.None ? null : error;
         }
 
-        foreach (SettledRow settled in change.Settled)
+        foreach (AcknowledgedEntry settled in change.Settled)
             Settle(link, bucket, settled);
         if (bucket?.Links.FirstOrDefault(one => one.Id == link.Id) is { } rules)
         {
@@ -56,21 +56,21 @@ internal sealed partial class CommandApplier
         }
 
         link.Taken = change.Take ? link.Changes : link.Taken;
-        if (link.Due > link.Failing)
+        if (link.Backlog > link.Failing)
             link.WaitingSinceMs = OldestFrom(KeySchema.WaitingTable, link, link.WaitingSinceMs);
         if (link.Failing > 0)
             link.FailingSinceMs = OldestFrom(KeySchema.FailingTable, link, link.FailingSinceMs);
-        if (link is { State: LinkState.LinkDraining, Due: 0 })
+        if (link is { State: ReplicationStreamState.Draining, Backlog: 0 })
             EndLink(link);
     }
 
     // The seek begins at the known bound, because it would step over each settled row that is not compacted yet.
-    private long OldestFrom(byte table, LinkRow link, long boundMs) => (long)KeySchema.NumberIn(
+    private long OldestFrom(byte table, ReplicationStreamRow link, long boundMs) => (long)KeySchema.NumberIn(
         _rows.Page(KeySchema.OfLink(table, link.Id), KeySchema.Numbered(table, link.Id, (ulong)boundMs), 1)[0].Key);
 
-    private void Settle(LinkRow link, BucketRow? bucket, SettledRow settled)
+    private void Settle(ReplicationStreamRow link, BucketRow? bucket, AcknowledgedEntry settled)
     {
-        DueRow? due = _rows.Due(link.Id, settled.Key, settled.Slot);
+        BacklogEntry? due = _rows.Backlog(link.Id, settled.Key, settled.Slot);
         if (settled.Copy is not null && (due is not null || _rows.InSlot(link.BucketId, settled.Key, settled.Slot) is not null))
             SetCopy(link, settled.Key, settled.Slot, settled.Copy);
 
@@ -91,7 +91,7 @@ internal sealed partial class CommandApplier
         if (hasChanged)
         {
             // All before the read has arrived, unless a walk has asked for the row again.
-            var next = new DueRow(due) { Born = false, Tries = 0, NextMs = 0, Error = null };
+            var next = new BacklogEntry(due) { Born = false, Tries = 0, NextMs = 0, Error = null };
             if (due.Again <= settled.Last)
                 (next.SinceMs, next.Again) = (Math.Max(due.SinceMs, settled.ReadMs), 0);
             SetDue(link, due, next);
@@ -103,10 +103,10 @@ internal sealed partial class CommandApplier
             SetCopy(link, due.Key, due.Slot, null);
     }
 
-    private void Fail(LinkRow link, BucketRow? bucket, DueRow due, LinkError error)
+    private void Fail(ReplicationStreamRow link, BucketRow? bucket, BacklogEntry due, ReplicationError error)
     {
         long waitMs = Math.Min(RetryMinMs << (int)Math.Min(due.Tries, 16), RetryMaxMs);
-        SetDue(link, due, new DueRow(due) { Tries = due.Tries + 1, NextMs = TimeMs + waitMs, Error = error });
+        SetDue(link, due, new BacklogEntry(due) { Tries = due.Tries + 1, NextMs = TimeMs + waitMs, Error = error });
         if (due.Tries == 0 && !link.Site && bucket is not null
             && (_rows.InSlot(bucket.Id, due.Key, due.Slot) ?? due.Removed) is { } row)
         {
@@ -116,7 +116,7 @@ internal sealed partial class CommandApplier
         }
     }
 
-    private void Walk(LinkRow link, BucketLink rules, int limit)
+    private void Walk(ReplicationStreamRow link, BucketLink rules, int limit)
     {
         if (link is { Held: > 0, HeldDone: false })
         {
@@ -133,7 +133,7 @@ internal sealed partial class CommandApplier
         link.Walked = link.Walking ? ByteString.CopyFrom(page[^1].Key.AsSpan(prefix.Length)) : ByteString.Empty;
     }
 
-    private void OweHeld(LinkRow link, BucketLink rules, HeldChange change)
+    private void OweHeld(ReplicationStreamRow link, BucketLink rules, HeldChange change)
     {
         VersionRow was = change.Version;
         if (_rows.InSlot(link.BucketId, was.Key, was.Slot) is { } row)
@@ -141,7 +141,7 @@ internal sealed partial class CommandApplier
             if (change.Gone ? _rows.Covers(rules, row) : rules.Fits(was) && row.Position.Equals(was.Position))
                 OweAgain(link, row);
         }
-        else if (_rows.Due(link.Id, was.Key, was.Slot) is null)
+        else if (_rows.Backlog(link.Id, was.Key, was.Slot) is null)
         {
             if (!change.Gone || !SendsDeletion(rules, was))
             {
@@ -157,7 +157,7 @@ internal sealed partial class CommandApplier
 
     // The target may lack the version, so the promise goes back to the time at which it was written. A null version also
     // stands for those that it has replaced, and their times are not known.
-    private void OweAgain(LinkRow link, VersionRow row)
+    private void OweAgain(ReplicationStreamRow link, VersionRow row)
     {
         long sinceMs = row.IsNull ? Math.Min(row.ModifiedMs, _rows.Bucket(link.BucketId)!.CreatedMs) : row.ModifiedMs;
         link.AgainSinceMs = Math.Min(link.Again > 0 ? link.AgainSinceMs : TimeMs, sinceMs);
@@ -166,18 +166,18 @@ internal sealed partial class CommandApplier
         Change(link, row, due => (due.Live, due.Born, due.Size, due.Again) = (true, false, row.Size, due.Last));
     }
 
-    private void BeginCheck(LinkRow link, bool isDeep, bool repairs)
+    private void BeginCheck(ReplicationStreamRow link, bool isDeep, bool repairs)
     {
         foreach ((byte[] key, _) in _rows.Page(KeySchema.OfLink(KeySchema.FindingTable, link.Id), [], FindingsMax))
             _rows.Delete(key);
         long before = Math.Max(link.Check?.StartedMs ?? 0, link.Checked?.StartedMs ?? 0);
-        link.Check = new LinkCheck { StartedMs = Math.Max(TimeMs, before + 1), Deep = isDeep, Repair = repairs };
+        link.Check = new StreamComparison { StartedMs = Math.Max(TimeMs, before + 1), Deep = isDeep, Repair = repairs };
     }
 
-    private void Note(LinkRow link, BucketLink rules, ComparedRange range)
+    private void Note(ReplicationStreamRow link, BucketLink rules, ComparedRange range)
     {
-        LinkCheck check = link.Check;
-        foreach (Finding finding in range.Findings.Where(one => _rows.Due(link.Id, one.Key, one.Slot) is null))
+        StreamComparison check = link.Check;
+        foreach (Finding finding in range.Findings.Where(one => _rows.Backlog(link.Id, one.Key, one.Slot) is null))
         {
             VersionRow? row = _rows.InSlot(link.BucketId, finding.Key, finding.Slot);
 
@@ -190,8 +190,8 @@ internal sealed partial class CommandApplier
                 SetCopy(link, finding.Key, finding.Slot, null);
             if (finding is { Kind: FindingKind.FindingBehind, Rewrite: true })
             {
-                ForeignCopy copy = _rows.Copy(link.Id, finding.Key, finding.Slot) ?? new ForeignCopy();
-                SetCopy(link, finding.Key, finding.Slot, new ForeignCopy(copy) { Rewrite = true });
+                S3Replica copy = _rows.Copy(link.Id, finding.Key, finding.Slot) ?? new S3Replica();
+                SetCopy(link, finding.Key, finding.Slot, new S3Replica(copy) { Rewrite = true });
             }
 
             if (finding.Kind is FindingKind.FindingMissing or FindingKind.FindingBehind)

@@ -20,7 +20,7 @@ internal sealed partial class CommandApplier
             ChangeBucket(bucket, () =>
             {
                 bucket.Uid ??= NextStamp();
-                LinkRow link = bucket.Links.FirstOrDefault(one => one.Site) is { } old
+                ReplicationStreamRow link = bucket.Links.FirstOrDefault(one => one.Site) is { } old
                     ? LinkOf(old.Id)
                     : AddSiteLink(site, bucket);
                 link.Paused = false;
@@ -46,12 +46,12 @@ internal sealed partial class CommandApplier
         }
     }
 
-    private LinkRow AddSiteLink(SiteRow site, BucketRow bucket)
+    private ReplicationStreamRow AddSiteLink(SiteRow site, BucketRow bucket)
         => AddLink(bucket, new BucketLink { Remote = site.Remote, Target = bucket.Name, Site = true }, walks: false);
 
     // The era refuses late requests from now on, so their graves are not needed.
     private void ForgetSiteInlets()
-        => _rows.Inlets().FindAll(inlet => _rows.LinkKey(inlet.KeyId) is { Site: true }).ForEach(ForgetInlet);
+        => _rows.InboundStreams().FindAll(inlet => _rows.LinkKey(inlet.KeyId) is { Site: true }).ForEach(ForgetInlet);
 
     private void SetWaitingLinks(ulong bucketId, IEnumerable<BucketLink> links)
     {

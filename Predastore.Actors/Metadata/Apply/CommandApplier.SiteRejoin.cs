@@ -54,13 +54,13 @@ internal sealed partial class CommandApplier
 
     private CommandResult? Settle(SiteRow site, SettleRejoin settle)
     {
-        if (site.Role != SiteRole.SiteFormer || _rows.Link(settle.Link) is not { Site: true, State: LinkState.LinkActive })
+        if (site.Role != SiteRole.SiteFormer || _rows.Link(settle.Link) is not { Site: true, State: ReplicationStreamState.Active })
             return Unfit("This site is no former primary.");
 
-        LinkRow link = LinkOf(settle.Link);
+        ReplicationStreamRow link = LinkOf(settle.Link);
         foreach (SiteNote note in settle.Items)
         {
-            if (_rows.Due(link.Id, note.Key, note.Slot) is not { } due)
+            if (_rows.Backlog(link.Id, note.Key, note.Slot) is not { } due)
                 continue;
 
             // A bucket that the primary lacks is dropped later, under the rule for locked versions.
@@ -76,7 +76,7 @@ internal sealed partial class CommandApplier
     private CommandResult? Rejoined(SiteRow site, SiteState primary)
     {
         if (site is not { Role: SiteRole.SiteFormer, HasUnconfirmed: false }
-            || _rows.SiteProgress() is not { Due: 0, Walking: 0, Moving: 0 }
+            || _rows.SiteProgress() is not { Backlog: 0, Walking: 0, Moving: 0 }
             || !site.Knows(primary) || primary.Role != SiteRole.SitePrimary || primary.Era <= site.Era)
             return Unfit("This site has not brought all its changes yet.");
 
@@ -101,7 +101,7 @@ internal sealed partial class CommandApplier
         {
             ChangeBucket(bucket, () =>
             {
-                LinkRow link = AddSiteLink(site, bucket);
+                ReplicationStreamRow link = AddSiteLink(site, bucket);
                 (link.Paused, link.Walking) = (true, true);
             });
         }
@@ -112,7 +112,7 @@ internal sealed partial class CommandApplier
     // A client of the primary may delete a version after the rejoin has judged it. The next pass judges it again.
     private bool WasChangedSinceVerdict(BucketRow bucket, VersionRow row)
         => _head is { Site: true } head && head.Source == head.Target
-            && bucket.Links.Any(link => link.Site && _rows.Due(link.Id, row.Key, row.Slot) is not null);
+            && bucket.Links.Any(link => link.Site && _rows.Backlog(link.Id, row.Key, row.Slot) is not null);
 
     // The former primary still has the ACL that was refused here.
     private void SendBackClosed(BucketRow bucket, VersionRow row)
@@ -124,6 +124,6 @@ internal sealed partial class CommandApplier
     private BucketRow? BucketOf(SiteNote note)
         => _rows.Bucket(note.Bucket) is { Uid: not null } row && row.Uid.Equals(note.Uid) ? row : null;
 
-    private LinkRow? SiteLinkOf(BucketRow? bucket)
+    private ReplicationStreamRow? SiteLinkOf(BucketRow? bucket)
         => bucket?.Links.FirstOrDefault(link => link.Site) is { } link ? LinkOf(link.Id) : null;
 }

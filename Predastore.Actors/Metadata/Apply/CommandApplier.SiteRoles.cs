@@ -105,7 +105,7 @@ internal sealed partial class CommandApplier
                 site.PeerEra = peer.Era;
 
                 // A rejoin may send all that is due. If this site is promoted again, the deletions of it must follow.
-                foreach (LinkRow link in _rows.SiteLinks().Select(one => LinkOf(one.Id)))
+                foreach (ReplicationStreamRow link in _rows.SiteLinks().Select(one => LinkOf(one.Id)))
                     (link.Paused, link.Taken) = (true, link.Changes);
                 break;
             case SiteRole.SiteFormer:
@@ -148,7 +148,7 @@ internal sealed partial class CommandApplier
 
     private CommandResult? StepDown(SiteRow site, SiteState peer)
     {
-        bool isDrained = _rows.SiteProgress() is { Due: 0, Walking: 0, Moving: 0 } || Planted.Has(PlantedBug.SwitchNotDrained);
+        bool isDrained = _rows.SiteProgress() is { Backlog: 0, Walking: 0, Moving: 0 } || Planted.Has(PlantedBug.SwitchNotDrained);
         if (site is not { Role: SiteRole.SiteDraining, HasUnconfirmed: false, Rejoin: RejoinPhase.RejoinNone } || !isDrained
             || !IsItsStandby(site, peer) || peer.Origin != site.PeerOrigin || site.Origin != _rows.Counters().Origin)
             return Unfit("The standby does not have everything yet.");

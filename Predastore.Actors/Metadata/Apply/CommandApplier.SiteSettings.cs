@@ -144,7 +144,7 @@ internal sealed partial class CommandApplier
         // One command may make many buckets, so its log index cannot be their id. The clock of stamps lies far above any index.
         row.Id = old?.Id ?? Stamp.TicksOf(NextStamp()!);
         (row.Generation, row.Move, row.Dropped) = ((old?.Generation ?? 0) + 1, null, false);
-        (row.HasAliases, row.HasInlets) = (old is { HasAliases: true }, old is { HasInlets: true });
+        (row.HasAliases, row.HasInboundStreams) = (old is { HasAliases: true }, old is { HasInboundStreams: true });
         if (old is null)
             _rows.Counters().Buckets++;
         else

@@ -31,7 +31,7 @@ internal sealed partial class CommandApplier
         if (_command.RemoveRemote?.Name == site.Remote)
             return Unfit($"The remote {site.Remote} is the other site. Run 's3d admin site leave' first.");
         if (site.Leads && _command.MergeOffer is { Head.Site: true } offer && offer.Items.Any(Deletes))
-            return new CommandResult { Code = ResultCode.ResultRefused, Links = new LinkPage { Error = SiteGuard.NoDeletions } };
+            return new CommandResult { Code = ResultCode.ResultRefused, Links = new ReplicationPage { Error = SiteGuard.NoDeletions } };
 
         // Each site notes for itself when a key was last used.
         if (!isOfClient || (_command.ChangeIdentities is { } change && !ChangesIdentities(change)) || site.TakesWrites)

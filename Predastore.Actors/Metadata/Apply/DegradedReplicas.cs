@@ -6,7 +6,7 @@ namespace Predastore.Actors.Metadata.Apply;
 internal static class DegradedReplicas
 {
     /// <summary>Call it whenever the foreign copy of a slot is stored, or removed with null.</summary>
-    public static void Note(MetadataWriter rows, LinkRow link, string key, Position? slot, ForeignCopy? copy)
+    public static void Note(MetadataWriter rows, ReplicationStreamRow link, string key, Position? slot, S3Replica? copy)
     {
         byte[] at = KeySchema.Slot(KeySchema.DegradedTable, link.Id, key, slot);
         bool isDegraded = copy is { Dropped.Count: > 0 };
@@ -14,7 +14,7 @@ internal static class DegradedReplicas
             return;
         link.Degraded += isDegraded ? 1 : -1;
         if (isDegraded)
-            rows.Put(at, new DueRow { Key = key, Slot = slot });
+            rows.Put(at, new BacklogEntry { Key = key, Slot = slot });
         else
             rows.Delete(at);
     }

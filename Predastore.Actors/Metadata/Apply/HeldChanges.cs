@@ -7,7 +7,7 @@ namespace Predastore.Actors.Metadata.Apply;
 /// Changes of replicated versions that wait until a rule fits them again. A scan of the bucket would not find them: the
 /// version is gone, or has lost its tags. A link holds at most one for each version that existed when its rule ended.
 /// </summary>
-internal sealed class HeldChanges(MetadataWriter rows, LinkRow link)
+internal sealed class HeldChanges(MetadataWriter rows, ReplicationStreamRow link)
 {
     public HeldChange? Of(VersionRow row)
         => link.Held > 0 && rows.View.Get(KeyOf(row)) is { } value ? HeldChange.Parser.ParseFrom(value) : null;

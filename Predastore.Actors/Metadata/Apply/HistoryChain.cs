@@ -76,7 +76,7 @@ internal sealed class HistoryChain(MetadataWriter rows, ulong index, long nowMs)
     private void Resend(HistoryRow row)
     {
         row.ResentIndex = index;
-        foreach (LinkRow link in rows.Links().Where(link => link.State == LinkState.LinkActive && UsesKey(link.Remote)))
+        foreach (ReplicationStreamRow link in rows.Links().Where(link => link.State == ReplicationStreamState.Active && UsesKey(link.Remote)))
         {
             link.WalkAgain();
             rows.Put(KeySchema.OfLink(KeySchema.LinkTable, link.Id), link);

@@ -57,7 +57,7 @@ internal static class HistoryFork
         }
 
         // A copy must not send to the real targets. What was due may have been sent since.
-        foreach (LinkRow link in rows.Links())
+        foreach (ReplicationStreamRow link in rows.Links())
         {
             (link.Paused, link.Taken) = (true, link.Changes);
             rows.Put(KeySchema.OfLink(KeySchema.LinkTable, link.Id), link);

@@ -26,7 +26,7 @@ internal sealed class TargetSources(MetadataWriter rows)
         bool isTaken = claims.Count > 0
             || (_buckets ??= rows.NamedBuckets()).Exists(other => other.Id != bucket.Id
                 && other.Links.Concat(other.FormerLinks).Any(link => !link.Site && IsRival(link.Remote, link.Target)))
-            || rows.Links().Exists(link => link.State == LinkState.LinkDraining && IsRival(link.Remote, link.Target));
+            || rows.Links().Exists(link => link.State == ReplicationStreamState.Draining && IsRival(link.Remote, link.Target));
         return !isTaken ? null : $"Another bucket replicates to {wanted.Remote}/{wanted.Target}, or did. A second source could "
             + "overwrite and delete its replicas. Choose another destination, or ask an administrator to run 's3d admin "
             + $"replication share --bucket {bucket.Name} --remote {wanted.Remote} --target {wanted.Target}'.";
@@ -57,7 +57,7 @@ internal sealed class TargetSources(MetadataWriter rows)
     /// <summary>Gives or revokes the consent of an administrator.</summary>
     /// <param name="share">The command.</param>
     /// <param name="linkOf">The row of a link, which the caller stores.</param>
-    public CommandResult Apply(ShareTarget share, Func<ulong, LinkRow> linkOf)
+    public CommandResult Apply(ShareTarget share, Func<ulong, ReplicationStreamRow> linkOf)
     {
         if (rows.Bucket(share.Bucket) is not { } bucket)
             return new CommandResult { Code = ResultCode.ResultNoSuchBucket };

@@ -6,7 +6,7 @@ namespace Predastore.Actors.Metadata.Apply;
 /// The progress and the counts of the verification of a migration. Each counted key leaves a row until the migration ends, so a
 /// page that is repeated after a restart, or a key that the source lists twice, counts once.
 /// </summary>
-internal sealed class VerificationPass(MetadataWriter rows, MoveRow move)
+internal sealed class VerificationPass(MetadataWriter rows, MigrationRow move)
 {
     /// <summary>Begins a new pass, and removes the mismatches of the last one from the report.</summary>
     public void Begin(bool isFinal)
@@ -16,7 +16,7 @@ internal sealed class VerificationPass(MetadataWriter rows, MoveRow move)
             foreach ((byte[] key, byte[] value) in rows.Page(
                 KeySchema.OfBucket(KeySchema.MoveNoteTable, move.BucketId), [], int.MaxValue))
             {
-                if (MoveNote.Parser.ParseFrom(value).Kind == NoteKind.NoteMismatch)
+                if (MigrationNote.Parser.ParseFrom(value).Kind == NoteKind.NoteMismatch)
                     rows.Delete(key);
             }
 

@@ -13,7 +13,7 @@ namespace Predastore.Actors.Metadata.Apply;
 internal sealed class VersionIntake(MetadataWriter rows, Command command, long creationMs, long expiryMs)
 {
     private readonly uint _level = rows.Cluster()!.FeatureLevel;
-    private readonly LinkHead? _head = command.IncomingLink;
+    private readonly ReplicationHeader? _head = command.IncomingLink;
     private Position? _closed;
 
     public WriteRoute Route => field ??= _head switch

@@ -12,11 +12,11 @@ public sealed partial class MetadataQueries
     {
         QueryResult result = WithRemotes();
         result.Holds = HoldRows.Read(_rows);
-        result.Links.HeldLinks = _rows.JobCursor(ReplicationFlags.HeldLinksName);
-        IEnumerable<LinkRow> links = query.Bucket.Length > 0
+        result.Links.ReplicationHolds = _rows.JobCursor(ReplicationFlags.HeldLinksName);
+        IEnumerable<ReplicationStreamRow> links = query.Bucket.Length > 0
             ? _rows.Links().Where(link => link.Bucket == query.Bucket)
-            : PageOf(result, [KeySchema.LinkTable], query.After, RowsMax).Select(one => LinkRow.Parser.ParseFrom(one.Value));
-        result.Links.Links.AddRange(links.Where(link => query.Ended || link.State != LinkState.LinkRemoved));
+            : PageOf(result, [KeySchema.LinkTable], query.After, RowsMax).Select(one => ReplicationStreamRow.Parser.ParseFrom(one.Value));
+        result.Links.Links.AddRange(links.Where(link => query.Ended || link.State != ReplicationStreamState.Removed));
         result.Links.Disabled.AddRange(
             from link in result.Links.Links
             where query.WithRules && !link.Site
@@ -24,7 +24,7 @@ public sealed partial class MetadataQueries
             select link.Id);
         if (query.Bucket.Length > 0)
         {
-            result.Links.Namesakes.AddRange(_rows.Links().Where(other => other is { Site: false, State: LinkState.LinkActive }
+            result.Links.Namesakes.AddRange(_rows.Links().Where(other => other is { Site: false, State: ReplicationStreamState.Active }
                 && other.Bucket != query.Bucket && result.Links.Links.Any(link => link.Target == other.Target)).Take(RowsMax));
         }
 
@@ -34,7 +34,7 @@ public sealed partial class MetadataQueries
             : result;
     }
 
-    private QueryResult Answer(ListDue query)
+    private QueryResult Answer(ListBacklog query)
     {
         if (WithLink(query.Link) is not { Links.Links: [var link] } result)
             return Refuse(ResultCode.ResultNotFound);
@@ -47,14 +47,14 @@ public sealed partial class MetadataQueries
         }
         else if (query.Key.Length > 0)
         {
-            rows = PageOf(result, KeySchema.Slots(KeySchema.DueTable, link.Id, query.Key), query.After, limit)
+            rows = PageOf(result, KeySchema.Slots(KeySchema.BacklogTable, link.Id, query.Key), query.After, limit)
                 .Select(one => one.Value);
         }
         else
         {
             (byte table, long sinceMs, long count) = query.Failing
                 ? (KeySchema.FailingTable, link.FailingSinceMs, link.Failing)
-                : (KeySchema.WaitingTable, link.WaitingSinceMs, link.Due - link.Failing);
+                : (KeySchema.WaitingTable, link.WaitingSinceMs, link.Backlog - link.Failing);
 
             // Without the bounds, a seek would step over each settled row that is not compacted yet.
             byte[] first = KeySchema.Numbered(table, link.Id, (ulong)sinceMs);
@@ -64,7 +64,7 @@ public sealed partial class MetadataQueries
                 : PageOf(result, KeySchema.OfLink(table, link.Id), after, limit).Select(one => _view.Get(one.Value)!);
         }
 
-        foreach (DueRow due in rows.Select(row => DueRow.Parser.ParseFrom(row)))
+        foreach (BacklogEntry due in rows.Select(row => BacklogEntry.Parser.ParseFrom(row)))
             result.Links.Versions.Add(
                 Describe(result, link, due, due.Live || query.Degraded ? _rows.InSlot(link.BucketId, due.Key, due.Slot) : null));
         return result;
@@ -75,13 +75,13 @@ public sealed partial class MetadataQueries
         if (query.Head is { } head)
         {
             BucketRow? bucket = _rows.Bucket(head.Target);
-            var page = new LinkPage { Error = InletRules.Refusal(_rows, head, bucket), Peer = _rows.MarkOf(bucket) };
+            var page = new ReplicationPage { Error = InboundStreamRules.Refusal(_rows, head, bucket), Peer = _rows.MarkOf(bucket) };
             var target = new QueryResult { Links = page, Bucket = page.Error is null ? bucket : null };
             if (target.Bucket is not null && query.Limit > 0)
             {
-                AddLinked(target, query, row => head.Site || row.Replica ? new DueVersion { Version = row } : null);
+                AddLinked(target, query, row => head.Site || row.Replica ? new BacklogVersion { Version = row } : null);
                 page.OtherSources = !head.Site
-                    && InletRules.SourcesOf(_rows, target.Bucket).Exists(inlet => !InletRules.IsSameSource(inlet, head));
+                    && InboundStreamRules.SourcesOf(_rows, target.Bucket).Exists(inlet => !InboundStreamRules.IsSameSource(inlet, head));
             }
 
             return target;
@@ -95,7 +95,7 @@ public sealed partial class MetadataQueries
             bool isCovered = _rows.Covers(rules, row);
             if (!isCovered && !(query.Uncovered && result.Cluster.FeatureLevel >= Feature.FullComparisons))
                 return null;
-            DueVersion described = Describe(result, link, _rows.Due(link.Id, row.Key, row.Slot), row);
+            BacklogVersion described = Describe(result, link, _rows.Backlog(link.Id, row.Key, row.Slot), row);
             if (!isCovered)
                 described.Uncovered = rules.Fits(row) ? SkipReason.SkipOlderThanRule : SkipReason.SkipNoRule;
             return described;
@@ -104,7 +104,7 @@ public sealed partial class MetadataQueries
     }
 
     // Versions that are neither covered nor known to be at the target cost a comparison little, so a page holds more of them.
-    private void AddLinked(QueryResult result, ListLinked query, Func<VersionRow, DueVersion?> describe)
+    private void AddLinked(QueryResult result, ListLinked query, Func<VersionRow, BacklogVersion?> describe)
     {
         (int limit, int compared) = (Limit(query.Limit, RowsMax), 0);
         byte[] prefix = KeySchema.Versions(result.Bucket.Id);
@@ -135,12 +135,12 @@ public sealed partial class MetadataQueries
         result.NextCursor = query.Until;
     }
 
-    private DueVersion Describe(QueryResult result, LinkRow link, DueRow? due, VersionRow? row)
+    private BacklogVersion Describe(QueryResult result, ReplicationStreamRow link, BacklogEntry? due, VersionRow? row)
     {
         UploadRow? upload = row is { UploadId.IsEmpty: false } ? _rows.Upload(row.UploadId) : null;
-        var described = new DueVersion
+        var described = new BacklogVersion
         {
-            Due = due,
+            Backlog = due,
             Version = row,
             ChecksumAlgorithm = upload?.ChecksumAlgorithm ?? default,
             ChecksumType = upload?.ChecksumType ?? default,
@@ -163,16 +163,16 @@ public sealed partial class MetadataQueries
 
     private QueryResult Answer(ListLinkKeys query)
     {
-        var result = new QueryResult { Links = new LinkPage() };
+        var result = new QueryResult { Links = new ReplicationPage() };
         if (query.Id.Length > 0)
         {
             result.Links.Keys.AddRange(_rows.LinkKey(query.Id) is { } key ? [key] : []);
             return result;
         }
 
-        result.Links.Keys.AddRange(_rows.LinkKeys());
-        result.Links.Inlets.AddRange(
-            PageOf(result, [KeySchema.InletTable], query.After, RowsMax).Select(one => InletRow.Parser.ParseFrom(one.Value)));
+        result.Links.Keys.AddRange(_rows.ReplicationKeyring());
+        result.Links.InboundStreams.AddRange(
+            PageOf(result, [KeySchema.InboundStreamTable], query.After, RowsMax).Select(one => InboundStreamRow.Parser.ParseFrom(one.Value)));
         return result;
     }
 
@@ -194,7 +194,7 @@ public sealed partial class MetadataQueries
             return status;
         foreach (BucketLink link in bucket.Links.Where(one => !one.Site))
         {
-            DueRow? due = _rows.Due(link.Id, row.Key, row.Slot);
+            BacklogEntry? due = _rows.Backlog(link.Id, row.Key, row.Slot);
             if (due is { Live: true, Tries: > 0 })
                 return ReplicationStatus.ReplicationFailed;
             if (due is { Live: true } || (_rows.Covers(link, row) && _rows.Link(link.Id)!.Awaits(row)))
@@ -210,14 +210,14 @@ public sealed partial class MetadataQueries
     {
         Cluster = _rows.Cluster(),
         Counters = _rows.Counters(),
-        Links = new LinkPage { Remotes = { _rows.Remotes() } },
+        Links = new ReplicationPage { Remotes = { _rows.Remotes() } },
     };
 
-    private QueryResult? WithLink(ulong id) => _rows.Link(id) is not { State: not LinkState.LinkRemoved } link ? null : new()
+    private QueryResult? WithLink(ulong id) => _rows.Link(id) is not { State: not ReplicationStreamState.Removed } link ? null : new()
     {
         Cluster = _rows.Cluster(),
         Counters = _rows.Counters(),
         Bucket = _rows.Bucket(link.BucketId),
-        Links = new LinkPage { Links = { link }, Remotes = { _rows.Remote(link.Remote)! } },
+        Links = new ReplicationPage { Links = { link }, Remotes = { _rows.Remote(link.Remote)! } },
     };
 }

@@ -26,7 +26,7 @@ public sealed partial class MetadataQueries
             if (marker.AsSpan().SequenceCompareTo(range) > 0) start = marker;
         }
 
-        WalkedListing? moving = MoveNeeds.Of(_rows, bucket, walked) is { } needs && !ServesLastListing(bucket)
+        WalkedListing? moving = MigrationNeeds.Of(_rows, bucket, walked) is { } needs && !ServesLastListing(bucket)
             ? new WalkedListing(needs, query, window)
             : null;
         int scanned = 0;

@@ -59,7 +59,7 @@ public sealed partial class MetadataQueries
 
         if (table == KeySchema.LinkKeyTable)
         {
-            LinkKeyRow key = LinkKeyRow.Parser.ParseFrom(value);
+            ReplicationKeyRow key = ReplicationKeyRow.Parser.ParseFrom(value);
             return [new WrappedSecret { LinkKey = key.Id, Blob = key.Secret }];
         }
 

@@ -7,9 +7,9 @@ namespace Predastore.Actors.Metadata.Queries;
 public sealed partial class MetadataQueries
 {
     // A listing keeps the entries that it has found so far.
-    private static QueryResult Moving(QueryResult result, MoveNeed need)
+    private static QueryResult Moving(QueryResult result, MigrationNeed need)
     {
-        (result.Code, result.Moves) = (ResultCode.ResultMoving, new MovePage { Needs = { need } });
+        (result.Code, result.Moves) = (ResultCode.ResultMoving, new MigrationPage { Needs = { need } });
         return result;
     }
 
@@ -19,14 +19,14 @@ public sealed partial class MetadataQueries
 
     private QueryResult Answer(ListMoves query)
     {
-        var result = new QueryResult { Moves = new MovePage { Remotes = { _rows.Remotes() } } };
+        var result = new QueryResult { Moves = new MigrationPage { Remotes = { _rows.Remotes() } } };
         if (result.Moves.Remotes.Count > 0)
             result.Holds = HoldRows.Read(_rows);
         if (query.Bucket.Length == 0)
         {
-            IEnumerable<MoveRow> rows = PageOf(result, [KeySchema.MoveTable], query.After, RowsMax)
-                .Select(one => MoveRow.Parser.ParseFrom(one.Value));
-            result.Moves.Moves.AddRange(rows.Where(row => !query.Running || row.Move.Phase != MovePhase.MoveDone));
+            IEnumerable<MigrationRow> rows = PageOf(result, [KeySchema.MoveTable], query.After, RowsMax)
+                .Select(one => MigrationRow.Parser.ParseFrom(one.Value));
+            result.Moves.Moves.AddRange(rows.Where(row => !query.Running || row.Move.Phase != MigrationPhase.Done));
             return result;
         }
 
@@ -34,8 +34,8 @@ public sealed partial class MetadataQueries
             return Refuse(ResultCode.ResultNoSuchBucket);
         if (_rows.Move(bucket.Id) is { } move)
             result.Moves.Moves.Add(move);
-        if (bucket.Move?.Phase == MovePhase.MoveCut
-            && MoveNeeds.Of(_rows, bucket)!.OfRange("", [], KeyRange.BehindAll("")) is { } gap)
+        if (bucket.Move?.Phase == MigrationPhase.CutOver
+            && MigrationNeeds.Of(_rows, bucket)!.OfRange("", [], KeyRange.BehindAll("")) is { } gap)
             result.Moves.Needs.Add(gap);
         return result;
     }
@@ -47,7 +47,7 @@ public sealed partial class MetadataQueries
             return Refuse(ResultCode.ResultNoSuchBucket);
         byte[] notes = KeySchema.OfBucket(KeySchema.MoveNoteTable, bucket.Id);
         result.Moves.Notes.AddRange(
-            PageOf(result, notes, query.After, Limit(query.Limit, RowsMax)).Select(one => MoveNote.Parser.ParseFrom(one.Value)));
+            PageOf(result, notes, query.After, Limit(query.Limit, RowsMax)).Select(one => MigrationNote.Parser.ParseFrom(one.Value)));
         return result;
     }
 
@@ -58,7 +58,7 @@ public sealed partial class MetadataQueries
             return Refuse(ResultCode.ResultNotFound);
         var match = new ListingMatch(_rows, bucket, move);
         IEnumerable<MatchKind> matches = query.Versions.Take(RowsMax).Select(listed => match.Of(query.Stage, listed));
-        return new QueryResult { Moves = new MovePage { Matches = { matches } } };
+        return new QueryResult { Moves = new MigrationPage { Matches = { matches } } };
     }
 
     // Bytes come first. Headers are read again only after the cut.
@@ -81,7 +81,7 @@ public sealed partial class MetadataQueries
             result.Moves.Owed.Add(OwedRow.Parser.ParseFrom(value));
         }
 
-        if (!result.Truncated && table == KeySchema.OwedBytesTable && bucket.Move?.Phase == MovePhase.MoveCut)
+        if (!result.Truncated && table == KeySchema.OwedBytesTable && bucket.Move?.Phase == MigrationPhase.CutOver)
             (result.Truncated, result.NextCursor) = (true, ByteString.CopyFrom(KeySchema.OwedHeadersTable));
         return result;
     }

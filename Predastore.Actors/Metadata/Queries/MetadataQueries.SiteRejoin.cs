@@ -52,7 +52,7 @@ public sealed partial class MetadataQueries
             return (SiteNoteKind.SiteNoteArrived, "");
 
         // Nothing has been sent since the promotion, so a due row says that a client here has changed the slot.
-        bool hasChanged = bucket.Links.Any(link => link.Site && _rows.Due(link.Id, write.Key, write.Slot) is not null);
+        bool hasChanged = bucket.Links.Any(link => link.Site && _rows.Backlog(link.Id, write.Key, write.Slot) is not null);
         if (write.Slot is not null && hasChanged && write.Locked)
             return (Lost, "It was locked there, and has been deleted at the primary since.");
         if (!hasChanged && write.HasWrittenMs && write.WrittenMs < _rows.Site()!.UntilMs)

@@ -48,7 +48,7 @@ public sealed partial class MetadataQueries
     private void AddHistory(SitePage page, GetSite query)
     {
         if (page.Row is { } site && _rows.Remote(site.Remote) is { } remote)
-            page.SiteKeys.AddRange(_rows.LinkKeys().Where(key => key.Site).Select(key => key.Id).Append(remote.KeyId));
+            page.SiteKeys.AddRange(_rows.ReplicationKeyring().Where(key => key.Site).Select(key => key.Id).Append(remote.KeyId));
 
         page.History.AddRange(query.Progress
             ? HistoryRows.Read(_rows)

@@ -15,7 +15,7 @@ public sealed partial class MetadataQueries
         VersionRow? newest = _rows.Newest(bucket, query.Key);
         VersionRow? row = current ? newest : _rows.VersionById(bucket, query.Key, query.VersionId, out valid);
         var result = new QueryResult { Bucket = bucket };
-        if (MoveNeeds.Of(_rows, bucket, walked) is { } needs && query is { Key.Length: > 0, Known: false }
+        if (MigrationNeeds.Of(_rows, bucket, walked) is { } needs && query is { Key.Length: > 0, Known: false }
             && (needs.OfKey(query.Key, row) ?? needs.OfHeaders(row)) is { } need
             && (row?.Headers == HeadersRead.HeadersUnread || !ServesLastListing(bucket)))
             return Moving(result, need);

@@ -61,7 +61,7 @@ public sealed partial class MetadataQueries(IKvView view)
             Query.OpOneofCase.ListOwed => Answer(query.ListOwed),
             Query.OpOneofCase.MatchListing => Answer(query.MatchListing),
             Query.OpOneofCase.ListLinks => Answer(query.ListLinks),
-            Query.OpOneofCase.ListDue => Answer(query.ListDue),
+            Query.OpOneofCase.ListBacklog => Answer(query.ListBacklog),
             Query.OpOneofCase.ListLinked => Answer(query.ListLinked),
             Query.OpOneofCase.ListLinkKeys => Answer(query.ListLinkKeys),
             Query.OpOneofCase.ListFindings => Answer(query.ListFindings),

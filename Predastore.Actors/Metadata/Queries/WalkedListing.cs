@@ -8,11 +8,11 @@ namespace Predastore.Actors.Metadata.Queries;
 /// </summary>
 internal sealed class WalkedListing
 {
-    private readonly MoveNeeds _needs;
+    private readonly MigrationNeeds _needs;
     private readonly string _prefix;
     private byte[] _at;
 
-    public WalkedListing(MoveNeeds needs, ListVersions query, ListingWindow window)
+    public WalkedListing(MigrationNeeds needs, ListVersions query, ListingWindow window)
     {
         (_needs, _prefix) = (needs, query.Prefix);
         _at = KeyRange.StartOf(query.Prefix, query.After);
@@ -26,17 +26,17 @@ internal sealed class WalkedListing
     }
 
     /// <summary>The walk that is needed before this key may be shown.</summary>
-    public MoveNeed? Reach(string key) => Reach(KeyRange.Behind(key));
+    public MigrationNeed? Reach(string key) => Reach(KeyRange.Behind(key));
 
     /// <summary>The walk that is needed before the listing may end.</summary>
-    public MoveNeed? ReachEnd() => Reach(KeyRange.BehindAll(_prefix));
+    public MigrationNeed? ReachEnd() => Reach(KeyRange.BehindAll(_prefix));
 
     /// <summary>Goes on behind a group.</summary>
     public void Pass(string commonPrefix) => _at = KeyRange.BehindAll(commonPrefix);
 
-    private MoveNeed? Reach(byte[] bound)
+    private MigrationNeed? Reach(byte[] bound)
     {
-        MoveNeed? need = _needs.OfRange(_prefix, _at, bound);
+        MigrationNeed? need = _needs.OfRange(_prefix, _at, bound);
         _at = bound;
         return need;
     }

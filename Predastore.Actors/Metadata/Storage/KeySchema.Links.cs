@@ -7,15 +7,15 @@ namespace Predastore.Actors.Metadata.Storage;
 public static partial class KeySchema
 {
     internal const byte LinkTable = 0x90;
-    internal const byte DueTable = 0x91;
+    internal const byte BacklogTable = 0x91;
     internal const byte WaitingTable = 0x92;
     internal const byte FailingTable = 0x93;
     internal const byte ForeignCopyTable = 0x94;
     internal const byte FindingTable = 0x95;
     internal const byte LinkKeyTable = 0x96;
-    internal const byte InletTable = 0x97;
-    internal const byte GraveTable = 0x98;
-    internal const byte GraveIndexTable = 0x99;
+    internal const byte InboundStreamTable = 0x97;
+    internal const byte InboundTombstoneTable = 0x98;
+    internal const byte InboundTombstoneIndexTable = 0x99;
     internal const byte HistoryTable = 0x9A;
     internal const byte HeldChangeTable = 0x9D;
     internal const byte TargetClaimTable = 0x9E;
@@ -48,7 +48,7 @@ public static partial class KeySchema
 
     internal static ulong NumberIn(ReadOnlySpan<byte> key) => BinaryPrimitives.ReadUInt64BigEndian(key[BucketBytes..]);
 
-    internal static byte[] DueInOrder(ulong link, DueRow due)
+    internal static byte[] BacklogInOrder(ulong link, BacklogEntry due)
         => [.. Numbered(due.Tries > 0 ? FailingTable : WaitingTable, link, (ulong)due.SinceMs), .. BytesOf(due.First)];
 
     internal static byte[] LinkKey(string id) => [LinkKeyTable, .. Encoding.UTF8.GetBytes(id)];
@@ -57,10 +57,10 @@ public static partial class KeySchema
 
     // Ids of keys have one length, so the source needs no separator.
     internal static byte[] Inlet(ulong bucketId, string keyId, string source)
-        => InBucket(InletTable, bucketId, Encoding.UTF8.GetBytes(keyId + source));
+        => InBucket(InboundStreamTable, bucketId, Encoding.UTF8.GetBytes(keyId + source));
 
-    internal static byte[] GraveInOrder(ulong inlet, ulong index, ReadOnlySpan<byte> grave)
-        => [.. Numbered(GraveIndexTable, inlet, index), .. grave[BucketBytes..]];
+    internal static byte[] InboundTombstoneInOrder(ulong inlet, ulong index, ReadOnlySpan<byte> grave)
+        => [.. Numbered(InboundTombstoneIndexTable, inlet, index), .. grave[BucketBytes..]];
 
     internal static byte[] BytesOf(ulong number)
     {

@@ -41,7 +41,7 @@ public static partial class KeySchema
         Unescape(key[BucketBytes..^(sizeof(ulong) + TerminatorBytes)]),
         Stamp.At(~BinaryPrimitives.ReadUInt64BigEndian(key[^sizeof(ulong)..])));
 
-    internal static byte[] MoveNote(ulong bucketId, NoteKind kind, string key, string id)
+    internal static byte[] MigrationNote(ulong bucketId, NoteKind kind, string key, string id)
         => OfKey(MoveNoteTable, bucketId, key, [(byte)kind, .. Encoding.UTF8.GetBytes(id)]);
 
     // The value is the pass that has counted the key.

@@ -50,23 +50,23 @@ namespace Predastore.Actors.Metadata.Storage;
 /// 71 target                                         outbox           -> OutboxRow
 /// 72 target, 00, number 8                           event            -> EventRow
 /// 80 name                                           remote           -> RemoteRow
-/// 81 bucket 8                                       move             -> MoveRow
+/// 81 bucket 8                                       move             -> MigrationRow
 /// 82 bucket 8, end of a range of keys               settled range    -> its beginning
 /// 83 bucket 8, key*, stamp 8 inverted               owed bytes       -> OwedRow
 /// 84 bucket 8, key*, stamp 8 inverted               owed headers     -> OwedRow
-/// 85 bucket 8, key*, kind 1, version id             note of a move   -> MoveNote
-/// 90 link 8                                         link             -> LinkRow
-/// 91 link 8, key*, slot 12                          due              -> DueRow
+/// 85 bucket 8, key*, kind 1, version id             note of a move   -> MigrationNote
+/// 90 link 8                                         link             -> ReplicationStreamRow
+/// 91 link 8, key*, slot 12                          due              -> BacklogEntry
 /// 92 link 8, since_ms 8, first change 8             due, waiting     -> the due key
 /// 93 link 8, since_ms 8, first change 8             due, failing     -> the due key
-/// 94 link 8, key*, slot 12                          foreign copy     -> ForeignCopy
+/// 94 link 8, key*, slot 12                          foreign copy     -> S3Replica
 /// 95 link 8, number 8                               finding          -> Finding
-/// 96 id                                             link key         -> LinkKeyRow
-/// 97 bucket 8, key id, source bucket                inlet            -> InletRow
+/// 96 id                                             link key         -> ReplicationKeyRow
+/// 97 bucket 8, key id, source bucket                inlet            -> InboundStreamRow
 /// 98 inlet 8, key*, slot 12                         grave            -> log index of the sender 8
 /// 99 inlet 8, log index of the sender 8, key*, slot grave by index   -> the key of the grave
 /// 9A id of a link key, 00, at a target: origin 8    history token    -> HistoryRow
-/// 9F link 8, key*, slot 12                          degraded replica -> DueRow with key and slot
+/// 9F link 8, key*, slot 12                          degraded replica -> BacklogEntry with key and slot
 ///
 /// key* = UTF-8 of the key with 00 -> 00 FF, then the terminator 00 01: the raw byte order of keys holds, and a key never
 ///        runs into what follows it. FF never occurs in UTF-8, so a search for escaped text cannot match misaligned.

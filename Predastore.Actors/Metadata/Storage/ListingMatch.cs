@@ -1,7 +1,7 @@
 namespace Predastore.Actors.Metadata.Storage;
 
 /// <summary>Compares single entries of a second listing with the rows of a migration, so their order does not matter.</summary>
-internal sealed class ListingMatch(MetadataReader rows, BucketRow bucket, MoveRow move)
+internal sealed class ListingMatch(MetadataReader rows, BucketRow bucket, MigrationRow move)
 {
     private const int TombstonesMax = 100;
 

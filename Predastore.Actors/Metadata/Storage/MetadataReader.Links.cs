@@ -5,16 +5,16 @@ namespace Predastore.Actors.Metadata.Storage;
 /// <content>Links, what they owe, and inlets.</content>
 public partial class MetadataReader
 {
-    public LinkRow? Link(ulong id) => Row(KeySchema.OfLink(KeySchema.LinkTable, id), LinkRow.Parser);
+    public ReplicationStreamRow? Link(ulong id) => Row(KeySchema.OfLink(KeySchema.LinkTable, id), ReplicationStreamRow.Parser);
 
     /// <summary>All links, by id.</summary>
-    public List<LinkRow> Links() => Rows([KeySchema.LinkTable], LinkRow.Parser);
+    public List<ReplicationStreamRow> Links() => Rows([KeySchema.LinkTable], ReplicationStreamRow.Parser);
 
-    public DueRow? Due(ulong link, string key, Position? slot)
-        => Row(KeySchema.Slot(KeySchema.DueTable, link, key, slot), DueRow.Parser);
+    public BacklogEntry? Backlog(ulong link, string key, Position? slot)
+        => Row(KeySchema.Slot(KeySchema.BacklogTable, link, key, slot), BacklogEntry.Parser);
 
-    public ForeignCopy? Copy(ulong link, string key, Position? slot)
-        => Row(KeySchema.Slot(KeySchema.ForeignCopyTable, link, key, slot), ForeignCopy.Parser);
+    public S3Replica? Copy(ulong link, string key, Position? slot)
+        => Row(KeySchema.Slot(KeySchema.ForeignCopyTable, link, key, slot), S3Replica.Parser);
 
     /// <summary>The version at a position; without one, the null version.</summary>
     public VersionRow? InSlot(ulong bucketId, string key, Position? slot)
@@ -27,18 +27,18 @@ public partial class MetadataReader
     internal TargetClaims ClaimsOn(string target)
         => Row(KeySchema.TargetClaims(target), TargetClaims.Parser) ?? new TargetClaims();
 
-    public LinkKeyRow? LinkKey(string id) => Row(KeySchema.LinkKey(id), LinkKeyRow.Parser);
+    public ReplicationKeyRow? LinkKey(string id) => Row(KeySchema.LinkKey(id), ReplicationKeyRow.Parser);
 
     /// <summary>All link keys, by id.</summary>
-    public List<LinkKeyRow> LinkKeys() => Rows([KeySchema.LinkKeyTable], LinkKeyRow.Parser);
+    public List<ReplicationKeyRow> ReplicationKeyring() => Rows([KeySchema.LinkKeyTable], ReplicationKeyRow.Parser);
 
-    public InletRow? Inlet(ulong bucketId, LinkHead head)
-        => Row(KeySchema.Inlet(bucketId, head.KeyId, head.Source), InletRow.Parser);
+    public InboundStreamRow? Inlet(ulong bucketId, ReplicationHeader head)
+        => Row(KeySchema.Inlet(bucketId, head.KeyId, head.Source), InboundStreamRow.Parser);
 
-    public List<InletRow> Inlets(ulong bucketId) => Rows(KeySchema.OfBucket(KeySchema.InletTable, bucketId), InletRow.Parser);
+    public List<InboundStreamRow> InboundStreams(ulong bucketId) => Rows(KeySchema.OfBucket(KeySchema.InboundStreamTable, bucketId), InboundStreamRow.Parser);
 
     /// <summary>The inlets of all buckets.</summary>
-    public List<InletRow> Inlets() => Rows([KeySchema.InletTable], InletRow.Parser);
+    public List<InboundStreamRow> InboundStreams() => Rows([KeySchema.InboundStreamTable], InboundStreamRow.Parser);
 
     /// <summary>Who this cluster is, as the target of a link.</summary>
     public PeerMark MarkOf(BucketRow? bucket)

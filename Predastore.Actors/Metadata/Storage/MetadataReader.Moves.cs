@@ -18,10 +18,10 @@ public partial class MetadataReader
     public List<RemoteRow> Remotes() => Rows([KeySchema.RemoteTable], RemoteRow.Parser);
 
     /// <summary>The last move of a bucket.</summary>
-    public MoveRow? Move(ulong bucketId) => Row(KeySchema.Move(bucketId), MoveRow.Parser);
+    public MigrationRow? Move(ulong bucketId) => Row(KeySchema.Move(bucketId), MigrationRow.Parser);
 
     /// <summary>The moves of all buckets.</summary>
-    public List<MoveRow> Moves() => Rows([KeySchema.MoveTable], MoveRow.Parser);
+    public List<MigrationRow> Moves() => Rows([KeySchema.MoveTable], MigrationRow.Parser);
 
     /// <summary>The newest version of a key that came from the source of a migration.</summary>
     internal VersionRow? NewestImported(ulong bucketId, string key)
@@ -31,7 +31,7 @@ public partial class MetadataReader
     }
 
     /// <summary>True if the running pass of a verification has counted the key in this stage.</summary>
-    internal bool IsVerified(MoveRow move, string key, VerifyStage stage)
+    internal bool IsVerified(MigrationRow move, string key, VerifyStage stage)
         => Row(KeySchema.Verified(move.BucketId, key, stage), Verification.Parser)?.Pass == move.Verification.Pass;
 
     /// <summary>The first settled range that ends at a bound or behind it.</summary>

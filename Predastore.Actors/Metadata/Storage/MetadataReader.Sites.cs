@@ -11,7 +11,7 @@ public partial class MetadataReader
 
     internal List<IdentityRow> AllIdentities() => Rows([KeySchema.IdentityTable], IdentityRow.Parser);
 
-    internal List<LinkRow> SiteLinks() => Links().FindAll(link => link is { Site: true, State: LinkState.LinkActive });
+    internal List<ReplicationStreamRow> SiteLinks() => Links().FindAll(link => link is { Site: true, State: ReplicationStreamState.Active });
 
     /// <summary>
     /// The replication rules of a bucket that do not run, because this site is a standby or lacks their remote.
@@ -23,7 +23,7 @@ public partial class MetadataReader
 
     /// <summary>True if the cluster has nothing that the settings of a primary would destroy.</summary>
     internal bool IsEmptySite() => Counters() is { Versions: 0, OpenUploads: 0 }
-        && Moves().TrueForAll(row => row.Move.Phase >= MovePhase.MoveSweeping)
+        && Moves().TrueForAll(row => row.Move.Phase >= MigrationPhase.Sweeping)
         && Page([KeySchema.IdentityTable], [], 2).TrueForAll(row => row.Key[1] == (byte)IdentityType.IdentitySiteKey
             || row.Key.AsSpan().SequenceEqual(KeySchema.Identity(IdentityType.IdentitySettings, StoreSettings.Id)));
 
@@ -42,16 +42,16 @@ public partial class MetadataReader
     {
         var sum = new SiteProgress
         {
-            Moving = Moves().Count(row => row.Move.Phase < MovePhase.MoveSweeping),
+            Moving = Moves().Count(row => row.Move.Phase < MigrationPhase.Sweeping),
             Uploads = (long)Counters().OpenUploads,
         };
-        foreach (LinkRow link in SiteLinks())
+        foreach (ReplicationStreamRow link in SiteLinks())
         {
-            if (link.Due > 0 && link.CompleteUntilMs(long.MaxValue) is { } oldest)
-                sum.OldestMs = sum.Due > 0 ? Math.Min(sum.OldestMs, oldest) : oldest;
+            if (link.Backlog > 0 && link.CompleteUntilMs(long.MaxValue) is { } oldest)
+                sum.OldestMs = sum.Backlog > 0 ? Math.Min(sum.OldestMs, oldest) : oldest;
 
-            sum.Due += link.Due;
-            sum.DueBytes += link.DueBytes;
+            sum.Backlog += link.Backlog;
+            sum.BacklogBytes += link.BacklogBytes;
             sum.Failing += link.Failing;
             sum.Walking += link.Walking ? 1 : 0;
             sum.Paused += link.Paused ? 1 : 0;
@@ -64,10 +64,10 @@ public partial class MetadataReader
         return sum;
     }
 
-    private LinkError? FirstFailure(LinkRow link) => link.Failing > 0 && Page(
+    private ReplicationError? FirstFailure(ReplicationStreamRow link) => link.Failing > 0 && Page(
         KeySchema.OfLink(KeySchema.FailingTable, link.Id),
         KeySchema.Numbered(KeySchema.FailingTable, link.Id, (ulong)link.FailingSinceMs),
         1) is [var first]
-        ? Row(first.Value, DueRow.Parser)?.Error
+        ? Row(first.Value, BacklogEntry.Parser)?.Error
         : null;
 }

@@ -3,20 +3,20 @@ namespace Predastore.Actors.Metadata.Storage;
 /// <summary>What the role of a site allows.</summary>
 internal static class SiteGuard
 {
-    public static LinkError NoDeletions => LinkError.Of(LinkFault.Role, "The target is the primary, and takes no deletions.");
+    public static ReplicationError NoDeletions => ReplicationError.Of(ReplicationFaultKind.Role, "The target is the primary, and takes no deletions.");
 
     /// <summary>Why the role rules out a request of a link; null if it does not.</summary>
-    public static LinkError? Refusal(MetadataReader rows, LinkHead head)
+    public static ReplicationError? Refusal(MetadataReader rows, ReplicationHeader head)
     {
         SiteRow site = rows.Site() ?? new SiteRow();
         if (!head.Site)
-            return site.TakesWrites ? null : LinkError.Of(LinkFault.Role, WhyReadOnly(rows, site));
+            return site.TakesWrites ? null : ReplicationError.Of(ReplicationFaultKind.Role, WhyReadOnly(rows, site));
 
         // A primary takes the writes of the other site only while its administrator lets that rejoin.
         bool takes = site.Follows || site is { Role: SiteRole.SitePrimary, Rejoin: RejoinPhase.RejoinOpen };
         return takes && head.Era == site.Era && head.ClusterId == site.PeerCluster
             ? null
-            : LinkError.Of(LinkFault.Role, "The target is not the standby of this site, or is in another era.");
+            : ReplicationError.Of(ReplicationFaultKind.Role, "The target is not the standby of this site, or is in another era.");
     }
 
     /// <summary>What a client is told.</summary>

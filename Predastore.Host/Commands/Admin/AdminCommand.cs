@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Predastore.Host.Commands.Admin.Identities;
-using Predastore.Host.Commands.Admin.Moves;
+using Predastore.Host.Commands.Admin.Migration;
+using Predastore.Host.Commands.Admin.Remotes;
 using Predastore.Host.Commands.Admin.Replication;
 using Predastore.Host.Commands.Admin.Sites;
 using Predastore.Host.Terminal;
@@ -25,7 +26,7 @@ internal static class AdminCommand
             BackupCommand.Create(context),
             RecoveryCommands.Create(context),
             RemoteCommands.Create(context),
-            MoveCommands.Create(context),
+            MigrationCommands.Create(context),
             ReplicationCommands.Create(context),
             SiteCommands.Create(context),
             ImportCommand.Create(context),

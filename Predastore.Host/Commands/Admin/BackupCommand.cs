@@ -37,9 +37,9 @@ internal static class BackupCommand
 
         async Task<ExitCode> AddAsync(string place, ParseResult result, CancellationToken cancel)
         {
-            using IRepositoryFiles files = RepositoryPlace.Open(place, context.Environment, context.Time, context.Error);
+            using IRepositoryFiles files = RepositoryLocation.Open(place, context.Environment, context.Time, context.Error);
             using var cluster = new RemoteCluster(target.Read(result, context), target.ConfigOf(result), context);
-            SnapshotNote note = await cluster.HoldingAsync(async token => await new RepositoryBackup(await Repository.CreateAsync(files, token), cluster, context.Time)
+            SnapshotManifest note = await cluster.HoldingAsync(async token => await new RepositoryBackup(await Repository.CreateAsync(files, token), cluster, context.Time)
             {
                 CopiesAll = result.GetValue(copyAll), Reached = new Progress(context.Out, context.Time).Tell,
             }.RunAsync(token), cancel);

@@ -109,14 +109,14 @@ internal static class RepositoryCommands
             PruneResult done = await new RepositoryPrune(repository, context.Time, isDry) { Unpins = flags.GetValue(unpin) }
                 .RunAsync(new KeepRule(counts[0], counts[1], counts[2], counts[3]), cancel);
             string verb = isDry ? "would be" : "is";
-            foreach (SnapshotNote note in done.Removed)
+            foreach (SnapshotManifest note in done.Removed)
                 context.Out.WriteLine($"Snapshot {note.Number} of {note.Began:yyyy-MM-dd HH:mm:ss} UTC {verb} removed.");
-            foreach (SnapshotNote note in done.Kept.Where(note => done.Spared.ContainsKey(note.Name)))
+            foreach (SnapshotManifest note in done.Kept.Where(note => done.Spared.ContainsKey(note.Name)))
                 context.Out.WriteLine($"Snapshot {note.Number} stays: {done.Spared[note.Name]}.");
             context.Out.WriteLine(
                 $"Snapshots that stay: {done.Kept.Count}. The repository {verb} {StatusTable.Bytes(done.FreedBytes)} smaller.");
             if (done.RetainedBytes > 0)
-                context.Error.WriteLine($"s3d: warning: {RepositoryPlace.RetentionWarning(repository.Name, done.RetainedBytes)}");
+                context.Error.WriteLine($"s3d: warning: {RepositoryLocation.RetentionWarning(repository.Name, done.RetainedBytes)}");
             return done.Damaged is [var pack, ..]
                 ? throw new StartupException(
                     $"{pack} is damaged, and stays as it is; run 's3d admin backup verify'", ExitCode.Failed)
@@ -166,7 +166,7 @@ internal static class RepositoryCommands
                 throw new StartupException(
                     $"damage was found in {RedundancyLines.Count(damaged, "snapshot")}; "
                     + "run 's3d admin backup' once with --copy-all", ExitCode.Failed);
-            SnapshotNote last = await repository.NoteAsync(names[^1], cancel);
+            SnapshotManifest last = await repository.NoteAsync(names[^1], cancel);
             long lacking = masters is null ? 0
                 : await TryAsync(context, RestoreSource.Open(repository, last, masters), masters, cancel);
             return last.IsComplete && lacking == 0 ? ExitCode.Ok : throw new StartupException(
@@ -198,7 +198,7 @@ internal sealed record SnapshotLine(
 
     public bool Pinned { get; init; }
 
-    public static SnapshotLine Of(SnapshotNote note) => new(
+    public static SnapshotLine Of(SnapshotManifest note) => new(
         note.Number, note.Name, note.Cluster, note.Began, DateTimeOffset.FromUnixTimeMilliseconds(note.EndedMs), note.Rows,
         note.DataBytes, note.WrittenBytes, note.Unreadable, note.Remote, note.MasterKeys);
 }

@@ -145,7 +145,7 @@ internal sealed class AccessRepair(Gate gate, AccessRepairRequest asked, IMinioO
     // Null for a bucket that was not migrated.
     private async Task<(string Remote, bool? IsMinio)?> SourceAsync(BucketRow bucket, CancellationToken cancel)
     {
-        MovePage? page = (await _rows.QueryAsync(new Query { ListMoves = new ListMoves { Bucket = bucket.Name } }, cancel)).Moves;
+        MigrationPage? page = (await _rows.QueryAsync(new Query { ListMoves = new ListMoves { Bucket = bucket.Name } }, cancel)).Moves;
         if (page?.Moves.FirstOrDefault() is not { } move || move is { Cancelled: true, CutMs: 0 })
             return null;
         string name = move.Move.Remote;

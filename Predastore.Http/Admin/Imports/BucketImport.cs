@@ -78,7 +78,7 @@ internal sealed class BucketImport(Gate gate, string account, bool dryRun, bool 
         // Before the cutover it has only what the migration brought.
         var query = new Query { ListVersions = new ListVersions { Bucket = bucket.Name, AllVersions = true, Limit = 1 } };
         return bucket.Move is { } move
-            ? move.Phase != MovePhase.MoveCopying
+            ? move.Phase != MigrationPhase.Copying
             : (await gate.Store.QueryAsync(query, cancel)).Entries.Count > 0;
     }
 

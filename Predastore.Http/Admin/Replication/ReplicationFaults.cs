@@ -5,26 +5,26 @@ namespace Predastore.Http.Admin.Replication;
 /// <summary>The word for each class of faults, and what an administrator can do about it.</summary>
 internal static class ReplicationFaults
 {
-    public static ReplicationFault? Of(LinkError? error)
+    public static ReplicationFault? Of(ReplicationError? error)
     {
-        if (error is null or { Fault: LinkFault.None })
+        if (error is null or { Fault: ReplicationFaultKind.None })
             return null;
         (string word, string advice) = error.Fault switch
         {
-            LinkFault.Unreachable => ("unreachable", "Check the remote and the network. Sending goes on when it answers."),
-            LinkFault.Denied => ("denied", "Check what the key may do there, or enter another with 's3d admin remote set'."),
-            LinkFault.NoBucket => ("no bucket", "Create the bucket there."),
-            LinkFault.BucketState => ("bucket state", "Give the bucket there the same versioning and Object Lock as here."),
-            LinkFault.TwoWay => ("two-way", "Replication goes one way only. Remove one of the two directions."),
-            LinkFault.NotAllowed => ("not allowed", "Allow the owner this destination with 's3d admin remote set --allow'."),
-            LinkFault.Quota => ("quota", "Raise the quota there, or free some space."),
-            LinkFault.Locked => ("locked", "Wait until the retention has ended there, and compare the clocks."),
-            LinkFault.Clock => ("clock", "Set the clocks of both ends right."),
-            LinkFault.Key => ("key", "Create or enable the encryption key."),
-            LinkFault.Unreadable => ("unreadable", "Look at 's3d status' here, and run 's3d admin census'."),
-            LinkFault.Unsupported => ("unsupported", "Leave such objects out of the rules, or choose another destination."),
-            LinkFault.Conflict => ("conflict", "Another object has this id or key there. Move it, or use an empty bucket."),
-            LinkFault.Role => ("role", "Look at 's3d admin site status' at both sites."),
+            ReplicationFaultKind.Unreachable => ("unreachable", "Check the remote and the network. Sending goes on when it answers."),
+            ReplicationFaultKind.Denied => ("denied", "Check what the key may do there, or enter another with 's3d admin remote set'."),
+            ReplicationFaultKind.NoBucket => ("no bucket", "Create the bucket there."),
+            ReplicationFaultKind.BucketState => ("bucket state", "Give the bucket there the same versioning and Object Lock as here."),
+            ReplicationFaultKind.TwoWay => ("two-way", "Replication goes one way only. Remove one of the two directions."),
+            ReplicationFaultKind.NotAllowed => ("not allowed", "Allow the owner this destination with 's3d admin remote set --allow'."),
+            ReplicationFaultKind.Quota => ("quota", "Raise the quota there, or free some space."),
+            ReplicationFaultKind.Locked => ("locked", "Wait until the retention has ended there, and compare the clocks."),
+            ReplicationFaultKind.Clock => ("clock", "Set the clocks of both ends right."),
+            ReplicationFaultKind.Key => ("key", "Create or enable the encryption key."),
+            ReplicationFaultKind.Unreadable => ("unreadable", "Look at 's3d status' here, and run 's3d admin census'."),
+            ReplicationFaultKind.Unsupported => ("unsupported", "Leave such objects out of the rules, or choose another destination."),
+            ReplicationFaultKind.Conflict => ("conflict", "Another object has this id or key there. Move it, or use an empty bucket."),
+            ReplicationFaultKind.Role => ("role", "Look at 's3d admin site status' at both sites."),
             _ => ("other", "Look at the logs of both ends."),
         };
         return new ReplicationFault(word, error.Text, advice);

@@ -14,16 +14,16 @@ public sealed class ReplicationRows(long readMs, ReplicationChoice choice)
     public Query? Next { get; private set; } = new() { ListLinks = new() { Bucket = choice.Bucket ?? "", WithRules = true } };
 
     /// <summary>Those that send, by id.</summary>
-    public List<LinkRow> Links { get; } = [];
+    public List<ReplicationStreamRow> Links { get; } = [];
 
     /// <summary>Those that receive, with their keys.</summary>
-    public List<(InletRow Inlet, LinkKeyRow Key)> Inlets { get; } = [];
+    public List<(InboundStreamRow Inlet, ReplicationKeyRow Key)> InboundStreams { get; } = [];
 
     /// <summary>The names of all remotes.</summary>
     public SortedSet<string> Remotes { get; } = new(StringComparer.Ordinal);
 
     /// <summary>The links of buckets that may share a target with the chosen ones, and those themselves.</summary>
-    internal List<LinkRow> Namesakes { get; } = [];
+    internal List<ReplicationStreamRow> Namesakes { get; } = [];
 
     /// <summary>The ids of the links that have no enabled rule.</summary>
     internal HashSet<ulong> Disabled { get; } = [];
@@ -32,7 +32,7 @@ public sealed class ReplicationRows(long readMs, ReplicationChoice choice)
     internal Dictionary<string, RemoteRow> RemoteRows { get; } = [];
 
     /// <summary>All keys that let others send, by id.</summary>
-    public Dictionary<string, LinkKeyRow> Keys { get; } = [];
+    public Dictionary<string, ReplicationKeyRow> Keys { get; } = [];
 
     /// <summary>Its role is none if the cluster has no second site.</summary>
     public SiteView Site { get; private set; } = SiteView.Of(new QueryResult(), readMs);
@@ -51,13 +51,13 @@ public sealed class ReplicationRows(long readMs, ReplicationChoice choice)
     /// <summary>Takes the answer to <see cref="Next"/>.</summary>
     public void Take(QueryResult answer)
     {
-        LinkPage page = answer.Links ?? new LinkPage();
+        ReplicationPage page = answer.Links ?? new ReplicationPage();
         if (Next?.ListLinks is { } asked)
         {
             Links.AddRange(page.Links.Where(link => IsChosen(link.Bucket, link.Remote)));
             Remotes.UnionWith(page.Remotes.Select(remote => remote.Name));
             Namesakes.AddRange(
-                page.Links.Concat(page.Namesakes).Where(link => link is { Site: false, State: LinkState.LinkActive }));
+                page.Links.Concat(page.Namesakes).Where(link => link is { Site: false, State: ReplicationStreamState.Active }));
             foreach (RemoteRow remote in page.Remotes)
                 RemoteRows[remote.Name] = remote;
             Disabled.UnionWith(page.Disabled);
@@ -75,10 +75,10 @@ public sealed class ReplicationRows(long readMs, ReplicationChoice choice)
         }
 
         // Both sites have a key for the other, but only the standby gets anything.
-        foreach (LinkKeyRow key in page.Keys.Where(key => !key.Site || Site.Row.Follows))
+        foreach (ReplicationKeyRow key in page.Keys.Where(key => !key.Site || Site.Row.Follows))
             Keys[key.Id] = key;
-        Inlets.AddRange(
-            from inlet in page.Inlets
+        InboundStreams.AddRange(
+            from inlet in page.InboundStreams
             join key in Keys.Values on inlet.KeyId equals key.Id
             where IsChosen(inlet.Bucket, key.Name)
             select (inlet, key));

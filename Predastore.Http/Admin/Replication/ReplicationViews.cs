@@ -14,7 +14,7 @@ public static class ReplicationViews
     /// <param name="outgoing">The lines of what is sent.</param>
     /// <param name="sums">True for a key whose buckets are shown as one.</param>
     internal static ReplicationReport Report(
-        ReplicationRows rows, List<OutgoingReplication> outgoing, Func<LinkKeyRow, bool> sums)
+        ReplicationRows rows, List<OutgoingReplication> outgoing, Func<ReplicationKeyRow, bool> sums)
     {
         SiteView site = rows.Site;
         string[] warnings =
@@ -33,16 +33,16 @@ public static class ReplicationViews
     }
 
     /// <summary>The links of each line of a status.</summary>
-    internal static IEnumerable<LinkRow[]> Lines(ReplicationRows rows, bool sumsSite) =>
+    internal static IEnumerable<ReplicationStreamRow[]> Lines(ReplicationRows rows, bool sumsSite) =>
         from link in rows.Links
         orderby !link.Site
         group link by (link.Remote, link.Site && sumsSite ? 0 : link.Id) into line
         select line.ToArray();
 
-    internal static OutgoingReplication Outgoing(LinkRow[] links, ReplicationRows rows, bool sum)
+    internal static OutgoingReplication Outgoing(ReplicationStreamRow[] links, ReplicationRows rows, bool sum)
     {
-        LinkRow[] blocked = [.. links.Where(IsBlocked).OrderBy(link => link.ErrorSinceMs)];
-        LinkRow first = links[0];
+        ReplicationStreamRow[] blocked = [.. links.Where(IsBlocked).OrderBy(link => link.ErrorSinceMs)];
+        ReplicationStreamRow first = links[0];
         long readMs = rows.ReadMs;
 
         // The time of a whole site also waits for its settings.
@@ -56,13 +56,13 @@ public static class ReplicationViews
             Blocked = blocked.Length,
             Disabled = links.Count(link => rows.Disabled.Contains(link.Id)),
             Held = links.Sum(link => link.Held),
-            Deleted = links.Count(link => link.State == LinkState.LinkDraining),
+            Deleted = links.Count(link => link.State == ReplicationStreamState.Draining),
             CompleteUntil = limitMs is not null && links.All(link => link.CompleteUntilMs(readMs) is not null)
                 ? TimeOf(oldestMs)
                 : null,
             LagSeconds = (readMs - oldestMs) / 1000.0,
-            Waiting = links.Sum(link => link.Due),
-            WaitingBytes = links.Sum(link => link.DueBytes),
+            Waiting = links.Sum(link => link.Backlog),
+            WaitingBytes = links.Sum(link => link.BacklogBytes),
             Failed = links.Sum(link => link.Failing),
             Error = ReplicationFaults.Of(blocked.FirstOrDefault()?.Error),
             ErrorSince = blocked is [var longest, ..] ? TimeOf(longest.ErrorSinceMs) : null,
@@ -70,20 +70,20 @@ public static class ReplicationViews
             SentBytes = links.Sum(link => link.SentBytes),
             Kept = links.Sum(link => link.Kept),
             Degraded = links.Sum(link => link.Degraded),
-            Comparing = Comparison([.. links.Select(link => link.Check).OfType<LinkCheck>()]),
-            Compared = Comparison([.. links.Select(link => link.Checked).OfType<LinkCheck>()]),
+            Comparing = Comparison([.. links.Select(link => link.Check).OfType<StreamComparison>()]),
+            Compared = Comparison([.. links.Select(link => link.Checked).OfType<StreamComparison>()]),
         };
     }
 
-    internal static UnsentVersion Unsent(LinkRow link, DueVersion one) => new(
-        link.Bucket, one.Due.Key, (one.Version ?? one.Due.Removed) is { } row ? VersionId.Format(row) : IdOf(one.Due.Slot),
-        !one.Due.Live, TimeOf(one.Due.SinceMs), ReplicationFaults.Of(one.Due.Error));
+    internal static UnsentVersion Unsent(ReplicationStreamRow link, BacklogVersion one) => new(
+        link.Bucket, one.Backlog.Key, (one.Version ?? one.Backlog.Removed) is { } row ? VersionId.Format(row) : IdOf(one.Backlog.Slot),
+        !one.Backlog.Live, TimeOf(one.Backlog.SinceMs), ReplicationFaults.Of(one.Backlog.Error));
 
-    internal static DegradedVersion Degraded(LinkRow link, DueVersion one) => new(
-        link.Bucket, one.Due.Key, one.Version is { } row ? VersionId.Format(row) : IdOf(one.Due.Slot),
+    internal static DegradedVersion Degraded(ReplicationStreamRow link, BacklogVersion one) => new(
+        link.Bucket, one.Backlog.Key, one.Version is { } row ? VersionId.Format(row) : IdOf(one.Backlog.Slot),
         [.. one.Copy?.Dropped ?? []]);
 
-    internal static ReplicationFinding Finding(LinkRow link, Finding found) => new(
+    internal static ReplicationFinding Finding(ReplicationStreamRow link, Finding found) => new(
         found.Kind switch
         {
             FindingKind.FindingMissing => "missing",
@@ -100,9 +100,9 @@ public static class ReplicationViews
         => DateTimeOffset.FromUnixTimeMilliseconds(Math.Min(ms, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()));
 
     // A site tells its time once for all buckets.
-    private static IncomingReplication[] Incoming(ReplicationRows rows, Func<LinkKeyRow, bool> sums) =>
+    private static IncomingReplication[] Incoming(ReplicationRows rows, Func<ReplicationKeyRow, bool> sums) =>
     [
-        .. from one in rows.Inlets
+        .. from one in rows.InboundStreams
            group one by (one.Key.Name, one.Key.Site, Id: sums(one.Key) ? 0 : one.Inlet.Id) into line
            let alone = sums(line.First().Key) ? null : line.First().Inlet
            let untilMs = line.Key.Site ? rows.Site.UntilMs ?? 0 : line.Min(one => one.Inlet.UntilMs)
@@ -112,26 +112,26 @@ public static class ReplicationViews
                untilMs > 0 ? Math.Max(0, rows.ReadMs - untilMs) / 1000.0 : null, heardMs > 0 ? TimeOf(heardMs) : null),
     ];
 
-    private static IEnumerable<IGrouping<string, LinkRow>> ByRemote(ReplicationRows rows)
+    private static IEnumerable<IGrouping<string, ReplicationStreamRow>> ByRemote(ReplicationRows rows)
         => rows.Links.GroupBy(link => link.Remote).OrderBy(links => links.Key, StringComparer.Ordinal);
 
-    private static bool IsBlocked(LinkRow link) => link.Error is { Fault: not LinkFault.None };
+    private static bool IsBlocked(ReplicationStreamRow link) => link.Error is { Fault: not ReplicationFaultKind.None };
 
     private static string IdOf(Position? slot) => slot is null ? VersionId.Null : VersionId.Format(slot);
 
     // A link that lists has no time to promise. What waits there still gets old, and an alert must see that.
-    private static long OldestMs(LinkRow link, long readMs)
-        => (link.Walking ? new LinkRow(link) { Walking = false } : link).CompleteUntilMs(readMs) ?? readMs;
+    private static long OldestMs(ReplicationStreamRow link, long readMs)
+        => (link.Walking ? new ReplicationStreamRow(link) { Walking = false } : link).CompleteUntilMs(readMs) ?? readMs;
 
-    private static string StateOf(LinkRow[] links)
+    private static string StateOf(ReplicationStreamRow[] links)
         => links.Any(link => link.Paused) ? "paused"
             : links.Any(IsBlocked) ? "blocked"
             : links.Any(link => link.Failing > 0) ? "failing"
             : links.Any(link => link.Walking) ? "listing"
-            : links.Any(link => link.Due > 0) ? "sending"
+            : links.Any(link => link.Backlog > 0) ? "sending"
             : "current";
 
-    internal static ReplicationComparison? Comparison(LinkCheck[] checks) => checks.Length == 0 ? null : new(
+    internal static ReplicationComparison? Comparison(StreamComparison[] checks) => checks.Length == 0 ? null : new(
         TimeOf(checks.Min(check => check.StartedMs)), checks.Min(check => check.EndedMs) is > 0 and long ms ? TimeOf(ms) : null,
         checks.All(check => check.Deep), checks.Length, checks.Sum(check => check.Compared), checks.Sum(check => check.Mended),
         checks.Sum(check => check.Left), checks.Sum(check => check.Extra))
@@ -141,7 +141,7 @@ public static class ReplicationViews
         Unverified = checks.Count(check => check is { EndedMs: > 0, Compared: 0, Skipped.OfSource: > 0 }),
     };
 
-    private static SkippedVersions Skipped(LinkCheck[] checks)
+    private static SkippedVersions Skipped(StreamComparison[] checks)
     {
         return new SkippedVersions(
             Sum(SkipReason.SkipNoRule), Sum(SkipReason.SkipOlderThanRule), Sum(SkipReason.SkipWaiting),

@@ -1,5 +1,5 @@
 using Predastore.Actors.Metadata;
-using static Predastore.Http.Admin.Replication.ReplicationWords;
+using static Predastore.Http.Admin.Replication.ReplicationText;
 
 namespace Predastore.Http.Admin.Replication;
 
@@ -8,7 +8,7 @@ internal static class ReplicationWarnings
 {
     private const int LagSecondsMax = 300;
 
-    public static IEnumerable<string> Of(LinkRow[] links, ReplicationRows rows)
+    public static IEnumerable<string> Of(ReplicationStreamRow[] links, ReplicationRows rows)
     {
         OutgoingReplication sum = ReplicationViews.Outgoing(links, rows, sum: true);
         string to = $"Replication to {sum.Remote}", flag = $"--remote {sum.Remote}";

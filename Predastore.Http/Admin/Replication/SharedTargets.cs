@@ -13,13 +13,13 @@ internal static class SharedTargets
 
     private static IEnumerable<string> Outgoing(ReplicationRows rows)
     {
-        ILookup<string, LinkRow> byTarget = rows.Namesakes.Where(link => !link.Shared)
+        ILookup<string, ReplicationStreamRow> byTarget = rows.Namesakes.Where(link => !link.Shared)
             .ToLookup(link => link.Target, StringComparer.Ordinal);
         HashSet<ulong> named = [];
-        foreach (LinkRow link in rows.Links.Where(link => !link.Site && !named.Contains(link.Id)))
+        foreach (ReplicationStreamRow link in rows.Links.Where(link => !link.Site && !named.Contains(link.Id)))
         {
             RemoteRow? remote = rows.RemoteRows.GetValueOrDefault(link.Remote);
-            LinkRow[] sources =
+            ReplicationStreamRow[] sources =
             [
                 .. byTarget[link.Target].Where(other => rows.RemoteRows.GetValueOrDefault(other.Remote) is { } its
                     && remote?.IsSameStore(its.Name, its.Address, its.KeyId) == true).OrderBy(other => other.Id),
@@ -27,7 +27,7 @@ internal static class SharedTargets
             named.UnionWith(sources.Select(other => other.Id));
             if (sources.DistinctBy(other => other.BucketId).Count() > 1)
             {
-                LinkRow last = sources[^1];
+                ReplicationStreamRow last = sources[^1];
                 yield return $"The buckets {Names(sources.Select(other => other.Bucket))} replicate to "
                     + $"{link.Remote}/{link.Target}, {Danger} Remove a rule, or consent with 's3d admin replication share "
                     + $"--bucket {last.Bucket} --remote {last.Remote} --target {last.Target}'.";
@@ -37,7 +37,7 @@ internal static class SharedTargets
 
     // Each source warns of its own buckets. Only the target sees those of several clusters.
     private static IEnumerable<string> Incoming(ReplicationRows rows) =>
-        from one in rows.Inlets
+        from one in rows.InboundStreams
         where !one.Key.Site && !one.Key.Buckets.Contains(one.Inlet.Bucket) && rows.ReadMs - one.Inlet.HeardMs < SilentMs
         group one by one.Inlet.Bucket into sources
         where sources.DistinctBy(one => one.Inlet.ClusterId).Count() > 1

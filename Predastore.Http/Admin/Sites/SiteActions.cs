@@ -1,5 +1,5 @@
 using System.Text.Json.Serialization;
-using Predastore.Http.Admin.Moves;
+using Predastore.Http.Admin.Remotes;
 
 namespace Predastore.Http.Admin.Sites;
 

@@ -34,7 +34,7 @@ public sealed class GoldenRepositorySpecs : IDisposable
         using var files = new RepositoryFolder(Path.Combine(_root, "repository"));
         using var masters = new MasterKeys(new MasterKey(await File.ReadAllBytesAsync(Path.Combine(_root, "master.key"))));
         Repository repository = await Repository.OpenAsync(files, default);
-        SnapshotNote note = await repository.FindAsync(at, default);
+        SnapshotManifest note = await repository.FindAsync(at, default);
         Assert.Equal(note, await repository.FindAsync($"{note.Began:yyyy-MM-dd'T'HH:mm:ss}Z", default));
         Assert.Empty(await new RepositoryCheck(repository).FaultsAsync(note.Name, default));
 

@@ -122,7 +122,7 @@ internal sealed class ModelCluster(int seed = 1) : IBackupSource
     }
 
     /// <summary>Restores a snapshot, compares it with its moment, and returns how many pieces it lacks.</summary>
-    public async Task<int> LackingAsync(Repository repository, SnapshotNote note)
+    public async Task<int> LackingAsync(Repository repository, SnapshotManifest note)
     {
         var open = new OpenSnapshot(repository, note, KeyOf(note.Tables.MasterKey, note.Tables.Salt.Span));
         using SnapshotFile rows = await open.FetchAsync(new MemoryStream(), default);

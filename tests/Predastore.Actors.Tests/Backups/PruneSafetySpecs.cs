@@ -55,9 +55,9 @@ public sealed class PruneSafetySpecs
     [InlineData(2)]
     public async Task Prune_should_keep_the_history_that_a_restore_has_lost_until_it_is_unpinned(byte masterKey)
     {
-        SnapshotNote restored = await _bench.BackUpAsync();
+        SnapshotManifest restored = await _bench.BackUpAsync();
         await _bench.BackUpAsync();
-        SnapshotNote last = await _bench.BackUpAsync();
+        SnapshotManifest last = await _bench.BackUpAsync();
         _bench.Cluster.Restore(restored.BeganMs, last.BeganMs + 1);
         _bench.Cluster.MasterKey = masterKey;
         await _bench.BackUpAsync();
@@ -87,13 +87,13 @@ public sealed class PruneSafetySpecs
     public void Wrongly_dated_snapshot_should_displace_no_other(int errorDays, int day, int pruneErrorDays)
     {
         var rule = new KeepRule(Daily: 7, Monthly: 13);
-        List<SnapshotNote> notes = [.. Enumerable.Range(1, 400).Select(one => Note(2 * one, one))];
+        List<SnapshotManifest> notes = [.. Enumerable.Range(1, 400).Select(one => Note(2 * one, one))];
         DateTimeOffset now = notes[^1].Began;
         HashSet<string> good = rule.Choose(notes, now);
         notes.Insert(day, Note((2 * day) + 1, day + errorDays));
         Assert.Superset(good, rule.Choose(notes, now.AddDays(pruneErrorDays)));
 
-        static SnapshotNote Note(int number, int day)
+        static SnapshotManifest Note(int number, int day)
             => new() { Name = RepositoryNames.NewRun(number), BeganMs = (20_000 + day) * TimeSpan.MillisecondsPerDay };
     }
 

@@ -19,7 +19,7 @@ public sealed class RepositoryBackupSpecs
     public async Task Run_should_write_two_percent_after_one_percent_has_changed_and_all_rows_every_seventh_time()
     {
         Cluster.Put(500);
-        List<SnapshotNote> notes = [await _bench.BackUpAsync()];
+        List<SnapshotManifest> notes = [await _bench.BackUpAsync()];
         long full = _bench.Files.Bytes;
         Cluster.Put(5);
         notes.Add(await _bench.BackUpAsync());
@@ -58,7 +58,7 @@ public sealed class RepositoryBackupSpecs
         Cluster.Put(20);
         await _bench.BackUpAsync();
         (Cluster.MasterKey, long before) = (2, Cluster.FetchedBytes);
-        SnapshotNote note = await _bench.BackUpAsync();
+        SnapshotManifest note = await _bench.BackUpAsync();
         Assert.Equal(("2", before), (Assert.Single(note.MasterKeys), Cluster.FetchedBytes));
         await _bench.AllRestoreAsync();
         Repository repository = await _bench.OpenAsync();
@@ -90,7 +90,7 @@ public sealed class RepositoryBackupSpecs
     public async Task Lost_object_should_be_counted_and_copied_once_it_is_back()
     {
         Cluster.Put(5).Lost.Add(3);
-        SnapshotNote note = await _bench.BackUpAsync();
+        SnapshotManifest note = await _bench.BackUpAsync();
         Assert.Equal((1, 1), (note.Unreadable, await Cluster.LackingAsync(await _bench.OpenAsync(), note)));
         Cluster.Lost.Clear();
         note = await _bench.BackUpAsync();
@@ -100,7 +100,7 @@ public sealed class RepositoryBackupSpecs
     [Fact]
     public async Task Versions_that_are_still_in_the_old_store_should_be_kept_and_counted()
     {
-        Cluster.Put(2).PutRow(KeySchema.Bucket("moving"), new BucketRow { Id = 2, Move = new BucketMove() });
+        Cluster.Put(2).PutRow(KeySchema.Bucket("moving"), new BucketRow { Id = 2, Move = new BucketMigration() });
         Cluster.PutRow(KeySchema.VersionAt(2, "far", new Position()), new VersionRow { Size = 9, Remote = new RemoteData() });
         Assert.Equal(1, (await _bench.BackUpAsync()).Remote);
         await _bench.AllRestoreAsync();
@@ -113,7 +113,7 @@ public sealed class RepositoryBackupSpecs
     public async Task Damage_should_be_named_and_end_with_a_copy_of_all(string folder)
     {
         Cluster.Put(30);
-        SnapshotNote note = await _bench.BackUpAsync();
+        SnapshotManifest note = await _bench.BackUpAsync();
         foreach (string file in _bench.Files.In(folder))
         {
             byte[] bytes = _bench.Files.All[file].Bytes;
@@ -158,7 +158,7 @@ public sealed class RepositoryBackupSpecs
         Cluster.Put(2_000);
         await _bench.BackUpAsync();
         Cluster.Put(20, first: 700);
-        SnapshotNote note = await _bench.BackUpAsync();
+        SnapshotManifest note = await _bench.BackUpAsync();
         using MemoryFiles files = _bench.Files.With(_ => Task.CompletedTask);
         using var objects = new SnapshotObjects(
             new OpenSnapshot(await Repository.OpenAsync(files, default), note, ModelCluster.KeyOf("1", note.Tables.Salt.Span)));

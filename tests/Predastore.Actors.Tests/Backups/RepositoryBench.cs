@@ -30,7 +30,7 @@ internal sealed class RepositoryBench(int seed = 1)
     public Task<Repository> OpenAsync(Func<string, Task>? before = null)
         => Repository.CreateAsync(before is null ? Files : Files.With(before), default);
 
-    public async Task<SnapshotNote> BackUpAsync(Func<string, Task>? before = null, bool copiesAll = false)
+    public async Task<SnapshotManifest> BackUpAsync(Func<string, Task>? before = null, bool copiesAll = false)
         => await new RepositoryBackup(
             await OpenAsync(before), Cluster, Files.Time)
         { Sizes = Sizes, CopiesAll = copiesAll }.RunAsync(default);
@@ -38,7 +38,7 @@ internal sealed class RepositoryBench(int seed = 1)
     public async Task<PruneResult> PruneAsync(int last, Func<string, Task>? before = null, bool isDry = false)
         => await new RepositoryPrune(await OpenAsync(before), Files.Time, isDry).RunAsync(new KeepRule(last), default);
 
-    public async Task<IReadOnlyList<string>> FaultsAsync(SnapshotNote note)
+    public async Task<IReadOnlyList<string>> FaultsAsync(SnapshotManifest note)
         => await new RepositoryCheck(await OpenAsync()).FaultsAsync(note.Name, default);
 
     /// <summary>Restores and verifies every snapshot that is listed, and returns how many there are.</summary>
@@ -48,7 +48,7 @@ internal sealed class RepositoryBench(int seed = 1)
         List<string> names = await repository.NamesAsync(default);
         foreach (string name in names)
         {
-            SnapshotNote note = await repository.NoteAsync(name, default);
+            SnapshotManifest note = await repository.NoteAsync(name, default);
             Assert.Equal(0, await Cluster.LackingAsync(repository, note));
             Assert.Empty(await FaultsAsync(note));
         }

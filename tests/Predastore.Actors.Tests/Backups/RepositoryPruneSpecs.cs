@@ -17,7 +17,7 @@ public sealed class RepositoryPruneSpecs
     {
         string[] times = ["2026-11-30 09:00", "2026-12-27 09:00", "2026-12-28 09:00", "2027-01-01 09:00", "2027-01-01 23:59",
             "2027-03-01 00:00"];
-        SnapshotNote[] notes = [.. times.Select((time, at) => new SnapshotNote
+        SnapshotManifest[] notes = [.. times.Select((time, at) => new SnapshotManifest
         {
             Name = RepositoryNames.NewRun(at + 1), BeganMs = DateTimeOffset.Parse(time + "Z", null).ToUnixTimeMilliseconds(),
         })];
@@ -58,7 +58,7 @@ public sealed class RepositoryPruneSpecs
     [Fact]
     public async Task Reader_should_follow_a_prune()
     {
-        SnapshotNote note = await OverwriteHalfAsync();
+        SnapshotManifest note = await OverwriteHalfAsync();
         Assert.Equal(0, await _bench.Cluster.LackingAsync(
             await _bench.OpenAsync(PauseAt("read packs/", () => _bench.PruneAsync(1), 20)), note));
     }
@@ -108,7 +108,7 @@ public sealed class RepositoryPruneSpecs
         }
 
         bench.Files.Time.Advance(RepositoryPrune.ClaimAgeMax);
-        SnapshotNote last = await bench.BackUpAsync();
+        SnapshotManifest last = await bench.BackUpAsync();
         await bench.PruneAsync(1);
         Assert.Equal(1, await bench.AllRestoreAsync());
         Assert.InRange(bench.Files.In("packs/").Sum(file => bench.Files.All[file].Bytes.Length), 0, last.DataBytes * 1.3);
@@ -143,7 +143,7 @@ public sealed class RepositoryPruneSpecs
         }
     }, iter: Environment.GetEnvironmentVariable("PREDASTORE_EXPLORE") == "1" ? 5_000 : 20, threads: 1);
 
-    private async Task<SnapshotNote> OverwriteHalfAsync()
+    private async Task<SnapshotManifest> OverwriteHalfAsync()
     {
         _bench.Cluster.Put(100);
         await _bench.BackUpAsync();

@@ -15,12 +15,12 @@ public sealed class VersionRestoresSpecs
     public async Task Slow_work_should_answer_in_time_and_give_its_result_to_a_later_poll()
     {
         (FakeTimeProvider time, Guid id, TimeSpan limit) = (new(), Guid.NewGuid(), TimeSpan.FromSeconds(30));
-        ILinkStore store = DispatchProxy.Create<ILinkStore, SlowStore>();
+        IReplicationStore store = DispatchProxy.Create<IReplicationStore, SlowStore>();
         var slow = (SlowStore)store;
         using var masters = new MasterKeys(new MasterKey([.. Enumerable.Range(200, 32).Select(number => (byte)number)]));
         var restores = new VersionRestores(store, masters, time);
         var head = new RestoreHead { Polls = true, Bucket = new(), Version = new() { Position = new() } };
-        Task<RestoreAnswer> first = restores.BeginAsync(id, RestoreFeed.Frame(head), default);
+        Task<RestoreResponse> first = restores.BeginAsync(id, RestoreFeed.Frame(head), default);
         await slow.Asked.Task.WaitAsync(limit);
         time.Advance(limit);
         Assert.Equal(RestoreOutcome.Working, (await first.WaitAsync(limit)).Outcome);

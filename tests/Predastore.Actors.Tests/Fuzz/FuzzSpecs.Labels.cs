@@ -1,6 +1,6 @@
 using System.Text;
-using Predastore.Actors.Foreign;
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Replication.S3;
 
 namespace Predastore.Actors.Tests.Fuzz;
 

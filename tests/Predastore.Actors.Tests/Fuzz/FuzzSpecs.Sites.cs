@@ -65,7 +65,7 @@ public sealed partial class FuzzSpecs
         await StepAsync(west.RejoinAsync(givesUp: false, default), 8);
         await StepAsync(west.SwitchAsync(new SiteSwitch(), default), 3);
         if (pair.East.View is { Row.Leads: true } primary)
-            await StepAsync(parts[0].CallAsync(primary, new SiteCall { Resign = true }, default), 1, typeof(LinkException));
+            await StepAsync(parts[0].CallAsync(primary, new SiteCall { Resign = true }, default), 1, typeof(ReplicationException));
 
         // An administrator must still be able to see what is wrong.
         foreach (SiteControl control in (SiteControl[])[east, west])
@@ -81,7 +81,7 @@ public sealed partial class FuzzSpecs
                 foreach (Job job in jobs)
                 {
                     Task round = job.Round(new JobRound(CancellationToken.None));
-                    if (await Record.ExceptionAsync(() => round) is not LinkException error || !job.Tolerates(error))
+                    if (await Record.ExceptionAsync(() => round) is not ReplicationException error || !job.Tolerates(error))
                         await RefusableAsync(round);
                 }
 
@@ -102,13 +102,13 @@ public sealed partial class FuzzSpecs
     {
         public HashSet<Kind> Carried { get; } = [];
 
-        public Peer Around(ILinkPeer peer) => new(async (request, body, cancel) =>
+        public Peer Around(IReplicationPeer peer) => new(async (request, body, cancel) =>
         {
             if (request.History is { } history && kind == Tokens && damages.TryDequeue(out FieldEdit[]? wrong))
             {
                 if (damagesAnswers)
                     return FieldEdit.Apply(await peer.CallAsync(request, body, cancel), wrong);
-                await peer.CallAsync(new LinkRequest(request) { History = FieldEdit.Apply(history, wrong) }, null, cancel);
+                await peer.CallAsync(new ReplicationRequest(request) { History = FieldEdit.Apply(history, wrong) }, null, cancel);
             }
 
             if (request.Site is not { } call)
@@ -116,18 +116,18 @@ public sealed partial class FuzzSpecs
             Carried.Add(call.CallCase);
             while (call.CallCase == kind && !damagesAnswers && damages.TryDequeue(out FieldEdit[]? edits))
             {
-                LinkAnswer told = await peer.CallAsync(new LinkRequest { Site = FieldEdit.Apply(call, edits) }, null, cancel);
+                ReplicationResponse told = await peer.CallAsync(new ReplicationRequest { Site = FieldEdit.Apply(call, edits) }, null, cancel);
                 Assert.True(told is { Error.Text.Length: > 0, Site: null } or { Error: null, Site.State: not null });
             }
 
-            LinkAnswer answer = await peer.CallAsync(request, body, cancel);
+            ReplicationResponse answer = await peer.CallAsync(request, body, cancel);
             return call.CallCase == kind && damages.TryDequeue(out FieldEdit[]? some) ? FieldEdit.Apply(answer, some) : answer;
         });
     }
 
-    private sealed class Peer(Func<LinkRequest, Stream?, CancellationToken, Task<LinkAnswer>> call) : ILinkPeer
+    private sealed class Peer(Func<ReplicationRequest, Stream?, CancellationToken, Task<ReplicationResponse>> call) : IReplicationPeer
     {
-        public Task<LinkAnswer> CallAsync(LinkRequest request, Stream? body, CancellationToken cancel)
+        public Task<ReplicationResponse> CallAsync(ReplicationRequest request, Stream? body, CancellationToken cancel)
             => call(request, body, cancel);
     }
 }

@@ -30,9 +30,9 @@ public sealed partial class FuzzSpecs
     {
         var layer = new Layer { Name = "000001-0123456789abcdef-rows", Files = { new TableFile { Bytes = 900, IndexAt = 800 } } };
         return FuzzAsync(
-            new SnapshotNote { BeganMs = 1L << 47, Tables = new TableSet { Rows = { layer } } }.ToByteArray(), bytes =>
+            new SnapshotManifest { BeganMs = 1L << 47, Tables = new TableSet { Rows = { layer } } }.ToByteArray(), bytes =>
         {
-            SnapshotNote? note = NoteFormat.ReadNote([.. bytes, .. SHA256.HashData(bytes)]);
+            SnapshotManifest? note = NoteFormat.ReadNote([.. bytes, .. SHA256.HashData(bytes)]);
             Assert.True(note is null || (note.Began.Year >= 1970 && note.Number >= 0));
             Assert.All(RepositoryNames.FilesOf(note?.Tables ?? new()), file => Assert.Matches(@"\Atables/[\w-]+\z", file.Name));
             return Task.FromResult(note is not null);
@@ -51,7 +51,7 @@ public sealed partial class FuzzSpecs
 
     [Fact]
     public Task Repository_place_should_name_possible_slots_or_be_refused()
-        => FuzzAsync(new DataPlace
+        => FuzzAsync(new DataLocation
         {
             Extents = { new PackExtent { Pack = "000001-a", Slot = 60_000,
             Count = 300 } }

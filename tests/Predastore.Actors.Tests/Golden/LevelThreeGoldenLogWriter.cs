@@ -30,7 +30,7 @@ public sealed class LevelThreeGoldenLogWriter
         Run(bench, disk);
 
         Redundancy(bench);
-        new MoveCommands(bench).Run();
+        new MigrationCommands(bench).Run();
         new LinkCommands(bench).Run();
         Run(bench, new Command { MoveOutbox = new MoveOutbox { Target = "hook", SkipThrough = 1 } });
         Run(bench, new Command { PutTarget = new TargetRow { Name = "gone", BytesMax = 1 << 20, DaysMax = 1 } });

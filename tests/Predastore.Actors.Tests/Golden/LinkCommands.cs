@@ -32,8 +32,8 @@ internal sealed class LinkCommands(Bench bench)
         Run(new Command { PutRemote = remote });
         BucketRow bucket = bench.Bucket("sends", objectLock: true);
         string old = Put(bucket, "old");
-        var rule = new LinkRule { Markers = true, Deletes = true, Existing = true, StorageClass = "STANDARD_IA", KmsKey = "k" };
-        var tagged = new LinkRule { Prefix = "t/", Tags = { new Pair { Name = "a", Value = "b" } } };
+        var rule = new ReplicationFilter { Markers = true, Deletes = true, Existing = true, StorageClass = "STANDARD_IA", KmsKey = "k" };
+        var tagged = new ReplicationFilter { Prefix = "t/", Tags = { new Pair { Name = "a", Value = "b" } } };
         BucketLink[] links = [new() { Remote = "dr", Target = "copy", Rules = { tagged, rule } },
             new() { Remote = "dr", Target = "copy2", Rules = { rule } }];
         var update = new UpdateBucket { Name = bucket.Name, Links = new BucketLinks { Items = { links } } };
@@ -58,20 +58,20 @@ internal sealed class LinkCommands(Bench bench)
             }
         });
 
-        SettledRow sent = Settled("sent"), fails = Settled("fails");
+        AcknowledgedEntry sent = Settled("sent"), fails = Settled("fails");
         (sent.Copy, fails.Error) = (
-            new ForeignCopy { Position = sent.Slot, Id = "theirs", Etag = "e" }, LinkError.Of(LinkFault.Quota, "full"));
+            new S3Replica { Position = sent.Slot, Id = "theirs", Etag = "e" }, ReplicationError.Of(ReplicationFaultKind.Quota, "full"));
         Change(new ChangeLink
         {
             Settled = { sent, fails },
-            Error = LinkError.Of(LinkFault.Unreachable, "away"),
-            Check = new LinkCheck { Deep = true }
+            Error = ReplicationError.Of(ReplicationFaultKind.Unreachable, "away"),
+            Check = new StreamComparison { Deep = true }
         });
         Finding[] findings = [new() { Kind = FindingKind.FindingBehind, Key = "sent", Slot = sent.Slot },
             new() { Kind = FindingKind.FindingExtra, Key = "x" }];
-        LinkRow link = Change(
+        ReplicationStreamRow link = Change(
             new ChangeLink { Compared = new ComparedRange { StartedMs = bench.NowMs, Compared = 4, Findings = { findings } } });
-        Assert.Equal((5, 1, 1, 1), (link.Due, link.Failing, link.Checked.Mended, link.Checked.Extra));
+        Assert.Equal((5, 1, 1, 1), (link.Backlog, link.Failing, link.Checked.Mended, link.Checked.Extra));
         Change(new ChangeLink { Paused = true, WalkAgain = true });
         _link++;
         Change(new ChangeLink { Remove = true });
@@ -81,9 +81,9 @@ internal sealed class LinkCommands(Bench bench)
     private void Target()
     {
         BucketRow bucket = bench.Bucket("takes", objectLock: true);
-        var key = new LinkKeyRow { Id = KeyId, Name = "a", Secret = Bench.Bytes("secret"), Buckets = { "tak*" }, Deletes = true };
+        var key = new ReplicationKeyRow { Id = KeyId, Name = "a", Secret = Bench.Bytes("secret"), Buckets = { "tak*" }, Deletes = true };
         Run(new Command { PutLinkKey = key });
-        Run(new Command { PutLinkKey = new LinkKeyRow(key) { Id = RevokedId, Name = "b" } });
+        Run(new Command { PutLinkKey = new ReplicationKeyRow(key) { Id = RevokedId, Name = "b" } });
         Run(new Command { RemoveLinkKey = new RemoveLinkKey { Id = RevokedId } });
         Run(new Command
         {
@@ -93,7 +93,7 @@ internal sealed class LinkCommands(Bench bench)
             Renewed = Bench.Bytes("new") } }
             }
         });
-        var head = new LinkHead
+        var head = new ReplicationHeader
         {
             KeyId = KeyId,
             Source = "s",
@@ -130,7 +130,7 @@ internal sealed class LinkCommands(Bench bench)
 
         var later = new Position { Index = small.Position.Index + 1 };
         (small.LegalHold, small.Stamps) = (true, new FieldStamps { LegalHold = later });
-        Offer(new LinkHead(head) { ReadIndex = 30 }, new() { Key = "small", Version = small },
+        Offer(new ReplicationHeader(head) { ReadIndex = 30 }, new() { Key = "small", Version = small },
             new() { Key = "gone", Removed = gone });
         Assert.Equal(4, bench.Ask(new Query { ListLinked = new ListLinked { Head = head, Limit = 9 } }).Links.Versions.Count);
     }
@@ -138,18 +138,18 @@ internal sealed class LinkCommands(Bench bench)
     private static VersionRow Row(string key)
         => new() { Key = key, Etag = "e", ModifiedMs = 1, Position = new Position { Index = (2UL << 62) + 1, Place = 7 } };
 
-    private MergeOutcome[] Offer(LinkHead head, params OfferedVersion[] items)
+    private MergeOutcome[] Offer(ReplicationHeader head, params OfferedVersion[] items)
         => [.. Run(new Command { MergeOffer = new LinkOffer { Head = head, Items = { items } } }).Links.Outcomes];
 
-    private SettledRow Settled(string key)
+    private AcknowledgedEntry Settled(string key)
     {
-        DueRow due = bench.Ask(new Query { ListDue = new ListDue { Link = _link, Key = key } }).Links.Versions[0].Due;
-        return new SettledRow { Key = key, Slot = due.Slot, Last = due.Last, ReadMs = bench.NowMs };
+        BacklogEntry due = bench.Ask(new Query { ListBacklog = new ListBacklog { Link = _link, Key = key } }).Links.Versions[0].Backlog;
+        return new AcknowledgedEntry { Key = key, Slot = due.Slot, Last = due.Last, ReadMs = bench.NowMs };
     }
 
     private string Put(BucketRow bucket, string key) => VersionId.Format(Run(bench.PutCommand(bucket, key)).Version);
 
-    private LinkRow Change(ChangeLink change)
+    private ReplicationStreamRow Change(ChangeLink change)
         => Run(new Command { ChangeLink = new ChangeLink(change) { Link = _link } }).Links.Links[0];
 
     private CommandResult Run(Command command) => LevelThreeGoldenLogWriter.Run(bench, command);

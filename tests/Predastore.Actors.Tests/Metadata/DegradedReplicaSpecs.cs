@@ -1,7 +1,7 @@
 using CsCheck;
-using Predastore.Actors.Foreign;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Metadata.Storage;
+using Predastore.Actors.Replication.S3;
 using Predastore.Actors.Tests.Golden;
 using Predastore.Testing;
 
@@ -21,7 +21,7 @@ public sealed class DegradedReplicaSpecs : IDisposable
         _bucket = _bench.Bucket();
         var allowed = new RemoteAllowance { Account = _bucket.Owner, Pattern = "*" };
         Run(new() { PutRemote = new() { Name = "far", KeyId = "id", Allows = { allowed } } });
-        var link = new BucketLink { Remote = "far", Target = "copy", Rules = { new LinkRule() } };
+        var link = new BucketLink { Remote = "far", Target = "copy", Rules = { new ReplicationFilter() } };
         _link = Run(new() { UpdateBucket = new() { Name = _bucket.Name, Links = new() { Items = { link } } } })
             .Bucket.Links[0].Id;
     }
@@ -44,7 +44,7 @@ public sealed class DegradedReplicaSpecs : IDisposable
         Settle("stays", null);
         Change(new() { Compared = new() { StartedMs = startedMs, Findings = { finding } } });
         Assert.Equal(["stays"], Degraded());
-        Assert.True(Due("stays").Copy is { Rewrite: true, Id: "theirs", Dropped: ["tag:a", "checksum"] });
+        Assert.True(Backlog("stays").Copy is { Rewrite: true, Id: "theirs", Dropped: ["tag:a", "checksum"] });
         if (Environment.GetEnvironmentVariable("GOLDEN_LOGS") is { } folder)
             new GoldenLog(GoldenLog.HashOf(_bench.Store), _bench.Log).Write(Path.Combine(folder, "degraded-replicas.log.gz"));
 
@@ -85,25 +85,25 @@ public sealed class DegradedReplicaSpecs : IDisposable
     private void Send(string key, params string[] dropped)
     {
         VersionRow row = Run(_bench.PutCommand(_bucket, key)).Version;
-        Settle(key, new ForeignCopy { Position = row.Position, Id = "theirs", Dropped = { dropped } });
+        Settle(key, new S3Replica { Position = row.Position, Id = "theirs", Dropped = { dropped } });
     }
 
-    private void Settle(string key, ForeignCopy? copy)
+    private void Settle(string key, S3Replica? copy)
     {
-        if (_bench.Ask(new Query { ListDue = new() { Link = _link, Key = key } }).Links.Versions is [{ Due: { } due }])
-            Change(new() { Take = true, Settled = { new SettledRow { Key = key, Last = due.Last, Copy = copy } } });
+        if (_bench.Ask(new Query { ListBacklog = new() { Link = _link, Key = key } }).Links.Versions is [{ Backlog: { } due }])
+            Change(new() { Take = true, Settled = { new AcknowledgedEntry { Key = key, Last = due.Last, Copy = copy } } });
     }
 
-    private DueVersion Due(string key) => _bench.Ask(new Query { ListDue = new() { Link = _link, Key = key } }).Links.Versions[0];
+    private BacklogVersion Backlog(string key) => _bench.Ask(new Query { ListBacklog = new() { Link = _link, Key = key } }).Links.Versions[0];
 
     private string[] Degraded()
     {
-        LinkPage page = _bench.Ask(new Query { ListDue = new() { Link = _link, Degraded = true } }).Links;
+        ReplicationPage page = _bench.Ask(new Query { ListBacklog = new() { Link = _link, Degraded = true } }).Links;
         Assert.Equal(page.Links[0].Degraded, page.Versions.Count);
-        return [.. page.Versions.Select(one => one.Due.Key)];
+        return [.. page.Versions.Select(one => one.Backlog.Key)];
     }
 
-    private LinkRow Change(ChangeLink change) => Run(new() { ChangeLink = new(change) { Link = _link } }).Links.Links[0];
+    private ReplicationStreamRow Change(ChangeLink change) => Run(new() { ChangeLink = new(change) { Link = _link } }).Links.Links[0];
 
     private CommandResult Run(Command command)
     {

@@ -11,16 +11,16 @@ internal sealed class LinkBench : IDisposable
 {
     public const string KeyId = "LINK-00000000000000000001";
 
-    public LinkBench(Versioning versioning = Versioning.Enabled, bool locks = false, bool deletes = true, LinkRule? rule = null)
+    public LinkBench(Versioning versioning = Versioning.Enabled, bool locks = false, bool deletes = true, ReplicationFilter? rule = null)
     {
         Raise(Source, 1);
         Raise(Target, 2);
         Bucket = Source.Bucket(versioning: versioning, objectLock: locks);
         Target.Bucket(versioning: versioning, objectLock: locks);
         Target.Execute(
-            new Command { PutLinkKey = new LinkKeyRow { Id = KeyId, Name = "a", Buckets = { "b*" }, Deletes = deletes } });
+            new Command { PutLinkKey = new ReplicationKeyRow { Id = KeyId, Name = "a", Buckets = { "b*" }, Deletes = deletes } });
         Source.Execute(new Command { PutRemote = Remote() });
-        Assert.Equal(ResultCode.ResultOk, SetRules(rule ?? new LinkRule { Markers = true, Deletes = true }).Code);
+        Assert.Equal(ResultCode.ResultOk, SetRules(rule ?? new ReplicationFilter { Markers = true, Deletes = true }).Code);
     }
 
     public Bench Source { get; } = new();
@@ -29,9 +29,9 @@ internal sealed class LinkBench : IDisposable
 
     public BucketRow Bucket { get; }
 
-    public LinkRow Link => Source.Ask(new Query { ListLinks = new ListLinks { Ended = true } }).Links.Links[0];
+    public ReplicationStreamRow Link => Source.Ask(new Query { ListLinks = new ListLinks { Ended = true } }).Links.Links[0];
 
-    public InletRow Inlet => Target.Ask(new Query { ListLinkKeys = new ListLinkKeys() }).Links.Inlets.Single();
+    public InboundStreamRow Inlet => Target.Ask(new Query { ListLinkKeys = new ListLinkKeys() }).Links.InboundStreams.Single();
 
     public static RemoteRow Remote()
         => new()
@@ -71,7 +71,7 @@ internal sealed class LinkBench : IDisposable
         return bench.Execute(new Command { DeleteVersions = delete }).Deletes[0].Code;
     }
 
-    public CommandResult SetRules(params LinkRule[] rules)
+    public CommandResult SetRules(params ReplicationFilter[] rules)
     {
         var links = new BucketLinks();
         links.Items.AddRange(rules.Length == 0 ? [] : [new BucketLink { Remote = "dr", Target = "b", Rules = { rules } }]);
@@ -85,8 +85,8 @@ internal sealed class LinkBench : IDisposable
     public Read Take(bool failing = false)
     {
         Change(new ChangeLink { Take = true });
-        QueryResult page = Source.Ask(new Query { ListDue = new ListDue { Link = Link.Id, Failing = failing } });
-        LinkView view = LinkView.Of(page, page.Links.Links[0], page.Bucket, Source.NowMs);
+        QueryResult page = Source.Ask(new Query { ListBacklog = new ListBacklog { Link = Link.Id, Failing = failing } });
+        ReplicationView view = ReplicationView.Of(page, page.Links.Links[0], page.Bucket, Source.NowMs);
         (view.Head.KeyId, view.Head.Floor) = (KeyId, view.Head.ReadIndex);
         return new Read(view, [.. page.Links.Versions]);
     }
@@ -95,14 +95,14 @@ internal sealed class LinkBench : IDisposable
     {
         var offer = new LinkOffer { Head = read.View.Head };
         offer.Items.AddRange(
-            read.Rows.Select(row => new OfferedVersion { Key = row.Due.Key, Removed = row.Due.Removed, Version = row.Version }));
+            read.Rows.Select(row => new OfferedVersion { Key = row.Backlog.Key, Removed = row.Backlog.Removed, Version = row.Version }));
         return Target.Execute(new Command { MergeOffer = offer });
     }
 
     public void Settle(Read read, CommandResult answer)
     {
         PeerMark peer = Target.Ask(new Query { ListLinked = new ListLinked { Head = read.View.Head } }).Links.Peer;
-        IEnumerable<SettledRow> rows = read.Rows.Zip(
+        IEnumerable<AcknowledgedEntry> rows = read.Rows.Zip(
             answer.Links.Outcomes, (row, outcome) => read.View.Settle(row, outcome.Error));
         Change(new ChangeLink { Peer = peer, Settled = { rows } });
     }
@@ -130,5 +130,5 @@ internal sealed class LinkBench : IDisposable
         bench.Execute(new Command { CountUsage = new CountUsage { Limit = 10 } });
     }
 
-    internal sealed record Read(LinkView View, DueVersion[] Rows);
+    internal sealed record Read(ReplicationView View, BacklogVersion[] Rows);
 }

@@ -22,9 +22,9 @@ public sealed class OfferSpecs
         links.Settle(deletion, links.Offer(deletion));
 
         Assert.Equal(Merged.Stale, links.Offer(late).Links.Outcomes[0].Merged);
-        Assert.Equal(1, links.Inlet.Graves);
+        Assert.Equal(1, links.Inlet.InboundTombstones);
         links.Send();
-        Assert.Equal((0, Merged.Stale), (links.Inlet.Graves, links.Offer(late).Links.Outcomes[0].Merged));
+        Assert.Equal((0, Merged.Stale), (links.Inlet.InboundTombstones, links.Offer(late).Links.Outcomes[0].Merged));
         Assert.Equal(ResultCode.ResultNoSuchVersion, links.Target.Get("b", "k", id).Code);
     }
 
@@ -39,12 +39,12 @@ public sealed class OfferSpecs
         links.Source.Delete("b", "k", id);
         Put(links.Source, "null", row => row.Etag = "other");
 
-        Assert.Equal([(Merged.Kept, null), (Merged.Refused, LinkFault.Denied)], links.Send()
+        Assert.Equal([(Merged.Kept, null), (Merged.Refused, ReplicationFaultKind.Denied)], links.Send()
             .Select(one => (one.Merged, one.Error?.Fault)));
         Assert.Equal(
             (ResultCode.ResultOk, "e"), (links.Target.Get("b", "k", id).Code, links.Target.Get("b", "null").Version.Etag));
         links.Target.Versions("b", Versioning.Suspended);
-        Assert.Equal(LinkFault.BucketState, links.Offer(links.Take()).Links.Error.Fault);
+        Assert.Equal(ReplicationFaultKind.BucketState, links.Offer(links.Take()).Links.Error.Fault);
     }
 
     [Fact]
@@ -75,7 +75,7 @@ public sealed class OfferSpecs
         links.Source.NowMs += 2000;
         links.Source.Delete("b", "k", id);
 
-        Assert.Equal(LinkFault.Locked, links.Send()[0].Error.Fault);
+        Assert.Equal(ReplicationFaultKind.Locked, links.Send()[0].Error.Fault);
         links.Target.NowMs += 2000;
         Assert.Equal(Merged.Done, links.Send(failing: true)[0].Merged);
         Assert.Equal(0u, links.Target.Counters().Versions);
@@ -93,7 +93,7 @@ public sealed class OfferSpecs
         (forged.Retention, forged.Stamps) = (
             null, new FieldStamps { Retention = new Position { Index = forged.Position.Index + 9 } });
         links.Offer(read);
-        (read.Rows[0].Due.Removed, read.Rows[0].Version) = (forged, null);
+        (read.Rows[0].Backlog.Removed, read.Rows[0].Version) = (forged, null);
 
         Assert.Equal(Merged.Kept, links.Offer(read).Links.Outcomes[0].Merged);
         Assert.Equal(compliance, links.Target.Get("b", "k").Version.Retention);
@@ -105,9 +105,9 @@ public sealed class OfferSpecs
         using var links = new LinkBench();
         links.Source.NowMs += Day;
         string id = Put(links.Source, "k");
-        Assert.Equal(LinkFault.Clock, links.Send()[0].Error.Fault);
+        Assert.Equal(ReplicationFaultKind.Clock, links.Send()[0].Error.Fault);
 
-        var key = new LinkKeyRow { Id = KeyId, Name = "a", Buckets = { "b" }, AcceptsUntilMs = links.Source.NowMs + 1 };
+        var key = new ReplicationKeyRow { Id = KeyId, Name = "a", Buckets = { "b" }, AcceptsUntilMs = links.Source.NowMs + 1 };
         links.Target.Execute(new Command { PutLinkKey = key });
         Assert.Equal(Merged.Done, links.Send(failing: true)[0].Merged);
         Assert.True(string.CompareOrdinal(Put(links.Target, "k"), id) > 0);
@@ -157,12 +157,12 @@ public sealed class OfferSpecs
         links.Target.Bucket("other", Versioning.Enabled);
         Read read = links.Take(), elsewhere = links.Take();
         elsewhere.View.Head.Target = "other";
-        Assert.Equal(LinkFault.Denied, links.Offer(elsewhere).Links.Error.Fault);
+        Assert.Equal(ReplicationFaultKind.Denied, links.Offer(elsewhere).Links.Error.Fault);
         Assert.Equal(ResultCode.ResultOk, links.Offer(read).Code);
 
         links.Target.Execute(new Command { RemoveLinkKey = new RemoveLinkKey { Id = KeyId } });
-        Assert.Equal(LinkFault.Denied, links.Offer(read).Links.Error.Fault);
-        Assert.Empty(links.Target.Ask(new Query { ListLinkKeys = new ListLinkKeys() }).Links.Inlets);
+        Assert.Equal(ReplicationFaultKind.Denied, links.Offer(read).Links.Error.Fault);
+        Assert.Empty(links.Target.Ask(new Query { ListLinkKeys = new ListLinkKeys() }).Links.InboundStreams);
     }
 
     [Fact]
@@ -170,8 +170,8 @@ public sealed class OfferSpecs
     {
         using var links = new LinkBench();
         links.Send();
-        links.Source.Execute(new Command { PutLinkKey = new LinkKeyRow { Id = KeyId, Name = "back", Buckets = { "b" } } });
-        var head = new LinkHead
+        links.Source.Execute(new Command { PutLinkKey = new ReplicationKeyRow { Id = KeyId, Name = "back", Buckets = { "b" } } });
+        var head = new ReplicationHeader
         {
             KeyId = KeyId,
             Source = "b",
@@ -182,7 +182,7 @@ public sealed class OfferSpecs
         };
 
         Assert.Equal(
-            LinkFault.TwoWay, links.Source.Ask(new Query { ListLinked = new ListLinked { Head = head } }).Links.Error.Fault);
+            ReplicationFaultKind.TwoWay, links.Source.Ask(new Query { ListLinked = new ListLinked { Head = head } }).Links.Error.Fault);
     }
 
     [Fact]

@@ -7,7 +7,7 @@ using Predastore.Actors.Tests.Sites;
 namespace Predastore.Actors.Tests.Metadata;
 
 /// <summary>A <see cref="LinkBench"/> with Object Lock, whose versions go through the real sender and receiver.</summary>
-internal sealed class ReplicaBench : ILinkPeer, IDisposable
+internal sealed class ReplicaBench : IReplicationPeer, IDisposable
 {
     public const long Day = 86_400_000;
 
@@ -91,23 +91,23 @@ internal sealed class ReplicaBench : ILinkPeer, IDisposable
         LinkBench.Read read = Links.Take();
         Delivered sent = await _sender.DeliverAsync(read.View, read.Rows, default);
         Links.Change(new ChangeLink { Peer = sent.Peer, Settled = { sent.Rows } });
-        Assert.Equal((0, false), (Links.Link.Due, Links.Link.Walking));
+        Assert.Equal((0, false), (Links.Link.Backlog, Links.Link.Walking));
     }
 
     public async Task<FindingKind[]> VerifyAsync()
     {
         QueryResult page = Source.Ask(new Query { ListLinked = new ListLinked { Link = Links.Link.Id, Limit = 100 } });
-        var compare = new LinkCompare { Head = LinkView.Of(page, page.Links.Links[0], page.Bucket, Source.NowMs).Head };
+        var compare = new ReplicationCompare { Head = ReplicationView.Of(page, page.Links.Links[0], page.Bucket, Source.NowMs).Head };
         VersionRow[] versions = [.. page.Links.Versions.Select(one => one.Version)];
-        var byHash = new LinkRequest { Compare = new LinkCompare(compare) { Hash = RangeComparer.HashOf(versions) } };
+        var byHash = new ReplicationRequest { Compare = new ReplicationCompare(compare) { Hash = RangeComparer.HashOf(versions) } };
         if ((await CallAsync(byHash, null, default)).Same)
             return [];
         compare.Items.AddRange(versions.Select(row => new OfferedVersion { Version = row }));
-        return [.. (await CallAsync(new LinkRequest { Compare = compare }, null, default)).Findings.Select(one => one.Kind)];
+        return [.. (await CallAsync(new ReplicationRequest { Compare = compare }, null, default)).Findings.Select(one => one.Kind)];
     }
 
-    public Task<LinkAnswer> CallAsync(LinkRequest request, Stream? body, CancellationToken cancel)
-        => new LinkReceiver(_target, _target, _time).AnswerAsync(
+    public Task<ReplicationResponse> CallAsync(ReplicationRequest request, Stream? body, CancellationToken cancel)
+        => new ReplicationReceiver(_target, _target, _time).AnswerAsync(
             Target.Ask(new Query { ListLinkKeys = new ListLinkKeys() }).Links.Keys[0], request.Clone(), Stream.Null, cancel);
 
     public void Dispose() => Links.Dispose();

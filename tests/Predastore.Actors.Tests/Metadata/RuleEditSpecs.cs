@@ -10,7 +10,7 @@ public sealed class RuleEditSpecs
     private static readonly UpdateVersion Hold = new() { LegalHold = true };
 
     // Each begins with a rule for d/a/. Null deletes the configuration.
-    private static readonly Dictionary<string, LinkRule[]?[]> Edits = new()
+    private static readonly Dictionary<string, ReplicationFilter[]?[]> Edits = new()
     {
         ["wider"] = [[Rule("d/")]],
         ["narrower"] = [[Rule("d/a/1")]],
@@ -126,13 +126,13 @@ public sealed class RuleEditSpecs
     public async Task Deletion_while_disabled_should_stay_local_unless_both_rules_send_deletions(bool before, bool after)
     {
         using var pair = new RulePair();
-        pair.Set(new LinkRule { Deletes = before });
+        pair.Set(new ReplicationFilter { Deletes = before });
         string id = pair.Put("k");
         await pair.SendAsync();
 
         pair.Set();
         pair.Delete("k", id);
-        pair.Set(new LinkRule { Deletes = after });
+        pair.Set(new ReplicationFilter { Deletes = after });
         await pair.SendAsync();
 
         Assert.Equal((1, 0), (Listing(pair.Target, Copy).Length, pair.Link().Held));
@@ -144,7 +144,7 @@ public sealed class RuleEditSpecs
         using var pair = new RulePair();
         pair.Put("big/old");
         pair.Put("old");
-        pair.Set(Rule("big/"), new LinkRule { Existing = true });
+        pair.Set(Rule("big/"), new ReplicationFilter { Existing = true });
         pair.Set(Rule("big/"), Rule());
         await pair.SendAsync();
 
@@ -182,11 +182,11 @@ public sealed class RuleEditSpecs
         Assert.False(pair.Target.Get(Copy, "d/a/1").Version.LegalHold);
         pair.Upgrade();
 
-        (LinkCheck check, Finding[] findings) = await pair.VerifyAsync();
+        (StreamComparison check, Finding[] findings) = await pair.VerifyAsync();
         Assert.Equal((1, 1), (check.Compared, check.Left));
         Assert.Contains("ExistingObjectReplication", Assert.Single(findings).Text, StringComparison.Ordinal);
 
-        pair.Set(new LinkRule(Rule("d/")) { Existing = true });
+        pair.Set(new ReplicationFilter(Rule("d/")) { Existing = true });
         await pair.SendAsync();
         Assert.True(pair.Target.Get(Copy, "d/a/1").Version.LegalHold);
 

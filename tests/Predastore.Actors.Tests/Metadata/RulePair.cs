@@ -7,7 +7,7 @@ using Predastore.Actors.Tests.Sites;
 namespace Predastore.Actors.Tests.Metadata;
 
 /// <summary>Two state machines with the real sender, receiver and comparison between them. The test says when they run.</summary>
-internal sealed class RulePair : ILinkPeer, IDisposable
+internal sealed class RulePair : IReplicationPeer, IDisposable
 {
     public const string Bucket = "b", Copy = "copy";
 
@@ -39,12 +39,12 @@ internal sealed class RulePair : ILinkPeer, IDisposable
 
     public Bench Target { get; } = new();
 
-    public LinkKeyRow Key { get; } = new() { Id = LinkBench.KeyId, Name = "a", Buckets = { "*" }, Deletes = true };
+    public ReplicationKeyRow Key { get; } = new() { Id = LinkBench.KeyId, Name = "a", Buckets = { "*" }, Deletes = true };
 
     /// <summary>The text of each request that the target has received.</summary>
     public List<string> Requests { get; } = [];
 
-    public static LinkRule Rule(string prefix = "", params Pair[] tags)
+    public static ReplicationFilter Rule(string prefix = "", params Pair[] tags)
         => new() { Prefix = prefix, Tags = { tags }, Markers = tags.Length == 0, Deletes = true };
 
     public static Pair Tag(string name) => new() { Name = name, Value = "1" };
@@ -81,7 +81,7 @@ internal sealed class RulePair : ILinkPeer, IDisposable
     /// <param name="rules">Empty if all are disabled; null to delete the configuration.</param>
     /// <param name="bucket">The source.</param>
     /// <param name="remote">Through which it goes.</param>
-    public CommandResult TrySet(LinkRule[]? rules, string bucket = Bucket, string remote = "dr")
+    public CommandResult TrySet(ReplicationFilter[]? rules, string bucket = Bucket, string remote = "dr")
     {
         var links = new BucketLinks();
         if (rules is not null)
@@ -89,7 +89,7 @@ internal sealed class RulePair : ILinkPeer, IDisposable
         return Run(Source, new Command { UpdateBucket = new UpdateBucket { Name = bucket, Links = links } });
     }
 
-    public void Set(params LinkRule[]? rules) => Assert.Equal(ResultCode.ResultOk, TrySet(rules).Code);
+    public void Set(params ReplicationFilter[]? rules) => Assert.Equal(ResultCode.ResultOk, TrySet(rules).Code);
 
     public CommandResult Share(string bucket, bool revoke = false) => Run(
         Source, new Command { ShareTarget = new ShareTarget { Bucket = bucket, Remote = "dr", Target = Copy, Revoke = revoke } });
@@ -113,15 +113,15 @@ internal sealed class RulePair : ILinkPeer, IDisposable
         Assert.Equal(ResultCode.ResultOk, Must(BenchOf(bucket), new Command { DeleteVersions = delete }).Deletes[0].Code);
     }
 
-    public LinkRow Link(string bucket = Bucket)
+    public ReplicationStreamRow Link(string bucket = Bucket)
         => Source.Ask(new Query { ListLinks = new ListLinks { Bucket = bucket } }).Links.Links.Single();
 
-    public LinkView View(string bucket = Bucket) => Read(bucket).View;
+    public ReplicationView View(string bucket = Bucket) => Read(bucket).View;
 
     /// <summary>Sends until the status would say "current".</summary>
     public async Task SendAsync(string bucket = Bucket)
     {
-        for (int pass = 0; Link(bucket) is not { Due: 0, Walking: false } and var link; pass++)
+        for (int pass = 0; Link(bucket) is not { Backlog: 0, Walking: false } and var link; pass++)
         {
             Assert.True(pass < 200 && link.Failing == 0, $"{link}");
             await SendOnceAsync(bucket);
@@ -132,25 +132,25 @@ internal sealed class RulePair : ILinkPeer, IDisposable
     {
         ulong link = Link(bucket).Id;
         Must(Source, new Command { ChangeLink = new ChangeLink { Link = link, Take = true, Walk = 2 } });
-        (LinkView view, QueryResult page) = Read(bucket);
+        (ReplicationView view, QueryResult page) = Read(bucket);
         Delivered sent = await new PeerTarget(_source, this, _source).DeliverAsync(view, page.Links.Versions, default);
         Must(Source, new Command { ChangeLink = new() { Link = link, Settled = { sent.Rows }, Peer = sent.Peer } });
     }
 
-    public async Task<(LinkCheck Check, Finding[] Findings)> VerifyAsync(bool repair = false)
+    public async Task<(StreamComparison Check, Finding[] Findings)> VerifyAsync(bool repair = false)
     {
         ulong id = Link().Id;
-        Must(Source, new Command { ChangeLink = new ChangeLink { Link = id, Check = new LinkCheck { Repair = repair } } });
-        var rows = new LinkRows(new LinkSender(_source, _ => new PeerTarget(_source, this, _source), _time), id);
-        await LinkComparison.StepAsync(rows, Link().Check, _time, default);
+        Must(Source, new Command { ChangeLink = new ChangeLink { Link = id, Check = new StreamComparison { Repair = repair } } });
+        var rows = new ReplicationMetadata(new ReplicationSender(_source, _ => new PeerTarget(_source, this, _source), _time), id);
+        await ComparisonWorker.StepAsync(rows, Link().Check, _time, default);
         Assert.Null(Link().Check);
         return (Link().Checked, [.. Source.Ask(new Query { ListFindings = new ListFindings { Link = id } }).Links.Findings]);
     }
 
-    public Task<LinkAnswer> CallAsync(LinkRequest request, Stream? body, CancellationToken cancel)
+    public Task<ReplicationResponse> CallAsync(ReplicationRequest request, Stream? body, CancellationToken cancel)
     {
         Requests.Add(request.ToString());
-        return new LinkReceiver(_target, _target).AnswerAsync(Key, request.Clone(), body ?? Stream.Null, cancel);
+        return new ReplicationReceiver(_target, _target).AnswerAsync(Key, request.Clone(), body ?? Stream.Null, cancel);
     }
 
     public void Dispose()
@@ -161,9 +161,9 @@ internal sealed class RulePair : ILinkPeer, IDisposable
 
     private Bench BenchOf(string bucket) => bucket == Copy ? Target : Source;
 
-    private (LinkView View, QueryResult Page) Read(string bucket)
+    private (ReplicationView View, QueryResult Page) Read(string bucket)
     {
-        QueryResult page = Source.Ask(new Query { ListDue = new() { Link = Link(bucket).Id, Limit = LinkLimits.ItemsMax } });
-        return (LinkView.Of(page, page.Links.Links[0], page.Bucket, _time.GetUtcNow().ToUnixTimeMilliseconds()), page);
+        QueryResult page = Source.Ask(new Query { ListBacklog = new() { Link = Link(bucket).Id, Limit = ReplicationLimits.ItemsMax } });
+        return (ReplicationView.Of(page, page.Links.Links[0], page.Bucket, _time.GetUtcNow().ToUnixTimeMilliseconds()), page);
     }
 }

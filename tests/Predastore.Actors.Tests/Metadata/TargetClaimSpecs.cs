@@ -86,7 +86,7 @@ public sealed class TargetClaimSpecs
         pair.Set(Rule());
         pair.Put("k");
         await pair.SendAsync();
-        LinkHead head = pair.View().Head;
+        ReplicationHeader head = pair.View().Head;
         if (who.StartsWith("a sender", StringComparison.Ordinal))
             (head.Source, head.ChecksSources) = ("ann", false);
         else
@@ -102,8 +102,8 @@ public sealed class TargetClaimSpecs
             pair.Must(pair.Target, new Command { PutLinkKey = pair.Key });
         }
 
-        LinkAnswer answer = await pair.CallAsync(new LinkRequest { Offer = new LinkOffer { Head = head } }, null, default);
+        ReplicationResponse answer = await pair.CallAsync(new ReplicationRequest { Offer = new LinkOffer { Head = head } }, null, default);
 
-        Assert.Equal(isTaken ? null : LinkFault.Denied, answer.Error?.Fault);
+        Assert.Equal(isTaken ? null : ReplicationFaultKind.Denied, answer.Error?.Fault);
     }
 }

@@ -8,7 +8,7 @@ public sealed class VerificationPassSpecs : IDisposable
 {
     private readonly Bench _bench = new();
 
-    private MoveRow Row => _bench.Ask(new Query { ListMoves = new ListMoves { Bucket = "b" } }).Moves.Moves[0];
+    private MigrationRow Row => _bench.Ask(new Query { ListMoves = new ListMoves { Bucket = "b" } }).Moves.Moves[0];
 
     public void Dispose() => _bench.Dispose();
 
@@ -42,15 +42,15 @@ public sealed class VerificationPassSpecs : IDisposable
         EndStages(2);
         Verification pass = Row.Verification;
         Assert.Equal((2, 7, 1, 5, 1), (pass.Objects, pass.Bytes, pass.Same, pass.SameBytes, pass.Mismatches));
-        Assert.Equal((MovePhase.MoveCut, 1), (Row.Move.Phase, Row.Notes));
+        Assert.Equal((MigrationPhase.CutOver, 1), (Row.Move.Phase, Row.Notes));
 
         Run(new() { ChangeMove = new() { Bucket = "b", Finish = true, Accept = true } });
         Merge(new() { Mode = MergeMode.MergeCheck, Step = new WalkStep() });
-        Assert.Equal((MovePhase.MoveCut, 0), (Row.Move.Phase, Row.Notes));
+        Assert.Equal((MigrationPhase.CutOver, 0), (Row.Move.Phase, Row.Notes));
         EndStages(3);
         Run(new() { ChangeMove = new() { Bucket = "b", Sweep = 99 } });
         Run(new() { ChangeMove = new() { Bucket = "b", Sweep = 99 } });
-        Assert.Equal(MovePhase.MoveDone, Row.Move.Phase);
+        Assert.Equal(MigrationPhase.Done, Row.Move.Phase);
         if (Environment.GetEnvironmentVariable("GOLDEN_LOGS") is { } folder)
             new GoldenLog(GoldenLog.HashOf(_bench.Store), _bench.Log).Write(Path.Combine(folder, "verified-migration.log.gz"));
     }

@@ -20,7 +20,7 @@ public sealed class VerifySpecs
         await pair.SendAsync();
         pair.Put("d/waiting");
 
-        (LinkCheck check, Finding[] findings) = await pair.VerifyAsync();
+        (StreamComparison check, Finding[] findings) = await pair.VerifyAsync();
 
         Assert.Equal((1, 0), (check.Compared, findings.Length));
         Assert.Equal([0, 900, 1, 1, 1], check.Skipped.ByReason);
@@ -39,9 +39,9 @@ public sealed class VerifySpecs
         pair.Update("held", id, new UpdateVersion { LegalHold = true });
         await pair.SendAsync();
 
-        (LinkCheck check, Finding[] findings) = await pair.VerifyAsync(repair: true);
+        (StreamComparison check, Finding[] findings) = await pair.VerifyAsync(repair: true);
 
-        Assert.Equal((2, 1, 0, 0), (check.Compared, check.Left, check.Extra, pair.Link().Due));
+        Assert.Equal((2, 1, 0, 0), (check.Compared, check.Left, check.Extra, pair.Link().Backlog));
         Assert.Equal("held", Assert.Single(findings).Key);
     }
 
@@ -51,7 +51,7 @@ public sealed class VerifySpecs
         using var pair = new RulePair();
         await OverwriteAsync(pair);
 
-        (LinkCheck check, Finding[] findings) = await pair.VerifyAsync();
+        (StreamComparison check, Finding[] findings) = await pair.VerifyAsync();
 
         Assert.Equal(1, check.Left);
         Assert.Contains(findings, one => one.Text.Contains("hides it", StringComparison.Ordinal));
@@ -84,7 +84,7 @@ public sealed class VerifySpecs
         await OverwriteAsync(pair, bySource: false);
         ReplicaBench.Must(pair.Target, Document("policy"));
 
-        (LinkCheck check, Finding[] findings) = await pair.VerifyAsync(repair: true);
+        (StreamComparison check, Finding[] findings) = await pair.VerifyAsync(repair: true);
         await pair.SendAsync();
 
         Assert.Equal((1, 0), (check.Left, check.Mended));

@@ -10,7 +10,7 @@ namespace Predastore.Actors.Tests.Sites;
 /// <summary>
 /// A store whose bytes all stand in rows, unsealed. An inner key "wrapped" by its keyring is the text of that key.
 /// </summary>
-internal sealed class InlineStore(Bench bench, TimeProvider time) : ILinkStore, ILinkKeys
+internal sealed class InlineStore(Bench bench, TimeProvider time) : IReplicationStore, IReplicationKeyring
 {
     public uint FeatureLevel { get; set; } = FeatureLevels.Max;
 
@@ -42,10 +42,10 @@ internal sealed class InlineStore(Bench bench, TimeProvider time) : ILinkStore, 
 
     public Task<InnerSeal> ExportAsync(InnerSeal seal, RemoteRow remote, CancellationToken cancel) => Task.FromResult(seal);
 
-    public Task<InnerSeal> ImportAsync(InnerSeal seal, LinkKeyRow key, CancellationToken cancel) => Task.FromResult(
+    public Task<InnerSeal> ImportAsync(InnerSeal seal, ReplicationKeyRow key, CancellationToken cancel) => Task.FromResult(
         new InnerSeal(seal)
         {
-            Key = ByteString.CopyFromUtf8(Keyring ?? throw new LinkException(LinkFault.Key, "There is no such key.")),
+            Key = ByteString.CopyFromUtf8(Keyring ?? throw new ReplicationException(ReplicationFaultKind.Key, "There is no such key.")),
         });
 
     public Task<InnerKey> OpenAsync(InnerSeal seal, CancellationToken cancel) => throw new NotSupportedException();

@@ -39,10 +39,10 @@ internal sealed class SitePair : IDisposable
     public TestSite West { get; private set; }
 
     /// <summary>False loses a request.</summary>
-    public Func<LinkRequest, bool> Carries { get; set; } = _ => true;
+    public Func<ReplicationRequest, bool> Carries { get; set; } = _ => true;
 
     /// <summary>False loses the answer to a request.</summary>
-    public Func<LinkRequest, bool> Answers { get; set; } = _ => true;
+    public Func<ReplicationRequest, bool> Answers { get; set; } = _ => true;
 
     /// <summary>Requests stay on the line until it ends.</summary>
     public Task Stall { get; set; } = Task.CompletedTask;

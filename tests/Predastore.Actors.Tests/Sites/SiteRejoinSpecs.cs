@@ -54,7 +54,7 @@ public sealed class SiteRejoinSpecs : IDisposable
     {
         await DivergeAsync(_pair);
         VersionRow row = West.Bench.Get("plain", "deleted").Version;
-        var head = new LinkHead
+        var head = new ReplicationHeader
         {
             Target = "plain",
             Source = "plain",
@@ -65,10 +65,10 @@ public sealed class SiteRejoinSpecs : IDisposable
         };
         var deletion = new LinkOffer { Head = head, Items = { new OfferedVersion { Key = row.Key, Removed = row.Name() } } };
 
-        Assert.Equal(LinkFault.Role, (await West.CallAsync(new LinkRequest { Test = head }, null, default)).Error?.Fault);
+        Assert.Equal(ReplicationFaultKind.Role, (await West.CallAsync(new ReplicationRequest { Test = head }, null, default)).Error?.Fault);
         await West.Control.RejoinAsync(false, default);
-        Assert.Null((await West.CallAsync(new LinkRequest { Test = head }, null, default)).Error);
-        await West.CallAsync(new LinkRequest { Offer = deletion }, null, default);
+        Assert.Null((await West.CallAsync(new ReplicationRequest { Test = head }, null, default)).Error);
+        await West.CallAsync(new ReplicationRequest { Offer = deletion }, null, default);
         Assert.Equal("old", West.Text("plain", "deleted"));
     }
 

@@ -161,7 +161,7 @@ public sealed class SiteRollbackSpecs : IDisposable
         remote.Allows.Add(new RemoteAllowance { Account = "me", Pattern = "*" });
         East.Must(new Command { PutRemote = remote });
         West.Must(new Command { PutRemote = remote });
-        var link = new BucketLink { Remote = "far", Target = "copy", Rules = { new LinkRule() } };
+        var link = new BucketLink { Remote = "far", Target = "copy", Rules = { new ReplicationFilter() } };
         East.Must(new Command { UpdateBucket = new() { Name = "data", Links = new() { Items = { link } } } });
         await _pair.RunAsync();
         TestSite drill = Restore(_pair.Copy(West));
@@ -183,7 +183,7 @@ public sealed class SiteRollbackSpecs : IDisposable
         await drill.RoundAsync();
         Assert.Equal(SiteRole.SiteFormer, East.Role);
 
-        async Task<LinkRow> RuleAsync() => (await HeldLinks.PauseAndListAsync(drill.Store, default)).Single(one => !one.Site);
+        async Task<ReplicationStreamRow> RuleAsync() => (await ReplicationHolds.PauseAndListAsync(drill.Store, default)).Single(one => !one.Site);
     }
 
     [Theory]
@@ -258,7 +258,7 @@ public sealed class SiteRollbackSpecs : IDisposable
     {
         await JoinAsync();
         await West.Control.PromoteAsync(default);
-        _pair.Carries = _ => throw new LinkException(LinkFault.Denied, "It refuses the key.");
+        _pair.Carries = _ => throw new ReplicationException(ReplicationFaultKind.Denied, "It refuses the key.");
 
         await AssertRefusedAsync(West.Control.RejoinAsync(false, default), "site leave");
     }
@@ -267,7 +267,7 @@ public sealed class SiteRollbackSpecs : IDisposable
     public async Task Key_of_a_bucket_should_not_pause_its_target()
     {
         _pair.Upgrade();
-        var key = new LinkKeyRow { Id = "LINK-FAR00000000000000001", Name = "far" };
+        var key = new ReplicationKeyRow { Id = "LINK-FAR00000000000000001", Name = "far" };
         West.Must(new Command { PutLinkKey = key });
         var call = new HistoryCall { Token = new() { Origin = 9, Number = 9, TargetOrigin = West.View.Origin } };
 
@@ -287,7 +287,7 @@ public sealed class SiteRollbackSpecs : IDisposable
             await _pair.JoinAsync();
 
         await SendAsync(_pair.Copy(East));
-        await Assert.ThrowsAsync<LinkException>(() => SendAsync(East));
+        await Assert.ThrowsAsync<ReplicationException>(() => SendAsync(East));
         Assert.Equal((false, !isPrimary), (East.View.IsRestored, East.View.IsHeld));
         AssertWarns(target, "copy of a replication source");
 
@@ -300,10 +300,10 @@ public sealed class SiteRollbackSpecs : IDisposable
     public async Task Repair_should_refuse_bytes_with_another_etag()
     {
         using var bytes = new MemoryStream([1, 2, 3]);
-        using var sent = new LinkBody(bytes, (_, _) => Task.CompletedTask);
-        using var received = new CheckedLinkBody(sent, 3, etag: new string('0', 32));
+        using var sent = new ReplicationBody(bytes, (_, _) => Task.CompletedTask);
+        using var received = new CheckedReplicationBody(sent, 3, etag: new string('0', 32));
 
-        await Assert.ThrowsAsync<LinkException>(() => received.CopyToAsync(Stream.Null));
+        await Assert.ThrowsAsync<ReplicationException>(() => received.CopyToAsync(Stream.Null));
     }
 
     // A restore runs the same code on the rows of a backup.

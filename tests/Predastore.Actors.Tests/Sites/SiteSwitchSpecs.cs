@@ -106,7 +106,7 @@ public sealed class SiteSwitchSpecs : IAsyncLifetime, IDisposable
             Allows = { new RemoteAllowance { Account = "me", Pattern = "*" } },
         };
         East.Must(new Command { PutRemote = third });
-        var link = new BucketLink { Remote = "third", Target = "copy", Rules = { new LinkRule() } };
+        var link = new BucketLink { Remote = "third", Target = "copy", Rules = { new ReplicationFilter() } };
         East.Must(new Command { UpdateBucket = new() { Name = "b", Links = new BucketLinks { Items = { link } } } });
         await _pair.RunAsync();
 

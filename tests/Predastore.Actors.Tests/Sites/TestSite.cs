@@ -11,10 +11,10 @@ using Predastore.Shards.Crypto;
 namespace Predastore.Actors.Tests.Sites;
 
 /// <summary>One site: a real state machine with a master key of its own. Nothing happens unless a test asks for it.</summary>
-internal sealed class TestSite : ILinkPeer, IDisposable
+internal sealed class TestSite : IReplicationPeer, IDisposable
 {
     private readonly SitePair _pair;
-    private ILinkTarget? _target;
+    private IReplicationTarget? _target;
 
     public TestSite(SitePair pair, string name, byte seed)
     {
@@ -134,11 +134,11 @@ internal sealed class TestSite : ILinkPeer, IDisposable
     public async Task SendObjectsAsync()
     {
         foreach (
-            LinkRow link in Links().Where(one => one is { Site: true, Paused: false } and ({ Due: > 0 } or { Walking: true })))
+            ReplicationStreamRow link in Links().Where(one => one is { Site: true, Paused: false } and ({ Backlog: > 0 } or { Walking: true })))
         {
             Must(new Command { ChangeLink = new ChangeLink { Link = link.Id, Take = true, Walk = 1000 } });
-            QueryResult page = Bench.Ask(new Query { ListDue = new ListDue { Link = link.Id, Limit = LinkLimits.ItemsMax } });
-            LinkView view = LinkView.Of(page, page.Links.Links[0], page.Bucket, _pair.NowMs);
+            QueryResult page = Bench.Ask(new Query { ListBacklog = new ListBacklog { Link = link.Id, Limit = ReplicationLimits.ItemsMax } });
+            ReplicationView view = ReplicationView.Of(page, page.Links.Links[0], page.Bucket, _pair.NowMs);
             try
             {
                 Delivered sent = await TargetOf(view.Remote).DeliverAsync(view, page.Links.Versions, CancellationToken.None);
@@ -147,17 +147,17 @@ internal sealed class TestSite : ILinkPeer, IDisposable
                 await confirmed;
                 Must(new Command { ChangeLink = new ChangeLink { Link = link.Id, Settled = { sent.Rows }, Peer = sent.Peer } });
             }
-            catch (LinkException)
+            catch (ReplicationException)
             {
                 // The rows stay due.
             }
         }
 
-        foreach (LinkRow link in Links().Where(one => one is { Site: true, Check: not null }))
+        foreach (ReplicationStreamRow link in Links().Where(one => one is { Site: true, Check: not null }))
         {
-            var rows = new LinkRows(new LinkSender(Store, TargetOf, _pair.Time), link.Id);
-            Task step = LinkComparison.StepAsync(rows, link.Check, _pair.Time, CancellationToken.None);
-            if (await Record.ExceptionAsync(() => step) is not LinkException)
+            var rows = new ReplicationMetadata(new ReplicationSender(Store, TargetOf, _pair.Time), link.Id);
+            Task step = ComparisonWorker.StepAsync(rows, link.Check, _pair.Time, CancellationToken.None);
+            if (await Record.ExceptionAsync(() => step) is not ReplicationException)
                 await step;
         }
     }
@@ -172,17 +172,17 @@ internal sealed class TestSite : ILinkPeer, IDisposable
             new GoldenLog(GoldenLog.HashOf(replay.Store), Bench.Log).Write(Path.Combine(folder, $"{prefix}-{Name}.log.gz"));
     }
 
-    public IList<LinkRow> Links() => Bench.Ask(new Query { ListLinks = new ListLinks() }).Links.Links;
+    public IList<ReplicationStreamRow> Links() => Bench.Ask(new Query { ListLinks = new ListLinks() }).Links.Links;
 
     /// <summary>What the door does, with the key of the site.</summary>
-    public Task<LinkAnswer> CallAsync(LinkRequest request, Stream? body, CancellationToken cancel)
+    public Task<ReplicationResponse> CallAsync(ReplicationRequest request, Stream? body, CancellationToken cancel)
     {
         if (Bench.Ask(new Query { ListLinkKeys = new ListLinkKeys() }).Links.Keys.SingleOrDefault() is not { } key)
-            throw new LinkException(LinkFault.Denied, "The key is revoked.");
+            throw new ReplicationException(ReplicationFaultKind.Denied, "The key is revoked.");
 
         return request.Site is { } call
             ? new SiteReceiver(Parts).AnswerAsync(key, call, cancel)
-            : new LinkReceiver(Store, Store).AnswerAsync(key, request, body ?? Stream.Null, cancel);
+            : new ReplicationReceiver(Store, Store).AnswerAsync(key, request, body ?? Stream.Null, cancel);
     }
 
     public void Dispose()
@@ -191,19 +191,19 @@ internal sealed class TestSite : ILinkPeer, IDisposable
         Masters.Dispose();
     }
 
-    private ILinkTarget TargetOf(RemoteRow remote)
+    private IReplicationTarget TargetOf(RemoteRow remote)
         => _target ??= Sender.Ahead(new HistoryCheckedTarget(Store, remote, Parts.Open(remote), Store, _pair.Time));
 
-    private sealed class Line(SitePair pair, RemoteRow remote) : ILinkPeer
+    private sealed class Line(SitePair pair, RemoteRow remote) : IReplicationPeer
     {
-        public async Task<LinkAnswer> CallAsync(LinkRequest request, Stream? body, CancellationToken cancel)
+        public async Task<ReplicationResponse> CallAsync(ReplicationRequest request, Stream? body, CancellationToken cancel)
         {
             await pair.Stall.WaitAsync(cancel);
             TestSite to = remote.Address == pair.East.Name ? pair.East : pair.West;
-            LinkAnswer? answer = pair.Carries(request) ? await to.CallAsync(request.Clone(), body, cancel) : null;
+            ReplicationResponse? answer = pair.Carries(request) ? await to.CallAsync(request.Clone(), body, cancel) : null;
             return answer is not null && pair.Answers(request)
                 ? answer.Clone()
-                : throw new LinkException(LinkFault.Unreachable, "No answer.");
+                : throw new ReplicationException(ReplicationFaultKind.Unreachable, "No answer.");
         }
     }
 }

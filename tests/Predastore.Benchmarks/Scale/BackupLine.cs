@@ -32,7 +32,7 @@ internal sealed class BackupLine : IScaleLine
         TimeSpan before = ScaleRun.Cpu;
         await ((Task)backup.RunAsync(default)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         source.FetchesLeft = long.MaxValue;
-        SnapshotNote first = await backup.RunAsync(default);
+        SnapshotManifest first = await backup.RunAsync(default);
         long full = files.WrittenBytes, repeated = source.FetchedBytes - first.DataBytes;
         ScaleRun.Note("the full backup", full / MiB, "MiB");
         ScaleRun.Note("CPU for each object, without the nodes", (ScaleRun.Cpu - before).TotalMicroseconds / count, "us");
@@ -42,7 +42,7 @@ internal sealed class BackupLine : IScaleLine
         foreach (int[] some in Enumerable.Range(0, (int)(count / 100)).Chunk(SyntheticMetadata.BatchEntries))
             metadata.Apply(some.Select(number => metadata.Put(bucket, SyntheticMetadata.Key(number * 100L))));
         before = ScaleRun.Cpu;
-        SnapshotNote second = await backup.RunAsync(default);
+        SnapshotManifest second = await backup.RunAsync(default);
         run.AtMost("written after 1 % was overwritten", 100.0 * (files.WrittenBytes - full) / full, 2, "%");
         ScaleRun.Note("CPU of that run for each object", (ScaleRun.Cpu - before).TotalMicroseconds / count, "us");
 

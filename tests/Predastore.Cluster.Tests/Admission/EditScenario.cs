@@ -1,7 +1,7 @@
 using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Harness;
-using Predastore.Cluster.Tests.Moving;
+using Predastore.Cluster.Tests.Migration;
 
 namespace Predastore.Cluster.Tests.Admission;
 

@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using Predastore.Cluster.Tests.Moving;
+using Predastore.Cluster.Tests.Migration;
 using Predastore.Cluster.Tests.Server;
 using Xunit.Abstractions;
 using Xunit.Sdk;

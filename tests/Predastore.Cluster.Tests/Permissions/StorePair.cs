@@ -1,7 +1,7 @@
 using System.IO.Compression;
 using System.Text;
 using Predastore.Cluster.Tests.Clients;
-using Predastore.Cluster.Tests.Moving;
+using Predastore.Cluster.Tests.Migration;
 using Predastore.Cluster.Tests.Server;
 
 namespace Predastore.Cluster.Tests.Permissions;

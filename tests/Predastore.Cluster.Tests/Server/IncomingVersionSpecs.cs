@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Harness;
-using Predastore.Cluster.Tests.Moving;
+using Predastore.Cluster.Tests.Migration;
 using Predastore.Cluster.Tests.Sites;
 
 namespace Predastore.Cluster.Tests.Server;

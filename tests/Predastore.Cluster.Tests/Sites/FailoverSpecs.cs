@@ -3,7 +3,7 @@ using System.Net;
 using System.Text.Json.Nodes;
 using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
-using Predastore.Cluster.Tests.Moving;
+using Predastore.Cluster.Tests.Migration;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Sites;

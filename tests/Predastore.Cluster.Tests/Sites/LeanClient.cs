@@ -2,7 +2,7 @@ using System.Net;
 using System.Text;
 using Predastore.Actors.Metadata;
 using Predastore.Cluster.Tests.Harness;
-using Predastore.Http.Moving;
+using Predastore.Http.Remotes;
 
 namespace Predastore.Cluster.Tests.Sites;
 

@@ -2,7 +2,7 @@ using System.Net;
 using System.Text.Json.Nodes;
 using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Harness;
-using Predastore.Cluster.Tests.Moving;
+using Predastore.Cluster.Tests.Migration;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Sites;

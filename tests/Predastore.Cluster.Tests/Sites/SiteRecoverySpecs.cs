@@ -2,7 +2,7 @@ using System.Net;
 using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
-using Predastore.Cluster.Tests.Moving;
+using Predastore.Cluster.Tests.Migration;
 using Predastore.Testing.Disk;
 using Xunit.Abstractions;
 

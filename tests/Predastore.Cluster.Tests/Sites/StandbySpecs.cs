@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Net;
 using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
-using Predastore.Cluster.Tests.Moving;
+using Predastore.Cluster.Tests.Migration;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Sites;

@@ -1,14 +1,14 @@
-using Predastore.Host.Commands.Admin.Moves;
-using Predastore.Http.Admin.Moves;
+using Predastore.Host.Commands.Admin.Migration;
+using Predastore.Http.Admin.Migration;
 
 namespace Predastore.Host.Tests.Client;
 
 /// <summary>When <c>s3d admin move finish --wait</c> ends. Each answer takes 20 seconds of a clock that the test owns.</summary>
 public sealed class MoveWaitSpecs
 {
-    private static readonly MovedBucket Finishing = new("a", "old", "finishing");
+    private static readonly MigratedBucket Finishing = new("a", "old", "finishing");
 
-    private static readonly Dictionary<string, MovedBucket> States = new()
+    private static readonly Dictionary<string, MigratedBucket> States = new()
     {
         ["on"] = Finishing,
         ["failing"] = Finishing with { Failing = 2 },
@@ -28,12 +28,12 @@ public sealed class MoveWaitSpecs
     {
         var cluster = new ScriptedAnswers(answers);
 
-        string? said = await MoveFinishCommand.WaitAsync(
+        string? said = await MigrationFinishCommand.WaitAsync(
             () => cluster.NextAsync(Of), Of(["on"]), seconds, cluster.Context, default);
 
         Assert.Empty(cluster.Left);
         Assert.True(failure is null ? said is null : said?.Contains(failure, StringComparison.Ordinal), said);
     }
 
-    private static MoveStatus Of(string[] words) => new([.. words.Select(word => States[word])], null, []);
+    private static MigrationStatus Of(string[] words) => new([.. words.Select(word => States[word])], null, []);
 }

@@ -47,21 +47,21 @@ public sealed class ReplicationMetricsSpecs
             {
                 Keys =
                 {
-                    new LinkKeyRow { Id = "1", Name = "paris" },
-                    new LinkKeyRow { Id = "2", Name = "silent", CreatedMs = NowMs - 600_000 },
-                    new LinkKeyRow { Id = "3", Name = "site", Site = true },
+                    new ReplicationKeyRow { Id = "1", Name = "paris" },
+                    new ReplicationKeyRow { Id = "2", Name = "silent", CreatedMs = NowMs - 600_000 },
+                    new ReplicationKeyRow { Id = "3", Name = "site", Site = true },
                 },
-                Inlets =
+                InboundStreams =
                 {
-                    new InletRow { KeyId = "1", UntilMs = NowMs - 40_000, HeardMs = NowMs - 30_000 },
-                    new InletRow { KeyId = "1", UntilMs = NowMs - 5_000, HeardMs = NowMs - 3_000 },
+                    new InboundStreamRow { KeyId = "1", UntilMs = NowMs - 40_000, HeardMs = NowMs - 30_000 },
+                    new InboundStreamRow { KeyId = "1", UntilMs = NowMs - 5_000, HeardMs = NowMs - 3_000 },
                 },
             },
         },
     };
 
-    private static LinkRow Waiting(long due, long seconds)
-        => new() { Remote = "dr", Due = due, WaitingSinceMs = NowMs - (seconds * 1000) };
+    private static ReplicationStreamRow Waiting(long due, long seconds)
+        => new() { Remote = "dr", Backlog = due, WaitingSinceMs = NowMs - (seconds * 1000) };
 
     private static Dictionary<string, double> Scrape(Func<Query, QueryResult?> ask)
     {

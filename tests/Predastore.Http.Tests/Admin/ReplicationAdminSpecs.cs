@@ -2,7 +2,8 @@ using System.Text;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Replication;
-using Predastore.Http.Tests.Replicating;
+using Predastore.Http.Replication;
+using Predastore.Http.Tests.Replication;
 using Predastore.Http.Tests.Wire;
 using static Predastore.Http.Admin.Replication.ReplicationActions;
 
@@ -28,7 +29,7 @@ public sealed class ReplicationAdminSpecs : IAsyncLifetime
         await RunAsync(new Command { PutRemote = Remote("far") });
         await ReplicateAsync("one", "dr/first", "far/first");
         await ReplicateAsync("two", "dr/second");
-        foreach (LinkRow link in await LinksAsync())
+        foreach (ReplicationStreamRow link in await LinksAsync())
             await RunAsync(new Command { ChangeLink = new ChangeLink { Link = link.Id, Walk = 100 } });
     }
 
@@ -127,7 +128,7 @@ public sealed class ReplicationAdminSpecs : IAsyncLifetime
     public async Task Findings_should_come_in_pages_across_buckets()
     {
         await Admin.AskAsync(Verify, new ReplicationCheck());
-        foreach (LinkRow link in await LinksAsync())
+        foreach (ReplicationStreamRow link in await LinksAsync())
         {
             var range = new ComparedRange { StartedMs = link.Check.StartedMs };
             range.Findings.AddRange(
@@ -192,7 +193,7 @@ public sealed class ReplicationAdminSpecs : IAsyncLifetime
     public async Task Comparison_of_no_version_should_count_as_unverified_unless_the_bucket_is_empty()
     {
         await Admin.AskAsync(Verify, new ReplicationCheck(Remote: "dr"));
-        foreach (LinkRow link in (await LinksAsync()).Where(link => link.Check is not null))
+        foreach (ReplicationStreamRow link in (await LinksAsync()).Where(link => link.Check is not null))
         {
             var range = new ComparedRange { StartedMs = link.Check.StartedMs, Skipped = new SkipCounts() };
             range.Skipped.Add(link.Bucket == "one" ? SkipReason.SkipOlderThanRule : SkipReason.SkipTargetClients, 3);
@@ -241,7 +242,7 @@ public sealed class ReplicationAdminSpecs : IAsyncLifetime
         "PUT", $"/{bucket}", Documents.Of([.. destinations.Select(to => Documents.Rule(to: $"arn:aws:s3:::{to}"))]),
         "replication");
 
-    private async Task<IList<LinkRow>> LinksAsync()
+    private async Task<IList<ReplicationStreamRow>> LinksAsync()
         => (await _door.Store.QueryAsync(new Query { ListLinks = new ListLinks() }, default)).Links.Links;
 
     private async Task<BucketRow> BucketAsync()
@@ -254,12 +255,12 @@ public sealed class ReplicationAdminSpecs : IAsyncLifetime
     private async Task FailAsync(uint count)
     {
         ulong link = (await LinksAsync())[0].Id;
-        QueryResult due = await _door.Store.QueryAsync(new Query { ListDue = new() { Link = link, Limit = count } }, default);
-        IEnumerable<SettledRow> failed = due.Links.Versions.Select(one => new SettledRow
+        QueryResult due = await _door.Store.QueryAsync(new Query { ListBacklog = new() { Link = link, Limit = count } }, default);
+        IEnumerable<AcknowledgedEntry> failed = due.Links.Versions.Select(one => new AcknowledgedEntry
         {
-            Key = one.Due.Key,
-            Last = one.Due.Last,
-            Error = LinkError.Of(LinkFault.Quota, "It is full."),
+            Key = one.Backlog.Key,
+            Last = one.Backlog.Last,
+            Error = ReplicationError.Of(ReplicationFaultKind.Quota, "It is full."),
         });
         await RunAsync(new Command { ChangeLink = new ChangeLink { Link = link, Settled = { failed } } });
     }

@@ -9,17 +9,17 @@ public sealed class ReplicationViewsSpecs
 {
     private const long NowMs = 1_800_000_000_000;
 
-    private static readonly Dictionary<string, LinkRow> Links = new()
+    private static readonly Dictionary<string, ReplicationStreamRow> Links = new()
     {
-        ["current"] = new() { Checked = new LinkCheck { StartedMs = 1, EndedMs = 2, Mended = 4, Extra = 5 } },
-        ["sending"] = new() { Due = 2, WaitingSinceMs = NowMs - 300_000 },
-        ["late"] = new() { Due = 2, WaitingSinceMs = NowMs - 301_000 },
-        ["listing"] = new() { Walking = true, Due = 1, WaitingSinceMs = NowMs - 7_000 },
-        ["failing"] = new() { Due = 1, Failing = 1, FailingSinceMs = NowMs - 9_000 },
-        ["blocked"] = new() { Error = LinkError.Of(LinkFault.NoBucket, "It has no bucket b."), ErrorSinceMs = NowMs },
+        ["current"] = new() { Checked = new StreamComparison { StartedMs = 1, EndedMs = 2, Mended = 4, Extra = 5 } },
+        ["sending"] = new() { Backlog = 2, WaitingSinceMs = NowMs - 300_000 },
+        ["late"] = new() { Backlog = 2, WaitingSinceMs = NowMs - 301_000 },
+        ["listing"] = new() { Walking = true, Backlog = 1, WaitingSinceMs = NowMs - 7_000 },
+        ["failing"] = new() { Backlog = 1, Failing = 1, FailingSinceMs = NowMs - 9_000 },
+        ["blocked"] = new() { Error = ReplicationError.Of(ReplicationFaultKind.NoBucket, "It has no bucket b."), ErrorSinceMs = NowMs },
         ["paused"] = new() { Paused = true, CreatedMs = NowMs },
         ["restored"] = new() { Paused = true, CreatedMs = NowMs - 2000 },
-        ["differs"] = new() { Checked = new LinkCheck { StartedMs = 1, EndedMs = 2, Left = 3 } },
+        ["differs"] = new() { Checked = new StreamComparison { StartedMs = 1, EndedMs = 2, Left = 3 } },
     };
 
     [Fact]
@@ -27,10 +27,10 @@ public sealed class ReplicationViewsSpecs
     {
         var rows = new ReplicationRows(NowMs, new ReplicationChoice());
         var site = new SiteRow { Role = SiteRole.SiteStandby, UntilMs = long.MaxValue, HeardMs = NowMs };
-        var inlet = new InletRow { KeyId = "id", Bucket = "b", UntilMs = long.MaxValue };
+        var inlet = new InboundStreamRow { KeyId = "id", Bucket = "b", UntilMs = long.MaxValue };
         rows.Take(new QueryResult());
         rows.Take(new QueryResult { Site = new SitePage { Row = site } });
-        rows.Take(new QueryResult { Links = new LinkPage { Keys = { new LinkKeyRow { Id = "id" } }, Inlets = { inlet } } });
+        rows.Take(new QueryResult { Links = new ReplicationPage { Keys = { new ReplicationKeyRow { Id = "id" } }, InboundStreams = { inlet } } });
 
         ReplicationReport sums = ReplicationViews.Sums(rows);
 
@@ -54,7 +54,7 @@ public sealed class ReplicationViewsSpecs
         rows.Take(new QueryResult
         {
             Cluster = new ClusterRow { RestoredMs = NowMs - 1000 },
-            Links = new LinkPage { Links = { links.Split(' ').Select(name => new LinkRow(Links[name]) { Remote = "dr" }) } },
+            Links = new ReplicationPage { Links = { links.Split(' ').Select(name => new ReplicationStreamRow(Links[name]) { Remote = "dr" }) } },
         });
 
         ReplicationReport sums = ReplicationViews.Sums(rows);
@@ -75,10 +75,10 @@ public sealed class ReplicationViewsSpecs
         rows.Take(new QueryResult());
         rows.Take(new QueryResult
         {
-            Links = new LinkPage
+            Links = new ReplicationPage
             {
-                Keys = { new LinkKeyRow { Id = "1", Name = "paris" } },
-                Inlets = { new InletRow { KeyId = "1", UntilMs = NowMs }, new InletRow { KeyId = "1" } },
+                Keys = { new ReplicationKeyRow { Id = "1", Name = "paris" } },
+                InboundStreams = { new InboundStreamRow { KeyId = "1", UntilMs = NowMs }, new InboundStreamRow { KeyId = "1" } },
             },
         });
 
@@ -92,12 +92,12 @@ public sealed class ReplicationViewsSpecs
         var rows = new ReplicationRows(NowMs, new ReplicationChoice());
         var site = new SiteRow { Role = SiteRole.SitePrimary, Era = 2, Settings = new() { Number = 1 } };
         site.ChangedSinceMs = NowMs - 5000;
-        var links = Enumerable.Range(1, 3).Select(id => new LinkRow { Id = (ulong)id, Remote = "b", Site = true });
-        rows.Take(new QueryResult { Links = new LinkPage { Links = { links } } });
+        var links = Enumerable.Range(1, 3).Select(id => new ReplicationStreamRow { Id = (ulong)id, Remote = "b", Site = true });
+        rows.Take(new QueryResult { Links = new ReplicationPage { Links = { links } } });
         rows.Take(new QueryResult { Counters = new Counters(), Site = new SitePage { Row = site, Progress = new() } });
         rows.Take(new QueryResult
         {
-            Links = new() { Keys = { new LinkKeyRow { Id = "1", Site = true } }, Inlets = { new InletRow { KeyId = "1" } } },
+            Links = new() { Keys = { new ReplicationKeyRow { Id = "1", Site = true } }, InboundStreams = { new InboundStreamRow { KeyId = "1" } } },
         });
 
         ReplicationReport sums = ReplicationViews.Sums(rows);
@@ -111,8 +111,8 @@ public sealed class ReplicationViewsSpecs
     [Fact]
     public void Every_fault_should_have_a_class_of_its_own()
     {
-        string[] classes = [.. Enum.GetValues<LinkFault>().Skip(1).Select(fault
-            => ReplicationFaults.Of(LinkError.Of(fault, ""))!.Class)];
+        string[] classes = [.. Enum.GetValues<ReplicationFaultKind>().Skip(1).Select(fault
+            => ReplicationFaults.Of(ReplicationError.Of(fault, ""))!.Class)];
 
         Assert.Equal(classes, classes.Except(["other"]));
     }

@@ -197,9 +197,9 @@ public sealed class AccessRepairSpecs : ExposureDoor
     // They arrive through a replication stream with their public ACL.
     private async Task ReplicasAsync(string bucket, params string[] keys)
     {
-        var key = new LinkKeyRow { Id = "LINK-AAAAAAAAAAAAAAAAAAAA", Name = "main", Buckets = { "*" }, Deletes = true };
+        var key = new ReplicationKeyRow { Id = "LINK-AAAAAAAAAAAAAAAAAAAA", Name = "main", Buckets = { "*" }, Deletes = true };
         await ExecuteAsync(new Command { PutLinkKey = key });
-        var head = new LinkHead
+        var head = new ReplicationHeader
         {
             KeyId = key.Id,
             Target = bucket,

@@ -1,13 +1,13 @@
 using Predastore.Actors.Metadata;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Exposure;
-using Predastore.Http.Admin.Moves;
+using Predastore.Http.Admin.Migration;
 using Predastore.Http.Admin.Users;
+using Predastore.Http.Migration;
 using Predastore.Http.Minio;
-using Predastore.Http.Moving;
 using Predastore.Http.Tests.Forms;
 using Predastore.Http.Tests.Minio;
-using Predastore.Http.Tests.Moving;
+using Predastore.Http.Tests.Remotes;
 using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Exposure;
@@ -82,7 +82,7 @@ public sealed class PublicAclSpecs : ExposureDoor
         Assert.Equal(200, await AnonymousAsync(await PublishAsync("photos", "upload")));
     }
 
-    /// <summary>The source is scripted, and refuses MinIO's exports. MoveSpecs has a real MinIO.</summary>
+    /// <summary>The source is scripted, and refuses MinIO's exports. MigrationSpecs has a real MinIO.</summary>
     [Theory]
     [InlineData("MinIO", true)]
     [InlineData("Garage", false)]
@@ -97,10 +97,10 @@ public sealed class PublicAclSpecs : ExposureDoor
             _ => ScriptedStore.Error(404, "NoSuchConfiguration"),
         });
         await ExecuteAsync(new Command { PutRemote = new RemoteRow { Name = "old" } });
-        var start = new MoveStart("old") { Buckets = ["photos"], NoUsers = true };
+        var start = new MigrationStart("old") { Buckets = ["photos"], NoUsers = true };
         using (ChangeScope.Begin(_ => new AuditRow()))
         {
-            MoveStarted started = await new MoveBeginning(Door.Gate, start, WireDoor.Main.Account.Id, source.Client)
+            MigrationStarted started = await new MigrationStarter(Door.Gate, start, WireDoor.Main.Account.Id, source.Client)
                 .RunAsync(new AdminCaller("admin", "", ""), default);
             Assert.Equal(["photos"], started.Started);
             Assert.Equal(ignores, started.Imported[0].IgnoresPublicAcls);

@@ -1,11 +1,12 @@
 using System.Net;
 using System.Text;
 using Google.Protobuf;
-using Predastore.Actors.Foreign;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Replication;
-using Predastore.Http.Moving;
+using Predastore.Actors.Replication.S3;
 using Predastore.Http.Protocol;
+using Predastore.Http.Remotes;
+using Predastore.Http.Replication.S3;
 
 namespace Predastore.Http.Tests.Fuzz;
 
@@ -32,7 +33,7 @@ public sealed partial class FuzzSpecs
                     message.Content.Headers.TryAddWithoutValidation(line[0], line[^1]);
             }
 
-            VersionRow row = store.RowOf(new RemoteAnswer(message, []), new ForeignName("b", "k"));
+            VersionRow row = store.RowOf(new RemoteResponse(message, []), new S3TargetObjectName("b", "k"));
             Assert.Equal(row, VersionRow.Parser.ParseFrom(row.ToByteArray()));
             Assert.True(row.ForeignId.Length > 0 && Ascii.IsValid(row.ForeignId + row.Etag));
 
@@ -45,8 +46,8 @@ public sealed partial class FuzzSpecs
         "<Tagging><TagSet><Tag><Key>a</Key><Value>b&amp;c</Value></Tag><Tag><Key>d</Key><Value/></Tag></TagSet></Tagging>",
         (store, text) =>
         {
-            using RemoteAnswer answer = AnswerOf(200, text);
-            List<Pair> tags = ForeignStore.TagsOf(answer) ?? throw store.RefusalOf(answer, "read tags");
+            using RemoteResponse answer = AnswerOf(200, text);
+            List<Pair> tags = S3TargetStore.TagsOf(answer) ?? throw store.RefusalOf(answer, "read tags");
             Assert.InRange(tags.Count, 0, text.Length / "<Tag/>".Length);
         });
 
@@ -56,7 +57,7 @@ public sealed partial class FuzzSpecs
             + "<Part><PartNumber>2</PartNumber><Size>7</Size><ETag>&#34;b&#34;</ETag></Part></ListPartsResult>",
         (store, text) =>
         {
-            using RemoteAnswer answer = AnswerOf(200, text);
+            using RemoteResponse answer = AnswerOf(200, text);
             List<PartRow> parts = [];
             store.AddParts(answer.Document ?? throw store.RefusalOf(answer, "list parts"), parts);
             Assert.Equal(parts.Select(part => part.Number).Distinct().Order(), parts.Select(part => part.Number));
@@ -69,8 +70,8 @@ public sealed partial class FuzzSpecs
             + "<Rule><Destination><Bucket>arn:aws:s3:::far/b</Bucket></Destination></Rule></A>",
         (store, text) =>
         {
-            using RemoteAnswer answer = AnswerOf(200, text);
-            ForeignBucket state = store.StateOf("b", isPredastore: false, [answer, answer, answer, answer]);
+            using RemoteResponse answer = AnswerOf(200, text);
+            S3TargetBucket state = store.StateOf("b", isPredastore: false, [answer, answer, answer, answer]);
             Assert.True(!state.HasVersions || text.Contains("Status", StringComparison.Ordinal));
             Assert.True(!state.HasLocks || text.Contains("ObjectLockEnabled", StringComparison.Ordinal));
         });
@@ -81,26 +82,26 @@ public sealed partial class FuzzSpecs
         (store, text) =>
         {
             int[] statuses = [200, 301, 400, 401, 403, 404, 500, 501, 507];
-            using RemoteAnswer answer = AnswerOf(statuses[text.Length % statuses.Length], text);
-            LinkError error = store.RefusalOf(answer, "write an object").Error;
-            Assert.Equal(error, LinkError.Parser.ParseFrom(error.ToByteArray()));
-            Assert.True(error.Fault != LinkFault.None && !error.Text.Any(char.IsControl));
+            using RemoteResponse answer = AnswerOf(statuses[text.Length % statuses.Length], text);
+            ReplicationError error = store.RefusalOf(answer, "write an object").Error;
+            Assert.Equal(error, ReplicationError.Parser.ParseFrom(error.ToByteArray()));
+            Assert.True(error.Fault != ReplicationFaultKind.None && !error.Text.Any(char.IsControl));
         });
 
-    private static RemoteAnswer AnswerOf(int status, string body)
+    private static RemoteResponse AnswerOf(int status, string body)
         => new(new HttpResponseMessage((HttpStatusCode)status), Encoding.UTF8.GetBytes(body));
 
-    private void FuzzForeign(string valid, Action<ForeignStore, string> target)
+    private void FuzzForeign(string valid, Action<S3TargetStore, string> target)
     {
         var row = new RemoteRow { Name = "far", Address = "http://127.0.0.1:1", Region = "here", KeyId = "key" };
-        using var store = new ForeignStore(row, "s", new RemoteLine(row, "s", TimeProvider.System, _ => true), _ => true);
+        using var store = new S3TargetStore(row, "s", new RemoteConnection(row, "s", TimeProvider.System, _ => true), _ => true);
         Fuzz(Inputs(valid, ForeignGrammar), input => input.Length, input =>
         {
             try
             {
                 target(store, input);
             }
-            catch (Exception error) when (error is LinkException or ForeignRefusalException)
+            catch (Exception error) when (error is ReplicationException or S3TargetRefusalException)
             {
                 throw S3Error.InvalidArgument.Because(error.Message);
             }

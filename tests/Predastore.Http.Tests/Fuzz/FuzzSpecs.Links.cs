@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using CsCheck;
-using Predastore.Http.Links;
-using Predastore.Http.Tests.Links;
+using Predastore.Http.Replication;
+using Predastore.Http.Tests.Replication;
 
 namespace Predastore.Http.Tests.Fuzz;
 
@@ -10,7 +10,7 @@ public sealed partial class FuzzSpecs
 {
     [Fact]
     public void Link_frame_should_give_a_request_that_fits_its_body_or_be_refused() => Fuzz(
-        Gen.Select(LinkFrameSpecs.Sound, Gen.Select(Gen.Int[0, 1 << 20], Gen.Byte).Array[0, 4], (sound, changes) =>
+        Gen.Select(ReplicationFrameSpecs.Sound, Gen.Select(Gen.Int[0, 1 << 20], Gen.Byte).Array[0, 4], (sound, changes) =>
         {
             byte[] sent = [.. sound.Sent];
             foreach ((int at, byte value) in changes)
@@ -21,7 +21,7 @@ public sealed partial class FuzzSpecs
         input =>
         {
             using var from = new MemoryStream(input);
-            ulong announced = LinkFrameSpecs.Read(from, n => SHA256.HashData(input.AsSpan(LinkFrame.LengthBytes, n))).BodyBytes;
+            ulong announced = ReplicationFrameSpecs.Read(from, n => SHA256.HashData(input.AsSpan(ReplicationFrame.LengthBytes, n))).BodyBytes;
             Assert.Equal((ulong)(from.Length - from.Position), announced);
         });
 }

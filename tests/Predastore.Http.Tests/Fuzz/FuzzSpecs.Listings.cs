@@ -1,8 +1,7 @@
 using System.Text;
 using Predastore.Actors.Metadata;
-using Predastore.Http.Moving;
 using Predastore.Http.Protocol;
-using Predastore.Http.Tests.Moving;
+using Predastore.Http.Tests.Remotes;
 
 namespace Predastore.Http.Tests.Fuzz;
 

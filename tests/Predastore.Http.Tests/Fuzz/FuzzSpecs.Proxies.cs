@@ -1,5 +1,5 @@
-using Predastore.Http.Moving;
 using Predastore.Http.Protocol;
+using Predastore.Http.Remotes;
 
 namespace Predastore.Http.Tests.Fuzz;
 

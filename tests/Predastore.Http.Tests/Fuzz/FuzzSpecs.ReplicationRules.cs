@@ -1,7 +1,7 @@
 using System.Text;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Settings;
-using Predastore.Http.Tests.Replicating;
+using Predastore.Http.Tests.Replication;
 
 namespace Predastore.Http.Tests.Fuzz;
 

@@ -3,7 +3,7 @@ using System.Text;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Protocol;
 using Predastore.Http.Routing;
-using Predastore.Http.Tests.Replicating;
+using Predastore.Http.Tests.Replication;
 using Predastore.Http.Tests.Wire;
 using static Predastore.Http.Protocol.S3Operation;
 

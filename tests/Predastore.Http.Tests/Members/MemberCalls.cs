@@ -1,6 +1,6 @@
 using System.Text;
 using System.Xml.Linq;
-using Predastore.Http.Tests.Replicating;
+using Predastore.Http.Tests.Replication;
 using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Members;

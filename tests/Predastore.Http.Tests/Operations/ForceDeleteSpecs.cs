@@ -5,7 +5,7 @@ using Predastore.Actors.Metadata;
 using Predastore.Http.Auth;
 using Predastore.Http.Logs;
 using Predastore.Http.Tests.Door;
-using Predastore.Http.Tests.Moving;
+using Predastore.Http.Tests.Migration;
 using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Operations;
@@ -127,7 +127,7 @@ public sealed class ForceDeleteSpecs : DoorSpecs
     [InlineData(false)]
     public async Task Forced_delete_during_a_migration_should_wait_for_the_cutover_and_keep_the_versions_away(bool isNull)
     {
-        await using MovingDoor moving = await MovingDoor.StartAsync();
+        await using MigratingGateway moving = await MigratingGateway.StartAsync();
         foreach (string key in All.Split(' '))
             moving.PutOld(key, isNull, "old");
         S3Call force = Force("d") with { Door = moving.Door.Plain, Path = $"/{moving.Bucket}/d" };

@@ -1,10 +1,10 @@
 using Predastore.Actors.Metadata;
 using Predastore.Http.Auth;
 using Predastore.Http.Identity;
-using Predastore.Http.Links;
 using Predastore.Http.Protocol;
+using Predastore.Http.Replication;
 using Predastore.Http.Routing;
-using Predastore.Http.Tests.Links;
+using Predastore.Http.Tests.Replication;
 using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Security;
@@ -54,7 +54,7 @@ public sealed class LinkDoorSpecs(DoorFixture fixture) : IClassFixture<DoorFixtu
             Identities = new Identities(new FixedAccounts([root]), options.Store, options.Masters, options.Time),
         });
         Assert.Equal(200, (await (door.Call("GET", "/") with { Key = root }).SendAsync()).Status);
-        Assert.Equal(403, (await (door.Call("POST", LinkDoor.Path, new byte[4]) with { Key = root }).SendAsync()).Status);
+        Assert.Equal(403, (await (door.Call("POST", ReplicationEndpoint.Path, new byte[4]) with { Key = root }).SendAsync()).Status);
     }
 
     [Fact]

@@ -4,7 +4,7 @@ using Predastore.Actors.Hosting;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Sites;
 using Predastore.Http.Tests.Door;
-using Predastore.Http.Tests.Foreign;
+using Predastore.Http.Tests.Replication.S3;
 using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Sites;

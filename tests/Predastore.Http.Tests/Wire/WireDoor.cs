@@ -45,7 +45,7 @@ public sealed partial class WireDoor : IAsyncDisposable
 
     public Gate Gate => _endpoint.Gate;
 
-    public Predastore.Http.Sites.SiteEnds? Site => _endpoint.Site;
+    public Predastore.Http.Sites.SiteService? Site => _endpoint.Site;
 
     /// <summary>Where the gate's meter is made.</summary>
     public NodeMeters Meters => _options.Meters;

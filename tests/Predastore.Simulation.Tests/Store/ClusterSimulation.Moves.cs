@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Lifecycle;
 using Predastore.Actors.Metadata;
-using Predastore.Actors.Moving;
+using Predastore.Actors.Migration;
 using Predastore.Simulation.Tests.Raft;
 using Predastore.Testing.Linearizability;
 
@@ -20,7 +20,7 @@ internal sealed partial class ClusterSimulation
     private static readonly string[] MovedBuckets = [Plain, Locked];
 
     private readonly OldBuckets _old = new();
-    private readonly Dictionary<SimProcess, Mover> _movers = [];
+    private readonly Dictionary<SimProcess, MigrationService> _movers = [];
     private SimRandom _moveRandom = null!;
     private long _oldAwayUntil;
     private bool _isCut;
@@ -72,7 +72,7 @@ internal sealed partial class ClusterSimulation
         {
             int job = i % 2;
             _ = GuardAsync(RepeatAsync(
-                Settings.MoveJobMs, () => !AllMoves(move => move.Move.Phase == MovePhase.MoveDone),
+                Settings.MoveJobMs, () => !AllMoves(move => move.Move.Phase == MigrationPhase.Done),
                 gate => MoverOf(gate).Jobs[job].Round(new JobRound(CancellationToken.None))));
         }
     }
@@ -190,35 +190,35 @@ internal sealed partial class ClusterSimulation
         return body;
     }
 
-    private Mover MoverOf(SimProcess gate)
+    private MigrationService MoverOf(SimProcess gate)
     {
-        if (_movers.TryGetValue(gate, out Mover? mover))
+        if (_movers.TryGetValue(gate, out MigrationService? mover))
             return mover;
-        var old = new ModelOldStore(_old, async () =>
+        var old = new ModelMigrationSource(_old, async () =>
         {
             bool isSlow = !_healed && _moveRandom.Chance(_isCut ? 40 : Settings.OldSlowPerMille);
             await Task.Delay(TimeSpan.FromMilliseconds(1 + _moveRandom.Next(isSlow ? 8000 : 30)), gate.Time);
             if (!_healed && _moveRandom.Chance(3))
                 _oldAwayUntil = Clock.Now + _moveRandom.Next(4000);
             if (!_healed && Clock.Now < _oldAwayUntil)
-                throw new OldStoreException(OldStoreFault.Unusable, "The old store is away.");
+                throw new RemoteStoreException(RemoteStoreFault.Unusable, "The old store is away.");
         });
-        return _movers[gate] = new Mover(gate.Store, _ => old, gate.Time);
+        return _movers[gate] = new MigrationService(gate.Store, _ => old, gate.Time);
     }
 
-    private List<MoveRow> MovesOf() => [.. Newest()!.Machine.Peek(new Query { ListMoves = new ListMoves() }).Moves.Moves];
+    private List<MigrationRow> MovesOf() => [.. Newest()!.Machine.Peek(new Query { ListMoves = new ListMoves() }).Moves.Moves];
 
     // A replica that has just started may not have applied their beginning.
-    private bool AllMoves(Func<MoveRow, bool> holds) => MovesOf().Count(holds) == MovedBuckets.Length;
+    private bool AllMoves(Func<MigrationRow, bool> holds) => MovesOf().Count(holds) == MovedBuckets.Length;
 
     // The old store is gone, and the buckets have all that it had, but what clients have deleted here.
     private void CheckMoved()
     {
-        bool HasEnded() => AllMoves(move => move.Move.Phase == MovePhase.MoveDone);
+        bool HasEnded() => AllMoves(move => move.Move.Phase == MigrationPhase.Done);
         for (long end = Clock.Now + MoveEndMsMax; !HasEnded() && Clock.Now < end;)
             RunUntil(Clock.Now + 1000);
         InvariantException.Check(HasEnded(), $"the move does not end: {string.Join(' ', MovesOf())}");
-        MoveNote[] notes = [.. MovedBuckets.SelectMany(bucket
+        MigrationNote[] notes = [.. MovedBuckets.SelectMany(bucket
             => Newest()!.Machine.Peek(new Query { ListMoveNotes = new ListMoveNotes { Bucket = bucket } }).Moves.Notes)];
         InvariantException.Check(
             _wroteLate ? notes is [{ Key: LateKey, Kind: NoteKind.NoteLateWrite }] : notes.Length == 0,

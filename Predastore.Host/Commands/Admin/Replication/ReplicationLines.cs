@@ -1,7 +1,7 @@
 using Predastore.Host.Client;
 using Predastore.Http.Admin.Replication;
 using Predastore.Http.Protocol;
-using static Predastore.Http.Admin.Replication.ReplicationWords;
+using static Predastore.Http.Admin.Replication.ReplicationText;
 
 namespace Predastore.Host.Commands.Admin.Replication;
 

@@ -4,7 +4,7 @@ using Predastore.Host.Client;
 using Predastore.Host.Config;
 using Predastore.Host.Terminal;
 using Predastore.Http.Admin.Replication;
-using static Predastore.Http.Admin.Replication.ReplicationWords;
+using static Predastore.Http.Admin.Replication.ReplicationText;
 
 namespace Predastore.Host.Commands.Admin.Replication;
 

@@ -1,5 +1,6 @@
 using System.CommandLine;
-using Predastore.Host.Commands.Admin.Moves;
+using Predastore.Host.Commands.Admin.Migration;
+using Predastore.Host.Commands.Admin.Remotes;
 using Predastore.Host.Config;
 using Predastore.Host.Terminal;
 using Predastore.Http.Admin;
@@ -13,12 +14,12 @@ internal static class SiteCommands
 {
     public static Command Create(CommandContext context) => new("site", "Keep a standby site, and change over to it.")
     {
-        SiteTalk.Command(context, SiteActions.Status, [], async (talk, _) => talk.Print(await talk.StatusAsync())),
+        SiteCommandRun.Command(context, SiteActions.Status, [], async (talk, _) => talk.Print(await talk.StatusAsync())),
         Join(context),
         Switch(context),
         Asking(context, SiteActions.Promote, SiteLines.BeforePromotion),
         Rejoin(context),
-        SiteTalk.Command(context, SiteActions.Report, [], (talk, _) => talk.ReportAsync()),
+        SiteCommandRun.Command(context, SiteActions.Report, [], (talk, _) => talk.ReportAsync()),
         Asking(context, SiteActions.Leave, SiteLines.BeforeLeaving),
     };
 
@@ -30,14 +31,14 @@ internal static class SiteCommands
             "--address", "URL",
             "Where the standby reaches this cluster. The default is [s3] public_url, or the node that answers.");
         Option<string> ca = Flag("--ca", "FILE", "The CA of the certificate there, in PEM. The default is that of this cluster.");
-        Option<bool> plain = MoveFlags.Switch("--plain-http", "Allow an address with http://.");
-        Option<bool> differences = MoveFlags.Switch(
+        Option<bool> plain = MigrationFlags.Switch("--plain-http", "Allow an address with http://.");
+        Option<bool> differences = MigrationFlags.Switch(
             "--allow-differences",
             "Join although region, domains, root keys or Vault differ between the cluster files. "
             + "If the sites are joined already, accept their present differences.");
         var proxy = new ProxyFlags("The proxy through which the standby reaches this cluster.");
         Option[] options = [remote, address, ca, plain, .. proxy.Options, differences];
-        return SiteTalk.Command(context, SiteActions.Join, options, async (talk, flags) =>
+        return SiteCommandRun.Command(context, SiteActions.Join, options, async (talk, flags) =>
         {
             var join = new SiteJoin(
                 flags.GetValue(remote), flags.GetValue(address), Content(flags, ca), flags.GetValue(plain),
@@ -48,7 +49,7 @@ internal static class SiteCommands
 
     private static Command Switch(CommandContext context)
     {
-        Option<bool> force = MoveFlags.Switch(
+        Option<bool> force = MigrationFlags.Switch(
             "--force",
             "Switch although multipart uploads are open, the standby lacks targets of events or remotes, "
             + "it was restored and may hold deleted objects, or the sites differ in root keys or settings.");
@@ -58,8 +59,8 @@ internal static class SiteCommands
             HelpName = "SECONDS",
             DefaultValueFactory = _ => new SiteSwitchRequest().DrainSeconds,
         };
-        Option<bool> cancel = MoveFlags.Switch("--cancel", "Give up the switch that is under way.");
-        return SiteTalk.Command(context, SiteActions.Switch, [force, seconds, cancel], async (talk, flags) =>
+        Option<bool> cancel = MigrationFlags.Switch("--cancel", "Give up the switch that is under way.");
+        return SiteCommandRun.Command(context, SiteActions.Switch, [force, seconds, cancel], async (talk, flags) =>
         {
             var asked = new SiteSwitchRequest(flags.GetValue(force), flags.GetValue(seconds), flags.GetValue(cancel));
             SiteStatus status = await talk.WaitAsync(
@@ -74,14 +75,14 @@ internal static class SiteCommands
 
     private static Command Rejoin(CommandContext context)
     {
-        Option<bool> giveUp = MoveFlags.Switch("--give-up", "Lose the versions that cannot be brought. The report names them.");
+        Option<bool> giveUp = MigrationFlags.Switch("--give-up", "Lose the versions that cannot be brought. The report names them.");
         Option<uint> timeout = new("--timeout")
         {
             Description = "How long to wait. The rejoin goes on after that.",
             HelpName = "SECONDS",
             DefaultValueFactory = _ => 600,
         };
-        return SiteTalk.Command(context, SiteActions.Rejoin, [giveUp, timeout], async (talk, flags) =>
+        return SiteCommandRun.Command(context, SiteActions.Rejoin, [giveUp, timeout], async (talk, flags) =>
         {
             SiteStatus status = await talk.AskAsync(SiteActions.Rejoin, new SiteRejoin(flags.GetValue(giveUp)));
             status = await talk.WaitAsync(status, now => now.Rejoin == "running", flags.GetValue(timeout));
@@ -96,8 +97,8 @@ internal static class SiteCommands
     private static Command Asking(
         CommandContext context, AdminContract<NoArguments, SiteStatus> action, Func<SiteStatus, string?> risk)
     {
-        Option<bool> yes = MoveFlags.Switch("--yes", "Do not ask.");
-        return SiteTalk.Command(context, action, [yes], async (talk, flags) =>
+        Option<bool> yes = MigrationFlags.Switch("--yes", "Do not ask.");
+        return SiteCommandRun.Command(context, action, [yes], async (talk, flags) =>
         {
             if (risk(await talk.StatusAsync()) is { } text)
                 await talk.ConfirmAsync(text, flags.GetValue(yes));

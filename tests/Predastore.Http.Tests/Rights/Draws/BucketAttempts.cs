@@ -1,7 +1,7 @@
 using Predastore.Http.Protocol;
 using Predastore.Http.Requests.Rights;
 using Predastore.Http.Routing;
-using Predastore.Http.Tests.Replicating;
+using Predastore.Http.Tests.Replication;
 using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Rights.Draws;

@@ -63,7 +63,7 @@ internal sealed class Drawing
         try
         {
             var drawing = new Drawing(door, seed);
-            await Replicating.Documents.AllowAsync(door.Door);
+            await Tests.Replication.Documents.AllowAsync(door.Door);
             IamReply provider = await door.DoneAsync(
                 "CreateOpenIDConnectProvider", ("Url", login.Issuer), ("ClientIDList.member.1", "build"));
             var casting = new Casting(door, drawing._draw, login, provider["OpenIDConnectProviderArn"]);

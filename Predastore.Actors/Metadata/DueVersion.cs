@@ -1,8 +1,0 @@
-namespace Predastore.Actors.Metadata;
-
-/// <content>Whether the link sends the version.</content>
-public sealed partial class DueVersion
-{
-    /// <summary>False only in a comparison, for a version that no rule covers.</summary>
-    public bool IsCovered => Uncovered == SkipReason.SkipNone;
-}

@@ -1,0 +1,87 @@
+using System.CommandLine;
+using System.Globalization;
+using Predastore.Host.Commands.Admin.Migration;
+using Predastore.Host.Config;
+using Predastore.Host.Terminal;
+using Predastore.Http.Admin.Remotes;
+using Spectre.Console;
+using static Predastore.Host.Commands.Admin.EventTargetCommand;
+
+namespace Predastore.Host.Commands.Admin.Remotes;
+
+/// <summary><c>s3d admin remote accept</c> and <c>revoke</c>, which run at the target of a replication.</summary>
+internal static class AcceptCommands
+{
+    private static readonly string[] TimeForms = ["yyyy-MM-dd", "yyyy-MM-dd'T'HH:mmK", "yyyy-MM-dd'T'HH:mm:ss.FFFK"];
+
+    public static Command Accept(CommandContext context)
+    {
+        Option<string> name = Name();
+        Option<string[]> buckets = new("--bucket")
+        {
+            Description = "The buckets here that it may write to; * stands for any text. They replace those before.",
+            HelpName = "PATTERN",
+            AllowMultipleArgumentsPerToken = true,
+            Arity = ArgumentArity.OneOrMore,
+        };
+        Option<bool> deletes = MigrationFlags.Switch(
+            "--deletes", "It may also delete versions for ever. A bucket without versioning needs this.");
+        Option<bool> site = MigrationFlags.Switch(
+            "--site", "It is the other site, and replicates all buckets, deletions and settings.");
+        Option<string> ahead = Flag(
+            "--ahead-until", "TIME", "Take versions that a wrong clock has stamped up to this time, like 2030-01-31T12:00Z.");
+        return new AdminVerb<Acceptance, Accepted>(RemoteActions.Accept)
+        {
+            Options = [name, buckets, deletes, site, ahead],
+            Read = flags => new Acceptance(flags.GetValue(name))
+            {
+                Buckets = flags.GetValue(buckets),
+                Deletes = flags.GetValue(deletes),
+                Site = flags.GetValue(site),
+                AheadUntil = flags.GetValue(ahead) is { } text ? TimeOf(text) : null,
+            },
+            Show = Show,
+        }.Create(context);
+    }
+
+    public static Command Revoke(CommandContext context)
+    {
+        Option<string> name = Name();
+        return new AdminVerb<RemoteName, RemoteList>(RemoteActions.Revoke)
+        {
+            Options = [name],
+            Read = flags => new RemoteName(flags.GetValue(name)),
+            Show = RemoteLines.Show,
+        }.Create(context);
+    }
+
+    private static Option<string> Name() => Flag("--name", "NAME", "What you call the cluster that sends.", required: true);
+
+    private static DateTimeOffset TimeOf(string text)
+        => DateTimeOffset.TryParseExact(
+            text, TimeForms, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time)
+            ? time
+            : throw new StartupException(
+                $"--ahead-until must be a time like 2030-01-31T12:00Z, and not '{text}'", ExitCode.Usage);
+
+    private static void Show(IAnsiConsole console, Accepted answer)
+    {
+        AcceptedKey key = answer.Key;
+        RemoteLines.ShowKeys(console, [key]);
+        if (answer.Secret is null)
+        {
+            console.WriteLine("The key and its secret stay the same.");
+            return;
+        }
+
+        // Written past the console, which would break a long line that is meant to be copied.
+        TextWriter lines = console.Profile.Out.Writer;
+        lines.WriteLine($"Secret: {answer.Secret}");
+        lines.WriteLine("It is shown only now. Put it into a file at the other cluster, and run there:");
+        lines.WriteLine(
+            $"  s3d admin remote set --name NAME --address https://HOST:PORT --key-id {key.KeyId} --secret-file FILE"
+            + string.Concat(key.Buckets.Select(pattern => $" --allow 'ACCOUNT:{pattern}'"))
+            + (key is { Deletes: true, Site: false } ? " --deletes" : ""));
+        lines.WriteLine("The address is that of this cluster's S3 API. Add --ca FILE if its certificate has a CA of its own.");
+    }
+}

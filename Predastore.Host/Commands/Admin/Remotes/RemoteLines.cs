@@ -1,0 +1,78 @@
+using System.Globalization;
+using Predastore.Host.Client;
+using Predastore.Host.Terminal;
+using Predastore.Http.Admin.Remotes;
+using Spectre.Console;
+
+namespace Predastore.Host.Commands.Admin.Remotes;
+
+/// <summary>Shows the remotes, and the keys that were issued for replication.</summary>
+internal static class RemoteLines
+{
+    public static void Show(IAnsiConsole console, RemoteList list)
+    {
+        Table table = Tables.New("Remote", "Address", "Region", "Key", "CA");
+        foreach (KnownRemote remote in list.Remotes)
+        {
+            string ca = remote.OwnCa
+                ? "its own"
+                : remote.Address.StartsWith("https", StringComparison.Ordinal) ? "of the system" : "";
+            Tables.Row(table, remote.Name, remote.Address, remote.Region, remote.KeyId, ca);
+        }
+
+        if (list.Remotes.Count > 0)
+            console.Write(table);
+        else
+            console.WriteLine("The cluster has no remotes now.");
+        foreach (KnownRemote remote in list.Remotes)
+        {
+            if (string.Join(", ", OptionsOf(remote)) is { Length: > 0 } options)
+                console.WriteLine($"Requests to {remote.Name} use {options}.");
+        }
+
+        foreach (KnownRemote remote in list.Remotes.Where(one => one.Allow.Count > 0 || one.Deletes || one.BytesPerSecond > 0))
+        {
+            string who = string.Join(", ", remote.Allow.Select(one => $"{one.Account}:{one.Pattern}").DefaultIfEmpty("nobody"));
+            string limit = remote.BytesPerSecond > 0 ? $", at up to {StatusTable.Bytes(remote.BytesPerSecond)} a second" : "";
+            console.WriteLine(
+                $"Replication to {remote.Name} is allowed for {who}, {(remote.Deletes ? "with" : "without")} deletions{limit}.");
+        }
+
+        if (list.Accepted.Count > 0)
+            ShowKeys(console, list.Accepted);
+    }
+
+    public static void ShowKeys(IAnsiConsole console, IReadOnlyList<AcceptedKey> keys)
+    {
+        Table accepted = Tables.New("Accepted from", "Key", "Buckets", "Deletions");
+        Table arriving = Tables.New("Bucket", "Replicated from", "Complete until", "Last heard");
+        foreach (AcceptedKey key in keys)
+        {
+            string buckets = key.Site ? "the whole site" : string.Join(' ', key.Buckets);
+            Tables.Row(accepted, key.Name, key.KeyId, buckets, key.Deletes ? "yes" : "no");
+            foreach (ArrivingBucket one in key.Arriving)
+                Tables.Row(arriving, one.Bucket, $"{key.Name}/{one.Source}", Time(one.CompleteUntil), Time(one.Heard));
+        }
+
+        console.Write(accepted);
+        if (arriving.Rows.Count > 0)
+            console.Write(arriving);
+        foreach (AcceptedKey key in keys.Where(key => key.AheadUntil is not null))
+            console.WriteLine($"Versions from {key.Name} are taken with stamps up to {Time(key.AheadUntil)}.");
+    }
+
+    private static IEnumerable<string> OptionsOf(KnownRemote remote)
+    {
+        if (remote.HasSessionToken)
+            yield return "a session token";
+        if (remote.VirtualHost)
+            yield return "virtual-host addressing";
+        if (remote.RequesterPays)
+            yield return "requester pays";
+        if (remote.Proxy is { } proxy)
+            yield return $"the proxy {proxy}{(remote.HasProxyCredentials ? " with credentials" : "")}";
+    }
+
+    private static string Time(DateTimeOffset? time)
+        => time?.UtcDateTime.ToString("u", CultureInfo.InvariantCulture) ?? "not known";
+}

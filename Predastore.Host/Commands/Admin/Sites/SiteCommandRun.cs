@@ -1,0 +1,98 @@
+using System.CommandLine;
+using System.Text.Json;
+using Predastore.Host.Client;
+using Predastore.Host.Config;
+using Predastore.Host.Setup;
+using Predastore.Host.Terminal;
+using Predastore.Http.Admin;
+using Predastore.Http.Admin.Sites;
+
+namespace Predastore.Host.Commands.Admin.Sites;
+
+/// <summary>One run of a verb of <c>s3d admin site</c>. Most send several requests: they ask first, or wait afterwards.</summary>
+internal sealed class SiteCommandRun(CommandContext context, StatusTarget whom, bool isJson, CancellationToken cancel)
+{
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250), Telling = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan AnswerMax = TimeSpan.FromMinutes(3);
+
+    private readonly AdminClient _client = new(context.Time);
+
+    public static Command Command(
+        CommandContext context, AdminContract action, Option[] options, Func<SiteCommandRun, ParseResult, Task> run)
+    {
+        Option<bool> json = new("--json") { Description = "Print the answer as JSON." };
+        var command = new Command(action.Name.Split('/')[^1], action.Description);
+        foreach (Option option in options)
+            command.Options.Add(option);
+
+        var target = new TargetOptions();
+        target.AddTo(command);
+        command.Options.Add(json);
+        command.SetAction((flags, cancel) => CommandLine.GuardAsync(context, async () =>
+        {
+            await run(new SiteCommandRun(context, target.Read(flags, context), flags.GetValue(json), cancel), flags);
+            return ExitCode.Ok;
+        }));
+        return command;
+    }
+
+    public Task<TAnswer> AskAsync<T, TAnswer>(AdminContract<T, TAnswer> action, T request)
+        => _client.RunAsync(whom, action, request, action.Changes ? AnswerMax : AdminClient.ActionTimeout, cancel);
+
+    public Task<SiteStatus> StatusAsync() => AskAsync(SiteActions.Status, new NoArguments());
+
+    /// <summary>The status once it is no longer under way, or when the time is over.</summary>
+    public async Task<SiteStatus> WaitAsync(SiteStatus status, Func<SiteStatus, bool> isUnderWay, uint seconds)
+    {
+        long began = context.Time.GetTimestamp(), told = began;
+        while (isUnderWay(status) && context.Time.GetElapsedTime(began).TotalSeconds < seconds)
+        {
+            if (context.Time.GetElapsedTime(told) >= Telling)
+            {
+                context.Error.WriteLine($"It is still under way. {status.Problem}".TrimEnd());
+                told = context.Time.GetTimestamp();
+            }
+
+            await Task.Delay(Pause, context.Time, cancel);
+            try
+            {
+                status = await StatusAsync();
+            }
+            catch (StartupException away) when (away.ExitCode == ExitCode.Unreachable)
+            {
+                // Each step survives a change of the leader, so the wait does too.
+            }
+        }
+
+        return status;
+    }
+
+    public Task ConfirmAsync(string risk, bool isGiven)
+        => new Questions(context.In, isJson ? context.Error : context.Out).ConfirmAsync(risk, isGiven, cancel);
+
+    public void Print(SiteStatus status)
+    {
+        if (isJson)
+            context.Out.WriteLine(JsonSerializer.Serialize(status, SiteJson.Default.SiteStatus));
+        else
+            SiteLines.Status(context.Out, status);
+    }
+
+    public async Task ReportAsync()
+    {
+        List<RejoinNote> notes = [];
+        RejoinReport? page = null;
+        do
+        {
+            page = await AskAsync(SiteActions.Report, new RejoinReportRequest(page?.Next));
+            if (isJson)
+                notes.AddRange(page.Notes);
+            else
+                SiteLines.Notes(context.Out, page.Notes);
+        }
+        while (page.Next is not null);
+
+        context.Out.WriteLine(
+            isJson ? JsonSerializer.Serialize(page with { Notes = notes }, SiteJson.Default.RejoinReport) : SiteLines.Sum(page));
+    }
+}

@@ -1,0 +1,108 @@
+using System.Globalization;
+using System.Security.Cryptography;
+using System.Text;
+using Predastore.Actors.Metadata;
+using Predastore.Http.Auth;
+
+namespace Predastore.Http.Remotes;
+
+/// <summary>Makes signed requests to another store. Thread-safe.</summary>
+public sealed class RemoteSigner
+{
+    private const int BucketCharsMax = 63;
+
+    private static readonly UriCreationOptions Unchanged = new() { DangerousDisablePathAndQueryCanonicalization = true };
+
+    private readonly RemoteRow _row;
+    private readonly RemoteSecrets _secrets;
+    private readonly TimeProvider _time;
+    private readonly string _host;
+    private volatile Tuple<string, byte[]> _keyOfDay = new("", []);
+
+    /// <summary>For a permanent key.</summary>
+    public RemoteSigner(RemoteRow row, string secret, TimeProvider time)
+        : this(row, new RemoteSecrets(secret), time)
+    {
+    }
+
+    internal RemoteSigner(RemoteRow row, RemoteSecrets secrets, TimeProvider time)
+        => (_row, _secrets, _time, _host) = (row, secrets, time, HostOf(new Uri(row.Address)));
+
+    /// <param name="method">The method.</param>
+    /// <param name="path">Encoded already. It is sent as it is.</param>
+    /// <param name="query">Sorted and encoded.</param>
+    /// <param name="more">Further headers to sign, with names in lower case.</param>
+    /// <param name="payload">The value of <c>x-amz-content-sha256</c>.</param>
+    /// <param name="content">The body. It gets the headers that describe a body.</param>
+    public HttpRequestMessage Sign(
+        HttpMethod method, string path, string query, IEnumerable<(string Name, string Value)> more, string payload,
+        HttpContent? content = null) => Sign(method, _host, path, query, more, payload, content);
+
+    /// <summary>Puts the bucket into the host name if the remote asks for that.</summary>
+    internal HttpRequestMessage Sign(HttpMethod method, RemoteCall call, string payload, HttpContent? content = null)
+    {
+        (string host, string path) = _row.VirtualHost && call.Bucket is { } bucket && FitsHostName(bucket)
+            ? ($"{bucket}.{_host}", call.Path[(1 + bucket.Length)..])
+            : (_host, call.Path);
+        return Sign(method, host, path.Length > 0 ? path : "/", call.QueryText, call.Headers, payload, content);
+    }
+
+    private static string Trimmed(string value)
+        => string.Join(' ', value.Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries));
+
+    private static string HostOf(Uri url)
+        => (url.HostNameType == UriHostNameType.IPv6 ? url.Host : url.IdnHost) + (url.IsDefaultPort ? "" : $":{url.Port}");
+
+    // Other buckets stay in the path, as with the SDKs of AWS. A wildcard certificate covers no name with a further dot.
+    private bool FitsHostName(string bucket) => bucket.Length <= BucketCharsMax
+        && (_row.IsPlain || !bucket.Contains('.'))
+        && bucket.Split('.').All(label => label is [not '-', ..] and [.., not '-']
+            && label.All(letter => letter is (>= 'a' and <= 'z') or (>= '0' and <= '9') or '-'));
+
+    private IEnumerable<(string Name, string Value)> OwnHeaders()
+    {
+        if (_secrets.SessionToken.Length > 0)
+            yield return ("x-amz-security-token", _secrets.SessionToken);
+        if (_row.RequesterPays)
+            yield return ("x-amz-request-payer", "requester");
+    }
+
+    private HttpRequestMessage Sign(
+        HttpMethod method, string host, string path, string query, IEnumerable<(string Name, string Value)> more, string payload,
+        HttpContent? content)
+    {
+        string now = _time.GetUtcNow().UtcDateTime.ToString(SigV4.TimeFormat, CultureInfo.InvariantCulture), day = now[..8];
+        string scope = $"{day}/{_row.Region}/{SigV4.Service}/{SigV4.Terminator}";
+        (string Name, string Value)[] headers =
+        [
+            .. more.Concat(OwnHeaders()).Concat([("host", host), ("x-amz-content-sha256", payload), ("x-amz-date", now)])
+                .OrderBy(header => header.Item1, StringComparer.Ordinal),
+        ];
+        string names = string.Join(';', headers.Select(header => header.Name));
+        string lines = string.Concat(headers.Select(header => $"{header.Name}:{Trimmed(header.Value)}\n"));
+
+        // Each character of a header is one byte on the wire.
+        string hash = Convert.ToHexStringLower(
+            SHA256.HashData(Encoding.Latin1.GetBytes($"{method.Method}\n{path}\n{query}\n{lines}\n{names}\n{payload}")));
+        Tuple<string, byte[]> key = _keyOfDay;
+        if (key.Item1 != day)
+            _keyOfDay = key = new(day, SigV4.SigningKey(_secrets.Key, day, _row.Region, SigV4.Service));
+        string signature = SigV4.Sign(key.Item2, SigV4.StringToSign(now, scope, hash));
+
+        var url = new Uri($"{(_row.IsPlain ? "http" : "https")}://{host}{path}{(query.Length > 0 ? "?" : "")}{query}", Unchanged);
+        var request = new HttpRequestMessage(method, url) { Content = content };
+        foreach ((string name, string value) in headers)
+        {
+            if (!request.Headers.TryAddWithoutValidation(name, value))
+                content?.Headers.TryAddWithoutValidation(name, value);
+        }
+
+        // With HTTPS only the CONNECT has them. In the tunnel they would reach the store.
+        if (_row.IsPlain && _secrets.ProxyCredentials.Length > 0)
+            request.Headers.TryAddWithoutValidation("Proxy-Authorization", ProxyRoute.AuthorizationOf(_secrets.ProxyCredentials));
+        request.Headers.TryAddWithoutValidation("User-Agent", "predastore");
+        request.Headers.TryAddWithoutValidation(
+            "Authorization", $"{SigV4.Algorithm} Credential={_row.KeyId}/{scope}, SignedHeaders={names}, Signature={signature}");
+        return request;
+    }
+}

@@ -1,0 +1,47 @@
+using System.Text;
+using Microsoft.AspNetCore.Http;
+using Predastore.Actors.Metadata;
+using Predastore.Http.Auth;
+using Predastore.Http.Protocol;
+using Predastore.Http.Requests;
+
+namespace Predastore.Http.Replication;
+
+/// <summary>Finds the link key that has signed a request. It reads the key each time, so a revoked key ends at once.</summary>
+internal sealed class ReplicationCallers(Gate gate)
+{
+    private static readonly Account Nobody = new("", "", "");
+
+    // It knows no key of the cluster file, so none of those can pass, whatever its id looks like.
+    private readonly Authenticator _authenticator = new(new FixedAccounts([]), gate.Region, gate.Time);
+
+    /// <returns>The key, and the hash of the request that it has signed.</returns>
+    /// <exception cref="S3Exception">AccessDenied for whoever may not ask, whatever the reason.</exception>
+    public async Task<(ReplicationKeyRow Key, byte[] Sha256)> FindAsync(
+        HttpContext http, RawTarget target, Func<CancellationToken, Task> requireReady)
+    {
+        if (!HttpMethods.IsPost(http.Request.Method)
+            || Authenticator.KeyNamed(target, http.Request.Headers) is not { } id || !ReplicationKeyRow.IsId(id))
+            throw new S3Exception(S3Error.AccessDenied);
+        await requireReady(http.RequestAborted);
+        var query = new Query { ListLinkKeys = new ListLinkKeys { Id = id } };
+        ReplicationKeyRow? row = gate.Store.FeatureLevel < Feature.Links
+            ? null
+            : (await gate.Store.QueryAsync(query, http.RequestAborted)).Links?.Keys.FirstOrDefault(key => key.Id == id);
+        AccessKey? known = row is null
+            ? null
+            : new(id, Encoding.UTF8.GetString(gate.Masters.UnwrapSecret(row.Secret.Span)), Nobody);
+        try
+        {
+            AuthResult auth = _authenticator.Authenticate(http.Request.Method, target, http.Request.Headers, caller: known);
+            if (row is not null && auth is { Mode: AuthMode.Header, Payload: PayloadMode.Signed, PayloadSha256: { } sha256 })
+                return (row, sha256);
+        }
+        catch (S3Exception error) when (error.Error.Code != S3Error.RequestTimeTooSkewed.Code)
+        {
+            // One answer for an unknown key and a wrong signature: nothing is learned by trying.
+        }
+
+        throw new S3Exception(S3Error.AccessDenied);
+    }
+}

@@ -1,0 +1,38 @@
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Objects;
+using Predastore.Actors.Replication;
+using Predastore.Actors.Replication.S3;
+using Predastore.Http.Replication.S3;
+using Predastore.Http.Requests;
+
+namespace Predastore.Http.Replication;
+
+/// <summary>A node's two ends of replication, joined to its keyring and to HTTP.</summary>
+public sealed class ReplicationService
+{
+    private readonly Gate _gate;
+    private readonly IReplicationStore _store;
+    private readonly Func<IReplicationTarget, IReplicationTarget> _ofSite;
+    private readonly ReplicationKeyring _keys;
+    private readonly ReplicationPeers _peers;
+
+    internal ReplicationService(Gate gate, IReplicationStore store, Func<IReplicationTarget, IReplicationTarget>? ofSite = null)
+    {
+        (_gate, _store, _ofSite) = (gate, store, ofSite ?? (target => target));
+        _keys = new ReplicationKeyring(gate.Keyring, gate.Masters);
+        _peers = new ReplicationPeers(gate.Masters, gate.Time);
+        Receiver = new ReplicationReceiver(store, _keys, gate.Time);
+        Sender = new ReplicationSender(store, Open, gate.Time);
+    }
+
+    public ReplicationReceiver Receiver { get; }
+
+    public ReplicationSender Sender { get; }
+
+    private IReplicationTarget Open(RemoteRow remote) => remote.Merges
+        ? _ofSite(new HistoryCheckedTarget(_store, remote, _peers.Of(remote), _keys, _gate.Time))
+        : new S3Target(_store, S3TargetStore.Open(remote, _gate.Masters, _gate.Time), _keys, _gate.Time)
+        {
+            HasDefaultEncryption = bucket => _gate.Rules.Of(bucket).Encryption is { HasDefault: true },
+        };
+}

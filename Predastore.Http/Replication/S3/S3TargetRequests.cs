@@ -1,0 +1,85 @@
+using System.Globalization;
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Replication.S3;
+using Predastore.Http.Protocol;
+using Predastore.Http.Remotes;
+using Predastore.Http.Requests.Encryption;
+using Predastore.Http.Settings;
+
+namespace Predastore.Http.Replication.S3;
+
+/// <summary>
+/// The headers and documents with which a version goes to another store. ACLs name accounts, so they stay here.
+/// </summary>
+internal static class S3TargetRequests
+{
+    public static RemoteCall CallOf(S3TargetObjectName name) => RemoteCall.Of(name.Bucket, name.Key).With("versionId", name.Id);
+
+    /// <summary>Adds what describes an object.</summary>
+    public static RemoteCall WithRow(this RemoteCall call, VersionRow row)
+    {
+        Attributes attributes = row.Attributes ?? new Attributes();
+        (string Name, string? Value)[] headers =
+        [
+            ("content-type", attributes.ContentType),
+            ("cache-control", attributes.CacheControl),
+            ("content-disposition", attributes.ContentDisposition),
+            ("content-encoding", attributes.ContentEncoding),
+            ("content-language", attributes.ContentLanguage),
+            ("expires", attributes.Expires),
+            ("x-amz-storage-class", attributes.StorageClass),
+            ("x-amz-website-redirect-location", attributes.WebsiteRedirect),
+            ("x-amz-tagging", string.Join('&', row.Tags.Select(tag => $"{Encode(tag.Name)}={Encode(tag.Value)}"))),
+            ("x-amz-object-lock-mode", row.Retention is null ? null : LockModes.Name(row.Retention.Mode)),
+            ("x-amz-object-lock-retain-until-date", row.Retention is null ? null : HttpDate.FormatIsoExact(
+                row.Retention.UntilMs)),
+            ("x-amz-object-lock-legal-hold", row.LegalHold ? "ON" : null),
+            (KmsHeaders.Method, row.InnerSeal is not null ? KmsHeaders.Kms : attributes.SseS3 ? KmsHeaders.Aes256 : null),
+            (KeyName.Header, row.InnerSeal?.KeyId),
+            (KmsHeaders.ContextHeader, row.InnerSeal?.Context.ToBase64()),
+        ];
+        return call with
+        {
+            Headers =
+            [
+                .. call.Headers,
+                .. headers.Where(header => header.Value is { Length: > 0 }).Select(header => (header.Name, header.Value!)),
+                .. attributes.UserMetadata.Select(pair => ("x-amz-meta-" + pair.Name, pair.Value)),
+            ],
+        };
+
+        static string Encode(string text) => PercentCoding.Encode(text, keepSlash: false);
+    }
+
+    /// <summary>Adds what the store checks a body against.</summary>
+    public static RemoteCall WithDigests(this RemoteCall call, PartRow body)
+        => call.WithHeader("content-md5", Convert.ToBase64String(Convert.FromHexString(body.Etag))).WithChecksum(body.Checksum);
+
+    public static RemoteCall WithChecksum(this RemoteCall call, Checksum? checksum)
+        => checksum is null ? call : call.WithHeader(ChecksumNames.Header(checksum.Algorithm), checksum.Value.ToBase64());
+
+    public static RemoteCall WithBypass(this RemoteCall call, bool bypasses)
+        => bypasses ? call.WithHeader("x-amz-bypass-governance-retention", "true") : call;
+
+    public static RemoteCall WithPart(this RemoteCall call, string upload, uint number)
+        => call.With("uploadId", upload).With("partNumber", number.ToString(CultureInfo.InvariantCulture));
+
+    public static void WriteParts(S3XmlWriter xml, IReadOnlyList<PartRow> parts)
+    {
+        foreach (PartRow part in parts)
+        {
+            xml.Open("Part").Element("PartNumber", part.Number).Element("ETag", ETags.Quote(part.Etag));
+            if (part.Checksum is { } checksum)
+                xml.Element(ChecksumNames.Element(checksum.Algorithm), checksum.Value.ToBase64());
+            xml.Close();
+        }
+    }
+
+    public static void WriteTags(S3XmlWriter xml, IReadOnlyList<Pair> tags)
+    {
+        xml.Open("TagSet");
+        foreach (Pair tag in tags)
+            xml.Open("Tag").Element("Key", tag.Name).Element("Value", tag.Value).Close();
+        xml.Close();
+    }
+}

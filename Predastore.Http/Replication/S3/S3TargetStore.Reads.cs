@@ -1,0 +1,114 @@
+using System.Globalization;
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Migration;
+using Predastore.Actors.Replication.S3;
+using Predastore.Http.Protocol;
+using Predastore.Http.Remotes;
+using Predastore.Shards;
+
+namespace Predastore.Http.Replication.S3;
+
+// Reads versions and uploads.
+public sealed partial class S3TargetStore
+{
+    private const int PartsMax = 10_000, PartsBytesMax = 1 << 20;
+
+    /// <inheritdoc/>
+    public async Task<VersionRow?> HeadAsync(S3TargetObjectName name, CancellationToken cancel)
+    {
+        RemoteResponse answer = await AskAsync(S3TargetRequests.CallOf(name) with { IsHead = true }, cancel);
+        if (answer.Status is 404 or 405 && answer["x-amz-delete-marker"] == "true")
+            return new VersionRow { Key = name.Key, DeleteMarker = true, ForeignId = name.Id ?? IdOf(answer) };
+
+        // A store that has taken the place of another may refuse the form of the old ids.
+        if (answer.Status == 404 || RemoteStore.IsBadName(answer) || (answer.Status == 400 && name.Id is not null))
+            return null;
+
+        // A store refuses the head of an object with SSE-C, so somebody else has written this one.
+        if (answer.Status == 400)
+            return new VersionRow { Key = name.Key, ForeignId = IdOf(answer) };
+        return answer.IsOk ? RowOf(answer, name) : throw await FaultAsync(answer, name, "read an object", cancel);
+    }
+
+    /// <inheritdoc/>
+    public async Task<Stream> ReadAsync(string bucket, VersionRow head, CancellationToken cancel)
+    {
+        var version = new SourceVersion(
+            bucket, new ListedVersion { Key = head.Key, Id = head.ForeignId, Size = head.Size, Etag = head.Etag }, false);
+        return new GuardedBody(await GuardAsync(_reader.ReadAsync(version, 0, (long)head.Size, cancel)));
+    }
+
+    /// <inheritdoc/>
+    public async Task<IReadOnlyList<Pair>> TagsAsync(S3TargetObjectName name, CancellationToken cancel)
+    {
+        RemoteResponse answer = await AskAsync(S3TargetRequests.CallOf(name).With("tagging"), cancel);
+        return TagsOf(answer) ?? throw await FaultAsync(answer, name, "read the tags of an object", cancel);
+    }
+
+    /// <inheritdoc/>
+    public async Task<IReadOnlyList<PartRow>?> PartsAsync(S3TargetObjectName name, string upload, CancellationToken cancel)
+    {
+        List<PartRow> parts = [];
+        RemoteCall call = S3TargetRequests.CallOf(name).With("uploadId", upload) with { BytesMax = PartsBytesMax };
+        for (uint after = 0; ; after = parts[^1].Number)
+        {
+            RemoteResponse answer = await AskAsync(call.With("part-number-marker", after == 0 ? null : $"{after}"), cancel);
+            if (answer.Code is "NoSuchUpload" or "NoSuchKey" || answer.IsUnsupported)
+                return null;
+            if (answer is not { IsOk: true, Document: { Name: "ListPartsResult" } page })
+                throw await FaultAsync(answer, name, "list the parts of an upload", cancel);
+
+            AddParts(page, parts);
+            if (page.TextOf("IsTruncated") != "true" || (parts.LastOrDefault()?.Number ?? 0) == after)
+                return parts;
+        }
+    }
+
+    /// <summary>Null if the answer does not tell them.</summary>
+    internal static List<Pair>? TagsOf(RemoteResponse answer)
+        => answer is { IsOk: true, Document.Name: "Tagging" } or { Code: "NoSuchTagSet" }
+            ? [.. (answer.Document?["TagSet"]?.All("Tag") ?? [])
+                .Select(tag => new Pair { Name = tag.TextOf("Key") ?? "", Value = tag.TextOf("Value") ?? "" })]
+            : null;
+
+    /// <summary>Leaves out a part that cannot be read, so it is sent again.</summary>
+    internal void AddParts(XmlNode page, List<PartRow> parts)
+    {
+        foreach (XmlNode part in page.All("Part"))
+        {
+            if (NumberOf(part.TextOf("PartNumber")) is { } number and <= PartsMax
+                && number > (parts.LastOrDefault()?.Number ?? 0)
+                && NumberOf(part.TextOf("Size")) is { } size && EtagOf(part.TextOf("ETag")) is { Length: > 0 } etag)
+                parts.Add(new PartRow { Number = (uint)number, Size = size, Etag = etag });
+        }
+    }
+
+    /// <summary>What the head of an object says.</summary>
+    internal VersionRow RowOf(RemoteResponse answer, S3TargetObjectName name)
+    {
+        VersionRow row = RemoteHeaders.Read(answer, NumberOf(answer["Content-Length"]) ?? 0).Headers;
+        (row.Key, row.ForeignId, row.Etag) = (name.Key, name.Id ?? IdOf(answer), EtagOf(answer["ETag"]));
+        row.Attributes.SseS3 = IsEncrypted(answer);
+        row.LegalHold = string.Equals(answer["x-amz-object-lock-legal-hold"], "ON", StringComparison.OrdinalIgnoreCase);
+        if (LockModes.Parse(answer["x-amz-object-lock-mode"]?.ToUpperInvariant()) is { } mode
+            && HttpDate.TryParse(answer["x-amz-object-lock-retain-until-date"], out long untilMs))
+            row.Retention = new Retention { Mode = mode, UntilMs = untilMs };
+        return row;
+    }
+
+    private static ulong? NumberOf(string? text)
+        => ulong.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out ulong number) ? number : null;
+
+    private sealed class GuardedBody(Stream body) : ForwardStream
+    {
+        public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
+            => await GuardAsync(body.ReadAsync(buffer, cancellationToken).AsTask());
+
+        protected override void Dispose(bool disposing)
+        {
+            if (disposing)
+                body.Dispose();
+            base.Dispose(disposing);
+        }
+    }
+}

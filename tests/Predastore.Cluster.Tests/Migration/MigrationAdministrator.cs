@@ -1,0 +1,62 @@
+using System.Text.Json;
+using Predastore.Cluster.Tests.Harness;
+using Predastore.Http.Admin.Migration;
+
+namespace Predastore.Cluster.Tests.Migration;
+
+/// <summary>Types the commands of a move from the remote "old".</summary>
+internal sealed class MigrationAdministrator(S3Cluster cluster)
+{
+    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(TestVariables.Number("MOVE_MINUTES", 5));
+    private readonly Administrator _admin = new(cluster);
+
+    public Task EnterAsync(OtherStore store, string? url = null)
+        => EnterAsync(url ?? store.Url, store.KeyId, store.Secret, "--region", store.Region);
+
+    public async Task EnterAsync(string url, string key, string secret, params string[] more)
+    {
+        await File.WriteAllTextAsync(cluster.Files["old.secret"], secret);
+        await _admin.AdminAsync(
+        [
+            "remote", "set", "--name", "old", "--address", url, "--key-id", key, "--secret-file", cluster.Files["old.secret"],
+            "--plain-http", .. more,
+        ]);
+    }
+
+    public Task<string> RunAsync(string words) => _admin.AdminAsync(["move", .. words.Split(' '), "--remote", "old"]);
+
+    public Task<CommandResult> TryAsync(string words)
+        => _admin.TryAsync(["admin", "move", .. words.Split(' '), "--remote", "old", .. _admin.Target]);
+
+    /// <summary>Waits until the status of the buckets is as wanted, also while nodes are away.</summary>
+    public async Task<IReadOnlyList<MigratedBucket>> WaitAsync(string what, Func<IReadOnlyList<MigratedBucket>, bool> wanted)
+    {
+        CommandResult? last = null;
+        IReadOnlyList<MigratedBucket> buckets = [];
+        try
+        {
+            await S3Cluster.WaitUntilAsync(HoldsAsync, Limit, what);
+            return buckets;
+        }
+        catch (TimeoutException error)
+        {
+            throw new TimeoutException($"{error.Message}\n{last}\n{await TryAsync("report")}", error);
+        }
+
+        // Each look costs a TLS handshake, so fewer of them leave the CPU to the move.
+        async Task<bool> HoldsAsync()
+        {
+            await Task.Delay(last is null ? 0 : 200);
+            return (last = await TryAsync("status --json")).ExitCode == 0
+                && wanted(buckets = JsonSerializer.Deserialize(last.Output, MigrationJson.Default.MigrationStatus)!.Buckets);
+        }
+    }
+
+    /// <returns>The report.</returns>
+    public async Task<MigrationReport> FinishAsync(string flags = "")
+    {
+        await RunAsync($"finish{flags}");
+        await WaitAsync("the end of the move", buckets => buckets.All(bucket => bucket.Phase == "done"));
+        return JsonSerializer.Deserialize(await RunAsync("report --json"), MigrationJson.Default.MigrationReport)!;
+    }
+}

@@ -1,0 +1,120 @@
+using Predastore.Shards;
+using Predastore.Simulation.Tests.Store;
+
+namespace Predastore.Simulation.Tests.Replication;
+
+/// <summary>What may go wrong between two clusters.</summary>
+internal enum LinkTrouble
+{
+    /// <summary>Requests and answers are lost, and bodies break off.</summary>
+    Loss,
+
+    /// <summary>Requests arrive twice.</summary>
+    Doubles,
+
+    /// <summary>Requests arrive long after their sender has given up.</summary>
+    Late,
+
+    /// <summary>Nothing arrives in one direction, or in both.</summary>
+    Cuts,
+
+    /// <summary>The line is cut for 30 days.</summary>
+    Month,
+
+    /// <summary>Clocks jump by seconds or by hours.</summary>
+    Clocks,
+
+    /// <summary>Another node leads, and the old one goes on for a while.</summary>
+    Leaders,
+
+    /// <summary>Nodes die in the middle of their work.</summary>
+    Crashes,
+
+    /// <summary>The store of a cluster refuses, or applies a command after it has said that it does not know.</summary>
+    Store,
+
+    /// <summary>A cluster goes back to a backup.</summary>
+    Restores,
+
+    /// <summary>Link keys and other rights are revoked for a while.</summary>
+    Keys,
+
+    /// <summary>Buckets are deleted and made again.</summary>
+    Buckets,
+
+    /// <summary>Links are paused, compared, changed and removed.</summary>
+    Admin,
+
+    /// <summary>Lifecycle deletes at both ends.</summary>
+    Lifecycle,
+
+    /// <summary>Clients of the target write, lock and delete too.</summary>
+    TargetClients,
+
+    /// <summary>A cluster goes back to a snapshot of its machines, and does not know it.</summary>
+    Rollbacks,
+
+    /// <summary>A snapshot of a cluster runs beside it for a while, and has clients of its own.</summary>
+    Clones,
+}
+
+/// <summary>What a seed of two clusters draws. Even seeds are sites, and odd ones have links between buckets.</summary>
+internal sealed record LinkSettings(
+    ulong Seed, bool Sites, IReadOnlyList<LinkTrouble> Troubles, int TroubledMs, int ClientMs, int Keys)
+{
+    public PlantedBug Bug { get; init; }
+
+    /// <summary>The bug whose kind of bucket the run has.</summary>
+    public PlantedBug Lean { get; init; }
+
+    /// <summary>
+    /// The store cuts pages and walks at this length. The product's own limits would need thousands of versions.
+    /// </summary>
+    public uint PageRows => Seed % 3 == 0 ? 3 : uint.MaxValue;
+
+    public static LinkSettings Draw(ulong seed)
+    {
+        var random = new SimRandom(~seed);
+        int share = random.Pick([250, 500, 800]);
+        LinkTrouble[] troubles = [.. Enum.GetValues<LinkTrouble>().Where(_ => random.Chance(share))];
+        return new LinkSettings(seed, seed % 2 == 0, troubles, 40_000, random.Pick([60, 150, 300]), random.Pick([2, 4, 8]));
+    }
+
+    /// <summary>A seed with the troubles that a bug needs, and with the bug if it is planted.</summary>
+    public static LinkSettings Draw(ulong seed, PlantedBug bug, bool planted)
+    {
+        LinkSettings drawn = Draw(seed);
+        LinkTrouble[] needed = bug switch
+        {
+            PlantedBug.NoFloor or PlantedBug.NoGrave => [LinkTrouble.Late, LinkTrouble.Doubles],
+            PlantedBug.ClockNotRaised => [LinkTrouble.Clocks, LinkTrouble.TargetClients],
+            PlantedBug.NewTargetNotWalked => [LinkTrouble.Restores],
+            PlantedBug.LinkIgnoresLock or PlantedBug.RetentionByLastWrite or PlantedBug.OwnProtectionForgotten
+                => [LinkTrouble.TargetClients],
+            PlantedBug.LinkedMarkerExpiredEarly => [LinkTrouble.Lifecycle, LinkTrouble.Loss, LinkTrouble.Keys],
+            PlantedBug.PendingVersionExpired => [LinkTrouble.Lifecycle],
+            PlantedBug.ReplacedNullForgotten => [LinkTrouble.Cuts],
+            PlantedBug.RollbackNotDetected => [LinkTrouble.Rollbacks, LinkTrouble.Buckets],
+            > PlantedBug.SwitchNotDrained => [LinkTrouble.Admin, LinkTrouble.Cuts],
+            _ => [],
+        };
+        return bug == PlantedBug.None ? drawn : drawn with
+        {
+            Sites = bug >= PlantedBug.SwitchNotDrained,
+            Troubles = needed,
+            ClientMs = bug == PlantedBug.ReplacedNullForgotten ? 300 : 100,
+            Lean = bug,
+            Bug = planted ? bug : PlantedBug.None,
+        };
+    }
+
+    public bool Has(LinkTrouble trouble) => Troubles.Contains(trouble);
+
+    /// <summary>Runs with one trouble less, or half the time.</summary>
+    public IEnumerable<LinkSettings> Smaller() => Troubles.Select(one => this with { Troubles = [.. Troubles.Except([one])] })
+        .Append(this with { TroubledMs = TroubledMs / 2 }).Where(smaller => smaller.TroubledMs >= 1_000);
+
+    public override string ToString()
+        => $"seed {Seed} of {(Sites ? "sites" : "links")}, {TroubledMs} ms of {string.Join(',', Troubles)}"
+        + (Bug == PlantedBug.None ? "" : $", with {Bug}");
+}

@@ -1,0 +1,45 @@
+using System.Collections.Immutable;
+using Predastore.Actors.Metadata;
+
+namespace Predastore.Simulation.Tests.Replication;
+
+/// <summary>
+/// What a link was asked to send, and since when. It reads the rules anew, so that it shares no bug with the product.
+/// </summary>
+internal sealed record LinkTerms(ReplicationStreamRow Link, BucketLink Wanted, bool RemoteDeletes, ulong Index, long SinceMs)
+{
+    /// <summary>The rules that the bucket had before. A version that they covered stays covered while it fits.</summary>
+    public LinkTerms? Earlier { get; init; }
+
+    public bool Fits(VersionRow row) => !row.Expired && RuleOf(row) is { } rule && (rule.Markers || !row.DeleteMarker);
+
+    /// <summary>True if the link must bring this state of a slot.</summary>
+    public bool Owes(ImmutableArray<SlotState> states, int at)
+    {
+        SlotState state = states[at];
+        if (state.Row.BucketId != Link.BucketId || !Fits(state.Row))
+            return false;
+        ReplicationFilter rule = RuleOf(state.Row)!;
+        if (!state.IsLive)
+            return state.Cause == Cause.Client && state.Index > Index && rule.Deletes && RemoteDeletes && Owes(states, at - 1);
+
+        // A version counts if it was written or tagged after the rule began.
+        for (int i = at; !rule.Existing && i >= 0 && states[i].Index > Index; i--)
+        {
+            if (i == 0 || !states[i - 1].Row.Position.Equals(state.Row.Position)
+                || !states[i - 1].Row.Tags.Equals(states[i].Row.Tags))
+                return true;
+        }
+
+        for (LinkTerms? terms = Earlier; terms is not null && !rule.Existing; terms = terms.Earlier)
+        {
+            if ((terms with { Earlier = null }).Owes(states, at))
+                return true;
+        }
+
+        return rule.Existing;
+    }
+
+    private ReplicationFilter? RuleOf(VersionRow row) => Wanted.Rules.FirstOrDefault(
+        rule => row.Key.StartsWith(rule.Prefix, StringComparison.Ordinal) && rule.Tags.All(row.Tags.Contains));
+}

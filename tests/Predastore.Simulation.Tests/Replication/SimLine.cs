@@ -1,0 +1,108 @@
+using Google.Protobuf;
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Replication;
+using Predastore.Simulation.Tests.Raft;
+
+namespace Predastore.Simulation.Tests.Replication;
+
+/// <summary>One direction of the network between two clusters.</summary>
+internal sealed class SimLine(LinkWorld world)
+{
+    private int _cuts;
+
+    /// <summary>Requests that are still under way.</summary>
+    public int Late { get; private set; }
+
+    public void Cut(long ms)
+    {
+        _cuts++;
+        world.Clock.After(ms, () => _cuts--);
+    }
+
+    /// <returns>False if it does not arrive in time.</returns>
+    public bool Carry(Action arrive, bool isRequest)
+    {
+        if ((_cuts > 0 && !world.Calm) || world.Strikes(LinkTrouble.Loss, 60))
+            return false;
+        bool isInTime = false;
+        for (int copies = isRequest && world.Strikes(LinkTrouble.Doubles, 150) ? 2 : 1; copies > 0; copies--)
+        {
+            bool isLate = isRequest && world.Strikes(LinkTrouble.Late, copies == 2 ? 700 : 80);
+            (Late, isInTime) = (Late + (isLate ? 1 : 0), isInTime || !isLate);
+            world.Clock.After(isLate ? world.Random.Next(world.Random.Pick([3_000, 40_000])) : 5 + world.Random.Next(100), () =>
+            {
+                Late -= isLate ? 1 : 0;
+                arrive();
+            });
+        }
+
+        return isInTime;
+    }
+}
+
+/// <summary>The way from a node to the other cluster with one link key. It stands for HTTP and the gate there.</summary>
+internal sealed class SimPeer(TwoClusters pair, SimNode from, string keyId) : IReplicationPeer
+{
+    private const int BreakMs = 2_000, PatienceMs = 20_000;
+
+    private readonly LinkWorld _world = pair.World;
+    private readonly SimCluster _to = pair.Other(from.Cluster);
+
+    public async Task<ReplicationResponse> CallAsync(ReplicationRequest request, Stream? body, CancellationToken cancel)
+    {
+        using var sent = new MemoryStream();
+        if (body is not null)
+            await body.CopyToAsync(sent, cancel);
+
+        // A slow upload holds the floor of its link down, while other versions pass it.
+        if (body is not null && _world.Strikes(LinkTrouble.Late, 200))
+            await from.DelayAsync(_world.Random.Next(10_000)).WaitAsync(cancel);
+        (byte[] head, byte[] bytes) = (request.ToByteArray(), sent.ToArray());
+        if ((ulong)bytes.Length != request.BodyBytes)
+            _world.Fail(new InvariantException($"a request names {request.BodyBytes} bytes, and has {bytes.Length}"));
+        _world.Digest.Add(head);
+        _world.Trace(() => $"{from.Cluster.Name} sends {Brief.Of(request)}");
+        var answer = new TaskCompletionSource<ReplicationResponse>();
+        int rollbacks = _to.Rollbacks + from.Cluster.Rollbacks;
+        bool arrives = pair.LineFrom(from.Cluster).Carry(
+            () =>
+            {
+                if (rollbacks == _to.Rollbacks + from.Cluster.Rollbacks)
+                    _world.Watch(ServeAsync(head, bytes, answer));
+            },
+            isRequest: true);
+        GiveUp(answer, arrives ? PatienceMs : _world.Random.Next(BreakMs));
+        return await answer.Task.WaitAsync(cancel);
+    }
+
+    private void GiveUp(TaskCompletionSource<ReplicationResponse> answer, int afterMs) => from.After(afterMs, () =>
+    {
+        if (!answer.Task.IsCompleted)
+            answer.SetException(new ReplicationException(ReplicationFaultKind.Unreachable, "No answer came."));
+    });
+
+    private async Task ServeAsync(byte[] head, byte[] bytes, TaskCompletionSource<ReplicationResponse> answer)
+    {
+        SimNode gate = _to.AnyNode;
+        bool breaksOff = bytes.Length > 0 && _world.Strikes(LinkTrouble.Loss, 50);
+        using var body = new MemoryStream(bytes, 0, breaksOff ? _world.Random.Next(bytes.Length) : bytes.Length);
+        Action reply;
+        try
+        {
+            var query = new Query { ListLinkKeys = new ListLinkKeys { Id = keyId } };
+            ReplicationKeyRow key = (await gate.Store.QueryAsync(query, CancellationToken.None)).Links?.Keys.FirstOrDefault()
+                ?? throw new ReplicationException(ReplicationFaultKind.Denied, "The target does not know the key.");
+            ReplicationResponse given = (await pair.AnswerAsync(gate, key, ReplicationRequest.Parser.ParseFrom(head), body)).Clone();
+            _world.Trace(() => $"{_to.Name} answers {Brief.Of(given)}");
+            reply = () => answer.TrySetResult(given);
+        }
+        catch (Exception error) when (error is ReplicationException or StoreException)
+        {
+            reply = ()
+                => answer.TrySetException(error as ReplicationException ?? new ReplicationException(ReplicationFaultKind.Unreachable, error.Message));
+        }
+
+        if (!pair.LineFrom(_to).Carry(() => from.After(0, reply), isRequest: false))
+            GiveUp(answer, _world.Random.Next(BreakMs));
+    }
+}

@@ -1,0 +1,191 @@
+using System.Collections.Immutable;
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Metadata.Storage;
+using Predastore.Actors.Sites;
+using static Predastore.Simulation.Tests.Raft.InvariantException;
+
+namespace Predastore.Simulation.Tests.Replication;
+
+/// <summary>Judges two sites after each command, and at the end.</summary>
+internal sealed class SiteJudge(SimCluster east, SimCluster west)
+{
+    public static readonly string[] AccessKeys = ["first", "second", "third"];
+
+    private readonly Dictionary<ulong, SimCluster> _primaries = [];
+
+    // The settings that each site has had in its present role, and the latest time that a clock had shown when they were made.
+    private readonly Dictionary<SimCluster, List<(string Print, long AckedMs)>> _settings = new() { [east] = [], [west] = [] };
+    private readonly HashSet<Slot> _undone = [], _lostNotes = [];
+    private readonly HashSet<SlotState> _deletedBeforeRestore = new(ReferenceEqualityComparer.Instance);
+    private bool _wasPromoted;
+
+    private bool WasRestored => east.Restores + west.Restores > 0;
+
+    public static SiteView ViewOf(SimCluster site)
+        => SiteView.Of(site.Answer(new Query { GetSite = new GetSite { Progress = true } }), long.MaxValue);
+
+    public void Restored(SimCluster other)
+    {
+        // The backup may still owe a version that had arrived, and that the other site has deleted and forgotten since.
+        _deletedBeforeRestore.UnionWith(
+            other.Ledger.Slots.Keys.Select(slot => other.Ledger.Last(slot)!).Where(state => !state.IsLive));
+        _lostNotes.UnionWith(_undone);
+        _settings[east].Clear();
+        _settings[west].Clear();
+    }
+
+    public void Observe(Applied applied)
+    {
+        (SimCluster site, SimCluster other) = (applied.Cluster, applied.Cluster == east ? west : east);
+        if (site.Rows.Site() is not { } row || other.Rows.Site() is not { } otherRow)
+            return;
+        ChangeSite? step = applied.Result.Code == ResultCode.ResultOk ? applied.Command.ChangeSite : null;
+        _wasPromoted |= step is { Promote: true };
+        foreach (SiteNote note in step?.Notes?.Items.Where(one => one.Kind == SiteNoteKind.SiteNoteUndone) ?? [])
+            _undone.Add(new Slot(note.Bucket, note.Key, note.Slot is null ? VersionId.Null : VersionId.Format(note.Slot)));
+        Check(!row.Leads || (_primaries.TryAdd(row.Era, site) || _primaries[row.Era] == site),
+            $"Era {row.Era} has had two primaries");
+        Check(!row.TakesWrites || !otherRow.TakesWrites || _wasPromoted || WasRestored,
+            "Both sites take writes, and none was promoted");
+        if (!row.Leads)
+            _settings[site].Clear();
+        else if (SettingsOf(site) is var print && (_settings[site].Count == 0 || _settings[site][^1].Print != print))
+            _settings[site].Add((print, site.LatestMs));
+        foreach (SlotChange change in applied.Changes)
+            CheckChange(applied, row, other, change);
+        if (step?.TakeOver is not null && otherRow.Role == SiteRole.SiteHandingOver)
+            CheckEqual(other, site, "After a switch");
+        if (row.Leads != otherRow.Leads && row.Era == otherRow.Era)
+            CheckPromise(row.Leads ? site : other, row.Leads ? other : site);
+    }
+
+    public void CheckEnd()
+    {
+        (SimCluster primary, SimCluster standby) = east.Rows.Site()!.Leads ? (east, west) : (west, east);
+        CheckEqual(primary, standby, "After the repair");
+        if (WasRestored)
+            return;
+
+        // Each write is at the primary, if need be in lost and found, unless a client has deleted or replaced it.
+        List<SlotChange> all = [.. east.Ledger.Ever.Concat(west.Ledger.Ever).Where(change => change.After.Cause != Cause.Link)];
+        HashSet<string?> known =
+        [
+            .. primary.Ledger.Slots.Keys.Select(slot => Held(primary, slot)?.Core),
+            .. all.Where(change => change.Before?.Core != change.After.Core).Select(change => change.Before?.Core),
+        ];
+        SlotChange? lost = all.Find(
+            change => change.After is { IsLive: true, Row.DeleteMarker: false } && !known.Contains(change.After.Core));
+        Check(lost is null, $"{lost?.Slot} was acknowledged as {lost?.After}, and no site has it");
+    }
+
+    // What a site holds in a bucket that it has dropped does not count.
+    private static SlotState? Held(SimCluster site, Slot slot)
+        => site.Ledger.Last(slot) is { IsLive: true } state && state.Row.BucketId == site.Rows.Bucket(slot.Bucket)?.Id
+            ? state : null;
+
+    // After a rejoin the standby has tags or locks of its own, until the merged version comes back.
+    private static bool HasOwnChanges(SimCluster standby, Slot slot)
+        => standby.Ledger.Slots.GetValueOrDefault(slot, []).Any(state => state.Cause != Cause.Link);
+
+    private static string SettingsOf(SimCluster site)
+    {
+        var identities = new IdentityTables(site.Rows.View);
+        return string.Join(' ', site.Answer(new Query { ListBuckets = new ListBuckets() }).Buckets
+            .Select(row => $"{row.Name}:{row.Uid.Index:x}:{row.Versioning}:{row.ObjectLock}:{row.Tags.FirstOrDefault()?.Value}")
+            .Concat(AccessKeys.Where(id => identities.Find(IdentityType.IdentityKey, id) is not null)));
+    }
+
+    private void CheckChange(Applied applied, SiteRow row, SimCluster other, SlotChange change)
+    {
+        (SimCluster site, (Slot slot, SlotState? before, SlotState after)) = (applied.Cluster, change);
+        if (applied.Cause == Cause.Link && before is { IsLive: true, Row.DeleteMarker: false } && !after.IsLive)
+            CheckNotLastCopy(site, slot, before);
+        Check(applied.Cause == Cause.Link || row.TakesWrites, $"{site.Name} is {row.Role}, and a client has changed {slot}");
+        if (applied.Cause != Cause.Link || (before is not null && before.Row.BucketId != after.Row.BucketId))
+            return;
+        if (row.Leads && after.IsLive)
+        {
+            Check(row.Rejoin == RejoinPhase.RejoinOpen, $"The primary {site.Name} has taken {slot} outside a rejoin");
+            Check(
+                before is not { IsLive: false, Cause: not Cause.Link } || before.Index < row.LeadsFrom
+                    || !before.Row.Position.Equals(after.Row.Position) || _deletedBeforeRestore.Contains(before),
+                $"{slot} was deleted at the primary {site.Name}, and is back");
+        }
+
+        // A former primary removes what it has given to lost and found.
+        if (before is not { IsLive: true } || before.Core == after.Core || applied.Command.ChangeSite?.Settle is not null)
+            return;
+        Check(
+            before.Row.Retention is not { Mode: LockMode.LockCompliance } strict || strict.UntilMs <= applied.Command.TimeMs,
+            $"{site.Name} has removed {slot}, which was {before}");
+        Check(
+            applied.Command.ChangeSite is not null || slot.Id == VersionId.Null
+                || other.Ledger.Ever.Exists(one => one.Slot == slot && !one.After.IsLive),
+            $"{site.Name} has removed {slot}, which nobody has deleted");
+    }
+
+    // An operator's rollback may destroy a write, and a client may delete or replace it. The system itself must not.
+    private void CheckNotLastCopy(SimCluster site, Slot slot, SlotState removed)
+    {
+        SimCluster[] both = [east, west];
+        Check(
+            both.SelectMany(one => one.Ledger.Ever).Any(IsDeletion)
+                || both.Any(one => one.Ledger.Slots.Keys.Any(place => Held(one, place)?.Core == removed.Core)),
+            $"{site.Name} has destroyed the last copy of {slot}, which was {removed}");
+
+        // Without versioning, any later write or deletion of the key replaces the version.
+        bool IsDeletion(SlotChange change) => change.After.Cause != Cause.Link && change.After.Core != removed.Core
+            && (change.Before?.Core == removed.Core
+                || (change.Slot == slot && Stamp.IsBelow(removed.Row.Position, change.After.Row.Position)));
+    }
+
+    // A restore may leave versions at the standby that the primary has deleted or lost. A comparison reports them.
+    // That includes a deletion which a rejoin has undone, if the restore has lost the note of it.
+    private bool IsForked(Slot slot)
+        => east.Ledger.Forked.Contains(slot) || west.Ledger.Forked.Contains(slot) || _lostNotes.Contains(slot);
+
+    private void CheckEqual(SimCluster from, SimCluster to, string when)
+    {
+        Check(SettingsOf(from) == SettingsOf(to),
+            $"{when} {from.Name} has the settings {SettingsOf(from)}, and {to.Name} {SettingsOf(to)}");
+        foreach (Slot slot in from.Ledger.Slots.Keys.Union(to.Ledger.Slots.Keys))
+        {
+            (SlotState? one, SlotState? copy) = (Held(from, slot), Held(to, slot));
+            Check(
+                one?.Print == copy?.Print || (IsForked(slot) && (one is null || copy is not null || from.Rows.Site()!.Follows)),
+                $"{when} {from.Name} has {slot} as {one}, and {to.Name} as {copy}");
+        }
+    }
+
+    private void CheckPromise(SimCluster primary, SimCluster standby)
+    {
+        (SiteView view, SiteRow row) = (ViewOf(primary), standby.Rows.Site()!);
+        if (view.IsRestored || view.Row.Rejoin != RejoinPhase.RejoinNone || !row.Follows || primary.IsSecretlyBehind)
+            return;
+        long promised = view.Row.PeerOrigin == standby.Rows.Counters().Origin && !standby.IsSecretlyBehind
+            ? view.UntilMs ?? 0
+            : 0;
+        (long untilMs, string who) = promised >= row.UntilMs ? (promised, primary.Name) : (row.UntilMs, standby.Name);
+        List<(string Print, long AckedMs)> settings = _settings[primary];
+        (int first, string has) = (settings.FindLastIndex(one => one.AckedMs < untilMs), SettingsOf(standby));
+        Check(
+            first < 0 || settings.Skip(first).Any(one => one.Print == has),
+            $"{who} says that all before {untilMs} has arrived. "
+                + $"But the settings were {settings[first]}, and the standby has {has}");
+        foreach ((Slot slot, ImmutableArray<SlotState> states) in primary.Ledger.Slots)
+        {
+            int last = states.Length - 1;
+            while (last >= 0 && states[last].AckedMs >= untilMs)
+                last--;
+            SlotState? copy = last < 0 ? null : Held(standby, slot);
+
+            // The T of a primary no longer counts a bucket that it has deleted. That of the standby does.
+            Check(
+                last < 0 || states.Skip(last).Any(state => state.Print == copy?.Print) || IsForked(slot)
+                    || (last < states.Length - 1 && copy?.Core == states[last].Core && HasOwnChanges(standby, slot))
+                    || (states[last].Row.BucketId != primary.Rows.Bucket(slot.Bucket)?.Id
+                        && (copy is null || states[last].AckedMs >= row.UntilMs)),
+                $"{who} says that all before {untilMs} has arrived. But {slot} was {states[last]}, and the standby has {copy}");
+        }
+    }
+}

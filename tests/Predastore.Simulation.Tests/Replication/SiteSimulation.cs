@@ -1,0 +1,223 @@
+using System.Security.Cryptography;
+using Google.Protobuf;
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Metadata.Storage;
+using Predastore.Actors.Replication;
+using Predastore.Actors.Sites;
+using Predastore.Shards.Crypto;
+using Predastore.Simulation.Tests.Raft;
+
+namespace Predastore.Simulation.Tests.Replication;
+
+/// <summary>
+/// A primary site and its standby. Administrators switch, promote and rejoin, and clients write wherever they may.
+/// </summary>
+internal sealed class SiteSimulation : TwoClusters
+{
+    private const string KeyId = ReplicationKeyRow.IdPrefix + "00000000000000000001";
+    private const int HandOverRoundsMax = 8;
+    private static readonly string[] Buckets = ["photos", "papers"];
+
+    private readonly Dictionary<SimCluster, MasterKeys> _masters;
+    private readonly SiteJudge _judge;
+    private int _leaderless;
+
+    public SiteSimulation(LinkSettings settings)
+        : base(settings)
+    {
+        _masters = Both.ToDictionary(site => site, site => new MasterKeys(new MasterKey(SHA256.HashData(site.Bytes.Key.Span))));
+        _judge = new SiteJudge(East, West);
+        foreach (SimCluster site in Both)
+        {
+            (site.Twin, site.Bytes.SealKey, site.Observe) = (Other(site), East.Bytes.Key, Observe);
+            site.Jobs = node =>
+            {
+                var sender = new SiteSender(PartsOf(node));
+                return [sender.Job, SenderOf(node, sender.Ahead).Job];
+            };
+        }
+    }
+
+    public override Task<ReplicationResponse> AnswerAsync(SimNode gate, ReplicationKeyRow key, ReplicationRequest request, Stream body)
+        => request.Site is { } call
+            ? new SiteReceiver(PartsOf(gate)).AnswerAsync(key, call, CancellationToken.None)
+            : base.AnswerAsync(gate, key, request, body);
+
+    public override void Dispose()
+    {
+        foreach (MasterKeys masters in _masters.Values)
+            masters.Dispose();
+        base.Dispose();
+    }
+
+    protected override void Start()
+    {
+        for (int i = 0; i < 10; i++)
+            Work(East);
+        Join();
+        World.Repeat(World.Settings.ClientMs / 2, () => Work(AnyCluster));
+        World.Repeat(1_500, () => ChangeSettings(AnyCluster));
+        World.Repeat(4_000, () => Ask(AnyCluster, "switch", control => control.SwitchAsync(new SiteSwitch(true, 10), default)));
+        World.Repeat(20_000, () => Ask(AnyCluster, "cancel", control => control.CancelSwitchAsync(default)));
+        World.Repeat(3_000, Mend);
+        Every(LinkTrouble.Admin, 8_000, () => Promote(AnyCluster));
+        Every(LinkTrouble.Lifecycle, 2 * World.Settings.ClientMs, () => WithBucket(AnyCluster, client => client.Expire));
+        Every(LinkTrouble.Buckets, 4_000, () => WithBucket(AnyCluster, client => client.Remove));
+    }
+
+    protected override void Restored(SimCluster cluster) => _judge.Restored(Other(cluster));
+
+    protected override void Finish()
+    {
+        World.Run(LinkWorld.MinuteMs, () => LineFrom(East).Late + LineFrom(West).Late == 0);
+
+        // Commands of unknown outcome are applied for up to 20 seconds.
+        World.Run(World.Settings.Has(LinkTrouble.Store) ? 20_000 : 4_000);
+        Await(Unsettled);
+        foreach (SimCluster site in Both)
+        {
+            foreach (ReplicationStreamRow link in LinksOf(site).Links)
+                site.Must(new Command { ChangeLink = new ChangeLink { Link = link.Id, Check = new StreamComparison() } });
+        }
+
+        Await(Unsettled);
+        _judge.CheckEnd();
+    }
+
+    private SiteParts PartsOf(SimNode node)
+        => new(
+            node.Store, _masters[node.Cluster.Original ?? node.Cluster], node.Cluster.Bytes,
+            remote => new SimPeer(this, node, remote.KeyId), node)
+        {
+            Administrator = SimClient.Owner,
+        };
+
+    private ByteString Wrapped(SimCluster site, string secret)
+        => ByteString.CopyFrom(_masters[site].WrapSecret(SHA256.HashData(System.Text.Encoding.UTF8.GetBytes(secret))));
+
+    private void Join()
+    {
+        var key = new ReplicationKeyRow { Id = KeyId, Name = "east", Site = true, Deletes = true, Secret = Wrapped(West, KeyId) };
+        West.Must(new Command { PutLinkKey = key });
+        var remote =
+            new RemoteRow { Name = "west", Address = "west", KeyId = KeyId, Secret = Wrapped(East, KeyId), Deletes = true };
+        East.Must(new Command { PutRemote = remote });
+        World.Calm = true;
+        var wayBack = new RemoteRow { Name = SiteControl.WayBack, Address = "east" };
+        Task joined = new SiteControl(PartsOf(East.AnyNode)).JoinAsync(remote.Name, wayBack, false, default);
+        World.Run(10_000, () => joined.IsCompleted);
+        InvariantException.Check(joined.IsCompletedSuccessfully, $"The sites did not join: {joined.Exception?.Message}");
+        World.Calm = false;
+        East.Lead();
+        West.Lead();
+    }
+
+    private void Observe(Applied applied)
+    {
+        Check(applied);
+        _judge.Observe(applied);
+
+        // Each step of a switch or a rejoin is a row. A site dies just after some of them.
+        if (applied.Command.ChangeSite is { Piece: null, Confirm: null, HasProblem: false }
+            && World.Strikes(LinkTrouble.Crashes, 400))
+        {
+            SimCluster site = AnyCluster;
+            World.Note($"{site.Name} dies after {applied.Command.ChangeSite.StepCase}");
+            World.Clock.After(World.Random.Next(30), () =>
+            {
+                site.Crash(1);
+                site.Crash(0);
+            });
+        }
+    }
+
+    private void WithBucket(SimCluster site, Func<SimClient, Action<BucketRow>> work)
+    {
+        var client = new SimClient(World, site);
+        (string name, bool locks) = (World.Random.Pick(Buckets), World.Random.Chance(300));
+        if (site.Rows.Bucket(name) is { } bucket)
+            work(client)(bucket);
+        else
+            client.Make(name, (Versioning)World.Random.Next(3), locks);
+    }
+
+    private void Work(SimCluster site) => WithBucket(site, client => client.Work);
+
+    private void ChangeSettings(SimCluster site)
+    {
+        string id = SiteJudge.AccessKeys[World.Random.Next(SiteJudge.AccessKeys.Length)];
+        var identities = new IdentityTables(site.Rows.View);
+        var change = new ChangeIdentities { Account = SimClient.Owner, Expected = identities.Changed(SimClient.Owner) };
+        if (identities.Find(IdentityType.IdentityKey, id) is null)
+            change.Puts.Add(
+                new IdentityRow { Kind = IdentityType.IdentityKey, Id = id, Folded = id, Secret = Wrapped(site, id) });
+        else
+            change.Deletes.Add(new IdentityName { Kind = IdentityType.IdentityKey, Id = id });
+        site.Apply(new Command { ChangeIdentities = change });
+        var update = new UpdateBucket { Name = World.Random.Pick(Buckets), SetTags = true };
+        update.Tags.Add(SimClient.Tag($"{World.Clock.Now}"));
+        if (World.Random.Chance(150))
+            update.Versioning = World.Random.Pick([Versioning.Enabled, Versioning.Suspended]);
+        site.Apply(new Command { UpdateBucket = update });
+    }
+
+    private void Ask(SimCluster site, string what, Func<SiteControl, Task> ask)
+    {
+        World.Note($"{site.Name} is asked to {what}");
+        World.Watch(AskAsync());
+
+        async Task AskAsync()
+        {
+            try
+            {
+                await ask(new SiteControl(PartsOf(site.AnyNode)));
+            }
+            catch (Exception error) when (error is SiteException or StoreException)
+            {
+                World.Trace(() => $"{site.Name} refuses to {what}: {error.Message}");
+            }
+        }
+    }
+
+    private void Promote(SimCluster site) => Ask(site, "promote", control => control.PromoteAsync(default));
+
+    // What the status of each site tells its administrator to do.
+    private void Mend()
+    {
+        foreach (SimCluster site in Both)
+        {
+            SiteView view = SiteJudge.ViewOf(site);
+            if (view.IsRestored && Array.Find(Both, other => other.Rows.Site()!.Follows) is { } standby)
+                Promote(standby);
+            if (view.IsQuiet && World.Random.Chance(500))
+                site.ReleaseHold();
+            if (view is { Row.Rejoin: RejoinPhase.RejoinAwaited } or { IsStandbyUnverified: true, Progress.Extra: > 0 })
+                Ask(site, "rejoin", control => control.RejoinAsync(false, default));
+        }
+
+        _leaderless = Array.Exists(Both, site => site.Rows.Site()!.Leads) ? 0 : _leaderless + 1;
+        if (_leaderless > HandOverRoundsMax)
+            Promote(Both.MaxBy(site => site.Rows.Site()!.Era)!);
+    }
+
+    private string? Unsettled()
+    {
+        Mend();
+        SiteView[] views = [.. Both.Select(SiteJudge.ViewOf).OrderBy(view => view.Row.Role)];
+        if (views[0] is not { Row: { Role: SiteRole.SitePrimary, HasUnconfirmed: false }, UntilMs: not null, Progress.Backlog: 0 }
+            || views[1].Row.Role != SiteRole.SiteStandby
+            || views[0].Row.Era != views[1].Row.Era || views[0].Row.PeerOrigin != views[1].State.Origin)
+            return $"the sites are {string.Join(" and ", views.Select(view => Brief.Of(view.Page)))}";
+        foreach (SimCluster site in Both)
+        {
+            if (site.IsSecretlyBehind)
+                return $"the rollback of {site.Name} is not noticed";
+            if (site.Rows.Links().Find(link => link is not { Backlog: 0, Check: null, State: ReplicationStreamState.Active }) is { } busy)
+                return $"a link of {site.Name} is not done: {Brief.Of(busy)}";
+            if (site.Rows.InboundStreams().Find(inlet => inlet.InboundTombstones > 0) is { } inlet)
+                return $"tombstones are left at {site.Name}: {Brief.Of(inlet)}";
+        }
+
+        return null;
+    }
+}

@@ -1,0 +1,260 @@
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Metadata.Storage;
+using Predastore.Actors.Replication;
+using Predastore.Simulation.Tests.Raft;
+
+namespace Predastore.Simulation.Tests.Replication;
+
+/// <summary>
+/// Two clusters on one virtual clock. Clients work during trouble of the kinds that the seed drew, and every command is judged.
+/// Then all is repaired, and the clusters must agree.
+/// </summary>
+internal abstract class TwoClusters : IDisposable
+{
+    private const int RepairRoundsMax = 1_000, OutageMs = 4_000;
+
+    private readonly List<SimCluster> _clones = [];
+
+    // Made since the last rollback. Whoever confirms one must have noticed it.
+    private readonly HashSet<ulong> _freshTokens = [];
+    private readonly SimLine _fromEast;
+    private readonly SimLine _fromWest;
+
+    protected TwoClusters(LinkSettings settings)
+    {
+        World = new LinkWorld(settings);
+        (East, West) = (new SimCluster(World, "east"), new SimCluster(World, "west"));
+        (_fromEast, _fromWest) = (new SimLine(World), new SimLine(World));
+    }
+
+    public LinkWorld World { get; }
+
+    public SimCluster East { get; }
+
+    public SimCluster West { get; }
+
+    protected SimCluster[] Both => [East, West];
+
+    protected SimCluster AnyCluster => World.Random.Chance(500) ? East : West;
+
+    /// <summary>Runs a seed to its end.</summary>
+    /// <returns>Its digest, and how many changes of versions a link has brought.</returns>
+    /// <exception cref="InvariantException">Something did not hold.</exception>
+    public static (ulong Digest, int Brought) Run(LinkSettings settings)
+    {
+        using TwoClusters pair = settings.Sites ? new SiteSimulation(settings) : new BucketLinkSimulation(settings);
+        try
+        {
+            pair.Run();
+            return (pair.World.Digest.Value,
+                pair.East.Ledger.Ever.Concat(pair.West.Ledger.Ever).Count(c => c.After.Cause == Cause.Link));
+        }
+        catch (Exception error)
+        {
+            throw new InvariantException(
+                $"{error.Message} at {pair.World.Clock.Now} ms; {settings}\n{pair.World.Describe()}"
+                + $"{(error is InvariantException ? "" : error)}");
+        }
+    }
+
+    public SimCluster Other(SimCluster cluster) => (cluster.Original ?? cluster) == East ? West : East;
+
+    public SimLine LineFrom(SimCluster cluster) => (cluster.Original ?? cluster) == East ? _fromEast : _fromWest;
+
+    /// <summary>What a gate does with a request whose signature is right.</summary>
+    public virtual Task<ReplicationResponse> AnswerAsync(SimNode gate, ReplicationKeyRow key, ReplicationRequest request, Stream body)
+        => new ReplicationReceiver(gate.Store, gate.Cluster.Bytes).AnswerAsync(key, request, body, CancellationToken.None);
+
+    public virtual void Dispose()
+    {
+        _clones.ForEach(clone => clone.Dispose());
+        East.Dispose();
+        West.Dispose();
+        World.Dispose();
+    }
+
+    protected static ReplicationPage LinksOf(SimCluster cluster) => cluster.Answer(new Query { ListLinks = new ListLinks() }).Links;
+
+    protected ReplicationSender SenderOf(SimNode node, Func<IReplicationTarget, IReplicationTarget> wrap) => new(
+        node.Store,
+        remote => wrap(
+            new HistoryCheckedTarget(node.Store, remote, new SimPeer(this, node, remote.KeyId), node.Cluster.Bytes, node)),
+        node);
+
+    /// <summary>Sets the clusters up, and starts the clients and the troubles of this kind of simulation.</summary>
+    protected abstract void Start();
+
+    /// <summary>Does what an administrator would do after the trouble, and checks the end.</summary>
+    protected abstract void Finish();
+
+    /// <summary>A cluster has just gone back to a backup.</summary>
+    protected abstract void Restored(SimCluster cluster);
+
+    /// <summary>Checks what holds for sites and for links of buckets alike.</summary>
+    protected void Check(Applied applied)
+    {
+        OwnWrites.Check(applied);
+        bool isAlarm = applied.Command.MarkRollback is not null
+            || applied.Command.ChangeHistory?.Confirm is { TargetBehindMs: not 0 };
+        InvariantException.Check(
+            !isAlarm || East.Rollbacks + West.Rollbacks > 0
+                || (applied.Command.MarkRollback is null && World.Settings.Has(LinkTrouble.Keys)),
+            $"{applied.Cluster.Name} reports a rollback, and there was none");
+        if (applied.Command.ChangeHistory?.Begin is { } begun)
+            _freshTokens.Add(begun.Nonce);
+        if (applied.Command.ChangeHistory?.Confirm is { } confirmed && _freshTokens.Contains(confirmed.Nonce))
+            East.IsSecretlyBehind = West.IsSecretlyBehind = false;
+    }
+
+    protected void Every(LinkTrouble trouble, int meanMs, Action action)
+    {
+        if (World.Settings.Has(trouble))
+            World.Repeat(meanMs, action);
+    }
+
+    /// <summary>Runs until nothing is lacking. Time leaps meanwhile, so that long pauses between tries end.</summary>
+    protected void Await(Func<string?> lacking)
+    {
+        for (int round = 0; lacking() is { } what; round++)
+        {
+            InvariantException.Check(round < RepairRoundsMax, $"After the repair {what}");
+            World.Run(1_000);
+            World.Leap(LinkWorld.MinuteMs);
+        }
+    }
+
+    private void Run()
+    {
+        World.Calm = false;
+        Start();
+        Disturb();
+        World.Run(World.Settings.TroubledMs);
+        World.Calm = true;
+        World.Note("repair");
+        foreach (SimCluster cluster in Both)
+        {
+            (cluster.OffsetMs, cluster.Nodes[0].OffsetMs, cluster.Nodes[1].OffsetMs) = (0, 0, 0);
+            cluster.Bytes.KeyringIsAway = false;
+        }
+
+        // Stamps and retentions of wrong clocks lie in the past afterwards.
+        World.Leap(LinkWorld.DayMs);
+        Finish();
+        World.Run(0);
+    }
+
+    private void Disturb()
+    {
+        Every(LinkTrouble.Cuts, 8_000,
+            () => At(AnyCluster, "reaches nobody", cluster => LineFrom(cluster).Cut(World.Random.Next(8_000))));
+        Every(LinkTrouble.Month, 40_000, () => At(AnyCluster, "is away for a month", GoAway));
+        Every(LinkTrouble.Clocks, 8_000, () => At(AnyCluster, "gets a wrong clock", SetClock));
+        Every(LinkTrouble.Crashes, 4_000, () => At(AnyCluster, "loses a node", cluster => cluster.Crash(World.Random.Next(2))));
+        Every(LinkTrouble.Leaders, 4_000, () => At(AnyCluster, "gets another leader", cluster =>
+        {
+            Array.Reverse(cluster.Nodes);
+            cluster.Lead(overlapMs: World.Random.Next(8_000));
+        }));
+        Every(LinkTrouble.Keys, 20_000, () => At(AnyCluster, "disables its keyring", cluster =>
+        {
+            cluster.Bytes.KeyringIsAway = true;
+            World.Clock.After(World.Random.Next(5_000), () => cluster.Bytes.KeyringIsAway = false);
+        }));
+        Every(LinkTrouble.Restores, 25_000, () => At(AnyCluster, "takes a backup", Restore));
+        Every(LinkTrouble.Rollbacks, 20_000, () => At(AnyCluster, "gets a snapshot", RollBack));
+        Every(LinkTrouble.Clones, 15_000, () => At(AnyCluster, "gets a snapshot for a clone", Clone));
+    }
+
+    private void At(SimCluster cluster, string what, Action<SimCluster> action)
+    {
+        World.Note($"{cluster.Name} {what}");
+        action(cluster);
+    }
+
+    private void GoAway(SimCluster cluster)
+    {
+        LineFrom(cluster).Cut(10_000);
+        LineFrom(Other(cluster)).Cut(10_000);
+        for (int step = 1; step <= 30; step++)
+            World.Clock.After(step * 300, () => World.Leap(LinkWorld.DayMs));
+    }
+
+    private void SetClock(SimCluster cluster)
+    {
+        int range = World.Random.Pick([1, 5_000, 5_000, 10 * 60_000, 120 * 60_000]);
+        if (World.Random.Chance(500))
+            cluster.OffsetMs = World.Random.Next(2 * range) - range;
+        else
+            cluster.AnyNode.OffsetMs = World.Random.Next(10_000) - 5_000;
+        World.Note($"{cluster.Name} is {cluster.OffsetMs} ms ahead");
+    }
+
+    private void RollBack(SimCluster cluster)
+    {
+        (Action rollBack, int restores) = (cluster.Snapshot(), cluster.Restores);
+        World.Clock.After(World.Random.Next(10_000), () =>
+        {
+            // Machines take longer to come back than a request waits.
+            LineFrom(East).Cut(OutageMs + World.Random.Next(3_000));
+            LineFrom(West).Cut(OutageMs + World.Random.Next(3_000));
+            World.Clock.After(OutageMs, () =>
+            {
+                if (World.Calm || cluster.Restores != restores)
+                    return;
+                World.Note($"{cluster.Name} is rolled back");
+                StopClones();
+                _freshTokens.Clear();
+                rollBack();
+                Restored(cluster);
+            });
+        });
+    }
+
+    // Nothing tells a clone from its original until one of them has made another token. So it starts after that.
+    private void Clone(SimCluster original)
+    {
+        (MetadataReader snapshot, int restores) = (original.Rows, East.Restores + West.Restores);
+        World.Clock.After(World.Random.Next(10_000), () =>
+        {
+            uint origin = snapshot.Counters().Origin;
+            string key = snapshot.Remotes().FirstOrDefault()?.KeyId ?? "";
+            if (World.Calm || restores != East.Restores + West.Restores
+                || NumberIn(Other(original).Rows, inbound: true) <= NumberIn(snapshot, inbound: false))
+                return;
+            World.Note($"a clone of {original.Name} starts");
+            var clone = new SimCluster(original, snapshot.View);
+            _clones.Add(clone);
+            foreach (BucketRow bucket in snapshot.NamedBuckets())
+            {
+                var delete = new DeleteVersions { Bucket = bucket.Name, BypassGovernance = true };
+                delete.Items.AddRange(original.Ledger.Live(bucket)
+                    .Select(state => new DeleteItem { Key = state.Row.Key, VersionId = VersionId.Format(state.Row) }));
+                clone.Apply(new Command { DeleteVersions = delete });
+                if (World.Random.Chance(500))
+                    clone.Apply(new Command { DeleteBucket = new DeleteBucket { Name = bucket.Name } });
+            }
+
+            clone.Lead();
+            World.Clock.After(4_000, StopClones);
+
+            ulong NumberIn(MetadataReader rows, bool inbound)
+                => HistoryRows.Find(HistoryRows.Read(rows), key, origin, inbound).Token.Number;
+        });
+    }
+
+    private void StopClones() => _clones.ForEach(clone => Array.ForEach(clone.Nodes, node => node.Alive = false));
+
+    private void Restore(SimCluster cluster)
+    {
+        (Action restore, int restores) = (cluster.Backup(), cluster.Restores);
+        World.Clock.After(World.Random.Next(10_000), () =>
+        {
+            if (World.Calm || cluster.Restores != restores)
+                return;
+            World.Note($"{cluster.Name} is restored");
+            StopClones();
+            restore();
+            Restored(cluster);
+        });
+    }
+}

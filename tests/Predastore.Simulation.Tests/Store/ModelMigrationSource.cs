@@ -1,0 +1,181 @@
+using System.Security.Cryptography;
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Migration;
+
+namespace Predastore.Simulation.Tests.Store;
+
+/// <summary>A version in the model of an old store.</summary>
+internal sealed class OldEntry(ListedVersion listed, byte[][] parts)
+{
+    public ListedVersion Listed => listed;
+
+    public byte[][] Parts => parts;
+
+    public VersionRow Headers { get; } = new() { Size = listed.Size, Attributes = new Attributes { ContentType = "text/old" } };
+
+    /// <summary>What a read sends. A test may make it lie.</summary>
+    public byte[] Body { get; set; } = [.. parts.SelectMany(part => part)];
+
+    /// <summary>The key of a client that opens it; empty for none.</summary>
+    public byte[] Key { get; set; } = [];
+
+    public bool HasOpaqueEtag { get; set; }
+
+    /// <summary>Thrown by each call for this version.</summary>
+    public RemoteStoreException? Fault { get; set; }
+}
+
+/// <summary>
+/// The buckets of an S3 store with the oddities of MinIO: it hides p/x behind p, and begins a key again if a marker is gone.
+/// </summary>
+internal sealed class OldBuckets
+{
+    private static readonly Comparer<string> Order = Comparer<string>.Create(KeyRange.Compare);
+
+    private readonly Dictionary<string, SortedDictionary<string, List<OldEntry>>> _buckets = [];
+    private int _ids;
+
+    /// <summary>Entries of a page at most.</summary>
+    public int PageMax { get; set; } = 1000;
+
+    /// <summary>True for the keys that a listing omits, unless its prefix is the key. The second listings show them.</summary>
+    public Func<string, bool> Omits { get; set; } = static _ => false;
+
+    /// <summary>May change what the second listing of the current objects shows.</summary>
+    public Func<IEnumerable<ListedVersion>, IEnumerable<ListedVersion>> Distort { get; set; } = static listed => listed;
+
+    /// <summary>The versions of a key, newest first.</summary>
+    public List<OldEntry> Of(string bucket, string key)
+        => KeysOf(bucket).TryGetValue(key, out List<OldEntry>? versions) ? versions : KeysOf(bucket)[key] = [];
+
+    public IEnumerable<OldEntry> All(string bucket) => KeysOf(bucket).Values.SelectMany(versions => versions);
+
+    /// <summary>Of the objects that a listing shows.</summary>
+    public int CurrentCount(string bucket)
+        => KeysOf(bucket).Count(key => key.Value is [{ Listed.DeleteMarker: false }, ..] && !IsHidden(bucket, key.Key));
+
+    /// <summary>Writes a version; without parts a delete marker.</summary>
+    public OldEntry Put(string bucket, string key, bool isNull, long modifiedMs, params byte[][] parts)
+    {
+        string etag = parts.Length switch
+        {
+            0 => "",
+            1 => Md5(parts[0]),
+            _ => $"{Md5([.. parts.SelectMany(MD5.HashData)])}-{parts.Length}",
+        };
+        var listed = new ListedVersion
+        {
+            Key = key,
+            Id = isNull ? VersionId.Null : $"old-{++_ids}",
+            DeleteMarker = parts.Length == 0,
+            Etag = etag,
+            Size = (ulong)parts.Sum(part => part.Length),
+            ModifiedMs = modifiedMs,
+        };
+        Of(bucket, key).RemoveAll(one => one.Listed.Id == listed.Id);
+        Of(bucket, key).Insert(0, new OldEntry(listed, parts));
+        return Of(bucket, key)[0];
+    }
+
+    public SourcePage List(string bucket, string prefix, string after, object? next, int limit)
+    {
+        (string Key, string Id)? marker = ((string, string)?)next;
+        List<ListedVersion> page = [];
+        foreach ((string key, List<OldEntry> versions) in KeysOf(bucket))
+        {
+            bool isPassed = marker is { } at ? KeyRange.Compare(key, at.Key) < 0 : KeyRange.Compare(key, after) <= 0;
+            if (isPassed || !key.StartsWith(prefix, StringComparison.Ordinal) || IsHidden(bucket, key)
+                || (key != prefix && Omits(key)))
+                continue;
+            foreach (OldEntry entry in versions.Skip(
+                key == marker?.Key ? versions.FindIndex(one => one.Listed.Id == marker.Value.Id) + 1 : 0))
+            {
+                if (page.Count == Math.Min(limit, PageMax))
+                    return new SourcePage(page, (page[^1].Key, page[^1].Id));
+                page.Add(entry.Listed.Clone());
+            }
+        }
+
+        return new SourcePage(page, null);
+    }
+
+    /// <summary>Backwards, and with tokens that are no keys.</summary>
+    public SecondPage ListAgain(string bucket, bool history, string cursor)
+    {
+        IEnumerable<ListedVersion> all = KeysOf(bucket).Reverse().Where(key => !IsHidden(bucket, key.Key))
+            .SelectMany(key => history ? key.Value : key.Value.Take(1).Where(one => !one.Listed.DeleteMarker))
+            .Select(one => new ListedVersion(one.Listed) { Id = history ? one.Listed.Id : VersionId.Null });
+        ListedVersion[] page = [.. (history ? all : Distort(all)).Skip(cursor.Length * PageMax).Take(PageMax)];
+        return new SecondPage(page, page.Length == PageMax ? cursor + "+" : "");
+    }
+
+    public OldEntry Require(SourceVersion version)
+    {
+        OldEntry entry = Of(version.Bucket, version.Listed.Key)
+            .Find(one => one.Listed.Id == version.Listed.Id && one.Listed.Etag == version.Listed.Etag)
+            ?? throw new RemoteStoreException(RemoteStoreFault.Gone, "The old store no longer has it.");
+        if (entry.Key.Length > 0 && version.Key?.Bytes.SequenceEqual(entry.Key) != true)
+            throw new RemoteStoreException(
+                version.Key is null ? RemoteStoreFault.NeedsKey : RemoteStoreFault.Unreadable, "It needs its key.");
+        return entry.Fault is null ? entry : throw entry.Fault;
+    }
+
+    private static string Md5(byte[] bytes) => Convert.ToHexStringLower(MD5.HashData(bytes));
+
+    private bool IsHidden(string bucket, string key)
+        => key.LastIndexOf('/') is > 0 and var slash && KeysOf(bucket).GetValueOrDefault(key[..slash]) is { Count: > 0 };
+
+    private SortedDictionary<string, List<OldEntry>> KeysOf(string bucket)
+        => _buckets.TryGetValue(bucket, out SortedDictionary<string, List<OldEntry>>? keys)
+            ? keys
+            : _buckets[bucket] = new(Order);
+}
+
+/// <summary>The way of one node to the model of an old store.</summary>
+/// <param name="buckets">The store.</param>
+/// <param name="travel">The way of a request, and that of its answer. It may wait or throw.</param>
+internal sealed class ModelMigrationSource(OldBuckets buckets, Func<Task> travel) : IMigrationSource
+{
+    /// <summary>May change bytes on their way.</summary>
+    public Func<byte[], byte[]> Damage { get; set; } = static bytes => bytes;
+
+    public Task<SourcePage> ListAsync(string bucket, string prefix, string after, object? next, int limit, CancellationToken cancel)
+        => AskAsync(() => buckets.List(bucket, prefix, after, next, limit), cancel);
+
+    public Task<SecondPage> ListAgainAsync(string bucket, bool history, string cursor, CancellationToken cancel)
+        => AskAsync(() => buckets.ListAgain(bucket, history, cursor), cancel);
+
+    public IMigrationSource CurrentOnly() => throw new NotSupportedException("The model always gives all versions.");
+
+    public Task<ListedVersion?> FindAsync(string bucket, string key, CancellationToken cancel)
+        => AskAsync(() => buckets.Of(bucket, key).FirstOrDefault()?.Listed.Clone(), cancel);
+
+    public Task<SourceObject> OpenAsync(SourceVersion version, bool withBytes, CancellationToken cancel) => AskAsync(
+        () => new SourceObject(buckets.Require(version).Headers.Clone())
+        {
+            HasOpaqueEtag = buckets.Require(version).HasOpaqueEtag,
+            Body = withBytes ? new MemoryStream(Damage(buckets.Require(version).Body)) : null,
+        },
+        cancel);
+
+    // The numbers have gaps.
+    public Task<IReadOnlyList<PartRow>> PartsAsync(SourceVersion version, CancellationToken cancel)
+        => AskAsync<IReadOnlyList<PartRow>>(
+        () => [.. buckets.Require(version)
+            .Parts.Select((part, i) => new PartRow { Number = (uint)((2 * i) + 1), Size = (ulong)part.Length })],
+        cancel);
+
+    public Task<Stream> ReadAsync(SourceVersion version, long offset, long length, CancellationToken cancel) => AskAsync<Stream>(
+        () => new MemoryStream(Damage([.. buckets.Require(version).Body.Skip((int)offset).Take((int)length)])), cancel);
+
+    private async Task<T> AskAsync<T>(Func<T> answer, CancellationToken cancel)
+    {
+        await travel();
+        T result;
+        lock (buckets)
+            result = answer();
+        await travel();
+        cancel.ThrowIfCancellationRequested();
+        return result;
+    }
+}
