@@ -123,7 +123,7 @@ public static class CommandLevel
 
     private static uint OfForeignCopies(ChangeLink change) => From(
         Feature.DegradedReplicas,
-        change.Compared?.Findings.Any(finding => finding.Rewrite) == true || change.Settled.Any(row => row.Copy
+        change.Compared?.Findings.Any(finding => finding.Rewrite) == true || change.Acknowledged.Any(row => row.Copy
             is { Dropped.Count: > 0 } or { Rewrite: true } or { Upload: { HasEqualParts: true } or { Dropped.Count: > 0 } }));
 
     private static uint Of(PartRow? part)

@@ -7,15 +7,15 @@ public sealed partial class MigrationRow
     public const string ListingFailed = "The listing failed.";
 
     /// <summary>Versions whose bytes, tags or locks the old store still has to send.</summary>
-    public long Owed => RemoteVersions + Unchecked;
+    public long PendingVersions => RemoteVersions + Unchecked;
 
     /// <summary>True if each version that is owed has failed since the operator last asked to finish.</summary>
-    public bool OnlyFailuresAreLeft => Owed == FailedSince;
+    public bool OnlyFailuresAreLeft => PendingVersions == FailedSince;
 
     /// <summary>True if the final verification is over, and has found mismatches that nobody has accepted.</summary>
     public bool HasOpenMismatches => !Accept && Verification is { Final: true, Stage: VerifyStage.VerifyDone, Mismatches: > 0 };
 
     /// <summary>True if nothing keeps the migration from its end.</summary>
-    public bool CanEnd => Finish && CleanChecks > 0 && (Drop ? OnlyFailuresAreLeft : Owed == 0)
+    public bool CanEnd => Finish && CleanChecks > 0 && (Drop ? OnlyFailuresAreLeft : PendingVersions == 0)
         && Verification is null or { Final: true, Stage: VerifyStage.VerifyDone } && !HasOpenMismatches;
 }

@@ -11,13 +11,13 @@ public sealed partial class ReplicationStreamRow
     /// existing versions are still to be found, or while the bucket is being moved in.
     /// </summary>
     /// <param name="readMs">The time just before this row was read.</param>
-    public long? CompleteUntilMs(long readMs) => Walking ? null : Math.Min(
+    public long? CompleteUntilMs(long readMs) => Scanning ? null : Math.Min(
         Math.Min(readMs, Again > 0 ? AgainSinceMs : readMs),
         Math.Min(Backlog > Failing ? WaitingSinceMs : readMs, Failing > 0 ? FailingSinceMs : readMs));
 
     /// <summary>True if the walk has yet to reach a version.</summary>
-    internal bool Awaits(VersionRow row) => Walking && KeySchema.PlaceOf(row).AsSpan().SequenceCompareTo(Walked.Span) > 0;
+    internal bool Awaits(VersionRow row) => Scanning && KeySchema.PlaceOf(row).AsSpan().SequenceCompareTo(ScanCursor.Span) > 0;
 
     /// <summary>Begins the walk over all versions anew.</summary>
-    internal void WalkAgain() => (Walking, Walked, HeldDone, HeldWalked) = (true, ByteString.Empty, false, ByteString.Empty);
+    internal void RestartScan() => (Scanning, ScanCursor, HeldDone, HeldCursor) = (true, ByteString.Empty, false, ByteString.Empty);
 }

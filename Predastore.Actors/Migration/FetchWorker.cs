@@ -22,7 +22,7 @@ internal sealed class FetchWorker(MigrationMetadata rows, VersionFetcher filler,
         await foreach (MigrationRow move in rows.RunningAsync(round.Cancel).ConfigureAwait(false))
         {
             // Rows come first, so that clients can turn to this cluster early.
-            if (move.Walks == 0 || move.Move.Phase > MigrationPhase.CutOver)
+            if (move.Scans == 0 || move.Move.Phase > MigrationPhase.CutOver)
                 continue;
             round.Progress = new JobProgress($"at bucket {move.Bucket}");
             if (!await rows.WatchAsync(move, Failed, () => PassAsync(move, round.Cancel), round.Cancel).ConfigureAwait(false))
@@ -42,12 +42,12 @@ internal sealed class FetchWorker(MigrationMetadata rows, VersionFetcher filler,
             ByteString after = ByteString.Empty;
             do
             {
-                var owed = new ListOwed { Bucket = move.Bucket, After = after, Limit = PageRows };
-                page = await rows.Store.QueryAsync(new Query { ListOwed = owed }, cancel).ConfigureAwait(false);
+                var owed = new ListPendingFetches { Bucket = move.Bucket, After = after, Limit = PageRows };
+                page = await rows.Store.QueryAsync(new Query { ListPendingFetches = owed }, cancel).ConfigureAwait(false);
                 if (rows.SourceOf(page) is not { Move.Move.Phase: <= MigrationPhase.CutOver } source)
                     return;
                 long nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
-                foreach ((ListEntry entry, OwedRow state) in page.Entries.Zip(page.Moves.Owed)
+                foreach ((ListEntry entry, PendingFetch state) in page.Entries.Zip(page.Moves.PendingFetches)
                     .Where(one => one.Second.NextMs <= nowMs || one.Second.Asks != source.Move.Asks))
                 {
                     await LeaveAsync(running, AtOnceMax - 1).ConfigureAwait(false);
@@ -85,7 +85,7 @@ internal sealed class FetchWorker(MigrationMetadata rows, VersionFetcher filler,
     }
 
     private async Task OneAsync(
-        BucketSource source, VersionRow row, OwedRow owed, CancellationToken ending, CancellationToken cancel)
+        BucketSource source, VersionRow row, PendingFetch owed, CancellationToken ending, CancellationToken cancel)
     {
         ListedVersion listed = ListedVersion.Of(row);
         try
@@ -97,7 +97,7 @@ internal sealed class FetchWorker(MigrationMetadata rows, VersionFetcher filler,
         catch (RemoteStoreException fault) when (fault.Fault != RemoteStoreFault.Unusable)
         {
             // Until all keys are settled, the walk removes what is gone.
-            if (fault.Fault != RemoteStoreFault.Gone || source.Move.Settled)
+            if (fault.Fault != RemoteStoreFault.Gone || source.Move.Reconciled)
                 await filler.FailAsync(source, listed, owed, fault.Message, cancel).ConfigureAwait(false);
         }
     }

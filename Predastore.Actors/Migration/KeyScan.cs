@@ -56,7 +56,7 @@ internal sealed class KeyScan(MigrationMetadata rows)
         KeyRange range = KeyRange.Of(
             KeyRange.StartOf(page.Prefix, page.After), last is null ? KeyRange.BehindAll(page.Prefix) : KeyRange.Behind(last));
         merge.Settles = merge.Mode == MergeMode.MergeSettle ? range : null;
-        merge.Step = page.MovesCursor ? new WalkStep { From = page.After, To = last ?? "" } : null;
+        merge.Step = page.MovesCursor ? new ScanStep { From = page.After, To = last ?? "" } : null;
         return await ProposeAsync(merge, cancel).ConfigureAwait(false) ? range : null;
     }
 

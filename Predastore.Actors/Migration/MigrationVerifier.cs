@@ -22,7 +22,7 @@ internal sealed class MigrationVerifier(MigrationMetadata rows, KeyScan walk)
     {
         null or { Stage: VerifyStage.VerifyDone } => false,
         { Final: true } => move is { CleanChecks: > 0, OnlyFailuresAreLeft: true } or { Verification.Step: > 0 },
-        _ => move.Move.Phase == MigrationPhase.Copying ? move.Walks > 0 : move.Settled,
+        _ => move.Move.Phase == MigrationPhase.Copying ? move.Scans > 0 : move.Reconciled,
     };
 
     /// <summary>Makes the end of a migration wait for its verification.</summary>

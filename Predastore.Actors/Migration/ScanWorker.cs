@@ -48,11 +48,11 @@ internal sealed class ScanWorker(MigrationMetadata rows, KeyScan walk, TimeProvi
             return true;
 
         // A millisecond for each version keeps the repeated walks to a fraction of the old store's time.
-        bool hasRested = time.GetUtcNow().ToUnixTimeMilliseconds() - move.WalkedMs is var idleMs
+        bool hasRested = time.GetUtcNow().ToUnixTimeMilliseconds() - move.ScannedMs is var idleMs
             && (idleMs < 0 || idleMs >= Math.Max(PauseMinMs, move.Versions + move.Markers));
         if (move.Move.Phase == MigrationPhase.Copying)
             return move.Cursor.Length > 0 || hasRested;
-        return !move.Settled
+        return !move.Reconciled
             || (move.Finish && move.OnlyFailuresAreLeft
                 && (move.Cursor.Length > 0 || move.CleanChecks == 0 || move.CanEnd || hasRested));
     }

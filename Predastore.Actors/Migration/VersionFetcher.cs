@@ -56,11 +56,11 @@ internal sealed class VersionFetcher(MigrationMetadata rows, TimeProvider time)
     }
 
     /// <summary>Notes why a version cannot be read, and when it is tried again.</summary>
-    public Task FailAsync(BucketSource source, ListedVersion listed, OwedRow owed, string why, CancellationToken cancel)
+    public Task FailAsync(BucketSource source, ListedVersion listed, PendingFetch owed, string why, CancellationToken cancel)
     {
         double waitMs = Math.Min(RetryMin.TotalMilliseconds * Math.Pow(2, owed.Tries), RetryMax.TotalMilliseconds);
         PutVersion put = PutOf(source, listed, null);
-        put.Fill.Failure = new OwedRow { Error = why, NextMs = time.GetUtcNow().ToUnixTimeMilliseconds() + (long)waitMs };
+        put.Fill.Failure = new PendingFetch { Error = why, NextMs = time.GetUtcNow().ToUnixTimeMilliseconds() + (long)waitMs };
         return RunAsync(put, cancel);
     }
 

@@ -18,7 +18,7 @@ internal static class ComparisonWorker
             long begun = time.GetTimestamp();
             var query = new ListLinked { Link = rows.Id, After = after, Limit = ReplicationLimits.ItemsMax, Uncovered = true };
             if (await rows.ReadAsync(new Query { ListLinked = query }, cancel).ConfigureAwait(false) is not { } read
-                || read.View.Link is not { Walking: false, Check: { } now } || now.Place != after
+                || read.View.Link is not { Scanning: false, Check: { } now } || now.Place != after
                 || now.StartedMs != check.StartedMs)
                 return;
             ILookup<bool, BacklogVersion> isThere = read.Page.Links.Versions

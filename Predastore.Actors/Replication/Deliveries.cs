@@ -26,7 +26,7 @@ internal sealed class Deliveries(ReplicationMetadata rows, ReplicationSchedule m
     /// <summary>The view with the lowest log index that something under way was read at.</summary>
     public ReplicationView WithFloor(ReplicationView view)
     {
-        view.Head.Floor = _running.Where(one => !one.Task.IsCompleted).Select(one => one.ReadIndex).Append(view.Head.ReadIndex)
+        view.Head.LowWaterMark = _running.Where(one => !one.Task.IsCompleted).Select(one => one.ReadIndex).Append(view.Head.ReadIndex)
             .Min();
         return view;
     }
@@ -119,7 +119,7 @@ internal sealed class Deliveries(ReplicationMetadata rows, ReplicationSchedule m
 
         await delivered.ConfirmAsync(_ending.Token).ConfigureAwait(false);
         foreach (List<AcknowledgedEntry> chunk in ReplicationMetadata.Chunks(delivered.Rows, row => row))
-            await rows.ChangeAsync(new ChangeLink { Peer = delivered.Peer, Settled = { chunk } }, _ending.Token)
+            await rows.ChangeAsync(new ChangeLink { Peer = delivered.Peer, Acknowledged = { chunk } }, _ending.Token)
                 .ConfigureAwait(false);
         memo.Sent();
     }

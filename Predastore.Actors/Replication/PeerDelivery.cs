@@ -31,7 +31,7 @@ internal sealed class PeerDelivery(IReplicationStore store, IReplicationPeer pee
         return new Delivered(_settled, _peer);
     }
 
-    private static bool IsNew(BacklogVersion row) => row.Backlog.Born || row.Version is { Stamps: null, IsNull: true };
+    private static bool IsNew(BacklogVersion row) => row.Backlog.SlotWasEmpty || row.Version is { Stamps: null, IsNull: true };
 
     private async Task<OfferedVersion> OfferedAsync(BacklogVersion due)
     {

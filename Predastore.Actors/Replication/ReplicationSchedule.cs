@@ -28,12 +28,12 @@ internal sealed class ReplicationSchedule(TimeProvider time)
     public bool MustYield => OthersWait && time.GetElapsedTime(BegunAt) > Slice;
 
     public static bool IsCheckDue(ReplicationStreamRow link, long nowMs)
-        => link is { State: ReplicationStreamState.Active, Walking: false, Check: null }
+        => link is { State: ReplicationStreamState.Active, Scanning: false, Check: null }
         && nowMs - (link.Checked?.EndedMs ?? link.CreatedMs) >= CheckEveryMs;
 
     public bool WantsTurn(ReplicationStreamRow link, long nowMs) => Passed(_failedAt, _backoff)
         && (link.State == ReplicationStreamState.Removed || (!link.Paused
-            && (link.Backlog > link.Failing || link.Walking || link.Check is not null || IsCheckDue(link, nowMs) || IsRetryDue(link)
+            && (link.Backlog > link.Failing || link.Scanning || link.Check is not null || IsCheckDue(link, nowMs) || IsRetryDue(link)
                 || IsGreetingDue(link))));
 
     /// <summary>A site tells its time once for all its links, so those greet only to let the target drop its graves.</summary>

@@ -61,7 +61,7 @@ internal sealed class ReplicationWorker(ReplicationSender sender, ulong id, Repl
             // A bucket that comes back may be empty. Only a Predastore says whether it is still the same one.
             bool isLost = fault.Error.Fault == ReplicationFaultKind.NoBucket && link is { Peer: null, Site: false };
             if (!fault.Error.Equals(_error))
-                await _rows.ChangeAsync(new ChangeLink { Error = fault.Error, WalkAgain = isLost }, cancel).ConfigureAwait(false);
+                await _rows.ChangeAsync(new ChangeLink { Error = fault.Error, Rescan = isLost }, cancel).ConfigureAwait(false);
         }
     }
 
@@ -79,18 +79,18 @@ internal sealed class ReplicationWorker(ReplicationSender sender, ulong id, Repl
         ReplicationStreamRow link = read.View.Link;
         if (memo.IsGreetingDue(link))
             await GreetAsync(read, deliveries, cancel).ConfigureAwait(false);
-        bool walks = link.Walking && read.View.Bucket?.Move is null, checks = link is { Check: not null, Walking: false };
+        bool walks = link.Scanning && read.View.Bucket?.Move is null, checks = link is { Check: not null, Scanning: false };
         if (ReplicationSchedule.IsCheckDue(link, sender.NowMs))
             await _rows.ChangeAsync(new ChangeLink { Check = new StreamComparison() }, cancel).ConfigureAwait(false);
 
         // The link records how far it takes before it sends. What is born and deleted behind that leaves no row.
         for (int step = 0; step < WalkStepsMax && (walks || (step == 0 && link.Backlog > 0 && link.Changes > link.Taken)); step++)
         {
-            var take = new ChangeLink { Take = true, Walk = walks ? WalkRows : 0 };
-            walks &= (await _rows.ChangeAsync(take, cancel).ConfigureAwait(false)).Links?.Links[0].Walking == true;
+            var take = new ChangeLink { Take = true, ScanLimit = walks ? WalkRows : 0 };
+            walks &= (await _rows.ChangeAsync(take, cancel).ConfigureAwait(false)).Links?.Links[0].Scanning == true;
         }
 
-        bool waits = link.Backlog > link.Failing || (link.Walking && read.View.Bucket?.Move is null);
+        bool waits = link.Backlog > link.Failing || (link.Scanning && read.View.Bucket?.Move is null);
         int pages = waits ? await PagesAsync(deliveries, isFailing: false, cancel).ConfigureAwait(false) : 0;
         if (memo.IsRetryDue(link))
         {

@@ -77,7 +77,7 @@ internal sealed class RejoinWork(SiteParts parts, CancellationToken cancel)
         if (view.Flags.Rejoined == rejoin)
             return;
 
-        await parts.ChangeLinksAsync(new ChangeLink { WalkAgain = true }, cancel).ConfigureAwait(false);
+        await parts.ChangeLinksAsync(new ChangeLink { Rescan = true }, cancel).ConfigureAwait(false);
         await parts.SetAsync(ReplicationFlags.RejoinedName, rejoin, cancel).ConfigureAwait(false);
     }
 
@@ -100,12 +100,12 @@ internal sealed class RejoinWork(SiteParts parts, CancellationToken cancel)
     private async Task BringAsync(SiteView view, SiteState primary, ReplicationStreamRow link)
     {
         // Versions that the first walk has not reached are not due yet.
-        while (link.Walking)
+        while (link.Scanning)
         {
-            var walk = new ChangeLink { Link = link.Id, Walk = 1000 };
-            ByteString before = link.Walked;
+            var walk = new ChangeLink { Link = link.Id, ScanLimit = 1000 };
+            ByteString before = link.ScanCursor;
             link = (await parts.RunAsync(new Command { ChangeLink = walk }, cancel).ConfigureAwait(false)).Links.Links[0];
-            if (link.Walking && link.Walked == before)
+            if (link.Scanning && link.ScanCursor == before)
             {
                 (_isLeft, _problem) = (true, $"It is moving the bucket {link.Bucket} in. Finish or cancel that move there.");
                 return;
@@ -130,7 +130,7 @@ internal sealed class RejoinWork(SiteParts parts, CancellationToken cancel)
                 return;
 
             // This site was promoted during the pass. If its new writes went now, their deletions would not follow.
-            if (page.Links.Versions.Any(row => row.Backlog.Born && row.Backlog.First > page.Links.Links[0].Taken))
+            if (page.Links.Versions.Any(row => row.Backlog.SlotWasEmpty && row.Backlog.First > page.Links.Links[0].Taken))
                 return;
 
             var batch = new RejoinBatch(parts, view, primary, page, _scope, cancel);

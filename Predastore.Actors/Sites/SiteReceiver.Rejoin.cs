@@ -31,7 +31,7 @@ public sealed partial class SiteReceiver
             foreach (Setting[] some in changed.Items.Chunk(RejoinWork.NotesMax))
             {
                 SitePage found = (await parts.ReadAsync(new GetSite { Compare = { some } }, cancel).ConfigureAwait(false)).Page;
-                var take = new TakeNotes { Items = { found.Notes }, Walks = { found.Walks } };
+                var take = new TakeNotes { Items = { found.Notes }, Scans = { found.Scans } };
                 await parts.ChangeAsync(view, new ChangeSite { Notes = take }, cancel).ConfigureAwait(false);
             }
         }

@@ -58,7 +58,7 @@ internal static class SiteRecovery
                     .ConfigureAwait(false);
             }
 
-            await parts.ChangeLinksAsync(new ChangeLink { WalkAgain = isRestored, Check = new StreamComparison() }, cancel)
+            await parts.ChangeLinksAsync(new ChangeLink { Rescan = isRestored, Check = new StreamComparison() }, cancel)
                 .ConfigureAwait(false);
             await parts.SetAsync(ReplicationFlags.UnverifiedName, "1", cancel).ConfigureAwait(false);
         }

@@ -112,7 +112,7 @@ public sealed class SiteSender(SiteParts parts)
         if (peer is null)
             return null;
 
-        if (view.Progress is { Backlog: 0, Walking: 0 } || Planted.Has(PlantedBug.SwitchNotDrained))
+        if (view.Progress is { Backlog: 0, Scanning: 0 } || Planted.Has(PlantedBug.SwitchNotDrained))
             await parts.ChangeAsync(view, new ChangeSite { StepDown = peer }, round.Cancel).ConfigureAwait(false);
 
         return "";

@@ -107,7 +107,7 @@ public sealed record SiteView(QueryResult Result, long ReadMs)
 
     internal long? ObjectsUntilMs => Page.Progress switch
     {
-        null or { Walking: > 0 } or { Moving: > 0 } => null,
+        null or { Scanning: > 0 } or { Moving: > 0 } => null,
         _ when IsComparing || (IsStandbyUnverified && Progress.Extra > 0 && TracksHistory) => null,
         { Backlog: > 0 } due => Math.Min(ReadMs, due.OldestMs),
         _ => ReadMs,

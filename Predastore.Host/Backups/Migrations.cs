@@ -19,7 +19,7 @@ internal readonly record struct Migrations(long EndedMs, bool IsListing)
             {
                 found = move.Move.Phase == MigrationPhase.Done
                     ? found with { EndedMs = Math.Max(found.EndedMs, move.EndedMs) }
-                    : found with { IsListing = found.IsListing || (move.Walks == 0 && !move.Settled) };
+                    : found with { IsListing = found.IsListing || (move.Scans == 0 && !move.Reconciled) };
             }
 
             after = page.Truncated ? page.NextCursor : null;

@@ -18,7 +18,7 @@ internal static class MigrationViews
         Started = DateTimeOffset.FromUnixTimeMilliseconds(move.StartedMs),
         Cut = TimeOf(move.CutMs),
         Ended = TimeOf(move.EndedMs),
-        Listed = move.Walks > 0,
+        Listed = move.Scans > 0,
         Versions = move.Versions,
         DeleteMarkers = move.Markers,
         Bytes = move.Bytes,
@@ -82,14 +82,14 @@ internal static class MigrationViews
     private static DateTimeOffset? TimeOf(long ms) => ms == 0 ? null : DateTimeOffset.FromUnixTimeMilliseconds(ms);
 
     private static double PerSecond(MigrationRow move, long amount, long nowMs)
-        => move.Owed > 0 && (nowMs - move.Rate?.SinceMs) / 1000.0 is >= RateSecondsMin and var seconds
+        => move.PendingVersions > 0 && (nowMs - move.Rate?.SinceMs) / 1000.0 is >= RateSecondsMin and var seconds
             ? amount / seconds
             : 0;
 
     // Small versions take their time by their number, and large ones by their bytes.
     private static long? SecondsLeft(MigrationRow[] running, long nowMs)
     {
-        if (running.Any(move => move.Walks == 0 || move.Error.Length > 0))
+        if (running.Any(move => move.Scans == 0 || move.Error.Length > 0))
             return null;
         double versions = running.Sum(move => move.RemoteVersions + (move.CutMs > 0 ? move.Unchecked : 0));
         double bytes = running.Sum(move => (double)move.RemoteBytes);

@@ -23,7 +23,7 @@ public sealed partial class ReplicationAdmin(Gate gate)
             asked, link => !link.Paused, new ChangeLink { Paused = true }, "PauseReplication", cancel)),
         ReplicationActions.Resume.By(ResumeAsync),
         ReplicationActions.Resend.By((asked, cancel) => ChangeAsync(
-            asked, IsActive, new ChangeLink { WalkAgain = true }, "ResendReplication", cancel)),
+            asked, IsActive, new ChangeLink { Rescan = true }, "ResendReplication", cancel)),
         ReplicationActions.Remove.By(RemoveAsync),
         ReplicationActions.Share.By(ShareAsync),
     ];
@@ -156,7 +156,7 @@ public sealed partial class ReplicationAdmin(Gate gate)
             var command = new Command { ChangeLink = new ChangeLink(change) { Link = link.Id } };
 
             // A record at the target does not prove its bytes. A deep comparison with a Predastore repairs unreadable ones.
-            if (change.WalkAgain && link.Peer is not null)
+            if (change.Rescan && link.Peer is not null)
                 command.ChangeLink.Check = new StreamComparison { Deep = true };
             await _rows.ChangeAsync(command, action, NameOf(link), cancel);
         }

@@ -34,7 +34,7 @@ internal static class ClosedSources
     private static void Follow(ReplicationStreamRow link, bool isVoid)
     {
         if (isVoid && link is { AclsVoid: false, Changes: > 0 })
-            link.WalkAgain();
+            link.RestartScan();
         link.AclsVoid = isVoid;
     }
 }

@@ -72,7 +72,7 @@ internal sealed partial class CommandApplier
         {
             ReplicationStreamRow state = LinkOf(link.Id);
             BacklogEntry? due = _rows.Backlog(link.Id, row.Key, row.Slot);
-            bool wasNeverSent = due is { Born: true }
+            bool wasNeverSent = due is { SlotWasEmpty: true }
                 && (due.First > state.Taken || Planted.Has(PlantedBug.TakenVersionForgotten));
             if (!wasNeverSent)
                 Hold(link, row, isGone: true);
@@ -130,7 +130,7 @@ internal sealed partial class CommandApplier
 
     private void Owe(ReplicationStreamRow link, VersionRow row, bool isBorn) => Change(link, row, due =>
     {
-        due.Born |= isBorn && due.First == due.Last;
+        due.SlotWasEmpty |= isBorn && due.First == due.Last;
         (due.Live, due.Size, due.Removed) = (true, row.Size, row.IsNull ? due.Removed : null);
     });
 

@@ -113,14 +113,14 @@ internal sealed partial class CommandApplier
         return Ok();
     }
 
-    private CommandResult Fail(BucketRow bucket, VersionRow row, OwedRow failure)
+    private CommandResult Fail(BucketRow bucket, VersionRow row, PendingFetch failure)
     {
         byte[] key = OwedKeyOf(row)!;
-        OwedRow before = OwedRow.Parser.ParseFrom(_rows.View.Get(key));
+        PendingFetch before = PendingFetch.Parser.ParseFrom(_rows.View.Get(key));
         MigrationRow move = MoveOf(bucket);
         move.Failing += before.Tries == 0 ? 1 : 0;
         move.FailedSince += before.Tries == 0 || before.Asks != move.Asks ? 1 : 0;
-        _rows.Put(key, new OwedRow(failure) { Tries = before.Tries + 1, Asks = move.Asks });
+        _rows.Put(key, new PendingFetch(failure) { Tries = before.Tries + 1, Asks = move.Asks });
         Note(bucket, NoteKind.NoteUnreadable, row.Key, VersionId.Format(row), failure.Error);
         return Ok();
     }
@@ -183,7 +183,7 @@ internal sealed partial class CommandApplier
 
         if (_rows.View.Get(owed) is { Length: > 0 } failed)
         {
-            move.FailedSince -= OwedRow.Parser.ParseFrom(failed).Asks == move.Asks ? 1 : 0;
+            move.FailedSince -= PendingFetch.Parser.ParseFrom(failed).Asks == move.Asks ? 1 : 0;
             (move.Failing, move.Notes) = (move.Failing - 1, move.Notes - 1);
             _rows.Delete(KeySchema.MigrationNote(bucket.Id, NoteKind.NoteUnreadable, row.Key, VersionId.Format(row)));
         }

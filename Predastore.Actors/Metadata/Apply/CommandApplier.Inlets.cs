@@ -61,12 +61,12 @@ internal sealed partial class CommandApplier
             // The sender was restored, and its log indexes are those of another history.
             Assign(inlet.FormerOrigins, [.. inlet.FormerOrigins.TakeLast(FormerOriginsMax - 1), inlet.Origin]);
             SweepTombstones(inlet, ulong.MaxValue, int.MaxValue);
-            (inlet.Origin, inlet.Floor) = (head.Origin, 0);
+            (inlet.Origin, inlet.LowWaterMark) = (head.Origin, 0);
         }
 
-        if (head.ReadIndex < inlet.Floor)
+        if (head.ReadIndex < inlet.LowWaterMark)
             return inlet;
-        (inlet.ClusterId, inlet.HeardMs, inlet.Floor) = (head.ClusterId, TimeMs, Math.Max(inlet.Floor, head.Floor));
+        (inlet.ClusterId, inlet.HeardMs, inlet.LowWaterMark) = (head.ClusterId, TimeMs, Math.Max(inlet.LowWaterMark, head.LowWaterMark));
 
         if (!head.Site && HasTargetClaims)
             inlet.SourceUid = head.Uid;
@@ -74,12 +74,12 @@ internal sealed partial class CommandApplier
         // Only then does the sender know what this target has.
         if (_rows.MarkOf(bucket).Equals(head.Peer))
             inlet.UntilMs = head.UntilMs;
-        SweepTombstones(inlet, inlet.Floor, TombstonesSweptMax);
+        SweepTombstones(inlet, inlet.LowWaterMark, TombstonesSweptMax);
         return inlet;
     }
 
     private bool IsStale(InboundStreamRow inlet, ReplicationHeader head, VersionRow row) => !Planted.Has(PlantedBug.NoFloor)
-        && (head.ReadIndex < inlet.Floor || (inlet.InboundTombstones > 0 && head.ReadIndex < _rows.Grave(GraveOf(inlet, row))));
+        && (head.ReadIndex < inlet.LowWaterMark || (inlet.InboundTombstones > 0 && head.ReadIndex < _rows.Grave(GraveOf(inlet, row))));
 
     // A version that comes back into its slot takes the grave along, so that a late copy of the deletion does not remove it.
     private void Mourn(InboundStreamRow inlet, ReplicationHeader head, VersionRow row, bool isDeletion)

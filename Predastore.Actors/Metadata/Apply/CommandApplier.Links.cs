@@ -70,7 +70,7 @@ internal sealed partial class CommandApplier
                 Assign(link.History, RuleHistory.After(same, link.Rules, now));
             bucket.Links.Add(link);
             if (!link.Rules.Equals(same.Rules))
-                LinkOf(link.Id).WalkAgain();
+                LinkOf(link.Id).RestartScan();
         }
 
         foreach (BucketLink link in old)
@@ -108,7 +108,7 @@ internal sealed partial class CommandApplier
             Target = link.Target,
             Site = link.Site,
             CreatedMs = TimeMs,
-            Walking = walks || bucket.Move is not null,
+            Scanning = walks || bucket.Move is not null,
             Shared = Claim(bucket, link),
         };
     }
@@ -124,12 +124,12 @@ internal sealed partial class CommandApplier
             link.SkipsImported = LeadsBack(bucket, link, remote);
             foreach (ReplicationFilter rule in link.Rules)
                 rule.Since = 0;
-            LinkOf(link.Id).WalkAgain();
+            LinkOf(link.Id).RestartScan();
         }
     }
 
     // The caller takes it out of its bucket. The sender sweeps its rows, and keeps its place in the field of the walk.
-    private static void EndLink(ReplicationStreamRow link) => (link.State, link.Walked) = (ReplicationStreamState.Removed, ByteString.Empty);
+    private static void EndLink(ReplicationStreamRow link) => (link.State, link.ScanCursor) = (ReplicationStreamState.Removed, ByteString.Empty);
 
     // The deletions that emptied the bucket must still arrive. A standby learns of the end from the settings.
     private void ForgetLinks(BucketRow bucket)
@@ -138,7 +138,7 @@ internal sealed partial class CommandApplier
         {
             Claim(bucket, rules);
             ReplicationStreamRow link = LinkOf(rules.Id);
-            (link.State, link.Walking, link.Check) = (ReplicationStreamState.Draining, false, null);
+            (link.State, link.Scanning, link.Check) = (ReplicationStreamState.Draining, false, null);
             if (link.Site || link.Backlog == 0)
                 EndLink(link);
         }
@@ -168,10 +168,10 @@ internal sealed partial class CommandApplier
         ];
         foreach (byte table in tables)
         {
-            foreach ((byte[] key, _) in _rows.Page(KeySchema.OfLink(table, link.Id), link.Walked.Span, limit))
+            foreach ((byte[] key, _) in _rows.Page(KeySchema.OfLink(table, link.Id), link.ScanCursor.Span, limit))
             {
                 _rows.Delete(key);
-                link.Walked = ByteString.CopyFrom(key);
+                link.ScanCursor = ByteString.CopyFrom(key);
                 limit--;
             }
 

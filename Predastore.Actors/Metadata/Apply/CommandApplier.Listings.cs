@@ -150,22 +150,22 @@ internal sealed partial class CommandApplier
 
         _rows.PutRaw(KeySchema.Settled(bucket.Id, range.To.Span), range.From.ToByteArray());
         MigrationRow move = MoveOf(bucket);
-        if (move.Settled || !range.Equals(KeyRange.Of([], KeyRange.BehindAll(""))))
+        if (move.Reconciled || !range.Equals(KeyRange.Of([], KeyRange.BehindAll(""))))
             return;
-        (move.Settled, move.WalkedMs) = (true, TimeMs);
-        move.Walks++;
+        (move.Reconciled, move.ScannedMs) = (true, TimeMs);
+        move.Scans++;
     }
 
-    private void Step(BucketRow bucket, WalkStep step, MergeMode mode)
+    private void Step(BucketRow bucket, ScanStep step, MergeMode mode)
     {
         MigrationRow move = MoveOf(bucket);
-        if (step.From != move.Cursor || (mode == MergeMode.MergeCheck && !move.Settled))
+        if (step.From != move.Cursor || (mode == MergeMode.MergeCheck && !move.Reconciled))
             return;
         move.Cursor = step.To;
         if (step.To.Length > 0)
             return;
-        move.Walks++;
-        move.WalkedMs = TimeMs;
+        move.Scans++;
+        move.ScannedMs = TimeMs;
         if (mode != MergeMode.MergeCheck)
             return;
         (move.CleanChecks, move.Differs) = (move.Differs ? 0 : move.CleanChecks + 1, false);

@@ -137,7 +137,7 @@ internal sealed partial class CommandApplier
             foreach ((byte[] key, byte[] value) in rows)
             {
                 if (phase == MigrationPhase.Dropping)
-                    GiveUp(bucket, KeySchema.VersionOfOwed(key), OwedRow.Parser.ParseFrom(value).Error);
+                    GiveUp(bucket, KeySchema.VersionOfOwed(key), PendingFetch.Parser.ParseFrom(value).Error);
                 else
                     _rows.Delete(key);
             }

@@ -30,7 +30,7 @@ internal sealed partial class CommandApplier
 
     private CommandResult? Admit(BucketRow? bucket, ReplicationHeader? head)
     {
-        if (head is not { Target.Length: > 0 } || head.Floor > head.ReadIndex
+        if (head is not { Target.Length: > 0 } || head.LowWaterMark > head.ReadIndex
             || (bucket is not null && bucket.Name != head.Target))
             return Refuse(ResultCode.ResultInvalidArgument, "the head of the link names no bucket, or lies below its floor");
         if (_rows.Counters().Origin == 0)

@@ -31,8 +31,8 @@ internal sealed partial class CommandApplier
     {
         // A target that was restored or made anew may lack what it has confirmed.
         bool isAnother = change.Peer is not null && link.Peer is not null && !change.Peer.Equals(link.Peer);
-        if (bucket is not null && (change.WalkAgain || (isAnother && !Planted.Has(PlantedBug.NewTargetNotWalked))))
-            link.WalkAgain();
+        if (bucket is not null && (change.Rescan || (isAnother && !Planted.Has(PlantedBug.NewTargetNotWalked))))
+            link.RestartScan();
         link.Peer = change.Peer ?? link.Peer;
         link.Paused = change.HasPaused ? change.Paused : link.Paused;
         if (change.Error is { } error)
@@ -41,12 +41,12 @@ internal sealed partial class CommandApplier
             link.Error = error.Fault == ReplicationFaultKind.None ? null : error;
         }
 
-        foreach (AcknowledgedEntry settled in change.Settled)
+        foreach (AcknowledgedEntry settled in change.Acknowledged)
             Settle(link, bucket, settled);
         if (bucket?.Links.FirstOrDefault(one => one.Id == link.Id) is { } rules)
         {
-            if (change.Walk > 0 && link.Walking && bucket.Move is null)
-                Walk(link, rules, (int)Math.Min(change.Walk, LinkRowsMax));
+            if (change.ScanLimit > 0 && link.Scanning && bucket.Move is null)
+                Walk(link, rules, (int)Math.Min(change.ScanLimit, LinkRowsMax));
 
             // One that runs begins anew, because it may have passed what the caller asks about.
             if (change.Check is { } check)
@@ -91,7 +91,7 @@ internal sealed partial class CommandApplier
         if (hasChanged)
         {
             // All before the read has arrived, unless a walk has asked for the row again.
-            var next = new BacklogEntry(due) { Born = false, Tries = 0, NextMs = 0, Error = null };
+            var next = new BacklogEntry(due) { SlotWasEmpty = false, Tries = 0, NextMs = 0, Error = null };
             if (due.Again <= settled.Last)
                 (next.SinceMs, next.Again) = (Math.Max(due.SinceMs, settled.ReadMs), 0);
             SetDue(link, due, next);
@@ -125,12 +125,12 @@ internal sealed partial class CommandApplier
         }
 
         byte[] prefix = KeySchema.Versions(link.BucketId);
-        List<(byte[] Key, byte[] Value)> page = _rows.Page(prefix, [.. prefix, .. link.Walked.Span, 0], limit);
+        List<(byte[] Key, byte[] Value)> page = _rows.Page(prefix, [.. prefix, .. link.ScanCursor.Span, 0], limit);
         foreach (VersionRow row in page.Select(one => VersionRow.Parser.ParseFrom(one.Value))
             .Where(row => _rows.Covers(rules, row)))
             OweAgain(link, row);
-        link.Walking = page.Count == limit;
-        link.Walked = link.Walking ? ByteString.CopyFrom(page[^1].Key.AsSpan(prefix.Length)) : ByteString.Empty;
+        link.Scanning = page.Count == limit;
+        link.ScanCursor = link.Scanning ? ByteString.CopyFrom(page[^1].Key.AsSpan(prefix.Length)) : ByteString.Empty;
     }
 
     private void OweHeld(ReplicationStreamRow link, BucketLink rules, HeldChange change)
@@ -163,7 +163,7 @@ internal sealed partial class CommandApplier
         link.AgainSinceMs = Math.Min(link.Again > 0 ? link.AgainSinceMs : TimeMs, sinceMs);
 
         // The row itself joins the back. Among old times, each seek would step over all rows that the walk has settled.
-        Change(link, row, due => (due.Live, due.Born, due.Size, due.Again) = (true, false, row.Size, due.Last));
+        Change(link, row, due => (due.Live, due.SlotWasEmpty, due.Size, due.Again) = (true, false, row.Size, due.Last));
     }
 
     private void BeginCheck(ReplicationStreamRow link, bool isDeep, bool repairs)

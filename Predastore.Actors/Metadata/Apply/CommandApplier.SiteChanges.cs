@@ -47,7 +47,7 @@ internal sealed partial class CommandApplier
 
         // A site that was restored may lack what was confirmed.
         if (resend.Peer.Origin != site.PeerOrigin)
-            _rows.SiteLinks().ForEach(link => LinkOf(link.Id).WalkAgain());
+            _rows.SiteLinks().ForEach(link => LinkOf(link.Id).RestartScan());
 
         // The standby takes only a series above its own.
         if (resend.Peer.Staged?.Series is { } theirs)

@@ -25,7 +25,7 @@ internal sealed partial class CommandApplier
                     : AddSiteLink(site, bucket);
                 link.Paused = false;
                 if (walks)
-                    link.WalkAgain();
+                    link.RestartScan();
             });
         }
 

@@ -32,8 +32,8 @@ internal sealed partial class CommandApplier
         // A clock that is far ahead must not pull this one along. Its versions wait, as those of any link do.
         Counters counters = _rows.Counters();
         counters.Stamp = Math.Max(counters.Stamp, Math.Min(notes.Stamp, Stamp.TicksOf(TimeMs + VersionMerge.AheadMaxMs)));
-        foreach (string name in notes.Walks)
-            SiteLinkOf(_rows.Bucket(name))?.WalkAgain();
+        foreach (string name in notes.Scans)
+            SiteLinkOf(_rows.Bucket(name))?.RestartScan();
 
         foreach (SiteNote note in notes.Items)
         {
@@ -76,7 +76,7 @@ internal sealed partial class CommandApplier
     private CommandResult? Rejoined(SiteRow site, SiteState primary)
     {
         if (site is not { Role: SiteRole.SiteFormer, HasUnconfirmed: false }
-            || _rows.SiteProgress() is not { Backlog: 0, Walking: 0, Moving: 0 }
+            || _rows.SiteProgress() is not { Backlog: 0, Scanning: 0, Moving: 0 }
             || !site.Knows(primary) || primary.Role != SiteRole.SitePrimary || primary.Era <= site.Era)
             return Unfit("This site has not brought all its changes yet.");
 
@@ -102,7 +102,7 @@ internal sealed partial class CommandApplier
             ChangeBucket(bucket, () =>
             {
                 ReplicationStreamRow link = AddSiteLink(site, bucket);
-                (link.Paused, link.Walking) = (true, true);
+                (link.Paused, link.Scanning) = (true, true);
             });
         }
 

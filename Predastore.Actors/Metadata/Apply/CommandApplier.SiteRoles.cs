@@ -148,7 +148,7 @@ internal sealed partial class CommandApplier
 
     private CommandResult? StepDown(SiteRow site, SiteState peer)
     {
-        bool isDrained = _rows.SiteProgress() is { Backlog: 0, Walking: 0, Moving: 0 } || Planted.Has(PlantedBug.SwitchNotDrained);
+        bool isDrained = _rows.SiteProgress() is { Backlog: 0, Scanning: 0, Moving: 0 } || Planted.Has(PlantedBug.SwitchNotDrained);
         if (site is not { Role: SiteRole.SiteDraining, HasUnconfirmed: false, Rejoin: RejoinPhase.RejoinNone } || !isDrained
             || !IsItsStandby(site, peer) || peer.Origin != site.PeerOrigin || site.Origin != _rows.Counters().Origin)
             return Unfit("The standby does not have everything yet.");

@@ -31,9 +31,9 @@ internal sealed class HeldChanges(MetadataWriter rows, ReplicationStreamRow link
     public List<HeldChange> Release(BucketLink rules, int limit)
     {
         List<(byte[] Key, byte[] Value)> page = rows.Page(
-            KeySchema.OfLink(KeySchema.HeldChangeTable, link.Id), [.. link.HeldWalked.Span, 0], limit);
+            KeySchema.OfLink(KeySchema.HeldChangeTable, link.Id), [.. link.HeldCursor.Span, 0], limit);
         link.HeldDone = page.Count < limit;
-        link.HeldWalked = link.HeldDone ? ByteString.Empty : ByteString.CopyFrom(page[^1].Key);
+        link.HeldCursor = link.HeldDone ? ByteString.Empty : ByteString.CopyFrom(page[^1].Key);
         List<HeldChange> released =
             [.. page.Select(one => HeldChange.Parser.ParseFrom(one.Value)).Where(one => rules.RuleOf(one.Version) is not null)];
         released.ForEach(Remove);

@@ -78,7 +78,7 @@ internal sealed class HistoryChain(MetadataWriter rows, ulong index, long nowMs)
         row.ResentIndex = index;
         foreach (ReplicationStreamRow link in rows.Links().Where(link => link.State == ReplicationStreamState.Active && UsesKey(link.Remote)))
         {
-            link.WalkAgain();
+            link.RestartScan();
             rows.Put(KeySchema.OfLink(KeySchema.LinkTable, link.Id), link);
         }
 

@@ -15,7 +15,7 @@ public sealed partial class MetadataQueries
 
     // A paused migration that has listed its whole source once serves that state, and does not ask the source.
     private bool ServesLastListing(BucketRow bucket)
-        => bucket.Move is not null && HoldRows.Read(_rows).PausesJobs && _rows.Move(bucket.Id) is { Walks: > 0 };
+        => bucket.Move is not null && HoldRows.Read(_rows).PausesJobs && _rows.Move(bucket.Id) is { Scans: > 0 };
 
     private QueryResult Answer(ListMoves query)
     {
@@ -62,7 +62,7 @@ public sealed partial class MetadataQueries
     }
 
     // Bytes come first. Headers are read again only after the cut.
-    private QueryResult Answer(ListOwed query)
+    private QueryResult Answer(ListPendingFetches query)
     {
         QueryResult result = Answer(new ListMoves { Bucket = query.Bucket });
         if (result.Bucket is not { } bucket)
@@ -78,7 +78,7 @@ public sealed partial class MetadataQueries
             if (row.Remote is null)
                 row.ClearData();
             result.Entries.Add(new ListEntry { Version = row });
-            result.Moves.Owed.Add(OwedRow.Parser.ParseFrom(value));
+            result.Moves.PendingFetches.Add(PendingFetch.Parser.ParseFrom(value));
         }
 
         if (!result.Truncated && table == KeySchema.OwedBytesTable && bucket.Move?.Phase == MigrationPhase.CutOver)

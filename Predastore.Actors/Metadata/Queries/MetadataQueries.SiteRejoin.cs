@@ -71,7 +71,7 @@ public sealed partial class MetadataQueries
         if (ours.Equals(theirs) || (ours.Gone && theirs.Gone))
             return;
         if (ours is { Gone: false, Bucket: { } bucket } && !Equals(bucket.Uid, theirs.Bucket.Uid))
-            page.Walks.Add(bucket.Name);
+            page.Scans.Add(bucket.Name);
 
         IdentityRow? row = (ours.Gone ? theirs : ours).Identity;
         bool isRevoked = ours is { Gone: false, Identity: { Kind: IdentityType.IdentityKey, Inactive: false } }

@@ -58,7 +58,7 @@ public sealed partial class MetadataQueries(IKvView view)
             Query.OpOneofCase.GetJobCursor => Answer(query.GetJobCursor),
             Query.OpOneofCase.ListMoves => Answer(query.ListMoves),
             Query.OpOneofCase.ListMoveNotes => Answer(query.ListMoveNotes),
-            Query.OpOneofCase.ListOwed => Answer(query.ListOwed),
+            Query.OpOneofCase.ListPendingFetches => Answer(query.ListPendingFetches),
             Query.OpOneofCase.MatchListing => Answer(query.MatchListing),
             Query.OpOneofCase.ListLinks => Answer(query.ListLinks),
             Query.OpOneofCase.ListBacklog => Answer(query.ListBacklog),

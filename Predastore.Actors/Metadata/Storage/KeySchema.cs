@@ -52,8 +52,8 @@ namespace Predastore.Actors.Metadata.Storage;
 /// 80 name                                           remote           -> RemoteRow
 /// 81 bucket 8                                       move             -> MigrationRow
 /// 82 bucket 8, end of a range of keys               settled range    -> its beginning
-/// 83 bucket 8, key*, stamp 8 inverted               owed bytes       -> OwedRow
-/// 84 bucket 8, key*, stamp 8 inverted               owed headers     -> OwedRow
+/// 83 bucket 8, key*, stamp 8 inverted               owed bytes       -> PendingFetch
+/// 84 bucket 8, key*, stamp 8 inverted               owed headers     -> PendingFetch
 /// 85 bucket 8, key*, kind 1, version id             note of a move   -> MigrationNote
 /// 90 link 8                                         link             -> ReplicationStreamRow
 /// 91 link 8, key*, slot 12                          due              -> BacklogEntry

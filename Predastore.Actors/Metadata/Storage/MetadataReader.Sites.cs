@@ -53,7 +53,7 @@ public partial class MetadataReader
             sum.Backlog += link.Backlog;
             sum.BacklogBytes += link.BacklogBytes;
             sum.Failing += link.Failing;
-            sum.Walking += link.Walking ? 1 : 0;
+            sum.Scanning += link.Scanning ? 1 : 0;
             sum.Paused += link.Paused ? 1 : 0;
             sum.Comparing += link.Check is null ? 0 : 1;
             sum.Extra += link.Checked?.Extra ?? 0;

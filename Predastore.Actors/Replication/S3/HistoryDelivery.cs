@@ -122,7 +122,7 @@ internal sealed class HistoryDelivery(S3TargetKey key) : KeyDelivery(key)
     // The walk makes versions due newest first, and a new write does not wait for it.
     private async Task AddUnwalkedAsync()
     {
-        if (Link.View.Link is not { Walking: true } link || link.Walked.Span.SequenceCompareTo(Key.End.Span) >= 0)
+        if (Link.View.Link is not { Scanning: true } link || link.ScanCursor.Span.SequenceCompareTo(Key.End.Span) >= 0)
             return;
         var oldest = new Queue<Slot>();
         Position newest = Slots.MaxBy(slot => slot.Position.Index)!.Position;
@@ -184,7 +184,7 @@ internal sealed class HistoryDelivery(S3TargetKey key) : KeyDelivery(key)
             return;
 
         // An earlier link to this bucket may have sent what existed before this one.
-        bool mayLieBelow = slot.Row.Backlog is not { Born: true } && (Top is { DeleteMarker: true }
+        bool mayLieBelow = slot.Row.Backlog is not { SlotWasEmpty: true } && (Top is { DeleteMarker: true }
             || (Key.LabelOf(Top) is { } label && Stamp.IsBelow(row.Position, label.Stamp)));
         S3TargetVersion? found = null;
         if (!row.DeleteMarker)

@@ -60,7 +60,7 @@ internal abstract class KeyDelivery(S3TargetKey key)
         => (slot.Error, slot.IsLeft) = (refusal.Error, slot.IsLeft || refusal.IsStale);
 
     /// <summary>Such a version leaves no row if it is deleted, so its copy would stay for ever.</summary>
-    protected static bool IsTooNew(BacklogVersion row, ReplicationStreamRow link) => row.Backlog is { Born: true } due && due.First > link.Taken;
+    protected static bool IsTooNew(BacklogVersion row, ReplicationStreamRow link) => row.Backlog is { SlotWasEmpty: true } due && due.First > link.Taken;
 
     protected abstract Task SendAsync();
 

@@ -22,7 +22,7 @@ internal sealed record S3TargetPair(
     public async Task StoreAsync(IEnumerable<AcknowledgedEntry> rows)
     {
         foreach (List<AcknowledgedEntry> some in ReplicationMetadata.Chunks(rows, row => row))
-            await ChangeAsync(new ChangeLink { Settled = { some } }).ConfigureAwait(false);
+            await ChangeAsync(new ChangeLink { Acknowledged = { some } }).ConfigureAwait(false);
     }
 
     public async Task ChangeAsync(ChangeLink change)

@@ -19,12 +19,12 @@ internal sealed class TargetProbe(TimeProvider time)
     public async Task RunAsync(S3TargetPair link)
     {
         ReplicationStreamRow row = link.View.Link;
-        if (row is not { State: ReplicationStreamState.Active, Walking: false, Again: 0, Sent: > 0 } || !IsDue(row))
+        if (row is not { State: ReplicationStreamState.Active, Scanning: false, Again: 0, Sent: > 0 } || !IsDue(row))
             return;
 
         bool isLost = await IsLostAsync(link).ConfigureAwait(false);
         if (isLost)
-            await link.ChangeAsync(new ChangeLink { WalkAgain = true }).ConfigureAwait(false);
+            await link.ChangeAsync(new ChangeLink { Rescan = true }).ConfigureAwait(false);
         if (_last.Count >= LinksMax)
             _last.Clear();
 

@@ -121,13 +121,13 @@ public static class ReplicationViews
 
     // A link that lists has no time to promise. What waits there still gets old, and an alert must see that.
     private static long OldestMs(ReplicationStreamRow link, long readMs)
-        => (link.Walking ? new ReplicationStreamRow(link) { Walking = false } : link).CompleteUntilMs(readMs) ?? readMs;
+        => (link.Scanning ? new ReplicationStreamRow(link) { Scanning = false } : link).CompleteUntilMs(readMs) ?? readMs;
 
     private static string StateOf(ReplicationStreamRow[] links)
         => links.Any(link => link.Paused) ? "paused"
             : links.Any(IsBlocked) ? "blocked"
             : links.Any(link => link.Failing > 0) ? "failing"
-            : links.Any(link => link.Walking) ? "listing"
+            : links.Any(link => link.Scanning) ? "listing"
             : links.Any(link => link.Backlog > 0) ? "sending"
             : "current";
 

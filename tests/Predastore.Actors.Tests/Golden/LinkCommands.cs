@@ -42,7 +42,7 @@ internal sealed class LinkCommands(Bench bench)
             Put(bucket, key);
         Change(new ChangeLink
         {
-            Walk = 100,
+            ScanLimit = 100,
             Take = true,
             Peer = new PeerMark { ClusterId = Bench.Bytes("peer"), Origin = 7, BucketId = 9 }
         });
@@ -63,7 +63,7 @@ internal sealed class LinkCommands(Bench bench)
             new S3Replica { Position = sent.Slot, Id = "theirs", Etag = "e" }, ReplicationError.Of(ReplicationFaultKind.Quota, "full"));
         Change(new ChangeLink
         {
-            Settled = { sent, fails },
+            Acknowledged = { sent, fails },
             Error = ReplicationError.Of(ReplicationFaultKind.Unreachable, "away"),
             Check = new StreamComparison { Deep = true }
         });
@@ -72,7 +72,7 @@ internal sealed class LinkCommands(Bench bench)
         ReplicationStreamRow link = Change(
             new ChangeLink { Compared = new ComparedRange { StartedMs = bench.NowMs, Compared = 4, Findings = { findings } } });
         Assert.Equal((5, 1, 1, 1), (link.Backlog, link.Failing, link.Checked.Mended, link.Checked.Extra));
-        Change(new ChangeLink { Paused = true, WalkAgain = true });
+        Change(new ChangeLink { Paused = true, Rescan = true });
         _link++;
         Change(new ChangeLink { Remove = true });
         Change(new ChangeLink { Sweep = 2 });
@@ -100,7 +100,7 @@ internal sealed class LinkCommands(Bench bench)
             Target = bucket.Name,
             Origin = 7,
             ReadIndex = 20,
-            Floor = 10,
+            LowWaterMark = 10,
             Versioned = true
         };
         VersionRow small = Row("small"), gone = Row("gone"), large = Row("large"), parts = Row("parts"), marker = Row("marker");

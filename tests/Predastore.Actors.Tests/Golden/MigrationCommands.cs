@@ -38,9 +38,9 @@ internal sealed class MigrationCommands(Bench bench)
         Move("ended");
         Run(new Command { RemoveRemote = new RemoveRemote { Name = "old" } }, ResultCode.ResultInvalidState);
         Change(new ChangeMove { Finish = true, Drop = true });
-        Fill(new Fill { Version = Listed("c", "1", 200, "e-2"), Failure = new OwedRow { Error = "still denied" } });
-        Merge(new MergeListing { Mode = MergeMode.MergeCheck, Step = new WalkStep() });
-        Merge(new MergeListing { Mode = MergeMode.MergeCheck, Step = new WalkStep() });
+        Fill(new Fill { Version = Listed("c", "1", 200, "e-2"), Failure = new PendingFetch { Error = "still denied" } });
+        Merge(new MergeListing { Mode = MergeMode.MergeCheck, Step = new ScanStep() });
+        Merge(new MergeListing { Mode = MergeMode.MergeCheck, Step = new ScanStep() });
         Change(new ChangeMove { Sweep = 99 });
         MigrationRow done = Change(new ChangeMove { Sweep = 99 });
         Assert.Equal((MigrationPhase.Done, 2, 0, 0, 0),
@@ -75,7 +75,7 @@ internal sealed class MigrationCommands(Bench bench)
         ListedVersion whole = Listed("a", "1"), gone = Listed("a", "22"), parts = Listed("b", "null", 200, "e-2"),
             bad = Listed("c", "1", 200, "e-2");
         ListedVersion marker = new(Listed("d", "1", 0, "")) { DeleteMarker = true };
-        Merge(new MergeListing { Found = { whole, gone, parts, bad, marker }, Step = new WalkStep { To = "d" } });
+        Merge(new MergeListing { Found = { whole, gone, parts, bad, marker }, Step = new ScanStep { To = "d" } });
         Run(bench.PutCommand(_bucket, "a"), ResultCode.ResultMoving);
         Command put = bench.PutCommand(_bucket, "a");
         put.PutVersion.Fill = new Fill { Version = whole, Headers = true, HasBytes = true, SizeOnly = true, Note = "differs" };
@@ -103,7 +103,7 @@ internal sealed class MigrationCommands(Bench bench)
         PutPart(parts, 3);
         Fill(new Fill { Version = parts, AfterCut = true, Headers = true, HasBytes = true, Parts = 2 });
         PutPart(bad, 1);
-        Fill(new Fill { Version = bad, Failure = new OwedRow { Error = "denied", NextMs = 5 } });
+        Fill(new Fill { Version = bad, Failure = new PendingFetch { Error = "denied", NextMs = 5 } });
         Assert.Equal(ResultCode.ResultOk, bench.Delete(name, "d", "1").Code);
         Merge(new MergeListing { Mode = MergeMode.MergeCheck, Found = { marker, new ListedVersion(marker) { Key = "late" } } });
     }

@@ -79,14 +79,14 @@ public sealed class BacklogSpecs
         Put(links.Source, "old/2");
         links.Source.NowMs += 5;
         links.SetRules(new ReplicationFilter { Prefix = "old/" });
-        links.Change(new ChangeLink { Walk = 10 });
+        links.Change(new ChangeLink { ScanLimit = 10 });
         Assert.Equal((0, ReplicationStatus.ReplicationNone), (links.Link.Backlog, links.Source.Get("b", "old/1").Replication));
 
         links.SetRules(new ReplicationFilter { Prefix = "old/", Existing = true });
-        links.Change(new ChangeLink { Walk = 1 });
+        links.Change(new ChangeLink { ScanLimit = 1 });
         Assert.Equal((1, null), (links.Link.Backlog, links.Link.CompleteUntilMs(links.Source.NowMs)));
         Assert.Equal(ReplicationStatus.ReplicationPending, links.Source.Get("b", "old/2").Replication);
-        links.Change(new ChangeLink { Walk = 10 });
+        links.Change(new ChangeLink { ScanLimit = 10 });
         Assert.Equal((2, Bench.Start), (links.Link.Backlog, links.Link.CompleteUntilMs(links.Source.NowMs)));
     }
 
@@ -112,7 +112,7 @@ public sealed class BacklogSpecs
         links.Send();
 
         Assert.Equal((ResultCode.ResultOk, ResultCode.ResultOk), (Expire(links.Source, "k"), Expire(links.Source, "k", id)));
-        links.Change(new ChangeLink { WalkAgain = true, Walk = 10 });
+        links.Change(new ChangeLink { Rescan = true, ScanLimit = 10 });
         Assert.Equal(0, links.Link.Backlog);
     }
 

@@ -38,7 +38,7 @@ public sealed class DegradedReplicaSpecs : IDisposable
 
         _bench.Delete(_bucket.Name, "deleted");
         Send("healed");
-        Change(new() { Walk = 9 });
+        Change(new() { ScanLimit = 9 });
         long startedMs = Change(new() { Check = new() { Repair = true } }).Check.StartedMs;
         var finding = new Finding { Kind = FindingKind.FindingBehind, Key = "stays", Rewrite = true };
         Settle("stays", null);
@@ -91,7 +91,7 @@ public sealed class DegradedReplicaSpecs : IDisposable
     private void Settle(string key, S3Replica? copy)
     {
         if (_bench.Ask(new Query { ListBacklog = new() { Link = _link, Key = key } }).Links.Versions is [{ Backlog: { } due }])
-            Change(new() { Take = true, Settled = { new AcknowledgedEntry { Key = key, Last = due.Last, Copy = copy } } });
+            Change(new() { Take = true, Acknowledged = { new AcknowledgedEntry { Key = key, Last = due.Last, Copy = copy } } });
     }
 
     private BacklogVersion Backlog(string key) => _bench.Ask(new Query { ListBacklog = new() { Link = _link, Key = key } }).Links.Versions[0];

@@ -87,7 +87,7 @@ internal sealed class LinkBench : IDisposable
         Change(new ChangeLink { Take = true });
         QueryResult page = Source.Ask(new Query { ListBacklog = new ListBacklog { Link = Link.Id, Failing = failing } });
         ReplicationView view = ReplicationView.Of(page, page.Links.Links[0], page.Bucket, Source.NowMs);
-        (view.Head.KeyId, view.Head.Floor) = (KeyId, view.Head.ReadIndex);
+        (view.Head.KeyId, view.Head.LowWaterMark) = (KeyId, view.Head.ReadIndex);
         return new Read(view, [.. page.Links.Versions]);
     }
 
@@ -104,7 +104,7 @@ internal sealed class LinkBench : IDisposable
         PeerMark peer = Target.Ask(new Query { ListLinked = new ListLinked { Head = read.View.Head } }).Links.Peer;
         IEnumerable<AcknowledgedEntry> rows = read.Rows.Zip(
             answer.Links.Outcomes, (row, outcome) => read.View.Settle(row, outcome.Error));
-        Change(new ChangeLink { Peer = peer, Settled = { rows } });
+        Change(new ChangeLink { Peer = peer, Acknowledged = { rows } });
     }
 
     /// <summary>One whole delivery.</summary>

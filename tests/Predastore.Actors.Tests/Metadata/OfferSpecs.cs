@@ -18,7 +18,7 @@ public sealed class OfferSpecs
         Read late = links.Take();
         links.Source.Delete("b", "k", id);
         Read deletion = links.Take();
-        deletion.View.Head.Floor = isStillUnderWay ? late.View.Head.ReadIndex : deletion.View.Head.Floor;
+        deletion.View.Head.LowWaterMark = isStillUnderWay ? late.View.Head.ReadIndex : deletion.View.Head.LowWaterMark;
         links.Settle(deletion, links.Offer(deletion));
 
         Assert.Equal(Merged.Stale, links.Offer(late).Links.Outcomes[0].Merged);

@@ -87,11 +87,11 @@ internal sealed class ReplicaBench : IReplicationPeer, IDisposable
     /// <summary>Sends all that is due. Nothing may fail or stay due.</summary>
     public async Task SendAsync()
     {
-        Links.Change(new ChangeLink { Walk = 100 });
+        Links.Change(new ChangeLink { ScanLimit = 100 });
         LinkBench.Read read = Links.Take();
         Delivered sent = await _sender.DeliverAsync(read.View, read.Rows, default);
-        Links.Change(new ChangeLink { Peer = sent.Peer, Settled = { sent.Rows } });
-        Assert.Equal((0, false), (Links.Link.Backlog, Links.Link.Walking));
+        Links.Change(new ChangeLink { Peer = sent.Peer, Acknowledged = { sent.Rows } });
+        Assert.Equal((0, false), (Links.Link.Backlog, Links.Link.Scanning));
     }
 
     public async Task<FindingKind[]> VerifyAsync()

@@ -108,7 +108,7 @@ public sealed class ReplicaProtectionSpecs
         bench.Set(bench.Target, new() { LegalHold = false, SetRetention = Governance(1) });
         Assert.Equal([FindingKind.FindingChanged], await bench.VerifyAsync());
 
-        bench.Links.Change(new ChangeLink { WalkAgain = true });
+        bench.Links.Change(new ChangeLink { Rescan = true });
         await bench.SendAsync();
         Assert.Equal((true, Governance(9)), (bench.Replica()!.LegalHold, bench.Replica()!.Retention));
         Assert.Empty(await bench.VerifyAsync());

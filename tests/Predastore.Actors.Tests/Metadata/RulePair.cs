@@ -121,7 +121,7 @@ internal sealed class RulePair : IReplicationPeer, IDisposable
     /// <summary>Sends until the status would say "current".</summary>
     public async Task SendAsync(string bucket = Bucket)
     {
-        for (int pass = 0; Link(bucket) is not { Backlog: 0, Walking: false } and var link; pass++)
+        for (int pass = 0; Link(bucket) is not { Backlog: 0, Scanning: false } and var link; pass++)
         {
             Assert.True(pass < 200 && link.Failing == 0, $"{link}");
             await SendOnceAsync(bucket);
@@ -131,10 +131,10 @@ internal sealed class RulePair : IReplicationPeer, IDisposable
     public async Task SendOnceAsync(string bucket = Bucket)
     {
         ulong link = Link(bucket).Id;
-        Must(Source, new Command { ChangeLink = new ChangeLink { Link = link, Take = true, Walk = 2 } });
+        Must(Source, new Command { ChangeLink = new ChangeLink { Link = link, Take = true, ScanLimit = 2 } });
         (ReplicationView view, QueryResult page) = Read(bucket);
         Delivered sent = await new PeerTarget(_source, this, _source).DeliverAsync(view, page.Links.Versions, default);
-        Must(Source, new Command { ChangeLink = new() { Link = link, Settled = { sent.Rows }, Peer = sent.Peer } });
+        Must(Source, new Command { ChangeLink = new() { Link = link, Acknowledged = { sent.Rows }, Peer = sent.Peer } });
     }
 
     public async Task<(StreamComparison Check, Finding[] Findings)> VerifyAsync(bool repair = false)

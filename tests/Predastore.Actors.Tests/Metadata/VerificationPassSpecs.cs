@@ -29,7 +29,7 @@ public sealed class VerificationPassSpecs : IDisposable
         Merge(new() { Mode = MergeMode.MergeVerify, Found = { Marker("deleted"), Marker("omitted") } });
         Assert.Equal((1, 1), (Row.Markers, Row.Recovered));
         EndStages(2);
-        Merge(new() { Mode = MergeMode.MergeCheck, Step = new WalkStep() });
+        Merge(new() { Mode = MergeMode.MergeCheck, Step = new ScanStep() });
         EndStages(1);
 
         VerifyMove page = Page();
@@ -45,7 +45,7 @@ public sealed class VerificationPassSpecs : IDisposable
         Assert.Equal((MigrationPhase.CutOver, 1), (Row.Move.Phase, Row.Notes));
 
         Run(new() { ChangeMove = new() { Bucket = "b", Finish = true, Accept = true } });
-        Merge(new() { Mode = MergeMode.MergeCheck, Step = new WalkStep() });
+        Merge(new() { Mode = MergeMode.MergeCheck, Step = new ScanStep() });
         Assert.Equal((MigrationPhase.CutOver, 0), (Row.Move.Phase, Row.Notes));
         EndStages(3);
         Run(new() { ChangeMove = new() { Bucket = "b", Sweep = 99 } });

@@ -118,7 +118,7 @@ public sealed class SiteSwitchSpecs : IAsyncLifetime, IDisposable
         Assert.Single(West.View.Warnings);
 
         West.Must(new Command { PutRemote = third });
-        Assert.Contains(West.Links(), one => one is { Remote: "third", Walking: true, Paused: false });
+        Assert.Contains(West.Links(), one => one is { Remote: "third", Scanning: true, Paused: false });
         Assert.Empty(West.View.Warnings);
     }
 

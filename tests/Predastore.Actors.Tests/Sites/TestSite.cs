@@ -134,9 +134,9 @@ internal sealed class TestSite : IReplicationPeer, IDisposable
     public async Task SendObjectsAsync()
     {
         foreach (
-            ReplicationStreamRow link in Links().Where(one => one is { Site: true, Paused: false } and ({ Backlog: > 0 } or { Walking: true })))
+            ReplicationStreamRow link in Links().Where(one => one is { Site: true, Paused: false } and ({ Backlog: > 0 } or { Scanning: true })))
         {
-            Must(new Command { ChangeLink = new ChangeLink { Link = link.Id, Take = true, Walk = 1000 } });
+            Must(new Command { ChangeLink = new ChangeLink { Link = link.Id, Take = true, ScanLimit = 1000 } });
             QueryResult page = Bench.Ask(new Query { ListBacklog = new ListBacklog { Link = link.Id, Limit = ReplicationLimits.ItemsMax } });
             ReplicationView view = ReplicationView.Of(page, page.Links.Links[0], page.Bucket, _pair.NowMs);
             try
@@ -145,7 +145,7 @@ internal sealed class TestSite : IReplicationPeer, IDisposable
                 Task confirmed = sent.ConfirmAsync(CancellationToken.None);
                 _pair.Time.Advance(TimeSpan.FromSeconds(confirmed.IsCompleted ? 0 : 1));
                 await confirmed;
-                Must(new Command { ChangeLink = new ChangeLink { Link = link.Id, Settled = { sent.Rows }, Peer = sent.Peer } });
+                Must(new Command { ChangeLink = new ChangeLink { Link = link.Id, Acknowledged = { sent.Rows }, Peer = sent.Peer } });
             }
             catch (ReplicationException)
             {

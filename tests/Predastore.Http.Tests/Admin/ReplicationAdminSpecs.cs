@@ -30,7 +30,7 @@ public sealed class ReplicationAdminSpecs : IAsyncLifetime
         await ReplicateAsync("one", "dr/first", "far/first");
         await ReplicateAsync("two", "dr/second");
         foreach (ReplicationStreamRow link in await LinksAsync())
-            await RunAsync(new Command { ChangeLink = new ChangeLink { Link = link.Id, Walk = 100 } });
+            await RunAsync(new Command { ChangeLink = new ChangeLink { Link = link.Id, ScanLimit = 100 } });
     }
 
     public async Task DisposeAsync() => await _door.DisposeAsync();
@@ -262,6 +262,6 @@ public sealed class ReplicationAdminSpecs : IAsyncLifetime
             Last = one.Backlog.Last,
             Error = ReplicationError.Of(ReplicationFaultKind.Quota, "It is full."),
         });
-        await RunAsync(new Command { ChangeLink = new ChangeLink { Link = link, Settled = { failed } } });
+        await RunAsync(new Command { ChangeLink = new ChangeLink { Link = link, Acknowledged = { failed } } });
     }
 }

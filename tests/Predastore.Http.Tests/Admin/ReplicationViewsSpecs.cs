@@ -14,7 +14,7 @@ public sealed class ReplicationViewsSpecs
         ["current"] = new() { Checked = new StreamComparison { StartedMs = 1, EndedMs = 2, Mended = 4, Extra = 5 } },
         ["sending"] = new() { Backlog = 2, WaitingSinceMs = NowMs - 300_000 },
         ["late"] = new() { Backlog = 2, WaitingSinceMs = NowMs - 301_000 },
-        ["listing"] = new() { Walking = true, Backlog = 1, WaitingSinceMs = NowMs - 7_000 },
+        ["listing"] = new() { Scanning = true, Backlog = 1, WaitingSinceMs = NowMs - 7_000 },
         ["failing"] = new() { Backlog = 1, Failing = 1, FailingSinceMs = NowMs - 9_000 },
         ["blocked"] = new() { Error = ReplicationError.Of(ReplicationFaultKind.NoBucket, "It has no bucket b."), ErrorSinceMs = NowMs },
         ["paused"] = new() { Paused = true, CreatedMs = NowMs },

@@ -17,7 +17,7 @@ public sealed class MigrationViewsSpecs
         var move = new MigrationRow
         {
             Move = new BucketMigration(),
-            Walks = walks,
+            Scans = walks,
             RemoteVersions = versions,
             RemoteBytes = bytes,
             BytesPerSecond = limit,

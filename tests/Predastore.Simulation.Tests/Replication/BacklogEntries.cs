@@ -35,7 +35,7 @@ internal static class BacklogEntries
         foreach (BacklogVersion row in rows.Where(row => row.Version is null))
         {
             InvariantException.Check(
-                !row.Backlog.Born || row.Backlog.First <= link.Taken,
+                !row.Backlog.SlotWasEmpty || row.Backlog.First <= link.Taken,
                 $"A version that came and went unsent has left {Brief.Of(row.Backlog)}");
         }
     }

@@ -120,7 +120,7 @@ internal sealed class BucketLinkSimulation : TwoClusters
     private void Change(ChangeLink change) => East.Apply(new Command { ChangeLink = change });
 
     private string? Unsent()
-        => LinksOf(East).Links.FirstOrDefault(link => link is not { Backlog: 0, Walking: false, State: ReplicationStreamState.Active }
+        => LinksOf(East).Links.FirstOrDefault(link => link is not { Backlog: 0, Scanning: false, State: ReplicationStreamState.Active }
         || link.Peer?.Origin != West.Rows.Counters().Origin
         || link.Peer.BucketId != West.Rows.Bucket(link.Target)?.Id) is { } link
         ? $"a link is not done: {Brief.Of(link)} {Brief.Of(BacklogEntries.Of(East, link.Id, link.Failing > 0).FirstOrDefault()?.Backlog)}"
@@ -243,7 +243,7 @@ internal sealed class BucketLinkSimulation : TwoClusters
                 Change(new ChangeLink { Link = link, Paused = true });
                 break;
             case 1:
-                Change(new ChangeLink { Link = link, WalkAgain = true });
+                Change(new ChangeLink { Link = link, Rescan = true });
                 break;
             case 2 or 3:
                 Change(new ChangeLink { Link = link, Check = new StreamComparison { Deep = World.Random.Chance(300) } });

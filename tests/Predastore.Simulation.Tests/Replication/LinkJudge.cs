@@ -151,7 +151,7 @@ internal sealed partial class LinkJudge(SimCluster source, SimCluster target)
         foreach (SlotChange change in applied.Changes.Where(change => applied.Cause == Cause.Lifecycle && !change.After.IsLive))
         {
             ImmutableArray<SlotState> states = source.Ledger.Slots[change.Slot];
-            foreach (LinkTerms terms in _terms.Values.Where(terms => !terms.Link.Walking && KnowsTarget(terms.Link)))
+            foreach (LinkTerms terms in _terms.Values.Where(terms => !terms.Link.Scanning && KnowsTarget(terms.Link)))
             {
                 Check(
                     IsThere(terms, change.Slot, states[..^1], states.Length - 2, target.Ledger.Last(At(terms, change.Slot))),

@@ -29,7 +29,7 @@ internal sealed class MemoryLinkStore(LinkWorld world, SimNode node) : IReplicat
     {
         command.CreateBucket?.Key ??= new WrappedKey { KeyVersion = 1, Blob = Cluster.Bytes.Key };
         command.TimeMs = node.GetUtcNow().ToUnixTimeMilliseconds();
-        command.ChangeLink?.Walk = Math.Min(command.ChangeLink.Walk, world.Settings.PageRows);
+        command.ChangeLink?.ScanLimit = Math.Min(command.ChangeLink.ScanLimit, world.Settings.PageRows);
         command.ChangeLink?.Sweep = Math.Min(command.ChangeLink.Sweep, world.Settings.PageRows);
         if (world.Strikes(LinkTrouble.Store, 10))
             await FailAsync(StoreFailure.Unavailable);

@@ -62,7 +62,7 @@ internal static class MergeLaws
         {
             var item = new OfferedVersion { Key = row.Backlog.Key, Removed = row.Backlog.Removed, Version = Shrunk(row.Version, target) };
             yield return new LinkOffer { Head = new ReplicationHeader(view.Head) { KeyId = KeyId }, Items = { item } };
-            source.Must(new Command { ChangeLink = new ChangeLink { Link = link, Settled = { view.Settle(row) } } });
+            source.Must(new Command { ChangeLink = new ChangeLink { Link = link, Acknowledged = { view.Settle(row) } } });
         }
     }
 

@@ -120,7 +120,7 @@ internal sealed partial class ClusterSimulation
             await MoverOf(gate).Store.QueryAsync(query, CancellationToken.None);
             isRead |= gate.Acts;
         });
-        await RepeatAsync(500, () => !AllMoves(move => move.Settled), _ => Task.CompletedTask);
+        await RepeatAsync(500, () => !AllMoves(move => move.Reconciled), _ => Task.CompletedTask);
         if (_wroteLate = _moveRandom.Chance(300))
             _old.Put(Locked, LateKey, isNull: false, 2_000_000_000_000 + Clock.Now, BodyOf());
 

@@ -48,7 +48,7 @@ public sealed class RecreatedTargetSpecs : IDisposable
     {
         await FillAsync();
         await GreetAsync();
-        Assert.False((await _source.ViewAsync()).Link.Walking);
+        Assert.False((await _source.ViewAsync()).Link.Scanning);
 
         _other.Versions.Clear();
         await GreetAsync();
@@ -57,7 +57,7 @@ public sealed class RecreatedTargetSpecs : IDisposable
         // A target that consumes its copies does not get them again and again.
         _other.Versions.Clear();
         await GreetAsync();
-        Assert.False((await _source.ViewAsync()).Link.Walking);
+        Assert.False((await _source.ViewAsync()).Link.Scanning);
     }
 
     private async Task FillAsync()

@@ -146,25 +146,25 @@ internal sealed class S3TargetSource(ModelStore store, string bucket = "source")
     }
 
     /// <summary>Makes all versions due again.</summary>
-    public Task ResendAsync() => ChangeAsync(new ChangeLink { WalkAgain = true });
+    public Task ResendAsync() => ChangeAsync(new ChangeLink { Rescan = true });
 
     /// <summary>Takes a step of the walk, and sends the oldest rows that wait and that have failed.</summary>
     public async Task PassAsync(uint rows = 256)
     {
-        await ChangeAsync(new ChangeLink { Take = true, Walk = rows });
+        await ChangeAsync(new ChangeLink { Take = true, ScanLimit = rows });
         foreach (bool isFailing in (bool[])[true, false])
         {
             (ReplicationView view, QueryResult page) = await ReadAsync(
                 new Query { ListBacklog = new ListBacklog { Link = _link, Failing = isFailing, Limit = rows } });
             if (page.Links.Versions.Where(row => row.Backlog.First <= view.Link.Taken).ToList() is { Count: > 0 } taken)
-                await ChangeAsync(new ChangeLink { Settled = { (await Target.DeliverAsync(view, taken, default)).Rows } });
+                await ChangeAsync(new ChangeLink { Acknowledged = { (await Target.DeliverAsync(view, taken, default)).Rows } });
         }
     }
 
     /// <summary>Sends until nothing is due.</summary>
     public async Task DrainAsync(uint rows = 256)
     {
-        for (int pass = 0; (await ViewAsync()).Link is not { Backlog: 0, Walking: false }; pass++)
+        for (int pass = 0; (await ViewAsync()).Link is not { Backlog: 0, Scanning: false }; pass++)
         {
             if (pass == 200)
                 Assert.Fail(string.Join('\n', await FailedAsync()));
