@@ -1,10 +1,10 @@
 using System.Net.Security;
 using System.Net.Sockets;
-using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Predastore.Host.Config;
 using Predastore.Host.Files;
+using Predastore.Http.Outbound;
 using Predastore.Shards.Transport;
 
 namespace Predastore.Host.Client;
@@ -15,38 +15,22 @@ internal static class ClusterHttp
     /// <param name="caFile">PEM file of the CA; null for the operating system's trust store.</param>
     /// <param name="connectTimeout">For one connection.</param>
     /// <param name="trustsSystem">True to trust that store beside the file, for nodes that show the certificate of a public CA.</param>
+    /// <param name="proxy">Nodes are reached directly; a backup bucket may be behind a proxy.</param>
     /// <exception cref="StartupException">The file cannot be read.</exception>
-    public static SocketsHttpHandler CreateHandler(string? caFile, TimeSpan connectTimeout, bool trustsSystem = false)
-    {
-        var handler = new SocketsHttpHandler { AllowAutoRedirect = false, UseProxy = false, ConnectTimeout = connectTimeout };
-        handler.SslOptions = new SslClientAuthenticationOptions { RemoteCertificateValidationCallback = RequireValid };
-        if (caFile is null)
-            return handler;
-        var policy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
-        try
+    public static SocketsHttpHandler CreateHandler(
+        string? caFile, TimeSpan connectTimeout, bool trustsSystem = false, ProxyUse proxy = ProxyUse.None)
+        => HttpHandlers.Create(new OutboundOptions
         {
-            policy.CustomTrustStore.AddRange(PemText.Certificates(PemText.Read(caFile), caFile));
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException or CryptographicException or InvalidDataException)
-        {
-            throw new StartupException($"cannot read the CA file {caFile}: {e.Message}; correct --tls-ca");
-        }
-
-        if (trustsSystem)
-        {
-            using var system = new X509Store(StoreName.Root, StoreLocation.LocalMachine, OpenFlags.ReadOnly);
-            policy.CustomTrustStore.AddRange(system.Certificates);
-        }
-
-        // The name in the certificate is still compared with the one dialled.
-        handler.SslOptions.CertificateChainPolicy = policy;
-        return handler;
-    }
+            Proxy = proxy,
+            Trust = caFile is null ? null : TrustOf(caFile, trustsSystem),
+            ValidateCertificate = RequireValid,
+            ConnectTimeout = connectTimeout,
+        });
 
     /// <summary>Why a node could not be asked, in words for whoever asked.</summary>
     public static string Explain(HttpRequestException error, Uri endpoint)
     {
-        if (Inner<CertificateRefusedException>(error) is { } refused)
+        if (Inner<OutboundRefusedException>(error) is { } refused)
             return refused.Message;
         return Inner<SocketException>(error)?.SocketErrorCode switch
         {
@@ -59,6 +43,27 @@ internal static class ClusterHttp
         };
     }
 
+    private static X509ChainPolicy TrustOf(string caFile, bool trustsSystem)
+    {
+        X509ChainPolicy policy;
+        try
+        {
+            policy = HttpHandlers.TrustOnly(PemText.Certificates(PemText.Read(caFile), caFile), downloadsIssuers: true);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or CryptographicException or InvalidDataException)
+        {
+            throw new StartupException($"cannot read the CA file {caFile}: {e.Message}; correct --tls-ca");
+        }
+
+        if (trustsSystem)
+        {
+            using var system = new X509Store(StoreName.Root, StoreLocation.LocalMachine, OpenFlags.ReadOnly);
+            policy.CustomTrustStore.AddRange(system.Certificates);
+        }
+
+        return policy;
+    }
+
     // What the platform found decides.
     private static bool RequireValid(object sender, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
         => errors == SslPolicyErrors.None || Refuse(certificate as X509Certificate2, chain, errors);
@@ -67,8 +72,8 @@ internal static class ClusterHttp
     private static bool Refuse(X509Certificate2? cert, X509Chain? chain, SslPolicyErrors errors)
     {
         if (cert is null || chain is null)
-            throw new CertificateRefusedException("it sends no certificate");
-        throw new CertificateRefusedException((errors & SslPolicyErrors.RemoteCertificateChainErrors) != 0
+            throw new OutboundRefusedException("it sends no certificate");
+        throw new OutboundRefusedException((errors & SslPolicyErrors.RemoteCertificateChainErrors) != 0
             ? $"its certificate is not valid: {CertificateFault.Explain(cert, chain, DateTimeOffset.UtcNow)}"
                 + (chain.ChainPolicy.CustomTrustStore.Count == 0 ? "; name the cluster's CA with --tls-ca" : "")
             : $"its certificate is for {string.Join(", ", NodeCertificate.NamesOf(cert))} and not for the address that was asked; "
@@ -83,6 +88,4 @@ internal static class ClusterHttp
                 return found;
         return null;
     }
-
-    private sealed class CertificateRefusedException(string message) : AuthenticationException(message);
 }

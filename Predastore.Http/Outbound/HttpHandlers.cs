@@ -1,0 +1,51 @@
+using System.Security.Cryptography.X509Certificates;
+
+namespace Predastore.Http.Outbound;
+
+/// <summary>
+/// Makes the handler of every HTTP client of the product. None follows redirects: a redirect would carry a signed request or a
+/// token to another address, or turn a POST into a GET whose success confirms nothing.
+/// </summary>
+public static class HttpHandlers
+{
+    /// <summary>A new handler, which the caller disposes.</summary>
+    public static SocketsHttpHandler Create(OutboundOptions options)
+    {
+        if (options is { IsAddressRefused: not null, Proxy: not ProxyUse.None })
+            throw new ArgumentException("An address filter would check the proxy instead of the server.", nameof(options));
+        var handler = new SocketsHttpHandler
+        {
+            AllowAutoRedirect = false,
+            UseProxy = options.Proxy == ProxyUse.Environment,
+            UseCookies = options.UsesCookies,
+            ConnectTimeout = options.ConnectTimeout,
+            PooledConnectionLifetime = options.ConnectionLifetime,
+            PooledConnectionIdleTimeout = options.IdleTimeout,
+            MaxConnectionsPerServer = options.ConnectionsMax,
+            SslOptions =
+            {
+                CertificateChainPolicy = options.Trust,
+                RemoteCertificateValidationCallback = options.ValidateCertificate,
+                AllowTlsResume = options.ResumesTls,
+            },
+        };
+        if (options.IsAddressRefused is { } isRefused)
+            handler.ConnectCallback = (context, cancel) => AddressFilter.ConnectAsync(context.DnsEndPoint, isRefused, cancel);
+        return handler;
+    }
+
+    /// <summary>Trusts the given CAs instead of those of the operating system.</summary>
+    /// <param name="authorities">The root certificates.</param>
+    /// <param name="downloadsIssuers">True to fetch a missing intermediate certificate from the URL in the server's one.</param>
+    public static X509ChainPolicy TrustOnly(X509Certificate2Collection authorities, bool downloadsIssuers)
+    {
+        var policy = new X509ChainPolicy
+        {
+            TrustMode = X509ChainTrustMode.CustomRootTrust,
+            RevocationMode = X509RevocationMode.NoCheck,
+            DisableCertificateDownloads = !downloadsIssuers,
+        };
+        policy.CustomTrustStore.AddRange(authorities);
+        return policy;
+    }
+}
