@@ -48,7 +48,7 @@ public sealed partial class BacklogEntry
             Removed = new VersionRow { Key = Key, Position = position, IsNull = true };
     }
 
-    /// <summary>Gives the tags of an offered version the stamp of the repair, unless they have a newer one.</summary>
+    /// <summary>Gives the tags of an offered version the timestamp of the repair, unless they have a newer one.</summary>
     internal void RaiseStamp(VersionRow row)
     {
         if (Outrank is not null && (row.Stamps?.Tags is not { } own || Stamp.IsBelow(own, Outrank)))

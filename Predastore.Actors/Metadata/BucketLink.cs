@@ -1,9 +1,12 @@
 namespace Predastore.Actors.Metadata;
 
-/// <content>Which versions a link sends.</content>
+/// <content>
+/// The rules of one replication stream. A version <b>fits</b> if a rule's filter matches it. It is <b>covered</b> if it also is
+/// recent enough for that rule, so that the target is meant to have it.
+/// </content>
 public sealed partial class BucketLink
 {
-    /// <summary>The first rule whose filter fits the version.</summary>
+    /// <summary>The first rule whose filter matches the version.</summary>
     public ReplicationFilter? RuleOf(VersionRow row)
     {
         foreach (ReplicationFilter rule in Rules)
@@ -15,15 +18,26 @@ public sealed partial class BucketLink
         return null;
     }
 
-    /// <summary>True if the link sends such a version, whatever its age.</summary>
-    internal bool Fits(VersionRow row) => Site || (!row.Expired && !(SkipsImported && Stamp.IsImported(row.Position))
-        && RuleOf(row) is { } rule && (rule.Markers || !row.DeleteMarker));
+    /// <summary>True if the stream sends such a version, whatever its age.</summary>
+    internal bool Fits(VersionRow row)
+    {
+        if (Site)
+            return true;
+        if (row.Expired || (SkipsImported && Stamp.IsImported(row.Position)))
+            return false;
+        return RuleOf(row) is { } rule && (rule.Markers || !row.DeleteMarker);
+    }
 
     /// <summary>True if the rule that decides for the version covers it. Earlier rules may cover more.</summary>
-    internal bool CoversByRule(VersionRow row) => Fits(row) && (Site || (RuleOf(row) is var rule
-        && (rule!.Existing || Math.Max(row.Position.Index, row.Stamps?.Tags?.Index ?? 0) >= rule.Since)));
+    internal bool CoversByRule(VersionRow row)
+    {
+        if (Site)
+            return true;
+        ulong writtenOrRetagged = Math.Max(row.Position.Index, row.Stamps?.Tags?.Index ?? 0);
+        return Fits(row) && RuleOf(row) is { } rule && (rule.Existing || writtenOrRetagged >= rule.Since);
+    }
 
-    /// <summary>True if any rule, present or former, has ever taken the version in.</summary>
+    /// <summary>True if any rule, present or former, has ever covered the version.</summary>
     internal bool HasCovered(VersionRow row) => History.Any(former => former.Covered(row))
         || Rules.Any(rule => FormerRule.Covered(rule.Prefix, rule.Tags, rule.Since, row));
 

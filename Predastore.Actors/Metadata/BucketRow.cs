@@ -1,6 +1,6 @@
 namespace Predastore.Actors.Metadata;
 
-/// <content>The documents of a bucket that matter outside the gateway too.</content>
+/// <content>The documents of a bucket that matter outside the gateway too, and its replication rules.</content>
 public sealed partial class BucketRow
 {
     /// <summary>The name of the bucket policy among the documents.</summary>
@@ -15,6 +15,9 @@ public sealed partial class BucketRow
     /// <summary>The key that a request means. A key of only slashes stays, because an empty key would name the bucket.</summary>
     public string KeyOf(string requested)
         => DropsLeadingSlashes && requested.TrimStart('/') is { Length: > 0 } rest ? rest : requested;
+
+    /// <summary>The rules of a stream; null unless it is an active stream of this bucket.</summary>
+    internal BucketLink? LinkOf(ReplicationStreamRow stream) => Links.FirstOrDefault(link => link.Id == stream.Id);
 
     /// <summary>Why the bucket takes no version with this key from outside; null if it does.</summary>
     /// <remarks>No request could reach that version, and a request to delete it would delete another object.</remarks>

@@ -3,10 +3,10 @@ namespace Predastore.Actors.Metadata;
 /// <content>Where the versions of a command come from.</content>
 public sealed partial class Command
 {
-    /// <summary>The head of the replication request that this command carries out; null for none.</summary>
+    /// <summary>The header of the replication request that this command carries out; null for none.</summary>
     internal ReplicationHeader? IncomingLink => MergeOffer?.Head ?? PutVersion?.Link ?? CompleteUpload?.Link;
 
-    /// <summary>What adds, changes or erases versions here without a request of a client; null for other commands.</summary>
+    /// <summary>What adds, changes or erases versions without a request of a client; null for other commands.</summary>
     internal string? Importer => this switch
     {
         { IncomingLink: not null } or { ChangeSite: not null } => VersionAudit.Replication,

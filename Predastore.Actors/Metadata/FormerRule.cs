@@ -15,7 +15,7 @@ public sealed partial class FormerRule
     internal bool Covered(VersionRow row)
         => Covered(Prefix, Tags, Since, row) && !Except.Any(rule => Matches(rule.Prefix, rule.Tags, row));
 
-    /// <summary>True if the other one says nothing that this one does not.</summary>
+    /// <summary>True if this entry makes the other one redundant.</summary>
     internal bool Includes(FormerRule other) => other.Prefix.StartsWith(Prefix, StringComparison.Ordinal)
         && Tags.All(other.Tags.Contains) && Except.All(other.Except.Contains)
         && Since <= other.Since && Until >= other.Until && (Deletes || !other.Deletes);

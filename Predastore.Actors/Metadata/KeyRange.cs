@@ -3,7 +3,7 @@ using Google.Protobuf;
 
 namespace Predastore.Actors.Metadata;
 
-/// <content>A bound of a range is UTF-8, and may end with 00 (behind that key) or FF (behind that prefix).</content>
+/// <content>A bound of a range is UTF-8, and may end with 00 (after that key) or FF (after that prefix).</content>
 public sealed partial class KeyRange
 {
     private const string HighestCharacter = "\U0010FFFF";
@@ -11,13 +11,13 @@ public sealed partial class KeyRange
     /// <summary>Between two bounds.</summary>
     public static KeyRange Of(byte[] from, byte[] to) => new() { From = ByteString.CopyFrom(from), To = ByteString.CopyFrom(to) };
 
-    /// <summary>The bound in front of a key or prefix.</summary>
+    /// <summary>The bound before a key or prefix.</summary>
     public static byte[] Before(string key) => Encoding.UTF8.GetBytes(key);
 
-    /// <summary>The bound behind a key.</summary>
+    /// <summary>The bound after a key.</summary>
     public static byte[] Behind(string key) => [.. Before(key), 0];
 
-    /// <summary>The bound behind all keys with a prefix.</summary>
+    /// <summary>The bound after all keys with a prefix.</summary>
     public static byte[] BehindAll(string prefix) => [.. Before(prefix), 0xFF];
 
     /// <summary>Where a listing with this prefix and marker begins.</summary>

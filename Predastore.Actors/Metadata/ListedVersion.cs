@@ -1,12 +1,12 @@
 namespace Predastore.Actors.Metadata;
 
-/// <content>Between a line of the old store's listing and the row that it becomes.</content>
+/// <content>Converts between an entry of the source's listing and the version row that it becomes.</content>
 public sealed partial class ListedVersion
 {
     /// <summary>True for the null version.</summary>
     public bool IsNull => Id == VersionId.Null;
 
-    /// <summary>An imported version as the old store has listed it.</summary>
+    /// <summary>An imported version as the source has listed it.</summary>
     public static ListedVersion Of(VersionRow row) => new()
     {
         Key = row.Key,
@@ -18,7 +18,7 @@ public sealed partial class ListedVersion
         Stamp = row.Position.Index,
     };
 
-    /// <summary>True if both name the same write. A null version has no id that tells.</summary>
+    /// <summary>True if both name the same write. All null versions of a key share one id, so their times count too.</summary>
     public bool IsSame(ListedVersion other)
         => Id == other.Id && HasSameContent(other) && (!IsNull || ModifiedMs == other.ModifiedMs);
 

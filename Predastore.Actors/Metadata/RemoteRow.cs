@@ -5,7 +5,7 @@ namespace Predastore.Actors.Metadata;
 /// <content>What a remote is, and who may use it.</content>
 public sealed partial class RemoteRow
 {
-    /// <summary>True if its key is a link key, so that it is a Predastore which merges.</summary>
+    /// <summary>True if it has a replication key, and so is a Predastore cluster, not a third-party S3 target.</summary>
     public bool Merges => ReplicationKeyRow.IsId(KeyId);
 
     /// <summary>True if another remote, present or former, has the name, the address or the access key of this one.</summary>
@@ -38,7 +38,7 @@ public sealed partial class RemoteRow
             Proxy.Credentials = change(Proxy.Credentials);
     }
 
-    /// <summary>True if an administrator lets the buckets of an account replicate to a bucket there.</summary>
+    /// <summary>True if an administrator lets the buckets of an account replicate to a bucket of this remote.</summary>
     public bool Permits(string account, string target)
         => Allows.Any(one => one.Account == account && BucketPattern.Fits(one.Pattern, target));
 }

@@ -3,7 +3,7 @@ using static Predastore.Actors.Metadata.VersionMerge;
 
 namespace Predastore.Actors.Metadata;
 
-/// <summary>How the ACL and the locks of a replica stand to those of its source.</summary>
+/// <summary>How the ACL and the locks of a replica compare with those of its source.</summary>
 internal enum ReplicaFit
 {
     /// <summary>They are equal, or the target protects the replica more.</summary>
@@ -21,7 +21,8 @@ internal readonly record struct Origins(uint Target, uint Source);
 
 /// <summary>
 /// The ACL and the locks of a replica. What the target set and what the source sent are kept apart in
-/// <see cref="VersionRow.Local"/>, and the row shows the stronger of both. So a source lifts only what it set itself.
+/// <see cref="VersionRow.Local"/>, and the row shows the stronger of both. Otherwise a compromised source could
+/// unlock or publish a replica that the target protects. Invariant: a source lifts only what it set itself.
 /// </summary>
 internal static class ReplicaMerge
 {
@@ -65,45 +66,50 @@ internal static class ReplicaMerge
     /// <summary>Gives a replica what its source has changed.</summary>
     /// <param name="replica">It is changed, and has its record.</param>
     /// <param name="offered">The version of the source, with the ACL that the bucket admits.</param>
-    /// <param name="nowMs">The clock here.</param>
+    /// <param name="nowMs">The clock of the target.</param>
     /// <param name="nextStamp">For a change that the stamp of the source would not carry on to further replicas.</param>
-    /// <returns>True if a compliance retention of the source has to end here first.</returns>
+    /// <returns>True if a compliance retention of the source has to end at the target first.</returns>
     public static bool Take(VersionRow replica, VersionRow offered, long nowMs, Func<Position?> nextStamp)
     {
         (VersionRow before, LocalProtection local) = (replica.Clone(), replica.Local);
-        FieldStamps came = offered.Stamps ?? new(), known = local.SourceStamps ?? new(), shown = replica.Stamps ?? new();
-        TakeTags(replica, shown, offered, came);
+        FieldStamps incoming = offered.Stamps ?? new(), known = local.SourceStamps ?? new(), effective = replica.Stamps ?? new();
+        TakeTags(replica, effective, offered, incoming);
 
         // At the same stamp an ACL can only close: that is how a source says that its bucket has made the ACL void.
-        int order = Order(came.Acl, known.Acl);
+        int order = Order(incoming.Acl, known.Acl);
         if (order > 0 && !local.Acl)
             ObjectAcl.Copy(offered, replica);
         else if ((order > 0 || (order == 0 && !local.Acl)) && !ObjectAcl.IsPublic(offered))
             ObjectAcl.Close(replica);
-        known.Acl = Newer(known.Acl, came.Acl);
+        known.Acl = Newer(known.Acl, incoming.Acl);
 
-        order = Order(came.LegalHold, known.LegalHold);
+        order = Order(incoming.LegalHold, known.LegalHold);
         if (order >= 0)
         {
             replica.LegalHold = offered.LegalHold || (order > 0 ? local.LegalHold : replica.LegalHold);
-            (replica.LegalHoldKnown, known.LegalHold) = (replica.LegalHoldKnown || offered.LegalHoldKnown, came.LegalHold);
+            (replica.LegalHoldKnown, known.LegalHold) = (replica.LegalHoldKnown || offered.LegalHoldKnown, incoming.LegalHold);
         }
 
-        bool waits = !TakeSourceRetention(local, known, offered.Retention, came.Retention, nowMs)
+        bool waitsForRetention = !TakeSourceRetention(local, known, offered.Retention, incoming.Retention, nowMs)
             && EndsSoon(local.SourceRetention, nowMs);
         Retention? wanted = ObjectLocking.Stronger(local.Retention, local.SourceRetention, nowMs);
         replica.Retention = Outlasts(before.Retention, wanted, nowMs)
             ? ObjectLocking.Stronger(before.Retention, wanted, nowMs)
             : wanted;
 
-        shown.Acl = Advance(shown.Acl, known.Acl, !ObjectAcl.Of(replica).Equals(ObjectAcl.Of(before)));
-        shown.LegalHold = Advance(shown.LegalHold, known.LegalHold, replica.LegalHold != before.LegalHold);
-        shown.Retention = Advance(shown.Retention, known.Retention, ObjectLocking.IsShorter(replica.Retention, before.Retention));
-        (replica.Stamps, local.SourceStamps) = (shown.CalculateSize() > 0 ? shown : null, ProtectionStamps(known));
-        return waits;
+        effective.Acl = Advance(effective.Acl, known.Acl, !ObjectAcl.Of(replica).Equals(ObjectAcl.Of(before)));
+        effective.LegalHold = Advance(effective.LegalHold, known.LegalHold, replica.LegalHold != before.LegalHold);
+        bool isShortened = ObjectLocking.IsShorter(replica.Retention, before.Retention);
+        effective.Retention = Advance(effective.Retention, known.Retention, isShortened);
+        (replica.Stamps, local.SourceStamps) = (effective.CalculateSize() > 0 ? effective : null, ProtectionStamps(known));
+        return waitsForRetention;
 
         Position? Advance(Position? own, Position? source, bool hasChanged)
-            => Order(source, own) > 0 ? source : hasChanged ? nextStamp() : own;
+        {
+            if (Order(source, own) > 0)
+                return source;
+            return hasChanged ? nextStamp() : own;
+        }
     }
 
     /// <summary>Records a change by a client of the target. The row has it already.</summary>
@@ -116,25 +122,25 @@ internal static class ReplicaMerge
     }
 
     /// <summary>Gives a version the record of the other site. Call it first: each part goes with its field's stamp.</summary>
-    public static void Mirror(VersionRow holder, VersionRow offered)
+    public static void Mirror(VersionRow existing, VersionRow offered)
     {
-        if (offered.Local is not { } came)
+        if (offered.Local is not { } incoming)
             return;
-        int acl = Order(offered.Stamps?.Acl, holder.Stamps?.Acl);
-        int hold = Order(offered.Stamps?.LegalHold, holder.Stamps?.LegalHold);
-        int retention = Order(offered.Stamps?.Retention, holder.Stamps?.Retention);
-        if (holder.Local is not { } local)
+        int acl = Order(offered.Stamps?.Acl, existing.Stamps?.Acl);
+        int hold = Order(offered.Stamps?.LegalHold, existing.Stamps?.LegalHold);
+        int retention = Order(offered.Stamps?.Retention, existing.Stamps?.Retention);
+        if (existing.Local is not { } local)
         {
-            holder.Local = acl >= 0 && hold >= 0 && retention >= 0 ? came : null;
+            existing.Local = acl >= 0 && hold >= 0 && retention >= 0 ? incoming : null;
             return;
         }
 
-        (local.Acl, local.LegalHold) = ((acl > 0 ? came : local).Acl, (hold > 0 ? came : local).LegalHold);
-        local.Retention = (retention > 0 ? came : local).Retention;
+        (local.Acl, local.LegalHold) = ((acl > 0 ? incoming : local).Acl, (hold > 0 ? incoming : local).LegalHold);
+        local.Retention = (retention > 0 ? incoming : local).Retention;
         FieldStamps known = local.SourceStamps ?? new();
-        known.Acl = Newer(known.Acl, came.SourceStamps?.Acl);
-        known.LegalHold = Newer(known.LegalHold, came.SourceStamps?.LegalHold);
-        TakeSourceRetention(local, known, came.SourceRetention, came.SourceStamps?.Retention, NoClockMs);
+        known.Acl = Newer(known.Acl, incoming.SourceStamps?.Acl);
+        known.LegalHold = Newer(known.LegalHold, incoming.SourceStamps?.LegalHold);
+        TakeSourceRetention(local, known, incoming.SourceRetention, incoming.SourceStamps?.Retention, NoClockMs);
         local.SourceStamps = ProtectionStamps(known);
     }
 
@@ -146,14 +152,14 @@ internal static class ReplicaMerge
     public static ReplicaFit Compare(VersionRow replica, VersionRow source, Origins origins, uint level)
     {
         LocalProtection local = LocalOf(replica, origins).Clone();
-        FieldStamps came = source.Stamps ?? new(), shown = replica.Stamps ?? new();
-        FieldStamps known = replica.Local is null ? shown : local.SourceStamps ?? new();
-        if ((Order(came.Acl, known.Acl) > 0 && !(local.Acl && ObjectAcl.IsPublic(source)))
-            || (Order(came.LegalHold, known.LegalHold) > 0 && !(local.LegalHold && !source.LegalHold)))
+        FieldStamps incoming = source.Stamps ?? new(), effective = replica.Stamps ?? new();
+        FieldStamps known = replica.Local is null ? effective : local.SourceStamps ?? new();
+        if ((Order(incoming.Acl, known.Acl) > 0 && !(local.Acl && ObjectAcl.IsPublic(source)))
+            || (Order(incoming.LegalHold, known.LegalHold) > 0 && !(local.LegalHold && !source.LegalHold)))
             return ReplicaFit.Behind;
         if (replica.Local is { } recorded)
         {
-            TakeSourceRetention(local, known, source.Retention, came.Retention, NoClockMs);
+            TakeSourceRetention(local, known, source.Retention, incoming.Retention, NoClockMs);
             if (!Equals(local.SourceRetention, recorded.SourceRetention))
                 return ReplicaFit.Behind;
         }
@@ -164,19 +170,19 @@ internal static class ReplicaMerge
             return ReplicaFit.Changed;
         if (Order(source.Retention, replica.Retention) <= 0)
             return ReplicaFit.Satisfied;
-        return Order(shown.Retention, came.Retention) > 0 ? ReplicaFit.Changed : ReplicaFit.Behind;
+        return Order(effective.Retention, incoming.Retention) > 0 ? ReplicaFit.Changed : ReplicaFit.Behind;
     }
 
     /// <summary>Below the feature level the newer stamp wins. Removes the stamps that would undo what the target set.</summary>
     public static void Disarm(VersionRow offered, VersionRow replica, Origins origins, long nowMs)
     {
-        (LocalProtection local, FieldStamps came) = (LocalOf(replica, origins), offered.Stamps);
+        (LocalProtection local, FieldStamps incoming) = (LocalOf(replica, origins), offered.Stamps);
         if (local.Acl && ObjectAcl.IsPublic(offered))
-            came.Acl = null;
+            incoming.Acl = null;
         if (local.LegalHold && !offered.LegalHold)
-            came.LegalHold = null;
+            incoming.LegalHold = null;
         if (!Equals(ObjectLocking.Stronger(local.Retention, offered.Retention, nowMs), offered.Retention))
-            came.Retention = null;
+            incoming.Retention = null;
     }
 
     private static bool TakeSourceRetention(

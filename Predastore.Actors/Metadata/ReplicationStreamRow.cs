@@ -3,21 +3,39 @@ using Predastore.Actors.Metadata.Storage;
 
 namespace Predastore.Actors.Metadata;
 
-/// <content>How far a link is.</content>
+/// <content>The progress of a replication stream.</content>
 public sealed partial class ReplicationStreamRow
 {
+    /// <summary>True if the backlog has entries that have not failed.</summary>
+    internal bool HasWaiting => Backlog > Failing;
+
     /// <summary>
-    /// All that was acknowledged before this time is at the target, or is replaced there by something newer. Null while
-    /// existing versions are still to be found, or while the bucket is being moved in.
+    /// The recovery point: every write that was acknowledged to a client before this time is at the target, or is superseded by
+    /// one that is. Null while existing versions are still to be scanned, or while the bucket is being migrated.
     /// </summary>
     /// <param name="readMs">The time just before this row was read.</param>
-    public long? CompleteUntilMs(long readMs) => Scanning ? null : Math.Min(
-        Math.Min(readMs, Again > 0 ? AgainSinceMs : readMs),
-        Math.Min(Backlog > Failing ? WaitingSinceMs : readMs, Failing > 0 ? FailingSinceMs : readMs));
+    public long? CompleteUntilMs(long readMs)
+    {
+        if (Scanning)
+            return null;
+        long untilMs = readMs;
+        if (Again > 0)
+            untilMs = Math.Min(untilMs, AgainSinceMs);
+        if (HasWaiting)
+            untilMs = Math.Min(untilMs, WaitingSinceMs);
+        if (Failing > 0)
+            untilMs = Math.Min(untilMs, FailingSinceMs);
+        return untilMs;
+    }
 
-    /// <summary>True if the walk has yet to reach a version.</summary>
-    internal bool Awaits(VersionRow row) => Scanning && KeySchema.PlaceOf(row).AsSpan().SequenceCompareTo(ScanCursor.Span) > 0;
+    /// <summary>True if the scan has yet to reach a version.</summary>
+    internal bool AwaitsScan(VersionRow row)
+        => Scanning && KeySchema.PlaceOf(row).AsSpan().SequenceCompareTo(ScanCursor.Span) > 0;
 
-    /// <summary>Begins the walk over all versions anew.</summary>
-    internal void RestartScan() => (Scanning, ScanCursor, HeldDone, HeldCursor) = (true, ByteString.Empty, false, ByteString.Empty);
+    /// <summary>Starts the scan of all held changes and versions from the beginning.</summary>
+    internal void RestartScan()
+    {
+        (Scanning, ScanCursor) = (true, ByteString.Empty);
+        (HeldDone, HeldCursor) = (false, ByteString.Empty);
+    }
 }

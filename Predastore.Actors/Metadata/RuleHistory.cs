@@ -10,10 +10,10 @@ internal static class RuleHistory
     public const int BytesMax = 4 << 10;
     private const int FormerLinksMax = 28, ExceptionsMax = 32;
 
-    /// <summary>The history of a link after its rules have been replaced.</summary>
-    /// <param name="old">The link before.</param>
+    /// <summary>The history of a stream after its rules have been replaced.</summary>
+    /// <param name="old">The rules and the history before.</param>
     /// <param name="next">The new rules, with their times.</param>
-    /// <param name="now">Index of the stamp of the change.</param>
+    /// <param name="now">The timestamp of the change.</param>
     public static List<FormerRule> After(BucketLink old, IList<ReplicationFilter> next, ulong now)
     {
         if (old.Rules.SequenceEqual(next))
@@ -44,7 +44,7 @@ internal static class RuleHistory
         bucket.FormerLinks.Add(new BucketLink { Remote = link.Remote, Target = link.Target, History = { history } });
     }
 
-    /// <summary>Gives a new link the history of its destination. The caller stores the bucket.</summary>
+    /// <summary>Gives a new stream the history of its destination. The caller stores the bucket.</summary>
     public static void Revive(BucketRow bucket, BucketLink link)
     {
         if (bucket.FormerLinks.FirstOrDefault(one => one.Remote == link.Remote && one.Target == link.Target) is not { } former)

@@ -1,9 +1,9 @@
 namespace Predastore.Actors.Metadata;
 
-/// <content>What of a bucket, an identity or a quota is the same at both sites.</content>
+/// <content>The part of a bucket, an identity or a quota that is the same at both sites.</content>
 public sealed partial class Setting
 {
-    /// <summary>False for what no primary sends.</summary>
+    /// <summary>False for a setting that no primary would send.</summary>
     internal bool IsWellFormed => WhatCase switch
     {
         WhatOneofCase.Bucket => Bucket.Name.Length > 0 && !Bucket.Name.Contains('/', StringComparison.Ordinal)
@@ -31,19 +31,19 @@ public sealed partial class Setting
 
     internal static Setting Of(IdentityRow row) => new() { Identity = new IdentityRow(row) { UsedMs = 0, Changed = 0 } };
 
-    // It clears what is local, so that a later field of buckets travels unless somebody decides otherwise.
-    internal static Setting Of(BucketRow row, BucketLinks waiting)
+    // It clears what is local, so that a field that buckets gain later is replicated by default.
+    internal static Setting Of(BucketRow row, BucketLinks suspended)
     {
         var bucket = new BucketRow(row) { Id = 0, Generation = 0, Move = null, HasAliases = false, HasInboundStreams = false };
         bucket.Keys.Clear();
         bucket.Links.Clear();
-        bucket.Links.AddRange(row.Links.Concat(waiting.Items).Where(link => !link.Site)
+        bucket.Links.AddRange(row.Links.Concat(suspended.Items).Where(link => !link.Site)
             .Select(link => new BucketLink(link) { Id = 0 })
             .OrderBy(link => link.Remote, StringComparer.Ordinal).ThenBy(link => link.Target, StringComparer.Ordinal));
         return new Setting { Bucket = bucket };
     }
 
-    /// <summary>Only its names: as it is sent when it is gone.</summary>
+    /// <summary>Only the fields that identify it. A deleted setting is sent in this form.</summary>
     internal Setting Name() => WhatCase switch
     {
         WhatOneofCase.Bucket => OfBucket(Bucket.Name),

@@ -1,6 +1,6 @@
 namespace Predastore.Actors.Metadata;
 
-/// <content>How many versions a comparison has left out, by reason.</content>
+/// <content>How many versions a comparison has skipped, by reason.</content>
 public sealed partial class SkipCounts
 {
     /// <summary>The versions of the source among them.</summary>

@@ -1,9 +1,10 @@
 namespace Predastore.Actors.Metadata;
 
 /// <summary>
-/// A position that orders a version alike in every cluster. Its index has a band of 2 bits, milliseconds of 46 and a counter of
-/// 16, and its place is the origin: the cluster that gave it. Band 00 is a place in the log, 01 is imported, and 10 was written
-/// by a Predastore. So imported history lies below every write made here, whatever the clock of the old store says.
+/// A hybrid timestamp: a position that orders a version alike in every cluster, which a log index cannot. Its index has a band of
+/// 2 bits, milliseconds of 46 and a counter of 16. Its <c>Place</c> is the <b>origin</b>, a random id of the cluster that
+/// issued it. Band 00 is a log position, 01 is imported by a migration, and 10 was written by a Predastore. So imported history
+/// is older than every write to this cluster, whatever the clock of the source says.
 /// </summary>
 public static class Stamp
 {
@@ -32,7 +33,7 @@ public static class Stamp
 
     internal static ulong TicksOf(long ms) => (ulong)Math.Clamp(ms, 0, MsMax) << CounterBits;
 
-    // 0 for the bands that the clock does not give.
+    // 0 for the bands that the clock does not issue.
     internal static ulong TicksOf(Position position) => position.Index >> BandShift == 2 ? position.Index - WrittenBand : 0;
 
     internal static long MsOf(ulong written) => (long)Math.Min((written - WrittenBand) >> CounterBits, MsMax);

@@ -34,9 +34,14 @@ public sealed class VersionAudit
             NotePublicAcl?.Invoke(principal, opened.Bucket);
         if (WriteAsync is not { } write)
             return Task.CompletedTask;
-        VersionChange[] changes = [.. wasRepeated && result.Changed.Count == 0 ? Asked(command, result) : result.Changed];
-        string origin = command.IncomingLink is { } head ? $"source={head.Source}"
-            : command.Audit is { } audit ? $"by={audit.Who}" : "";
+        VersionChange[] changes =
+            [.. wasRepeated && result.Changed.Count == 0 ? PossibleChanges(command, result) : result.Changed];
+        string origin = command switch
+        {
+            { IncomingLink: { } header } => $"source={header.Source}",
+            { Audit: { } audit } => $"by={audit.Who}",
+            _ => "",
+        };
         return changes.Length == 0
             ? Task.CompletedTask
             : write(new AuditedVersions(principal, command.IncomingLink?.KeyId, origin, result.Index, changes));
@@ -48,7 +53,7 @@ public sealed class VersionAudit
             key is null ? Restore : Replication, key?.Id, "", result.Index, [VersionChanges.Of(action, bucket.Name, row)]));
 
     // All that the command may have done.
-    private static IEnumerable<VersionChange> Asked(Command command, CommandResult result)
+    private static IEnumerable<VersionChange> PossibleChanges(Command command, CommandResult result)
     {
         if (result.Version is { } written)
             return [Maybe(VersionAction.VersionAdded, command.PutVersion?.Bucket ?? command.CompleteUpload.Bucket, written)];

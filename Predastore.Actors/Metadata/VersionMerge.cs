@@ -2,10 +2,14 @@ using Predastore.Shards;
 
 namespace Predastore.Actors.Metadata;
 
-/// <summary>How two states of one version become one. Tags, ACL, legal hold and retention each win by their own stamp.</summary>
+/// <summary>
+/// Merges two states of one version. Offers may arrive in any order, and the result must be the same. So tags, ACL, legal hold
+/// and retention each have their own timestamp, and the newer one wins. Invariant: no merge shortens a compliance retention in
+/// force.
+/// </summary>
 internal static class VersionMerge
 {
-    /// <summary>A stamp that is further ahead would win every race until its time comes.</summary>
+    /// <summary>A timestamp that is further ahead would win every race until its time comes.</summary>
     public const long AheadMaxMs = 15 * 60_000;
 
     // A lock that lasts longer is the target's own, and not one that only its clock keeps alive.
@@ -19,7 +23,7 @@ internal static class VersionMerge
             && (!row.DeleteMarker || row is { Size: 0, Inline: null })
             && row is { Size: <= 5UL << 40, Parts: <= 10_000 };
 
-    /// <summary>The time of the row's newest stamp, if that is beyond a limit and beyond the stamp clock here.</summary>
+    /// <summary>The time of the row's newest stamp, if that is beyond a limit and beyond the clock of this cluster.</summary>
     public static long? AheadMs(VersionRow row, long limitMs, Counters own)
     {
         ulong newest = StampsOf(row).Max(stamp => stamp.Index);
@@ -36,69 +40,70 @@ internal static class VersionMerge
         => (one.IsNull, one.DeleteMarker, one.Size, one.Etag, one.ModifiedMs)
             == (other.IsNull, other.DeleteMarker, other.Size, other.Etag, other.ModifiedMs);
 
-    /// <summary>Gives the holder what is newer in the offered row.</summary>
-    /// <param name="holder">It is changed.</param>
+    /// <summary>Gives the existing row what is newer in the offered row.</summary>
+    /// <param name="existing">It is changed.</param>
     /// <param name="offered">The same version, as another cluster has it.</param>
-    /// <param name="nowMs">The clock here.</param>
+    /// <param name="nowMs">The clock of this cluster.</param>
     /// <param name="isSite">True if both are to be equal in everything.</param>
-    /// <returns>True if a compliance retention has to end here first.</returns>
-    public static bool TakeFields(VersionRow holder, VersionRow offered, long nowMs, bool isSite)
+    /// <returns>True if a compliance retention has to end in this cluster first.</returns>
+    public static bool TakeFields(VersionRow existing, VersionRow offered, long nowMs, bool isSite)
     {
-        FieldStamps had = holder.Stamps ?? new FieldStamps(), came = offered.Stamps ?? new FieldStamps();
-        TakeTags(holder, had, offered, came);
-        if (Order(came.Acl, had.Acl) > 0)
+        FieldStamps stamps = existing.Stamps ?? new FieldStamps(), offeredStamps = offered.Stamps ?? new FieldStamps();
+        TakeTags(existing, stamps, offered, offeredStamps);
+        if (Order(offeredStamps.Acl, stamps.Acl) > 0)
         {
-            ObjectAcl.Copy(offered, holder);
-            had.Acl = came.Acl;
+            ObjectAcl.Copy(offered, existing);
+            stamps.Acl = offeredStamps.Acl;
         }
 
-        if (isSite && Order(came.StorageClass, had.StorageClass) > 0)
+        if (isSite && Order(offeredStamps.StorageClass, stamps.StorageClass) > 0)
         {
-            holder.Attributes ??= new Attributes();
-            (holder.Attributes.StorageClass, had.StorageClass) = (offered.Attributes?.StorageClass ?? "", came.StorageClass);
+            existing.Attributes ??= new Attributes();
+            existing.Attributes.StorageClass = offered.Attributes?.StorageClass ?? "";
+            stamps.StorageClass = offeredStamps.StorageClass;
         }
 
-        if (Order(came.LegalHold, had.LegalHold) > 0)
-            (holder.LegalHold, holder.LegalHoldKnown, had.LegalHold) = (
-                offered.LegalHold, offered.LegalHoldKnown, came.LegalHold);
-        bool waits = !TakeRetention(holder, had, offered.Retention, came.Retention, nowMs)
-            && (isSite || EndsSoon(holder.Retention, nowMs));
-        holder.Stamps = had.CalculateSize() > 0 ? had : null;
-        return waits;
+        if (Order(offeredStamps.LegalHold, stamps.LegalHold) > 0)
+            (existing.LegalHold, existing.LegalHoldKnown, stamps.LegalHold) = (
+                offered.LegalHold, offered.LegalHoldKnown, offeredStamps.LegalHold);
+        bool waitsForRetention = !TakeRetention(existing, stamps, offered.Retention, offeredStamps.Retention, nowMs)
+            && (isSite || EndsSoon(existing.Retention, nowMs));
+        existing.Stamps = stamps.CalculateSize() > 0 ? stamps : null;
+        return waitsForRetention;
     }
 
-    public static void TakeTags(VersionRow holder, FieldStamps had, VersionRow offered, FieldStamps came)
+    public static void TakeTags(VersionRow existing, FieldStamps stamps, VersionRow offered, FieldStamps offeredStamps)
     {
-        if (Order(came.Tags, had.Tags) <= 0)
+        if (Order(offeredStamps.Tags, stamps.Tags) <= 0)
             return;
-        holder.Tags.Clear();
-        holder.Tags.AddRange(offered.Tags);
-        had.Tags = came.Tags;
+        existing.Tags.Clear();
+        existing.Tags.AddRange(offered.Tags);
+        stamps.Tags = offeredStamps.Tags;
     }
 
     public static bool EndsSoon(Retention retention, long nowMs) => retention.UntilMs <= nowMs + ClocksApartMaxMs;
 
     // Only shortening takes a stamp, so of two extensions the longer one wins. False if compliance keeps the winner out.
-    public static bool TakeRetention(VersionRow holder, FieldStamps had, Retention? offered, Position? stamp, long nowMs)
+    public static bool TakeRetention(VersionRow existing, FieldStamps stamps, Retention? offered, Position? stamp, long nowMs)
     {
-        int order = Order(stamp, had.Retention);
-        if (order == 0 && Planted.Has(PlantedBug.RetentionByLastWrite))
+        int order = Order(stamp, stamps.Retention);
+        if (Planted.Has(PlantedBug.RetentionByLastWrite) && order == 0)
             order = 1;
         if (order == 0)
-            order = Order(offered, holder.Retention);
+            order = Order(offered, existing.Retention);
         if (order <= 0)
         {
-            holder.Retention = Outlasts(offered, holder.Retention, nowMs) ? offered : holder.Retention;
+            existing.Retention = Outlasts(offered, existing.Retention, nowMs) ? offered : existing.Retention;
             return true;
         }
 
-        if (Outlasts(holder.Retention, offered, nowMs))
+        if (Outlasts(existing.Retention, offered, nowMs))
             return false;
-        (holder.Retention, had.Retention) = (offered, stamp);
+        (existing.Retention, stamps.Retention) = (offered, stamp);
         return true;
     }
 
-    // A date of compliance only grows.
+    // True if `one` is a compliance retention in force that `other` would shorten.
     public static bool Outlasts(Retention? one, Retention? other, long nowMs)
         => one is { Mode: LockMode.LockCompliance } && one.UntilMs > nowMs
             && !(other is { Mode: LockMode.LockCompliance } && other.UntilMs >= one.UntilMs);

@@ -1,6 +1,6 @@
 namespace Predastore.Actors.Metadata;
 
-/// <content>How links name a version.</content>
+/// <content>How replication identifies a version.</content>
 public sealed partial class VersionRow
 {
     /// <summary>Its position; null for the null version, of which a key has only one.</summary>

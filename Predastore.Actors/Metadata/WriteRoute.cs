@@ -36,7 +36,7 @@ public sealed record WriteRoute
     /// <summary>A write of a former primary. It has its owner and its locks, but the bucket may have been closed since.</summary>
     public static readonly WriteRoute Rejoin = Standby with { ChecksAcl = true };
 
-    /// <summary>A write of a former primary that has no place in its bucket. Only the administrator may read it.</summary>
+    /// <summary>A write of a former primary that cannot be merged into its bucket. Only the administrator may read it.</summary>
     public static readonly WriteRoute LostAndFound = new() { HasForeignAccounts = true, DropsAcl = true, CountsQuota = false };
 
     /// <summary>The public access block and the ownership controls decide on the ACL.</summary>
@@ -45,7 +45,9 @@ public sealed record WriteRoute
     /// <summary>The ownership controls decide on the owner.</summary>
     public bool ChecksOwner { get; init; } = true;
 
-    /// <summary>Account ids mean nothing here, or somebody else. The bucket's owner gets it, without such grants.</summary>
+    /// <summary>
+    /// Account ids mean nothing in this cluster, or somebody else. The bucket's owner gets it, without such grants.
+    /// </summary>
     public bool HasForeignAccounts { get; init; }
 
     /// <summary>The version is private, whatever the bucket allows.</summary>

@@ -2,6 +2,8 @@ using Google.Protobuf;
 using Predastore.Actors.Metadata.Storage;
 using Predastore.Shards;
 using Predastore.Shards.Disk;
+using static Predastore.Actors.Metadata.Apply.CommandResults;
+using static Predastore.Actors.Metadata.Apply.RowRules;
 
 namespace Predastore.Actors.Metadata.Apply;
 
@@ -34,12 +36,12 @@ internal sealed partial class CommandApplier
             ObjectLock = create.ObjectLock,
             Versioning = create.ObjectLock ? Versioning.Enabled : Versioning.Off,
             Generation = 1,
-            Uid = NextStamp(),
+            Uid = _context.NextStamp(),
         };
         row.Tags.AddRange(create.Tags);
         SetDocuments(row, [], create.Documents);
         if (create.Key is not null) row.Keys.Add(create.Key);
-        LinkToSite(row);
+        _sites.OnBucketCreated(row);
         _rows.PutBucket(row);
         _rows.Counters().Buckets++;
         return new CommandResult { Bucket = row };
@@ -47,7 +49,7 @@ internal sealed partial class CommandApplier
 
     private CommandResult Update(UpdateBucket update)
     {
-        BucketRow? row = BucketFor(update.Name, update.BucketId);
+        BucketRow? row = _context.FindBucket(update.Name, update.BucketId);
         if (row is null) return Refuse(ResultCode.ResultNoSuchBucket);
         if (update.HasIfGeneration && update.IfGeneration != row.Generation && !Planted.Has(PlantedBug.BucketGenerationIgnored))
             return Refuse(ResultCode.ResultConflict);
@@ -64,7 +66,7 @@ internal sealed partial class CommandApplier
             return Refuse(ResultCode.ResultInvalidArgument, "a default retention has days or years");
 
         if (CheckTargets(row, update.Notifications) is { } unknown) return unknown;
-        if (CheckLinks(row, update.Links) is { } unlinked) return unlinked;
+        if (update.Links is not null && _replication.CheckRules(row, update.Links) is { } unlinked) return unlinked;
         if (HeedWrapping([update.AddKey?.Blob]) is { } retired) return retired;
         row.Versioning = versioning;
         row.ObjectLock = objectLock;
@@ -76,7 +78,7 @@ internal sealed partial class CommandApplier
         SetDocuments(row, update.DeleteDocuments, update.PutDocuments);
         if (update.Quota is not null) row.Quota = Quotas.OrNone(update.Quota);
         if (update.Notifications is not null) SetNotifications(row, update);
-        if (update.Links is not null) SetLinks(row, update.Links.Items);
+        if (update.Links is not null) _replication.SetRules(row, update.Links);
         row.Generation++;
         _rows.PutBucket(row);
         return new CommandResult { Bucket = row };
@@ -106,7 +108,7 @@ internal sealed partial class CommandApplier
 
     private CommandResult Delete(DeleteBucket delete)
     {
-        BucketRow? row = BucketFor(delete.Name, delete.BucketId);
+        BucketRow? row = _context.FindBucket(delete.Name, delete.BucketId);
         if (row is null) return Refuse(ResultCode.ResultNoSuchBucket);
         if (row.Move is not null)
             return Refuse(ResultCode.ResultInvalidState, "The bucket is being moved in. Finish or cancel the move first.");
@@ -124,16 +126,10 @@ internal sealed partial class CommandApplier
         }
 
         ForgetUsage(row);
-        ForgetMove(row);
-        ForgetLinks(row);
+        _migration.OnBucketDeleted(row);
+        _replication.OnBucketDeleted(row);
         _rows.DeleteBucket(row);
         _rows.Counters().Buckets--;
         return new CommandResult { Bucket = row };
-    }
-
-    private static void Assign<T>(Google.Protobuf.Collections.RepeatedField<T> target, IEnumerable<T> source)
-    {
-        target.Clear();
-        target.AddRange(source);
     }
 }

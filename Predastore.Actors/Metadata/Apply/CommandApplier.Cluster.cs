@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Predastore.Shards.Crypto;
+using static Predastore.Actors.Metadata.Apply.CommandResults;
 
 namespace Predastore.Actors.Metadata.Apply;
 

@@ -3,6 +3,8 @@ using System.Text;
 using Google.Protobuf;
 using Predastore.Actors.Metadata.Storage;
 using Predastore.Shards.Disk;
+using static Predastore.Actors.Metadata.Apply.CommandResults;
+using static Predastore.Actors.Metadata.Apply.RowRules;
 
 namespace Predastore.Actors.Metadata.Apply;
 
@@ -13,7 +15,7 @@ internal sealed partial class CommandApplier
 
     private CommandResult Complete(CompleteUpload complete)
     {
-        if (BucketFor(complete.Bucket, complete.BucketId) is not { } bucket) return Refuse(ResultCode.ResultNoSuchBucket);
+        if (_context.FindBucket(complete.Bucket, complete.BucketId) is not { } bucket) return Refuse(ResultCode.ResultNoSuchBucket);
         IReadOnlyList<CompletePart>? named = complete.PackedParts.IsEmpty
             ? complete.Parts
             : PackedParts.TryUnpack(complete.PackedParts);
@@ -48,13 +50,13 @@ internal sealed partial class CommandApplier
         if (complete.ExpectedChecksum is { } expected && !MultipartChecksum.Meets(checksum, expected))
             return Refuse(ResultCode.ResultBadDigest, "the checksum of the object differs from the one given");
         VersionRow? newest = _rows.Newest(bucket, upload.Key);
-        if (CheckMove(bucket, upload.Key, complete.Preconditions, newest) is { } moving) return moving;
-        if (complete.Merge is { } merged && CheckMerge(bucket, complete.Link, upload.Key, merged) is { } unfit) return unfit;
+        if (_migration.CheckWrite(bucket, upload.Key, complete.Preconditions, newest) is { } moving) return moving;
+        if (complete.Merge is { } merged && _replication.CheckMerge(bucket, complete.Link, upload.Key, merged) is { } unfit) return unfit;
         ResultCode condition = Preconditioning.ForWrite(complete.Preconditions, newest);
         if (condition != ResultCode.ResultOk) return Refuse(condition);
 
         // The parts count already, so only the number of objects can grow.
-        if (Intake.Route.CountsQuota && OverQuota(Quotas.Refusal(_rows, bucket, upload.Key, 0)) is { } full) return full;
+        if (_context.Intake.Route.CountsQuota && OverQuota(Quotas.Refusal(_rows, bucket, upload.Key, 0)) is { } full) return full;
 
         long droppedBytes = StoreParts(upload.UploadId, parts);
         CountUpload(bucket, upload, -1, -((long)size + droppedBytes));
@@ -86,7 +88,7 @@ internal sealed partial class CommandApplier
         else
         {
             row = new VersionRow(complete.Merge) { Size = size, Parts = row.Parts, UploadId = row.UploadId, InnerSeal = row.InnerSeal };
-            AddMerged(bucket, row);
+            _replication.AddMerged(bucket, row);
         }
 
         upload.Completed = WithoutData(row);

@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Predastore.Actors.Metadata.Storage;
 using Predastore.Shards;
 using Predastore.Shards.Disk;
+using static Predastore.Actors.Metadata.Apply.CommandResults;
 
 namespace Predastore.Actors.Metadata.Apply;
 

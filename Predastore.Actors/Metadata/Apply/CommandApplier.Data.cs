@@ -1,6 +1,8 @@
 using Google.Protobuf;
 using Predastore.Actors.Metadata.Storage;
 using Predastore.Shards;
+using static Predastore.Actors.Metadata.Apply.CommandResults;
+using static Predastore.Actors.Metadata.Apply.RowRules;
 
 namespace Predastore.Actors.Metadata.Apply;
 

@@ -1,3 +1,6 @@
+using static Predastore.Actors.Metadata.Apply.CommandResults;
+using static Predastore.Actors.Metadata.Apply.RowRules;
+
 namespace Predastore.Actors.Metadata.Apply;
 
 /// <content>Deleting versions and making delete markers. Deleting what is not there succeeds, as S3 has it.</content>
@@ -5,16 +8,16 @@ internal sealed partial class CommandApplier
 {
     private CommandResult Delete(DeleteVersions delete)
     {
-        if (BucketFor(delete.Bucket, delete.BucketId) is not { } bucket) return Refuse(ResultCode.ResultNoSuchBucket);
+        if (_context.FindBucket(delete.Bucket, delete.BucketId) is not { } bucket) return Refuse(ResultCode.ResultNoSuchBucket);
         if (CheckBasis(bucket, delete.DecidedOn) is { } changed) return changed;
-        if (CheckMove(bucket, needs => delete.Items.Select(item => NeedOf(needs, bucket, item))) is { } moving) return moving;
+        if (_migration.CheckDelete(bucket, delete.Items) is { } moving) return moving;
         CommandResult result = Ok();
         foreach (DeleteItem item in delete.Items)
         {
             DeleteResult outcome = item.VersionId.Length == 0
                 ? DeleteCurrent(bucket, delete, item)
                 : DeleteVersion(bucket, delete, item);
-            if (outcome.Code == ResultCode.ResultOk) BuryUnseen(bucket, item);
+            if (outcome.Code == ResultCode.ResultOk) _migration.OnDeleteSucceeded(bucket, item);
             outcome.Key = item.Key;
             result.Deletes.Add(outcome);
         }
@@ -34,12 +37,12 @@ internal sealed partial class CommandApplier
         if (newest is null && Preconditioning.NamesExisting(item.Preconditions)) return new DeleteResult();
         if (newest is not null && Preconditioning.ForDelete(item.Preconditions, newest) is var code and not ResultCode.ResultOk)
             return new DeleteResult { Code = code };
-        if (IsOfLifecycle && bucket.Versioning != Versioning.Enabled && WaitsForLinks(bucket, _rows.NullVersion(bucket.Id, item.Key)))
+        if (_context.IsLifecycleExpiry && bucket.Versioning != Versioning.Enabled && _replication.BlocksExpiry(bucket, _rows.NullVersion(bucket.Id, item.Key)))
             return new DeleteResult { Code = ResultCode.ResultConflict };
         if (bucket.Versioning == Versioning.Off)
         {
             if (newest is null) return new DeleteResult();
-            if (ObjectLocking.Holds(newest, ExpiryTimeMs, delete.BypassGovernance))
+            if (ObjectLocking.Holds(newest, _context.ExpiryTimeMs, delete.BypassGovernance))
                 return new DeleteResult { Code = ResultCode.ResultObjectLocked };
             RemoveVersion(bucket, newest);
             TellRemoved(bucket, newest, delete.Origin);
@@ -58,9 +61,9 @@ internal sealed partial class CommandApplier
         if (!valid) return new DeleteResult { Code = ResultCode.ResultInvalidArgument, VersionId = item.VersionId };
         if (row is null) return new DeleteResult { VersionId = item.VersionId };
         ResultCode condition = Preconditioning.ForDelete(item.Preconditions, row);
-        if (condition == ResultCode.ResultOk && ObjectLocking.Holds(row, ExpiryTimeMs, delete.BypassGovernance))
+        if (condition == ResultCode.ResultOk && ObjectLocking.Holds(row, _context.ExpiryTimeMs, delete.BypassGovernance))
             condition = ResultCode.ResultObjectLocked;
-        if (condition == ResultCode.ResultOk && WaitsForLinks(bucket, row)) condition = ResultCode.ResultConflict;
+        if (condition == ResultCode.ResultOk && _replication.BlocksExpiry(bucket, row)) condition = ResultCode.ResultConflict;
         if (condition != ResultCode.ResultOk) return new DeleteResult { Code = condition, VersionId = item.VersionId };
         RemoveVersion(bucket, row);
         TellRemoved(bucket, row, delete.Origin);

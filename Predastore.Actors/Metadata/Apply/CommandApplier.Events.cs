@@ -1,3 +1,5 @@
+using static Predastore.Actors.Metadata.Apply.CommandResults;
+
 namespace Predastore.Actors.Metadata.Apply;
 
 /// <content>Which change makes which event. The event is written in the batch of its change, so there is never one without the other.</content>

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Text;
 using Predastore.Actors.Metadata.Storage;
+using static Predastore.Actors.Metadata.Apply.CommandResults;
 
 namespace Predastore.Actors.Metadata.Apply;
 

@@ -1,5 +1,6 @@
 using Predastore.Actors.Metadata.Storage;
 using Predastore.Shards;
+using static Predastore.Actors.Metadata.Apply.CommandResults;
 
 namespace Predastore.Actors.Metadata.Apply;
 

@@ -1,3 +1,5 @@
+using static Predastore.Actors.Metadata.Apply.CommandResults;
+
 namespace Predastore.Actors.Metadata.Apply;
 
 /// <content>The feature level of the cluster: it rises step by step and never falls.</content>

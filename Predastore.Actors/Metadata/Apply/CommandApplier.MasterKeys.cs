@@ -1,6 +1,8 @@
 using Google.Protobuf;
 using Predastore.Actors.Metadata.Storage;
 using Predastore.Shards.Crypto;
+using static Predastore.Actors.Metadata.Apply.CommandResults;
+using static Predastore.Actors.Metadata.Apply.RowRules;
 
 namespace Predastore.Actors.Metadata.Apply;
 
@@ -46,10 +48,10 @@ internal sealed partial class CommandApplier
                 remote.Rewrap(blob => blob == item.Blob ? item.Renewed : blob);
                 _rows.Put(KeySchema.Remote(remote.Name), remote);
             }
-            else if (_rows.LinkKey(item.LinkKey) is { } linkKey && linkKey.Secret == item.Blob)
+            else if (_rows.ReplicationKey(item.LinkKey) is { } linkKey && linkKey.Secret == item.Blob)
             {
                 linkKey.Secret = item.Renewed;
-                _rows.Put(KeySchema.LinkKey(linkKey.Id), linkKey);
+                _rows.Put(KeySchema.ReplicationKey(linkKey.Id), linkKey);
             }
             else if (_rows.Target(item.Target) is { } target && target.Secrets == item.Blob)
             {

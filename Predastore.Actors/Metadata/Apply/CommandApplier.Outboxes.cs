@@ -1,4 +1,5 @@
 using Predastore.Actors.Metadata.Storage;
+using static Predastore.Actors.Metadata.Apply.CommandResults;
 
 namespace Predastore.Actors.Metadata.Apply;
 
@@ -67,7 +68,7 @@ internal sealed partial class CommandApplier
         if (settle.Error.Length > 0 && target is not null)
         {
             (outbox.Failed, outbox.Error) = (outbox.Failed + 1, settle.Error);
-            long oldMs = ExpiryTimeMs - (target.DaysMax * TimeSpan.MillisecondsPerDay);
+            long oldMs = _context.ExpiryTimeMs - (target.DaysMax * TimeSpan.MillisecondsPerDay);
             for (int left = EventsSweptMax; left > 0 && outbox.WaitingCount > 0 && _rows.EventAt(outbox.Target, outbox.Waiting).TimeMs < oldMs; left--)
                 DropBelow(outbox, outbox.Waiting + 1);
         }

@@ -2,6 +2,7 @@ using Predastore.Shards;
 using System.Buffers.Binary;
 using Predastore.Actors.Metadata.Storage;
 using Predastore.Shards.Disk;
+using static Predastore.Actors.Metadata.Apply.CommandResults;
 
 namespace Predastore.Actors.Metadata.Apply;
 

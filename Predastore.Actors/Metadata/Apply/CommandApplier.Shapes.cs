@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Predastore.Actors.Metadata.Storage;
 using Predastore.Shards.Disk;
 using Predastore.Shards.Striping;
+using static Predastore.Actors.Metadata.Apply.CommandResults;
 
 namespace Predastore.Actors.Metadata.Apply;
 

@@ -1,26 +1,27 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 using Google.Protobuf;
+using Predastore.Actors.Metadata.Apply.Migration;
 using Predastore.Actors.Metadata.Storage;
 using Predastore.Shards.Disk;
+using static Predastore.Actors.Metadata.Apply.CommandResults;
+using static Predastore.Actors.Metadata.Apply.RowRules;
 
 namespace Predastore.Actors.Metadata.Apply;
 
 /// <content>Multipart uploads up to their end; Complete has a file of its own.</content>
 internal sealed partial class CommandApplier
 {
-    private const uint PartNumberMax = 10_000;
-
     private CommandResult Create(CreateUpload create)
     {
-        BucketRow? bucket = BucketFor(create.Bucket, create.BucketId);
+        BucketRow? bucket = _context.FindBucket(create.Bucket, create.BucketId);
         if (bucket is null) return Refuse(ResultCode.ResultNoSuchBucket);
         if (create.Upload is not { } row || !ValidKey(row.Key)) return Refuse(ResultCode.ResultInvalidArgument, "key");
-        if (CheckMove(bucket, _ => []) is { } moving) return moving;
+        if (MigrationApplier.CheckNewUpload(bucket) is { } moving) return moving;
         if (CheckLock(bucket, row.Retention, row.LegalHold) is { } locked) return locked;
         row.BucketId = bucket.Id;
         row.UploadId = UploadIdAt(NextPosition(), row);
-        row.CreatedMs = CreationTimeMs;
+        row.CreatedMs = _context.CreationTimeMs;
         row.State = UploadState.UploadOpen;
         row.References = 0;
         row.CompletedDigest = ByteString.Empty;
@@ -53,7 +54,7 @@ internal sealed partial class CommandApplier
 
     private UploadRow? OpenUploadOf(string bucketName, ulong bucketId, string key, ByteString uploadId)
     {
-        BucketRow? bucket = BucketFor(bucketName, bucketId);
+        BucketRow? bucket = _context.FindBucket(bucketName, bucketId);
         if (bucket is null || uploadId.Length != KeySchema.UploadIdBytes) return null;
         UploadRow? row = _rows.Upload(uploadId);
         return row is { State: UploadState.UploadOpen } && row.BucketId == bucket.Id && row.Key == key ? row : null;
@@ -61,11 +62,11 @@ internal sealed partial class CommandApplier
 
     private CommandResult Put(PutPart put)
     {
-        if (BucketFor(put.Bucket, put.BucketId) is not { } bucket) return Refuse(ResultCode.ResultNoSuchBucket);
-        if (put.Fill is not null) return Fill(bucket, put);
+        if (_context.FindBucket(put.Bucket, put.BucketId) is not { } bucket) return Refuse(ResultCode.ResultNoSuchBucket);
+        if (put.Fill is not null) return _migration.StoreFetched(bucket, put);
         if (OpenUploadOf(put.Bucket, put.BucketId, put.Key, put.UploadId) is not { } upload) return Refuse(ResultCode.ResultNoSuchUpload);
         if (upload.Linked is null != put.Link is null) return Refuse(ResultCode.ResultNoSuchUpload);
-        if (put.Link is not null && Admit(bucket, put.Link) is { } refused) return refused;
+        if (put.Link is not null && _replication.AdmitRequest(bucket, put.Link) is { } refused) return refused;
         if (put.Part is not { Number: >= 1 and <= PartNumberMax } part) return Refuse(ResultCode.ResultInvalidArgument, "part number");
         if (upload.InnerSeal is null != part.InnerSalt.IsEmpty) return Refuse(ResultCode.ResultInvalidArgument, "inner seal");
         PartRow? replaced = _rows.Part(put.UploadId, part.Number);
@@ -113,7 +114,7 @@ internal sealed partial class CommandApplier
 
     private CommandResult Abort(AbortUpload abort)
     {
-        if (BucketFor(abort.Bucket, abort.BucketId) is not { } bucket) return Refuse(ResultCode.ResultNoSuchBucket);
+        if (_context.FindBucket(abort.Bucket, abort.BucketId) is not { } bucket) return Refuse(ResultCode.ResultNoSuchBucket);
         if (OpenUploadOf(abort.Bucket, abort.BucketId, abort.Key, abort.UploadId) is not { } upload)
             return Refuse(ResultCode.ResultNoSuchUpload);
         CountUpload(bucket, upload, -1, -MeasureParts(upload.UploadId.Span).Bytes);

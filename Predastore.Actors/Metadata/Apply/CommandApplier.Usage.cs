@@ -2,6 +2,8 @@ using System.Buffers.Binary;
 using Google.Protobuf;
 using Predastore.Actors.Metadata.Storage;
 using Predastore.Shards.Disk;
+using static Predastore.Actors.Metadata.Apply.CommandResults;
+using static Predastore.Actors.Metadata.Apply.RowRules;
 
 namespace Predastore.Actors.Metadata.Apply;
 

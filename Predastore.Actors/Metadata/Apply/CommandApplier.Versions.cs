@@ -1,25 +1,25 @@
+using Predastore.Actors.Metadata.Apply.Replication;
 using Predastore.Shards;
-using Predastore.Shards.Crypto;
-using System.Text;
+using static Predastore.Actors.Metadata.Apply.CommandResults;
+using static Predastore.Actors.Metadata.Apply.RowRules;
 
 namespace Predastore.Actors.Metadata.Apply;
 
 /// <content>Making versions: PutVersion, UpdateVersion and what they share with Complete.</content>
 internal sealed partial class CommandApplier
 {
-    private const int KeyBytesMax = 1024;
     private const int InlineBytesMax = 64 << 10;
 
     private CommandResult Put(PutVersion put)
     {
-        BucketRow? bucket = BucketFor(put.Bucket, put.BucketId);
+        BucketRow? bucket = _context.FindBucket(put.Bucket, put.BucketId);
         if (bucket is null) return Refuse(ResultCode.ResultNoSuchBucket);
         if (CheckBasis(bucket, put.DecidedOn) is { } changed) return changed;
         if (put.Version is not { } row || !ValidKey(row.Key)) return Refuse(ResultCode.ResultInvalidArgument, "key");
-        if (put.Fill is not null) return Fill(bucket, put);
-        if (put.Merge) return Merge(bucket, put);
+        if (put.Fill is not null) return _migration.StoreFetched(bucket, put);
+        if (put.Merge) return _replication.MergeVersion(bucket, put);
         VersionRow? newest = _rows.Newest(bucket, row.Key);
-        if (CheckMove(bucket, row.Key, put.Preconditions, newest) is { } moving) return moving;
+        if (_migration.CheckWrite(bucket, row.Key, put.Preconditions, newest) is { } moving) return moving;
         ResultCode condition = Preconditioning.ForWrite(put.Preconditions, newest);
         if (condition != ResultCode.ResultOk && !Planted.Has(PlantedBug.PreconditionsIgnored)) return Refuse(condition);
         if (CheckLock(bucket, row.Retention, row.LegalHold) is { } locked) return locked;
@@ -68,12 +68,12 @@ internal sealed partial class CommandApplier
 
     private CommandResult Update(UpdateVersion update)
     {
-        if (BucketFor(update.Bucket, update.BucketId) is not { } bucket) return Refuse(ResultCode.ResultNoSuchBucket);
+        if (_context.FindBucket(update.Bucket, update.BucketId) is not { } bucket) return Refuse(ResultCode.ResultNoSuchBucket);
         bool valid = true;
         VersionRow? row = update.VersionId.Length == 0
             ? _rows.Newest(bucket, update.Key)
             : _rows.VersionById(bucket, update.Key, update.VersionId, out valid);
-        if (CheckMove(bucket, needs => [needs.OfKey(update.Key, row) ?? needs.OfHeaders(row)]) is { } moving) return moving;
+        if (_migration.CheckUpdate(bucket, update.Key, row) is { } moving) return moving;
         Retention? before = row?.Retention;
         VersionRow? unchanged = bucket.Links.Count > 0 ? row?.Clone() : null;
         if (!valid) return Refuse(ResultCode.ResultInvalidArgument, "version id");
@@ -82,12 +82,12 @@ internal sealed partial class CommandApplier
         if (row.DeleteMarker) return Refuse(ResultCode.ResultMethodNotAllowed);
         if (update.Position is not null && !update.Position.Equals(row.Position))
             return Refuse(ResultCode.ResultConflict, "the version is another one by now");
-        bool isReplica = Intake.BeginUpdate(row);
+        bool isReplica = _context.Intake.BeginUpdate(row);
         if (update.SetRetention is { } wanted)
         {
             Retention? next = wanted.Mode == LockMode.LockNone ? null : wanted;
             if (CheckLock(bucket, wanted, false) is { } wrong) return wrong;
-            if (!ObjectLocking.MayChange(row.Retention, next, ExpiryTimeMs, update.BypassGovernance))
+            if (!ObjectLocking.MayChange(row.Retention, next, _context.ExpiryTimeMs, update.BypassGovernance))
                 return Refuse(ResultCode.ResultObjectLocked, "the retention may only be extended");
             row.Retention = next;
         }
@@ -113,23 +113,12 @@ internal sealed partial class CommandApplier
         }
 
         if (isReplica && !Planted.Has(PlantedBug.OwnProtectionForgotten)) ReplicaMerge.NoteLocal(row, update);
-        StampFields(bucket, row, update, before, isReplica);
+        FieldStamping.AfterUpdate(_context, bucket, row, before, isReplica);
         _rows.PutVersion(row);
-        if (unchanged is not null) MarkChanged(bucket, unchanged, row);
+        if (unchanged is not null) _replication.OnVersionUpdated(bucket, unchanged, row);
         TellUpdated(bucket, row, update);
         return new CommandResult { Version = WithoutData(row) };
     }
-
-    // Bytes as clients count them, of bytes as they are stored.
-    private static ulong PlainSize(ulong stored, bool hasInnerSeal) => hasInnerSeal ? (ulong)ChunkLayout.PlainLength((long)stored) : stored;
-
-    private BucketRow? BucketFor(string name, ulong id) =>
-        _rows.Bucket(name) is { } row && (id == 0 || row.Id == id) ? row : null;
-
-    private static bool ValidKey(string key) => key.Length > 0 && Encoding.UTF8.GetByteCount(key) <= KeyBytesMax;
-
-    private static CommandResult NoLock() =>
-        Refuse(ResultCode.ResultInvalidRequest, "Bucket is missing Object Lock Configuration");
 
     private CommandResult? CheckLock(BucketRow bucket, Retention? retention, bool legalHold)
     {
@@ -148,13 +137,13 @@ internal sealed partial class CommandApplier
     {
         row.BucketId = bucket.Id;
         _made = NextPosition();
-        row.Position = NextStamp() ?? _made;
+        row.Position = _context.NextStamp() ?? _made;
         (row.ForeignId, row.Headers, row.Unlisted, row.Stamps) = ("", HeadersRead.HeadersFinal, false, null);
-        (row.Replica, row.Local, row.Expired) = (false, null, IsOfLifecycle && bucket.Links.Count > 0);
+        (row.Replica, row.Local, row.Expired) = (false, null, _context.IsLifecycleExpiry && bucket.Links.Count > 0);
         row.IsNull = bucket.Versioning != Versioning.Enabled;
-        row.ModifiedMs = Planted.Has(PlantedBug.ModifiedGoesBack) ? TimeMs : Math.Max(CreationTimeMs, newest?.ModifiedMs ?? 0);
+        row.ModifiedMs = Planted.Has(PlantedBug.ModifiedGoesBack) ? TimeMs : Math.Max(_context.CreationTimeMs, newest?.ModifiedMs ?? 0);
         if (row.Retention is { Mode: LockMode.LockNone }) row.Retention = null;
-        Intake.Admit(bucket, row);
+        _context.Intake.Admit(bucket, row);
 
         // The null version is read only if it can lie behind a newer one.
         InsertVersion(bucket, row, !row.IsNull ? null : newest is { IsNull: false } ? _rows.NullVersion(bucket.Id, row.Key) : newest);
@@ -165,30 +154,30 @@ internal sealed partial class CommandApplier
     {
         if (replaced is not null)
         {
-            Bury(bucket, replaced);
+            _migration.OnVersionRemoved(bucket, replaced);
             EraseVersion(bucket, replaced);
         }
 
         _rows.PutVersion(row);
         _rows.Counters().Versions++;
         CountVersion(bucket, row, 1);
-        Track(bucket, row, 1);
-        MarkNew(bucket, row, replaced);
-        _changed?.Added(bucket, row);
+        _migration.OnVersionInserted(bucket, row);
+        _replication.OnVersionAdded(bucket, row, replaced);
+        _context.Changes?.Added(bucket, row);
     }
 
     private void RemoveVersion(BucketRow bucket, VersionRow row)
     {
-        Bury(bucket, row);
+        _migration.OnVersionRemoved(bucket, row);
         EraseVersion(bucket, row);
-        MarkGone(bucket, row);
+        _replication.OnVersionRemoved(bucket, row);
     }
 
     private void EraseVersion(BucketRow bucket, VersionRow row)
     {
-        Track(bucket, row, -1);
+        _migration.OnVersionErased(bucket, row);
         _rows.DeleteVersion(row);
-        _changed?.Erased(bucket.Dropped ? _rows.Dropped(bucket.Id)!.Name : bucket.Name, row);
+        _context.Changes?.Erased(bucket.Dropped ? _rows.Dropped(bucket.Id)!.Name : bucket.Name, row);
         _rows.Counters().Versions--;
         CountVersion(bucket, row, -1);
         switch (row.DataCase)
@@ -208,12 +197,5 @@ internal sealed partial class CommandApplier
             default:
                 break;
         }
-    }
-
-    private static VersionRow WithoutData(VersionRow row)
-    {
-        VersionRow copy = row.Clone();
-        copy.ClearData();
-        return copy;
     }
 }

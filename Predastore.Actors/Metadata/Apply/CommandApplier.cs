@@ -1,7 +1,11 @@
 using Google.Protobuf;
+using Predastore.Actors.Metadata.Apply.Migration;
+using Predastore.Actors.Metadata.Apply.Replication;
+using Predastore.Actors.Metadata.Apply.Sites;
 using Predastore.Actors.Metadata.Storage;
 using Predastore.Actors.Raft;
 using Predastore.Shards;
+using static Predastore.Actors.Metadata.Apply.CommandResults;
 
 namespace Predastore.Actors.Metadata.Apply;
 
@@ -16,15 +20,17 @@ namespace Predastore.Actors.Metadata.Apply;
 /// <item>what a command does depends on the feature level in the cluster row, and never on the version of the program;</item>
 /// <item>the text of a refusal is kept with its result, so it is a row too: another text needs a new feature level.</item>
 /// </list>
+/// Replication, migration and sites have appliers of their own. This class calls their hooks, and they see it as <see cref="IApplyCore"/>.
 /// </summary>
 internal sealed partial class CommandApplier
 {
     private readonly MetadataWriter _rows;
     private readonly Command _command;
     private readonly ulong _index;
-
-    // Null unless replication, a migration or a restore makes the changes.
-    private readonly VersionChanges? _changed;
+    private readonly ApplyContext _context;
+    private readonly ReplicationApplier _replication;
+    private readonly MigrationApplier _migration;
+    private readonly SiteApplier _sites;
     private uint _place;
 
     // The place in the log of the version that was made last. It is the sequencer of its events.
@@ -35,18 +41,13 @@ internal sealed partial class CommandApplier
         _rows = rows;
         _command = command;
         _index = index;
-        _changed = command.Importer is null ? null : new VersionChanges();
+        _context = new ApplyContext(rows, command, index, this);
+        _replication = new ReplicationApplier(_context);
+        _migration = new MigrationApplier(_context, _replication);
+        _sites = new SiteApplier(_context, _replication);
     }
 
-    private VersionIntake Intake => field ??= new VersionIntake(_rows, _command, CreationTimeMs, ExpiryTimeMs);
-
     private long TimeMs => _command.TimeMs;
-
-    // A clock that has jumped ahead ends no retention period.
-    private long ExpiryTimeMs => _rows.Counters().IsClockAhead(TimeMs) ? _rows.Counters().Clock.LastMs : TimeMs;
-
-    // What is written under a clock that has jumped back must not look old once the clock is right.
-    private long CreationTimeMs => _rows.Counters().IsClockBehind(TimeMs) ? _rows.Counters().Clock.LastMs : TimeMs;
 
     /// <summary>Parses and applies an entry; an empty one does nothing.</summary>
     /// <param name="rows">The rows, changed.</param>
@@ -82,17 +83,13 @@ internal sealed partial class CommandApplier
             rows.Changes++;
         var applier = new CommandApplier(rows, command, index);
         CommandResult result = applier.Run();
-        if (applier._changed is { } changed) result.Changed.AddRange(changed.All);
+        if (applier._context.Changes is { } changed) result.Changed.AddRange(changed.All);
         result.Index = index;
         return result;
     }
 
     private static UnknownCommandException Unknown(ulong index, string reason, string? version = null) =>
         new($"this replica stops, because it cannot apply log entry {index}: {reason}; {FeatureLevels.Advice(version ?? "")}");
-
-    private static CommandResult Ok() => new();
-
-    private static CommandResult Refuse(ResultCode code, string message = "") => new() { Code = code, Message = message };
 
     private CommandResult Run()
     {
@@ -112,7 +109,7 @@ internal sealed partial class CommandApplier
         if (!early && cluster is null)
             return Refuse(ResultCode.ResultRefused, "the cluster is not initialised");
         if (cluster is not null && LevelRefusal(cluster) is { } refusal) return refusal;
-        if (SiteRefusal() is { } readOnly) return readOnly;
+        if (_sites.CheckRole() is { } readOnly) return readOnly;
         CommandResult result = _command.OpCase switch
         {
             Command.OpOneofCase.InitCluster => Init(_command.InitCluster),
@@ -153,33 +150,31 @@ internal sealed partial class CommandApplier
             Command.OpOneofCase.RemoveTarget => Remove(_command.RemoveTarget),
             Command.OpOneofCase.SettleEvents => Settle(_command.SettleEvents),
             Command.OpOneofCase.MoveOutbox => Move(_command.MoveOutbox),
-            Command.OpOneofCase.SetJobCursor => Set(_command.SetJobCursor),
-            Command.OpOneofCase.PutRemote => Put(_command.PutRemote),
-            Command.OpOneofCase.RemoveRemote => Remove(_command.RemoveRemote),
-            Command.OpOneofCase.ChangeMove => Change(_command.ChangeMove),
-            Command.OpOneofCase.MergeListing => Merge(_command.MergeListing),
-            Command.OpOneofCase.VerifyMove => Verify(_command.VerifyMove),
-            Command.OpOneofCase.PutLinkKey => Put(_command.PutLinkKey),
-            Command.OpOneofCase.RemoveLinkKey => Remove(_command.RemoveLinkKey),
-            Command.OpOneofCase.ChangeLink => Change(_command.ChangeLink),
-            Command.OpOneofCase.ShareTarget => new TargetSources(_rows).Apply(_command.ShareTarget, LinkOf),
-            Command.OpOneofCase.MergeOffer => Merge(_command.MergeOffer),
-            Command.OpOneofCase.ChangeHistory => new HistoryChain(_rows, _index, TimeMs).Apply(_command.ChangeHistory),
-            Command.OpOneofCase.ChangeSite => Change(_command.ChangeSite),
+            Command.OpOneofCase.SetJobCursor => JobCursorCommands.Set(_rows, _command.SetJobCursor),
+            Command.OpOneofCase.PutRemote => RemoteCommands.Put(_context, _command.PutRemote),
+            Command.OpOneofCase.RemoveRemote => RemoteCommands.Remove(_rows, _command.RemoveRemote),
+            Command.OpOneofCase.ChangeMove => _migration.Apply(_command.ChangeMove),
+            Command.OpOneofCase.MergeListing => _migration.Apply(_command.MergeListing),
+            Command.OpOneofCase.VerifyMove => _migration.Apply(_command.VerifyMove),
+            Command.OpOneofCase.PutLinkKey => _replication.Apply(_command.PutLinkKey),
+            Command.OpOneofCase.RemoveLinkKey => _replication.Apply(_command.RemoveLinkKey),
+            Command.OpOneofCase.ChangeLink => _replication.Apply(_command.ChangeLink),
+            Command.OpOneofCase.ShareTarget => _replication.Apply(_command.ShareTarget),
+            Command.OpOneofCase.MergeOffer => _replication.Apply(_command.MergeOffer),
+            Command.OpOneofCase.ChangeHistory => _replication.Apply(_command.ChangeHistory),
+            Command.OpOneofCase.ChangeSite => _sites.Apply(_command.ChangeSite),
             Command.OpOneofCase.RecordClock => Record(_command.RecordClock),
             Command.OpOneofCase.MarkRollback => HistoryFork.Apply(_rows, _command.MarkRollback, TimeMs),
             _ => throw Unknown(_index, $"command {_command.OpCase} is unknown here"),
         };
-        if (result.Code == ResultCode.ResultOk) NoteForSite(result);
-        if (result.Code == ResultCode.ResultOk) ClosedSources.Follow(_rows, _command, result, LinkOf);
-        if (_links is not null && result.Code == ResultCode.ResultOk) StoreLinks();
-        if (_move is not null && result.Code == ResultCode.ResultOk) _rows.Put(KeySchema.Move(_move.BucketId), _move);
-        if (_command.Audit is not null && result.Code == ResultCode.ResultOk) NoteChange(new IdentityTables(_rows.Now).Newest().Index, _command.Audit);
+        if (result.Code != ResultCode.ResultOk) return result;
+        _sites.Commit(result);
+        _replication.Commit(result);
+        _migration.Commit();
+        if (_command.Audit is not null) NoteChange(new IdentityTables(_rows.Now).Newest().Index, _command.Audit);
         return result;
     }
 
     // The next position of this entry; every version made takes one.
     private Position NextPosition() => new() { Index = _index, Place = _place++ };
-
-    private Position? NextStamp() => StampClock.Next(_rows.Counters(), TimeMs);
 }

@@ -4,7 +4,7 @@ namespace Predastore.Actors.Metadata.Apply;
 
 /// <summary>
 /// Metadata that was restored or rolled back has forgotten a part of its history, which disks and other systems still hold. From
-/// here on it must reuse no id of that part, and neither delete nor send anything until an administrator has looked.
+/// now on it must reuse no id of that part, and neither delete nor send anything until an administrator has looked.
 /// </summary>
 internal static class HistoryFork
 {
@@ -56,11 +56,11 @@ internal static class HistoryFork
             rows.PutOutbox(outbox);
         }
 
-        // A copy must not send to the real targets. What was due may have been sent since.
-        foreach (ReplicationStreamRow link in rows.Links())
+        // A restored copy must not send to the real targets. Its backlog may have been sent since.
+        foreach (ReplicationStreamRow stream in rows.Streams())
         {
-            (link.Paused, link.Taken) = (true, link.Changes);
-            rows.Put(KeySchema.OfLink(KeySchema.LinkTable, link.Id), link);
+            (stream.Paused, stream.Taken) = (true, stream.Changes);
+            rows.Put(KeySchema.Stream(stream.Id), stream);
         }
 
         HoldRows.Place(rows, reason);

@@ -26,8 +26,8 @@ public sealed partial class MetadataQueries
             if (marker.AsSpan().SequenceCompareTo(range) > 0) start = marker;
         }
 
-        WalkedListing? moving = MigrationNeeds.Of(_rows, bucket, walked) is { } needs && !ServesLastListing(bucket)
-            ? new WalkedListing(needs, query, window)
+        MigratingListing? moving = MigrationNeeds.Of(_rows, bucket, walked) is { } needs && !ServesLastListing(bucket)
+            ? new MigratingListing(needs, query, window)
             : null;
         int scanned = 0;
         using IKvCursor cursor = _view.CursorBefore(KeySchema.After(range));

@@ -15,7 +15,7 @@ public sealed partial class MetadataQueries
             .SelectMany(key => new[] { key.Id, key.SecretsId })];
         if (former.Count == 0) return result;
         int limit = Limit(query.Limit, RowsMax), scanned = 0;
-        foreach (byte table in (byte[])[KeySchema.BucketTable, KeySchema.IdentityTable, KeySchema.TargetTable, KeySchema.RemoteTable, KeySchema.LinkKeyTable])
+        foreach (byte table in (byte[])[KeySchema.BucketTable, KeySchema.IdentityTable, KeySchema.TargetTable, KeySchema.RemoteTable, KeySchema.ReplicationKeyTable])
         {
             if (!query.After.IsEmpty && query.After[0] > table) continue;
             byte[] start = query.After.IsEmpty || query.After[0] < table ? [table] : [.. query.After.Span, 0];
@@ -57,7 +57,7 @@ public sealed partial class MetadataQueries
             return [.. remote.Wrapped.Select(blob => new WrappedSecret { Remote = remote.Name, Blob = blob })];
         }
 
-        if (table == KeySchema.LinkKeyTable)
+        if (table == KeySchema.ReplicationKeyTable)
         {
             ReplicationKeyRow key = ReplicationKeyRow.Parser.ParseFrom(value);
             return [new WrappedSecret { LinkKey = key.Id, Blob = key.Secret }];

@@ -1,13 +1,15 @@
 namespace Predastore.Actors.Metadata.Queries;
 
-/// <content>What a primary makes of the changes of a former one.</content>
+/// <content>
+/// The primary's verdicts on the changes that a former primary has not sent. Clients have used the primary since the failover, so
+/// its state prevails. Invariant: a version that cannot be merged goes to lost and found, unless a client of the primary has
+/// deleted that very version. Deletions and changes of settings are only reported.
+/// </content>
 public sealed partial class MetadataQueries
 {
     private void Judge(JudgeWrites judge, SitePage page)
     {
-        BucketRow? bucket = _rows.Bucket(judge.Bucket.Name) is { Uid: not null } row && row.Uid.Equals(judge.Bucket.Uid)
-            ? row
-            : null;
+        BucketRow? bucket = _rows.BucketWithUid(judge.Bucket.Name, judge.Bucket.Uid);
         page.Bucket = bucket;
         foreach (RejoinedWrite write in judge.Items.Take(RowsMax))
         {
@@ -27,16 +29,15 @@ public sealed partial class MetadataQueries
         }
     }
 
-    // Programs have used these objects since, so a deletion counts only if it had arrived.
+    // Clients have used these objects since, so a deletion counts only if it had arrived.
     private (SiteNoteKind, string) JudgeDeletion(BucketRow? bucket, RejoinedWrite write)
     {
-        VersionRow? here = bucket is null ? null : _rows.InSlot(bucket.Id, write.Key, write.Slot);
+        VersionRow? current = bucket is null ? null : _rows.InSlot(bucket.Id, write.Key, write.Slot);
         if (write.Position is null)
-            return (here is null ? SiteNoteKind.SiteNoteArrived : SiteNoteKind.SiteNoteUndone, "It was deleted for ever.");
+            return (current is null ? SiteNoteKind.SiteNoteArrived : SiteNoteKind.SiteNoteUndone, "It was permanently deleted.");
 
-        return (write.Position.Equals(here?.Position)
-            ? SiteNoteKind.SiteNoteArrived
-            : SiteNoteKind.SiteNoteUndone, "It is a delete marker.");
+        bool hasArrived = write.Position.Equals(current?.Position);
+        return (hasArrived ? SiteNoteKind.SiteNoteArrived : SiteNoteKind.SiteNoteUndone, "It is a delete marker.");
     }
 
     private (SiteNoteKind, string) JudgeVersion(BucketRow? bucket, RejoinedWrite write)
@@ -47,20 +48,20 @@ public sealed partial class MetadataQueries
         if ((write.Slot is not null && bucket.Versioning == Versioning.Off) || (write.Locked && !bucket.ObjectLock))
             return (Lost, "It needs versioning or Object Lock, which its bucket does not have at the primary.");
 
-        VersionRow? here = _rows.InSlot(bucket.Id, write.Key, write.Slot);
-        if (write.Position.Equals(here?.Position))
+        VersionRow? current = _rows.InSlot(bucket.Id, write.Key, write.Slot);
+        if (write.Position.Equals(current?.Position))
             return (SiteNoteKind.SiteNoteArrived, "");
 
-        // Nothing has been sent since the promotion, so a due row says that a client here has changed the slot.
-        bool hasChanged = bucket.Links.Any(link => link.Site && _rows.Backlog(link.Id, write.Key, write.Slot) is not null);
+        // Nothing has been sent since the promotion, so a backlog entry means that a client of the primary has changed the slot.
+        bool hasChanged = _rows.IsInSiteBacklog(bucket, write.Key, write.Slot);
         if (write.Slot is not null && hasChanged && write.Locked)
-            return (Lost, "It was locked there, and has been deleted at the primary since.");
+            return (Lost, "It was locked at the former primary, and has been deleted at the primary since.");
         if (!hasChanged && write.HasWrittenMs && write.WrittenMs < _rows.Site()!.UntilMs)
             return (Lost, "The primary has deleted or replaced it, and a restore or rollback has brought it back.");
         if (write.Slot is not null)
             return hasChanged ? (SiteNoteKind.SiteNoteDeletedSince, "") : (SiteNoteKind.SiteNoteMerged, "");
 
-        return hasChanged || (here is not null && Stamp.IsBelow(write.Position, here.Position))
+        return hasChanged || (current is not null && Stamp.IsBelow(write.Position, current.Position))
             ? (Lost, "Its key has been written or deleted at the primary since.")
             : (SiteNoteKind.SiteNoteMerged, "");
     }
@@ -73,20 +74,30 @@ public sealed partial class MetadataQueries
         if (ours is { Gone: false, Bucket: { } bucket } && !Equals(bucket.Uid, theirs.Bucket.Uid))
             page.Scans.Add(bucket.Name);
 
-        IdentityRow? row = (ours.Gone ? theirs : ours).Identity;
         bool isRevoked = ours is { Gone: false, Identity: { Kind: IdentityType.IdentityKey, Inactive: false } }
             && (theirs.Gone || theirs.Identity.Inactive || theirs.Identity.Secret != ours.Identity.Secret);
         page.Notes.Add(new SiteNote
         {
             Kind = isRevoked ? SiteNoteKind.SiteNoteRevokedKey : SiteNoteKind.SiteNoteSetting,
             Bucket = theirs.Bucket?.Name ?? "",
-            Key = row is not null ? TitleOf(row) : theirs.Quota is { } quota ? $"quota of account {quota.Account}" : "",
-            Text = isRevoked ? "The former primary has revoked it, but it still works. Revoke it again."
-                : theirs.Gone ? "The former primary has deleted it, and the primary still has it."
-                : ours.Gone ? "Only the former primary has it."
-                : "The former primary has changed it, and the primary has it otherwise.",
+            Key = TitleOf(ours.Gone ? theirs : ours),
+            Text = (isRevoked, theirs.Gone, ours.Gone) switch
+            {
+                (true, _, _) => "The former primary has revoked it, but it still works. Revoke it again.",
+                (_, true, _) => "The former primary has deleted it, and the primary still has it.",
+                (_, _, true) => "Only the former primary has it.",
+                _ => "The former primary has changed it, and the primary has a different value.",
+            },
         });
     }
+
+    // A bucket has its name in another field of the note.
+    private static string TitleOf(Setting setting) => setting switch
+    {
+        { Identity: { } identity } => TitleOf(identity),
+        { Quota: { } quota } => $"quota of account {quota.Account}",
+        _ => "",
+    };
 
     private static string TitleOf(IdentityRow row)
     {

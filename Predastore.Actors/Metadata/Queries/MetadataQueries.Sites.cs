@@ -48,15 +48,15 @@ public sealed partial class MetadataQueries
     private void AddHistory(SitePage page, GetSite query)
     {
         if (page.Row is { } site && _rows.Remote(site.Remote) is { } remote)
-            page.SiteKeys.AddRange(_rows.ReplicationKeyring().Where(key => key.Site).Select(key => key.Id).Append(remote.KeyId));
+            page.SiteKeys.AddRange(_rows.ReplicationKeys().Where(key => key.Site).Select(key => key.Id).Append(remote.KeyId));
 
         page.History.AddRange(query.Progress
             ? HistoryRows.Read(_rows)
             : page.SiteKeys.Union([query.HistoryKey]).SelectMany(key => HistoryRows.Read(_rows, key)));
     }
 
-    // A setting that changes again moves behind the others. So with the last page the standby has this view, however many views
-    // the pages before came from.
+    // A setting that changes again moves to the end of the log. So with the last page the standby has the settings of this
+    // snapshot, even if the earlier pages came from other snapshots.
     private SettingsPage ChangedSettings(SiteRow site, GetSite query)
     {
         ulong after = query.HasAfter ? query.After : site.Confirmed;
@@ -87,14 +87,14 @@ public sealed partial class MetadataQueries
             if (site.Role != SiteRole.SiteNone
                 && !(_rows.Target(name) is { } target && (target.Accounts.Count == 0 || target.Accounts.Contains(bucket.Owner))))
                 yield return $"The bucket {bucket.Name} sends events to {name}, but this site has no such target for its owner. "
-                    + "Enter it with 's3d admin events set'.";
+                    + "Add it with 's3d admin events set'.";
         }
 
-        foreach (BucketLink link in _rows.WaitingLinks(bucket.Id).Items)
+        foreach (BucketLink link in _rows.SuspendedRules(bucket.Id).Items)
         {
-            if (_rows.Remote(link.Remote) is not { } remote || !remote.Permits(bucket.Owner, link.Target))
+            if (!_rows.MayReplicate(bucket, link))
                 yield return $"The bucket {bucket.Name} replicates to {link.Remote}/{link.Target}, but this site does not "
-                    + "allow its owner that remote. Enter it with 's3d admin remote set --allow'.";
+                    + "allow its owner that remote. Register it with 's3d admin remote set --allow'.";
         }
     }
 }

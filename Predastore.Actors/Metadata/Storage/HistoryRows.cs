@@ -8,7 +8,7 @@ internal static class HistoryRows
     public static byte[] KeyOf(HistoryToken token, bool inbound)
         => [.. PrefixOf(token.KeyId), .. inbound ? KeySchema.BytesOf(token.Origin) : []];
 
-    /// <summary>The rows of one link key, in both directions; without a key, all rows.</summary>
+    /// <summary>The rows of one replication key, in both directions; without a key, all rows.</summary>
     public static List<HistoryRow> Read(MetadataReader rows, string? keyId = null) =>
     [
         .. rows.Page(keyId is null ? [KeySchema.HistoryTable] : PrefixOf(keyId), [], int.MaxValue)

@@ -9,7 +9,7 @@ namespace Predastore.Actors.Metadata.Storage;
 /// A0 number 8                                       change           -> Setting, with only its names
 /// A1 key of a setting                               its last change  -> number 8
 /// A2 piece 8                                        staged settings  -> a part of a SettingList
-/// A3 bucket 8                                       waiting links    -> BucketLinks
+/// A3 bucket 8                                       suspended rules  -> BucketLinks
 /// A4 bucket 8                                       dropped bucket   -> DroppedRow
 /// A5 group 1, bucket, 00, key*, slot 12             note of a rejoin -> SiteNote
 /// </code>
@@ -19,7 +19,7 @@ public static partial class KeySchema
     internal const byte SettingChangeTable = 0xA0;
     internal const byte SettingNumberTable = 0xA1;
     internal const byte StagedTable = 0xA2;
-    internal const byte WaitingLinksTable = 0xA3;
+    internal const byte SuspendedRulesTable = 0xA3;
     internal const byte DroppedTable = 0xA4;
     internal const byte SiteNoteTable = 0xA5;
 
@@ -42,8 +42,8 @@ public static partial class KeySchema
     // Revoked keys come first, then other settings, then writes.
     internal static byte[] Of(SiteNote note) =>
     [
-        SiteNoteTable, (byte)Math.Min((int)note.Kind, (int)SiteNoteKind.SiteNoteMerged), .. Encoding.UTF8.GetBytes(note.Bucket),
-            0,
+        SiteNoteTable, (byte)Math.Min((int)note.Kind, (int)SiteNoteKind.SiteNoteMerged),
+        .. Encoding.UTF8.GetBytes(note.Bucket), 0,
         .. Slot(0, 0, note.Key, note.Slot).AsSpan(BucketBytes),
     ];
 }

@@ -3,25 +3,29 @@ using Predastore.Shards;
 namespace Predastore.Actors.Metadata.Storage;
 
 /// <summary>
-/// Says what must be asked of the old store before the rows of a bucket that is being moved in may be believed. Queries and
-/// commands use the same rules, so no client sees a key as missing only because the walk has not come to it.
+/// A bucket serves clients while it is still being migrated, so its rows may be incomplete. This class says what must be asked of
+/// the source before the rows can be trusted. Queries and commands share it. Invariant: no client sees a key as missing only
+/// because the scan has not reached it.
 /// </summary>
 internal sealed class MigrationNeeds
 {
     private readonly MetadataReader _rows;
     private readonly BucketRow _bucket;
-    private readonly Walked _walked;
-    private KeyRange? _last;
+    private readonly Walked _justCompared;
+    private KeyRange? _lastRange;
 
-    private MigrationNeeds(MetadataReader rows, BucketRow bucket, Walked walked) => (_rows, _bucket, _walked) = (rows, bucket, walked);
+    private MigrationNeeds(MetadataReader rows, BucketRow bucket, Walked justCompared)
+        => (_rows, _bucket, _justCompared) = (rows, bucket, justCompared);
 
     private MigrationPhase Phase => _bucket.Move.Phase;
 
-    /// <summary>Null for a bucket that needs no old store.</summary>
-    public static MigrationNeeds? Of(MetadataReader rows, BucketRow bucket, Walked? walked = null)
-        => bucket.Move is null || walked is { All: true } ? null : new MigrationNeeds(rows, bucket, walked ?? new Walked());
+    /// <summary>Null for a bucket that does not need a source.</summary>
+    public static MigrationNeeds? Of(MetadataReader rows, BucketRow bucket, Walked? justCompared = null)
+        => bucket.Move is null || justCompared is { All: true }
+            ? null
+            : new MigrationNeeds(rows, bucket, justCompared ?? new Walked());
 
-    /// <summary>The walk for the first keys of a range, within a prefix, that were not compared yet.</summary>
+    /// <summary>The listing that is needed for the first keys of a range that were not compared with the source yet.</summary>
     public MigrationNeed? OfRange(string prefix, byte[] from, byte[] to)
     {
         if (Phase > MigrationPhase.CutOver)
@@ -36,7 +40,7 @@ internal sealed class MigrationNeeds
         return null;
     }
 
-    /// <summary>True if the key was compared.</summary>
+    /// <summary>True if the key was compared with the source.</summary>
     public bool Knows(string key) => KnownAt(KeyRange.Before(key)) is not null;
 
     /// <summary>What it takes to know all versions of a key.</summary>
@@ -47,31 +51,35 @@ internal sealed class MigrationNeeds
         return Knows(key) ? OfHidden(key) : new MigrationNeed { Prefix = key };
     }
 
-    /// <summary>As above, but a version that was written here lies above all that may still come.</summary>
+    /// <summary>As above, but a version that a client has written is newer than all that may still be imported.</summary>
     public MigrationNeed? OfKey(string key, VersionRow? found)
         => found is null || Stamp.IsImported(found.Position) ? OfKey(key) : null;
 
     /// <summary>What it takes to know the headers, tags and locks of a version.</summary>
     public MigrationNeed? OfHeaders(VersionRow? row)
-        => row?.Headers == HeadersRead.HeadersUnread
-            || (row?.Headers == HeadersRead.HeadersBeforeCut && Phase == MigrationPhase.CutOver
-                && !Planted.Has(PlantedBug.HeadersNotReadAgain))
+    {
+        // Clients of the source could change tags and locks until the cutover.
+        bool mayBeOutdated = row?.Headers == HeadersRead.HeadersBeforeCut && Phase == MigrationPhase.CutOver;
+        if (Planted.Has(PlantedBug.HeadersNotReadAgain))
+            mayBeOutdated = false;
+        return row is not null && (row.Headers == HeadersRead.HeadersUnread || mayBeOutdated)
             ? new MigrationNeed { Headers = ListedVersion.Of(row) }
             : null;
+    }
 
-    // With the objects p and p/x, MinIO lists only p.
+    // With the objects p and p/x, MinIO lists only p. So a key below another object has to be probed.
     private MigrationNeed? OfHidden(string key)
     {
-        if (_walked.Probed || !key.AsSpan(1).Contains('/') || HasTombstones(key))
+        if (_justCompared.Probed || key.LastIndexOf('/') < 1 || HasTombstones(key))
             return null;
         if (_rows.NewestImported(_bucket.Id, key) is { } row)
             return row.Unlisted ? new MigrationNeed { Probe = key } : null;
         for (int slash = key.IndexOf('/', 1); slash > 0; slash = key.IndexOf('/', slash + 1))
         {
-            string above = key[..slash];
-            if (!Knows(above))
-                return new MigrationNeed { Prefix = above };
-            if (_rows.NewestImported(_bucket.Id, above) is not null || HasTombstones(above))
+            string parent = key[..slash];
+            if (!Knows(parent))
+                return new MigrationNeed { Prefix = parent };
+            if (_rows.NewestImported(_bucket.Id, parent) is not null || HasTombstones(parent))
                 return new MigrationNeed { Probe = key };
         }
 
@@ -85,11 +93,12 @@ internal sealed class MigrationNeeds
         if (Planted.Has(PlantedBug.UnwalkedKeysBelieved))
             return KeyRange.Of([], [0xFF]);
         if (Phase == MigrationPhase.Copying)
-            return _walked.Ranges.FirstOrDefault(Holds);
-        if (_last is null || !Holds(_last))
-            _last = _rows.SettledFrom(_bucket.Id, [.. bound, 0]);
-        return _last is not null && Holds(_last) ? _last : null;
+            return _justCompared.Ranges.FirstOrDefault(Contains);
+        if (_lastRange is null || !Contains(_lastRange))
+            _lastRange = _rows.ReconciledFrom(_bucket.Id, [.. bound, 0]);
+        return _lastRange is not null && Contains(_lastRange) ? _lastRange : null;
 
-        bool Holds(KeyRange range) => KeyRange.Compare(range.From.Span, bound) <= 0 && KeyRange.Compare(bound, range.To.Span) < 0;
+        bool Contains(KeyRange range)
+            => KeyRange.Compare(range.From.Span, bound) <= 0 && KeyRange.Compare(bound, range.To.Span) < 0;
     }
 }

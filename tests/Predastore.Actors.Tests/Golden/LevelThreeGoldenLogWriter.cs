@@ -31,7 +31,7 @@ public sealed class LevelThreeGoldenLogWriter
 
         Redundancy(bench);
         new MigrationCommands(bench).Run();
-        new LinkCommands(bench).Run();
+        new ReplicationCommands(bench).Run();
         Run(bench, new Command { MoveOutbox = new MoveOutbox { Target = "hook", SkipThrough = 1 } });
         Run(bench, new Command { PutTarget = new TargetRow { Name = "gone", BytesMax = 1 << 20, DaysMax = 1 } });
         Run(bench, new Command { RemoveTarget = new RemoveTarget { Name = "gone" } });

@@ -46,7 +46,8 @@ internal sealed class MigrationCommands(Bench bench)
         Assert.Equal((MigrationPhase.Done, 2, 0, 0, 0),
             (done.Move.Phase, done.Versions, done.RemoteVersions, done.Unchecked, done.Failing));
         RowCensus.Check(bench.Store, "after a move");
-        AssertNoRows(KeySchema.TombstoneTable, KeySchema.SettledTable, KeySchema.OwedBytesTable, KeySchema.OwedHeadersTable);
+        AssertNoRows(
+            KeySchema.TombstoneTable, KeySchema.ReconciledTable, KeySchema.PendingDataTable, KeySchema.PendingHeadersTable);
         Merges();
         Move("running");
     }

@@ -93,7 +93,7 @@ public sealed class AdmissionSpecs
     {
         using var bench = new ReplicaBench(3);
         await bench.PutAsync(Public);
-        LinkBench.Put(bench.Source, "unsent", Public);
+        StreamBench.Put(bench.Source, "unsent", Public);
         Must(bench.Source, Setting("IgnorePublicAcls"));
         await bench.SendAsync();
         Assert.False(ObjectAcl.IsPublic(bench.Replica("unsent")!));
@@ -112,7 +112,7 @@ public sealed class AdmissionSpecs
         using var bench = new ReplicaBench();
         Must(bench.Target, Setting(Enforced));
         bench.SetDefault(LockMode.LockGovernance, 30);
-        LinkBench.Put(bench.Source, "k", Public);
+        StreamBench.Put(bench.Source, "k", Public);
         var row = new VersionRow(bench.Source.Get("b", "k", data: true).Version) { Owner = "other", Retention = Governance(1) };
         Must(bench.Target, new Command { PutVersion = new PutVersion { Bucket = "b", Version = row, Merge = isRestore } });
 
@@ -191,7 +191,7 @@ public sealed class AdmissionSpecs
                 return Task.CompletedTask;
             },
         };
-        string id = LinkBench.Put(bench.Source, "k", row => row.LegalHold = true);
+        string id = StreamBench.Put(bench.Source, "k", row => row.LegalHold = true);
         await SendAsync(repeats: false);
         bench.Set(bench.Source, new() { LegalHold = false, Acl = "public-read" });
         await SendAsync(repeats: false);
@@ -208,12 +208,12 @@ public sealed class AdmissionSpecs
 
         async Task SendAsync(bool repeats)
         {
-            LinkBench.Read read = bench.Links.Take();
+            StreamBench.Read read = bench.Links.Take();
             CommandResult result = bench.Links.Offer(read);
             Command command = Command.Parser.ParseFrom(bench.Target.Log[^1].Data.Span);
             await audit.NoteAsync(command, result, wasRepeated: false);
             await audit.NoteAsync(command, bench.Links.Offer(read), repeats);
-            bench.Links.Settle(read, result);
+            bench.Links.Acknowledge(read, result);
         }
     }
 }

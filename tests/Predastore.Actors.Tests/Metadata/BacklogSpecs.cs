@@ -1,19 +1,20 @@
 using Predastore.Actors.Metadata;
-using static Predastore.Actors.Tests.Metadata.LinkBench;
+using static Predastore.Actors.Tests.Metadata.StreamBench;
 
 namespace Predastore.Actors.Tests.Metadata;
 
-/// <summary>What a link owes.</summary>
+/// <summary>The backlog of a stream.</summary>
 public sealed class BacklogSpecs
 {
     [Fact]
     public void Overwrites_should_be_one_row_that_keeps_the_time_of_the_first()
     {
-        using var links = new LinkBench(Versioning.Off);
+        using var links = new StreamBench(Versioning.Off);
         for (int write = 0; write < 50; write++, links.Source.NowMs++)
             Put(links.Source, $"k{write % 2}");
 
-        Assert.Equal((2, 2, Bench.Start), (links.Link.Backlog, links.Link.BacklogBytes, links.Link.CompleteUntilMs(links.Source.NowMs)));
+        Assert.Equal(
+            (2, 2, Bench.Start), (links.Link.Backlog, links.Link.BacklogBytes, links.Link.CompleteUntilMs(links.Source.NowMs)));
         links.Send();
         Assert.Equal((0, links.Source.NowMs), (links.Link.Backlog, links.Link.CompleteUntilMs(links.Source.NowMs)));
         Assert.Equal(links.Source.Get("b", "k1").Version.Position, links.Target.Get("b", "k1").Version.Position);
@@ -22,7 +23,7 @@ public sealed class BacklogSpecs
     [Fact]
     public void Version_should_leave_a_tombstone_only_if_it_may_have_been_sent()
     {
-        using var links = new LinkBench();
+        using var links = new StreamBench();
         string taken = Put(links.Source, "taken");
         links.Take();
         links.Source.Delete("b", "brief", Put(links.Source, "brief"));
@@ -33,15 +34,15 @@ public sealed class BacklogSpecs
     }
 
     [Fact]
-    public void Row_that_changes_on_its_way_should_stay_due_since_the_read()
+    public void Row_that_changes_on_its_way_should_stay_in_the_backlog_since_the_read()
     {
-        using var links = new LinkBench();
+        using var links = new StreamBench();
         string id = Put(links.Source, "k");
         links.Source.NowMs += 10;
         Read read = links.Take();
         links.Source.NowMs += 10;
         Update(links.Source, "k", id, new UpdateVersion { SetTags = true, Tags = { new Pair { Name = "a" } } });
-        links.Settle(read, links.Offer(read));
+        links.Acknowledge(read, links.Offer(read));
 
         Assert.Equal(Bench.Start + 10, links.Link.CompleteUntilMs(links.Source.NowMs));
         Assert.Equal(ReplicationStatus.ReplicationPending, links.Source.Get("b", "k").Replication);
@@ -55,14 +56,16 @@ public sealed class BacklogSpecs
     [Fact]
     public void Failed_row_should_hold_the_time_back_but_no_other_row()
     {
-        using var links = new LinkBench();
+        using var links = new StreamBench();
         links.Target.Execute(new Command { UpdateBucket = new UpdateBucket { Name = "b", Quota = new Quota { Objects = 1 } } });
         Put(links.Source, "fits");
         links.Source.NowMs++;
         Put(links.Source, "over");
         links.Source.NowMs += 100;
 
-        Assert.Equal([ReplicationFaultKind.None, ReplicationFaultKind.Quota], links.Send().Select(one => one.Error?.Fault ?? ReplicationFaultKind.None));
+        Assert.Equal(
+            [ReplicationFaultKind.None, ReplicationFaultKind.Quota],
+            links.Send().Select(one => one.Error?.Fault ?? ReplicationFaultKind.None));
         Assert.Equal((1, Bench.Start + 1), (links.Link.Failing, links.Link.CompleteUntilMs(links.Source.NowMs)));
         Assert.Equal(ReplicationStatus.ReplicationFailed, links.Source.Get("b", "over").Replication);
         Assert.Empty(links.Take().Rows);
@@ -74,7 +77,7 @@ public sealed class BacklogSpecs
     [Fact]
     public void Existing_versions_should_go_only_if_the_rule_asks_and_give_no_time_before()
     {
-        using var links = new LinkBench(rule: new ReplicationFilter { Prefix = "new/" });
+        using var links = new StreamBench(rule: new ReplicationFilter { Prefix = "new/" });
         Put(links.Source, "old/1");
         Put(links.Source, "old/2");
         links.Source.NowMs += 5;
@@ -94,7 +97,7 @@ public sealed class BacklogSpecs
     public void Tag_that_is_added_later_should_count()
     {
         var tag = new Pair { Name = "copy", Value = "yes" };
-        using var links = new LinkBench(rule: new ReplicationFilter { Tags = { tag }, Markers = true });
+        using var links = new StreamBench(rule: new ReplicationFilter { Tags = { tag }, Markers = true });
         string id = Put(links.Source, "k");
         links.Source.Delete("b", "k");
         Assert.Equal(0, links.Link.Backlog);
@@ -106,7 +109,7 @@ public sealed class BacklogSpecs
     [Fact]
     public void Lifecycle_should_wait_for_a_pending_version_and_keep_its_work_local()
     {
-        using var links = new LinkBench();
+        using var links = new StreamBench();
         string id = Put(links.Source, "k");
         Assert.Equal(ResultCode.ResultConflict, Expire(links.Source, "k", id));
         links.Send();
@@ -117,9 +120,9 @@ public sealed class BacklogSpecs
     }
 
     [Fact]
-    public void Deletions_should_outlive_their_bucket_and_the_link_should_leave_no_row()
+    public void Deletions_should_outlive_their_bucket_and_the_stream_should_leave_no_row()
     {
-        using var links = new LinkBench();
+        using var links = new StreamBench();
         string id = Put(links.Source, "k");
         links.Send();
         links.Source.Delete("b", "k", id);
@@ -136,9 +139,9 @@ public sealed class BacklogSpecs
     }
 
     [Fact]
-    public void Comparison_that_is_asked_for_should_begin_anew_and_stay_deep()
+    public void Comparison_that_is_asked_for_should_start_over_and_stay_deep()
     {
-        using var links = new LinkBench();
+        using var links = new StreamBench();
         links.Change(new ChangeLink { Check = new StreamComparison { Deep = true } });
         var range = new ComparedRange { StartedMs = links.Link.Check.StartedMs, Until = Bench.Bytes("half"), Compared = 5 };
         Assert.Equal(5, links.Change(new ChangeLink { Compared = range }).Links.Links[0].Check.Compared);
@@ -149,9 +152,9 @@ public sealed class BacklogSpecs
     }
 
     [Fact]
-    public void Removed_link_should_be_swept_in_steps()
+    public void Removed_stream_should_be_swept_in_steps()
     {
-        using var links = new LinkBench();
+        using var links = new StreamBench();
         for (int key = 0; key < 5; key++)
             Put(links.Source, $"k{key}");
         links.SetRules();
@@ -172,7 +175,7 @@ public sealed class BacklogSpecs
     [InlineData("unknown", "b")]
     public void Destination_that_nobody_has_allowed_should_be_refused(string remote, string target)
     {
-        using var links = new LinkBench();
+        using var links = new StreamBench();
         var wanted = new BucketLinks { Items = { new BucketLink { Remote = remote, Target = target } } };
 
         CommandResult result = links.Source.Execute(

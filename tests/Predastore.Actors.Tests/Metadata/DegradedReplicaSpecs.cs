@@ -41,7 +41,7 @@ public sealed class DegradedReplicaSpecs : IDisposable
         Change(new() { ScanLimit = 9 });
         long startedMs = Change(new() { Check = new() { Repair = true } }).Check.StartedMs;
         var finding = new Finding { Kind = FindingKind.FindingBehind, Key = "stays", Rewrite = true };
-        Settle("stays", null);
+        Acknowledge("stays", null);
         Change(new() { Compared = new() { StartedMs = startedMs, Findings = { finding } } });
         Assert.Equal(["stays"], Degraded());
         Assert.True(Backlog("stays").Copy is { Rewrite: true, Id: "theirs", Dropped: ["tag:a", "checksum"] });
@@ -85,16 +85,17 @@ public sealed class DegradedReplicaSpecs : IDisposable
     private void Send(string key, params string[] dropped)
     {
         VersionRow row = Run(_bench.PutCommand(_bucket, key)).Version;
-        Settle(key, new S3Replica { Position = row.Position, Id = "theirs", Dropped = { dropped } });
+        Acknowledge(key, new S3Replica { Position = row.Position, Id = "theirs", Dropped = { dropped } });
     }
 
-    private void Settle(string key, S3Replica? copy)
+    private void Acknowledge(string key, S3Replica? copy)
     {
-        if (_bench.Ask(new Query { ListBacklog = new() { Link = _link, Key = key } }).Links.Versions is [{ Backlog: { } due }])
-            Change(new() { Take = true, Acknowledged = { new AcknowledgedEntry { Key = key, Last = due.Last, Copy = copy } } });
+        if (_bench.Ask(new Query { ListBacklog = new() { Link = _link, Key = key } }).Links.Versions is [{ Backlog: { } entry }])
+            Change(new() { Take = true, Acknowledged = { new AcknowledgedEntry { Key = key, Last = entry.Last, Copy = copy } } });
     }
 
-    private BacklogVersion Backlog(string key) => _bench.Ask(new Query { ListBacklog = new() { Link = _link, Key = key } }).Links.Versions[0];
+    private BacklogVersion Backlog(string key)
+        => _bench.Ask(new Query { ListBacklog = new() { Link = _link, Key = key } }).Links.Versions[0];
 
     private string[] Degraded()
     {
@@ -103,7 +104,8 @@ public sealed class DegradedReplicaSpecs : IDisposable
         return [.. page.Versions.Select(one => one.Backlog.Key)];
     }
 
-    private ReplicationStreamRow Change(ChangeLink change) => Run(new() { ChangeLink = new(change) { Link = _link } }).Links.Links[0];
+    private ReplicationStreamRow Change(ChangeLink change)
+        => Run(new() { ChangeLink = new(change) { Link = _link } }).Links.Links[0];
 
     private CommandResult Run(Command command)
     {

@@ -1,5 +1,5 @@
 using Predastore.Actors.Metadata;
-using static Predastore.Actors.Tests.Metadata.LinkBench;
+using static Predastore.Actors.Tests.Metadata.StreamBench;
 
 namespace Predastore.Actors.Tests.Metadata;
 
@@ -13,25 +13,25 @@ public sealed class OfferSpecs
     [InlineData(false)]
     public void Late_offer_should_not_bring_a_deleted_version_back(bool isStillUnderWay)
     {
-        using var links = new LinkBench();
+        using var links = new StreamBench();
         string id = Put(links.Source, "k");
         Read late = links.Take();
         links.Source.Delete("b", "k", id);
         Read deletion = links.Take();
         deletion.View.Head.LowWaterMark = isStillUnderWay ? late.View.Head.ReadIndex : deletion.View.Head.LowWaterMark;
-        links.Settle(deletion, links.Offer(deletion));
+        links.Acknowledge(deletion, links.Offer(deletion));
 
         Assert.Equal(Merged.Stale, links.Offer(late).Links.Outcomes[0].Merged);
-        Assert.Equal(1, links.Inlet.InboundTombstones);
+        Assert.Equal(1, links.Inbound.InboundTombstones);
         links.Send();
-        Assert.Equal((0, Merged.Stale), (links.Inlet.InboundTombstones, links.Offer(late).Links.Outcomes[0].Merged));
+        Assert.Equal((0, Merged.Stale), (links.Inbound.InboundTombstones, links.Offer(late).Links.Outcomes[0].Merged));
         Assert.Equal(ResultCode.ResultNoSuchVersion, links.Target.Get("b", "k", id).Code);
     }
 
     [Fact]
     public void Key_without_deletions_should_erase_nothing()
     {
-        using var links = new LinkBench(deletes: false);
+        using var links = new StreamBench(deletes: false);
         string id = Put(links.Source, "k");
         links.Source.Versions("b", Versioning.Suspended);
         Put(links.Source, "null");
@@ -50,7 +50,7 @@ public sealed class OfferSpecs
     [Fact]
     public void Deletion_should_carry_the_end_of_its_locks_but_not_beat_those_of_the_target()
     {
-        using var links = new LinkBench(locks: true);
+        using var links = new StreamBench(locks: true);
         Retention governance = new() { Mode = LockMode.LockGovernance, UntilMs = Bench.Start + (9 * Day) };
         string held = Put(links.Source, "held", row => row.LegalHold = true);
         string bypassed = Put(links.Source, "bypassed", row => row.Retention = governance);
@@ -68,7 +68,7 @@ public sealed class OfferSpecs
     [Fact]
     public void Deletion_should_wait_until_the_retention_has_ended_by_the_clock_of_the_target()
     {
-        using var links = new LinkBench(locks: true);
+        using var links = new StreamBench(locks: true);
         string id = Put(
             links.Source, "k", row => row.Retention = new() { Mode = LockMode.LockCompliance, UntilMs = Bench.Start + 1000 });
         links.Send();
@@ -84,7 +84,7 @@ public sealed class OfferSpecs
     [Fact]
     public void Compliance_should_only_grow_whatever_stamp_comes()
     {
-        using var links = new LinkBench(locks: true);
+        using var links = new StreamBench(locks: true);
         Retention compliance = new() { Mode = LockMode.LockCompliance, UntilMs = Bench.Start + (9 * Day) };
         Put(links.Source, "k", row => row.Retention = compliance);
         Read read = links.Take();
@@ -102,7 +102,7 @@ public sealed class OfferSpecs
     [Fact]
     public void Stamp_far_ahead_should_wait_until_an_administrator_accepts_it()
     {
-        using var links = new LinkBench();
+        using var links = new StreamBench();
         links.Source.NowMs += Day;
         string id = Put(links.Source, "k");
         Assert.Equal(ReplicationFaultKind.Clock, links.Send()[0].Error.Fault);
@@ -116,7 +116,7 @@ public sealed class OfferSpecs
     [Fact]
     public void Copy_should_belong_to_the_target_and_give_no_account_a_right()
     {
-        using var links = new LinkBench();
+        using var links = new StreamBench();
         Grant everybody = new() { Group = "AllUsers", Permission = "READ" };
         Put(links.Source, "k", row => (row.Owner, row.Attributes) = (
             "stranger", new Attributes
@@ -136,7 +136,7 @@ public sealed class OfferSpecs
     [Fact]
     public void Lone_marker_should_stay_while_older_versions_may_come()
     {
-        using var links = new LinkBench();
+        using var links = new StreamBench();
         links.Send();
         Put(links.Source, "k");
         string marker = links.Source.Delete("b", "k").MarkerVersionId;
@@ -147,13 +147,13 @@ public sealed class OfferSpecs
 
         links.Send();
         links.Send();
-        Assert.Equal((links.Source.NowMs, ResultCode.ResultOk), (links.Inlet.UntilMs, Expire(links.Target, "k", marker)));
+        Assert.Equal((links.Source.NowMs, ResultCode.ResultOk), (links.Inbound.UntilMs, Expire(links.Target, "k", marker)));
     }
 
     [Fact]
     public void Revoked_key_and_another_bucket_should_be_refused()
     {
-        using var links = new LinkBench();
+        using var links = new StreamBench();
         links.Target.Bucket("other", Versioning.Enabled);
         Read read = links.Take(), elsewhere = links.Take();
         elsewhere.View.Head.Target = "other";
@@ -168,7 +168,7 @@ public sealed class OfferSpecs
     [Fact]
     public void Link_back_to_the_source_should_be_refused()
     {
-        using var links = new LinkBench();
+        using var links = new StreamBench();
         links.Send();
         links.Source.Execute(new Command { PutLinkKey = new ReplicationKeyRow { Id = KeyId, Name = "back", Buckets = { "b" } } });
         var head = new ReplicationHeader
@@ -182,13 +182,14 @@ public sealed class OfferSpecs
         };
 
         Assert.Equal(
-            ReplicationFaultKind.TwoWay, links.Source.Ask(new Query { ListLinked = new ListLinked { Head = head } }).Links.Error.Fault);
+            ReplicationFaultKind.TwoWay,
+            links.Source.Ask(new Query { ListLinked = new ListLinked { Head = head } }).Links.Error.Fault);
     }
 
     [Fact]
     public void Parts_should_go_into_one_upload_that_no_client_sees()
     {
-        using var links = new LinkBench();
+        using var links = new StreamBench();
         Put(links.Source, "k");
         Read read = links.Take();
         read.Rows[0].Version.Parts = 2;

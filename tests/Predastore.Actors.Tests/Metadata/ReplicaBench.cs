@@ -6,7 +6,7 @@ using Predastore.Actors.Tests.Sites;
 
 namespace Predastore.Actors.Tests.Metadata;
 
-/// <summary>A <see cref="LinkBench"/> with Object Lock, whose versions go through the real sender and receiver.</summary>
+/// <summary>A <see cref="StreamBench"/> with Object Lock, whose versions go through the real sender and receiver.</summary>
 internal sealed class ReplicaBench : IReplicationPeer, IDisposable
 {
     public const long Day = 86_400_000;
@@ -24,7 +24,7 @@ internal sealed class ReplicaBench : IReplicationPeer, IDisposable
             Upgrade();
     }
 
-    public LinkBench Links { get; } = new(locks: true);
+    public StreamBench Links { get; } = new(locks: true);
 
     public Bench Source => Links.Source;
 
@@ -71,7 +71,7 @@ internal sealed class ReplicaBench : IReplicationPeer, IDisposable
         _time.Advance(TimeSpan.FromSeconds(1));
         Source.NowMs = Target.NowMs = _time.GetUtcNow().ToUnixTimeMilliseconds();
         update.BypassGovernance = true;
-        LinkBench.Update(bench, "k", "", update);
+        StreamBench.Update(bench, "k", "", update);
     }
 
     public VersionRow? Replica(string key = "k") => Target.Get("b", key).Version;
@@ -79,16 +79,16 @@ internal sealed class ReplicaBench : IReplicationPeer, IDisposable
     /// <summary>Writes the key <c>k</c> and sends it.</summary>
     public async Task<string> PutAsync(Action<VersionRow>? change = null)
     {
-        string id = LinkBench.Put(Source, "k", change);
+        string id = StreamBench.Put(Source, "k", change);
         await SendAsync();
         return id;
     }
 
-    /// <summary>Sends all that is due. Nothing may fail or stay due.</summary>
+    /// <summary>Sends the whole backlog. Nothing may fail or stay in it.</summary>
     public async Task SendAsync()
     {
         Links.Change(new ChangeLink { ScanLimit = 100 });
-        LinkBench.Read read = Links.Take();
+        StreamBench.Read read = Links.Take();
         Delivered sent = await _sender.DeliverAsync(read.View, read.Rows, default);
         Links.Change(new ChangeLink { Peer = sent.Peer, Acknowledged = { sent.Rows } });
         Assert.Equal((0, false), (Links.Link.Backlog, Links.Link.Scanning));
@@ -97,13 +97,16 @@ internal sealed class ReplicaBench : IReplicationPeer, IDisposable
     public async Task<FindingKind[]> VerifyAsync()
     {
         QueryResult page = Source.Ask(new Query { ListLinked = new ListLinked { Link = Links.Link.Id, Limit = 100 } });
-        var compare = new ReplicationCompare { Head = ReplicationView.Of(page, page.Links.Links[0], page.Bucket, Source.NowMs).Head };
+        var compare =
+            new ReplicationCompare { Head = ReplicationView.Of(page, page.Links.Links[0], page.Bucket, Source.NowMs).Head };
         VersionRow[] versions = [.. page.Links.Versions.Select(one => one.Version)];
-        var byHash = new ReplicationRequest { Compare = new ReplicationCompare(compare) { Hash = RangeComparer.HashOf(versions) } };
+        var byHash =
+            new ReplicationRequest { Compare = new ReplicationCompare(compare) { Hash = RangeComparer.HashOf(versions) } };
         if ((await CallAsync(byHash, null, default)).Same)
             return [];
         compare.Items.AddRange(versions.Select(row => new OfferedVersion { Version = row }));
-        return [.. (await CallAsync(new ReplicationRequest { Compare = compare }, null, default)).Findings.Select(one => one.Kind)];
+        ReplicationResponse response = await CallAsync(new ReplicationRequest { Compare = compare }, null, default);
+        return [.. response.Findings.Select(one => one.Kind)];
     }
 
     public Task<ReplicationResponse> CallAsync(ReplicationRequest request, Stream? body, CancellationToken cancel)

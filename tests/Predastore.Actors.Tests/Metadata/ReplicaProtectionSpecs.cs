@@ -60,7 +60,7 @@ public sealed class ReplicaProtectionSpecs
     {
         using var bench = new ReplicaBench(level);
         bench.SetDefault(LockMode.LockCompliance, 30);
-        LinkBench.Put(bench.Source, "short", row => row.Retention = Governance(1));
+        StreamBench.Put(bench.Source, "short", row => row.Retention = Governance(1));
         await bench.PutAsync(row => row.Retention = Governance(60));
 
         Assert.Equal((Compliance(30), Compliance(60)), (bench.Replica("short")!.Retention, bench.Replica()!.Retention));
@@ -121,8 +121,8 @@ public sealed class ReplicaProtectionSpecs
     public async Task Source_should_not_say_what_the_target_set()
     {
         using var bench = new ReplicaBench();
-        LinkBench.Put(bench.Source, "k");
-        LinkBench.Read read = bench.Links.Take();
+        StreamBench.Put(bench.Source, "k");
+        StreamBench.Read read = bench.Links.Take();
         read.Rows[0].Version.Local = new LocalProtection { Acl = true };
         bench.Links.Offer(read);
         bench.Set(bench.Source, new() { Acl = "public-read" });
@@ -188,11 +188,11 @@ public sealed class ReplicaProtectionSpecs
             Assert.Empty(await bench.VerifyAsync());
         }
 
-        LinkBench.Put(bench.Source, "refused", Public);
-        LinkBench.Put(bench.Source, "closed", Public);
+        StreamBench.Put(bench.Source, "refused", Public);
+        StreamBench.Put(bench.Source, "closed", Public);
         await bench.SendAsync();
         Must(bench.Target, Setting("BlockPublicAcls", ofAccount: true));
-        LinkBench.Put(bench.Source, "refused", Public);
+        StreamBench.Put(bench.Source, "refused", Public);
         await bench.SendAsync();
         Must(bench.Source, Setting("IgnorePublicAcls"));
         bench.Set(bench.Source, new() { LegalHold = false });

@@ -30,7 +30,8 @@ internal sealed class RulePair : IReplicationPeer, IDisposable
         Make(Bucket);
         Target.Bucket(Copy, versioning, objectLock: versioning == Versioning.Enabled);
         Must(Target, new Command { PutLinkKey = Key });
-        Must(Source, new Command { PutRemote = new RemoteRow(LinkBench.Remote()) { Address = "https://dr", Allows = { Any } } });
+        var remote = new RemoteRow(StreamBench.Remote()) { Address = "https://dr", Allows = { Any } };
+        Must(Source, new Command { PutRemote = remote });
     }
 
     public static RemoteAllowance Any => new() { Account = "me", Pattern = "*" };
@@ -39,7 +40,7 @@ internal sealed class RulePair : IReplicationPeer, IDisposable
 
     public Bench Target { get; } = new();
 
-    public ReplicationKeyRow Key { get; } = new() { Id = LinkBench.KeyId, Name = "a", Buckets = { "*" }, Deletes = true };
+    public ReplicationKeyRow Key { get; } = new() { Id = StreamBench.KeyId, Name = "a", Buckets = { "*" }, Deletes = true };
 
     /// <summary>The text of each request that the target has received.</summary>
     public List<string> Requests { get; } = [];
@@ -141,7 +142,8 @@ internal sealed class RulePair : IReplicationPeer, IDisposable
     {
         ulong id = Link().Id;
         Must(Source, new Command { ChangeLink = new ChangeLink { Link = id, Check = new StreamComparison { Repair = repair } } });
-        var rows = new ReplicationMetadata(new ReplicationSender(_source, _ => new PeerTarget(_source, this, _source), _time), id);
+        var rows =
+            new ReplicationMetadata(new ReplicationSender(_source, _ => new PeerTarget(_source, this, _source), _time), id);
         await ComparisonWorker.StepAsync(rows, Link().Check, _time, default);
         Assert.Null(Link().Check);
         return (Link().Checked, [.. Source.Ask(new Query { ListFindings = new ListFindings { Link = id } }).Links.Findings]);
@@ -163,7 +165,8 @@ internal sealed class RulePair : IReplicationPeer, IDisposable
 
     private (ReplicationView View, QueryResult Page) Read(string bucket)
     {
-        QueryResult page = Source.Ask(new Query { ListBacklog = new() { Link = Link(bucket).Id, Limit = ReplicationLimits.ItemsMax } });
+        QueryResult page =
+            Source.Ask(new Query { ListBacklog = new() { Link = Link(bucket).Id, Limit = ReplicationLimits.ItemsMax } });
         return (ReplicationView.Of(page, page.Links.Links[0], page.Bucket, _time.GetUtcNow().ToUnixTimeMilliseconds()), page);
     }
 }

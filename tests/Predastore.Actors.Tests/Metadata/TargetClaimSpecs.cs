@@ -41,7 +41,7 @@ public sealed class TargetClaimSpecs
 
     [Theory]
     [InlineData("https://DR:443/", "other", ResultCode.ResultInvalidArgument)]
-    [InlineData("https://alias", LinkBench.KeyId, ResultCode.ResultInvalidArgument)]
+    [InlineData("https://alias", StreamBench.KeyId, ResultCode.ResultInvalidArgument)]
     [InlineData("https://elsewhere", "other", ResultCode.ResultOk)]
     public void Second_remote_should_count_as_the_same_store_by_its_address_or_key(string address, string key, ResultCode code)
     {
@@ -102,7 +102,8 @@ public sealed class TargetClaimSpecs
             pair.Must(pair.Target, new Command { PutLinkKey = pair.Key });
         }
 
-        ReplicationResponse answer = await pair.CallAsync(new ReplicationRequest { Offer = new LinkOffer { Head = head } }, null, default);
+        ReplicationResponse answer =
+            await pair.CallAsync(new ReplicationRequest { Offer = new LinkOffer { Head = head } }, null, default);
 
         Assert.Equal(isTaken ? null : ReplicationFaultKind.Denied, answer.Error?.Fault);
     }

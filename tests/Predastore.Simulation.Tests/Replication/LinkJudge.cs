@@ -44,7 +44,7 @@ internal sealed partial class LinkJudge(SimCluster source, SimCluster target)
     public void ReadLinks()
     {
         MetadataReader rows = source.Rows;
-        List<ReplicationStreamRow> links = rows.Links().FindAll(link => link.State != ReplicationStreamState.Removed);
+        List<ReplicationStreamRow> links = rows.Streams().FindAll(link => link.State != ReplicationStreamState.Removed);
         foreach (ulong ended in _terms.Keys.Except(links.Select(link => link.Id)).ToList())
             _terms.Remove(ended);
         foreach (ReplicationStreamRow link in links)

@@ -212,7 +212,7 @@ internal sealed class SiteSimulation : TwoClusters
         {
             if (site.IsSecretlyBehind)
                 return $"the rollback of {site.Name} is not noticed";
-            if (site.Rows.Links().Find(link => link is not { Backlog: 0, Check: null, State: ReplicationStreamState.Active }) is { } busy)
+            if (site.Rows.Streams().Find(link => link is not { Backlog: 0, Check: null, State: ReplicationStreamState.Active }) is { } busy)
                 return $"a link of {site.Name} is not done: {Brief.Of(busy)}";
             if (site.Rows.InboundStreams().Find(inlet => inlet.InboundTombstones > 0) is { } inlet)
                 return $"tombstones are left at {site.Name}: {Brief.Of(inlet)}";

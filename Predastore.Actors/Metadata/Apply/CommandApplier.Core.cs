@@ -1,0 +1,52 @@
+using Google.Protobuf;
+
+namespace Predastore.Actors.Metadata.Apply;
+
+/// <content>What the appliers of replication, migration and sites may call.</content>
+internal sealed partial class CommandApplier : IApplyCore
+{
+    void IApplyCore.InsertVersion(BucketRow bucket, VersionRow row, VersionRow? replaced) => InsertVersion(bucket, row, replaced);
+
+    void IApplyCore.RemoveVersion(BucketRow bucket, VersionRow row) => RemoveVersion(bucket, row);
+
+    void IApplyCore.EraseVersion(BucketRow bucket, VersionRow row) => EraseVersion(bucket, row);
+
+    CommandResult? IApplyCore.AttachData(BucketRow bucket, PutVersion put, VersionRow row) => TakeData(bucket, put, row);
+
+    CommandResult? IApplyCore.AttachData(BucketRow bucket, PutPart put, PartRow part) => TakeData(bucket, put, part);
+
+    CommandResult? IApplyCore.CheckQuota(BucketRow bucket, PutVersion put) => CheckQuota(bucket, put);
+
+    void IApplyCore.EmitEvent(BucketRow bucket, VersionRow row, EventOrigin origin, string name, Action<EventRow>? addFields)
+        => Tell(bucket, row, origin, null, name, addFields);
+
+    CommandResult IApplyCore.CreateUpload(BucketRow bucket, UploadRow upload)
+        => Create(new CreateUpload { Bucket = bucket.Name, Upload = upload });
+
+    void IApplyCore.AbortUpload(BucketRow bucket, UploadRow upload)
+        => Abort(new AbortUpload { Bucket = bucket.Name, Key = upload.Key, UploadId = upload.UploadId });
+
+    ByteString IApplyCore.NewUploadId(UploadRow upload) => UploadIdAt(NextPosition(), upload);
+
+    void IApplyCore.StoreParts(ByteString uploadId, List<PartRow> parts) => StoreParts(uploadId, parts);
+
+    void IApplyCore.DereferenceUpload(ByteString uploadId) => DereferenceUpload(uploadId);
+
+    void IApplyCore.StoreBucket(BucketRow bucket)
+    {
+        bucket.Generation++;
+        _sites.OnBucketChanged(bucket);
+        _rows.PutBucket(bucket);
+    }
+
+    bool IApplyCore.HasVersions(BucketRow bucket) => HasVersions(bucket);
+
+    bool IApplyCore.TryDeleteBucket(BucketRow bucket)
+        => Delete(new DeleteBucket { Name = bucket.Name }).Code == ResultCode.ResultOk;
+
+    CommandResult? IApplyCore.AdmitSecrets(IEnumerable<ByteString?> wrapped) => HeedWrapping(wrapped);
+
+    void IApplyCore.DeleteIdentity(IdentityRow row) => DeleteIdentity(row);
+
+    void IApplyCore.MarkIdentitiesChanged() => NoteChange(_index, null);
+}

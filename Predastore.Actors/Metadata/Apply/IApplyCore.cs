@@ -1,0 +1,64 @@
+using Google.Protobuf;
+
+namespace Predastore.Actors.Metadata.Apply;
+
+/// <summary>
+/// The operations of <see cref="CommandApplier"/> that the appliers of replication, migration and sites may call. They keep
+/// reference counts, usage, events and indexes right, which a direct write of the rows would not.
+/// </summary>
+internal interface IApplyCore
+{
+    /// <summary>Stores a version whose data is referenced already, and erases the null version that it replaces.</summary>
+    void InsertVersion(BucketRow bucket, VersionRow row, VersionRow? replaced = null);
+
+    /// <summary>Deletes a version as a client would: the deletion is replicated, and a migration remembers it.</summary>
+    void RemoveVersion(BucketRow bucket, VersionRow row);
+
+    /// <summary>Deletes a version and releases its data, without a tombstone or a backlog entry.</summary>
+    void EraseVersion(BucketRow bucket, VersionRow row);
+
+    /// <summary>Gives a version the data that the command brings. Null, or the refusal with nothing written.</summary>
+    CommandResult? AttachData(BucketRow bucket, PutVersion put, VersionRow row);
+
+    /// <summary>The same for a part.</summary>
+    CommandResult? AttachData(BucketRow bucket, PutPart put, PartRow part);
+
+    /// <summary>Null if the quotas have room for the version.</summary>
+    CommandResult? CheckQuota(BucketRow bucket, PutVersion put);
+
+    /// <summary>Emits a bucket event. <paramref name="addFields"/> completes the stored rows of the event.</summary>
+    void EmitEvent(BucketRow bucket, VersionRow row, EventOrigin origin, string name, Action<EventRow>? addFields = null);
+
+    /// <summary>Begins a multipart upload. The result has its id.</summary>
+    CommandResult CreateUpload(BucketRow bucket, UploadRow upload);
+
+    void AbortUpload(BucketRow bucket, UploadRow upload);
+
+    /// <summary>An id for an upload that the caller stores.</summary>
+    ByteString NewUploadId(UploadRow upload);
+
+    /// <summary>Stores the parts of a completed upload with their offsets, and drops its other parts.</summary>
+    void StoreParts(ByteString uploadId, List<PartRow> parts);
+
+    /// <summary>Drops one reference to a completed upload. After the last one its parts are garbage.</summary>
+    void DereferenceUpload(ByteString uploadId);
+
+    /// <summary>Stores a changed bucket under its next generation, so that gateway caches and the standby follow.</summary>
+    void StoreBucket(BucketRow bucket);
+
+    bool HasVersions(BucketRow bucket);
+
+    /// <summary>False, with nothing written, if the bucket has versions or is being migrated.</summary>
+    bool TryDeleteBucket(BucketRow bucket);
+
+    /// <summary>
+    /// Call it before secrets are stored. It refuses those under a retired master key, and notes those under a former one.
+    /// </summary>
+    CommandResult? AdmitSecrets(IEnumerable<ByteString?> wrapped);
+
+    /// <summary>Deletes an identity and its entry in the index of names.</summary>
+    void DeleteIdentity(IdentityRow row);
+
+    /// <summary>Makes the gateways drop the identities that they have cached.</summary>
+    void MarkIdentitiesChanged();
+}

@@ -1,0 +1,188 @@
+using Predastore.Actors.Metadata.Apply.Replication;
+using Predastore.Actors.Metadata.Storage;
+using static Predastore.Actors.Metadata.Apply.CommandResults;
+
+namespace Predastore.Actors.Metadata.Apply.Migration;
+
+/// <summary>
+/// Applies <see cref="ChangeMove"/>: start, cutover, finish, cancellation and cleanup. The phase only advances, in the order of
+/// <see cref="MigrationPhase"/>, so a repeated command does not undo a later one. Invariant: a bucket stops using its source only
+/// when each imported version has its data, or has been removed and named in the report.
+/// </summary>
+internal sealed class MigrationControl(
+    ApplyContext context, MigrationRecord record, ImportedVersions imported, ReplicationApplier replication)
+{
+    private const int SweptPerCommandMax = 1000;
+
+    private readonly MetadataWriter _rows = context.Rows;
+
+    /// <summary>Deletes all that an ended migration has left of a bucket, also its report.</summary>
+    public static void DeleteRows(MetadataWriter rows, BucketRow bucket)
+    {
+        // Each start sets this flag.
+        if (!bucket.HasAliases)
+            return;
+        byte[] tables =
+        [
+            KeySchema.TombstoneTable, KeySchema.MigrationTable, KeySchema.ReconciledTable, KeySchema.MigrationNoteTable,
+            KeySchema.VerifiedTable,
+        ];
+        foreach (byte table in tables)
+        {
+            foreach ((byte[] key, _) in rows.Page(KeySchema.OfBucket(table, bucket.Id), [], int.MaxValue))
+                rows.Delete(key);
+        }
+    }
+
+    public CommandResult Apply(ChangeMove change)
+    {
+        if (_rows.Bucket(change.Bucket) is not { } bucket)
+            return Refuse(ResultCode.ResultNoSuchBucket);
+        if (change is { Start.Length: > 0, Finish: true })
+            return Refuse(ResultCode.ResultInvalidArgument, "a move cannot start and finish at once");
+        if (change.Start.Length > 0 && Start(bucket, change.Start, change.CurrentOnly) is { } refusal)
+            return refusal;
+        if (record.Find(bucket) is not { } migration)
+        {
+            return Refuse(
+                ResultCode.ResultNotFound, $"The bucket {bucket.Name} is in no move. Begin one with 's3d admin move start'.");
+        }
+
+        if (change.Finish && !change.Cut && migration.Move.Phase == MigrationPhase.Copying)
+        {
+            return InvalidState(
+                $"The move of {bucket.Name} is not cut. Stop the writes to the old store, and run 's3d admin move cut'.");
+        }
+
+        if (change.Cut && migration.Move.Phase == MigrationPhase.Copying)
+            CutOver(bucket, migration);
+        if (change.Finish && migration.Move.Phase == MigrationPhase.CutOver)
+            RequestFinish(bucket, migration, change);
+        if (change.Cancel && migration.Move.Phase <= MigrationPhase.CutOver)
+        {
+            migration.Cancelled = true;
+            record.Enter(bucket, MigrationPhase.Dropping);
+        }
+
+        UpdateStatus(bucket, migration, change);
+        if (change.Sweep > 0)
+            Sweep(bucket, migration.Move.Phase, (int)Math.Min(change.Sweep, SweptPerCommandMax));
+        return new CommandResult { Bucket = bucket, Moves = new MigrationPage { Moves = { migration } } };
+    }
+
+    private CommandResult? Start(BucketRow bucket, string remote, bool currentOnly)
+    {
+        if (_rows.Remote(remote) is null)
+            return NoRemote(remote);
+        if (record.Find(bucket) is { } previous)
+        {
+            bool isRunning = previous.Move.Phase < MigrationPhase.Done;
+            bool isRepeat = previous.Move.Remote == remote && (isRunning || !previous.Cancelled);
+            if (isRepeat)
+                return null;
+            if (isRunning)
+                return InvalidState($"The bucket {bucket.Name} is being moved in from {previous.Move.Remote}.");
+        }
+
+        if (!context.HasStamps)
+            return NoStamps();
+        if (context.Core.HasVersions(bucket) || _rows.Page(KeySchema.OpenUploads(bucket.Id), [], 1).Count > 0)
+        {
+            return Refuse(
+                ResultCode.ResultBucketNotEmpty,
+                $"The bucket {bucket.Name} has objects or uploads here already. "
+                + "A move needs an empty bucket, so empty or delete it.");
+        }
+
+        DeleteRows(_rows, bucket);
+        record.Replace(new MigrationRow
+        {
+            Bucket = bucket.Name,
+            BucketId = bucket.Id,
+            StartedMs = context.TimeMs,
+            CurrentOnly = currentOnly,
+            Move = new BucketMigration { Id = context.Index, Remote = remote },
+            Rate = new FillRate { SinceMs = context.TimeMs },
+        });
+        bucket.HasAliases = true;
+        replication.StreamLifecycle.PrepareForMigration(bucket, remote);
+        record.Enter(bucket, MigrationPhase.Copying);
+        return null;
+    }
+
+    private void CutOver(BucketRow bucket, MigrationRow migration)
+    {
+        (migration.CutMs, migration.Cursor) = (context.TimeMs, "");
+        record.Enter(bucket, MigrationPhase.CutOver);
+        if (migration.Verification is not null)
+            new VerificationPass(_rows, record, bucket).Begin(isFinal: false);
+    }
+
+    // The migration ends later, after a scan without late writes and one more attempt at each failing version.
+    private void RequestFinish(BucketRow bucket, MigrationRow migration, ChangeMove change)
+    {
+        (migration.Finish, migration.Drop, migration.Accept) = (true, change.Drop, change.Accept);
+        (migration.CleanChecks, migration.FailedSince) = (0, 0);
+        migration.Asks++;
+        if (migration.Verification is not { } pass)
+            return;
+
+        // A running pass continues, unless it fails: its continuation token may have expired.
+        bool isPassDone = pass.Stage == VerifyStage.VerifyDone;
+        if (isPassDone || migration.Error.Length > 0)
+            new VerificationPass(_rows, record, bucket).Begin(isFinal: pass.Final || isPassDone);
+    }
+
+    private void UpdateStatus(BucketRow bucket, MigrationRow migration, ChangeMove change)
+    {
+        if (change.HasBytesPerSecond)
+            migration.BytesPerSecond = change.BytesPerSecond;
+        if (change.HasError && migration.Move.Phase <= MigrationPhase.CutOver)
+            migration.Error = change.Error;
+        foreach (MigrationNote note in change.Notes)
+            record.AddNote(bucket, note.Kind, note.Key, note.VersionId, note.Text);
+    }
+
+    // One step of the two cleanup phases. A phase ends when its tables are empty.
+    private void Sweep(BucketRow bucket, MigrationPhase phase, int limit)
+    {
+        if (phase is not (MigrationPhase.Dropping or MigrationPhase.Sweeping))
+            return;
+        byte[] tables = phase == MigrationPhase.Dropping
+            ? [KeySchema.PendingDataTable, KeySchema.PendingHeadersTable]
+            : [KeySchema.TombstoneTable, KeySchema.ReconciledTable, KeySchema.VerifiedTable];
+        foreach (byte table in tables)
+        {
+            List<(byte[] Key, byte[] Value)> page = _rows.Page(KeySchema.OfBucket(table, bucket.Id), [], limit);
+            foreach ((byte[] key, byte[] value) in page)
+            {
+                if (phase == MigrationPhase.Dropping)
+                    AbandonFetch(bucket, key, PendingFetch.Parser.ParseFrom(value).Error);
+                else
+                    _rows.Delete(key);
+            }
+
+            if (page.Count == limit)
+                return;
+        }
+
+        record.Enter(bucket, phase + 1);
+    }
+
+    // A version without data is removed. One with data keeps the headers that were fetched before the cutover.
+    private void AbandonFetch(BucketRow bucket, byte[] pendingKey, string error)
+    {
+        (string key, Position position) = KeySchema.VersionOfPendingFetch(pendingKey);
+        VersionRow row = _rows.Version(bucket.Id, key, position)!;
+        if (row.Remote is not null)
+        {
+            context.Core.EraseVersion(bucket, row);
+            record.AddNote(bucket, NoteKind.NoteDropped, row, error.Length > 0 ? error : "The move was cancelled.");
+            return;
+        }
+
+        imported.Update(bucket, row, () => row.Headers = HeadersRead.HeadersFinal);
+        if (error.Length > 0)
+            record.AddNote(bucket, NoteKind.NoteChanged, row, $"Its tags and locks are from before the cut. {error}");
+    }
+}

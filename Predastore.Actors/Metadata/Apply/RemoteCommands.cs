@@ -1,0 +1,41 @@
+using Predastore.Actors.Metadata.Storage;
+using static Predastore.Actors.Metadata.Apply.CommandResults;
+
+namespace Predastore.Actors.Metadata.Apply;
+
+/// <summary>Registers and removes remotes: the other stores that migrations read and replication streams write.</summary>
+internal static class RemoteCommands
+{
+    private const int RemotesMax = 64;
+
+    public static CommandResult Put(ApplyContext context, RemoteRow remote)
+    {
+        MetadataWriter rows = context.Rows;
+        if (remote.Name.Length == 0)
+            return Refuse(ResultCode.ResultInvalidArgument, "A remote needs a name.");
+        if (rows.Remote(remote.Name) is null && rows.Remotes().Count >= RemotesMax)
+            return InvalidState($"A cluster has at most {RemotesMax} remotes. Remove one first.");
+        if (context.Core.AdmitSecrets(remote.Wrapped) is { } refusal)
+            return refusal;
+        rows.Put(KeySchema.Remote(remote.Name), remote);
+        return Ok();
+    }
+
+    /// <summary>Refuses while a migration or a stream uses the remote, so their code may assume that it exists.</summary>
+    public static CommandResult Remove(MetadataWriter rows, RemoveRemote remove)
+    {
+        string name = remove.Name;
+        if (rows.Remote(name) is null)
+            return NoRemote(name);
+        if (rows.Migrations().Find(row => row.Move.Remote == name && row.Move.Phase < MigrationPhase.Sweeping) is { } migration)
+            return InvalidState($"The bucket {migration.Bucket} is being moved in from {name}. Finish or cancel the move first.");
+        if (rows.Streams().Find(row => row.Remote == name && row.State != ReplicationStreamState.Removed) is { } stream)
+        {
+            return InvalidState($"The bucket {stream.Bucket} replicates to {name}. End that first, with "
+                + (stream.Site ? "'s3d admin site leave'." : "'s3d admin replication remove'."));
+        }
+
+        rows.Delete(KeySchema.Remote(name));
+        return Ok();
+    }
+}

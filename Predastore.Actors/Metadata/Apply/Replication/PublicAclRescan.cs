@@ -1,0 +1,41 @@
+using Predastore.Actors.Metadata.Storage;
+
+namespace Predastore.Actors.Metadata.Apply.Replication;
+
+/// <summary>
+/// A public access block or an ownership setting voids the public ACLs of a bucket without changing a version, so the replicas
+/// would stay public. When that happens the streams scan again, and offer the versions without those ACLs.
+/// </summary>
+internal static class PublicAclRescan
+{
+    /// <summary>True if the command may have voided the public ACLs of some bucket.</summary>
+    public static bool IsNeededAfter(ApplyContext context)
+        => (context.Command.UpdateBucket is not null || AffectsAllBuckets(context.Command))
+            && context.HasFeature(Feature.Admission);
+
+    /// <summary>Call it with the rows as the successful command has left them.</summary>
+    public static void Run(ApplyContext context, StreamCache streams, CommandResult result)
+    {
+        MetadataWriter rows = context.Rows;
+        foreach (BucketRow bucket in AffectsAllBuckets(context.Command) ? ReplicatedBuckets(rows) : [result.Bucket])
+        {
+            // Third-party S3 targets get no ACLs.
+            foreach (BucketLink link in bucket.Links.Where(link => !link.Site && rows.Remote(link.Remote) is { Merges: true }))
+            {
+                ReplicationStreamRow stream = streams.Get(link.Id);
+                bool areAclsVoid = rows.AccessOf(bucket).VoidsPublicAcls;
+                if (areAclsVoid && stream is { AclsVoid: false, Changes: > 0 })
+                    stream.RestartScan();
+                stream.AclsVoid = areAclsVoid;
+            }
+        }
+    }
+
+    // The settings of an account or of the whole store apply to many buckets.
+    private static bool AffectsAllBuckets(Command command) => command.RaiseLevel is not null
+        || (command.ChangeIdentities is { } change && (change.Puts.Any(row => row.Kind == IdentityType.IdentitySettings)
+            || change.Deletes.Any(name => name.Kind == IdentityType.IdentitySettings)));
+
+    private static IEnumerable<BucketRow> ReplicatedBuckets(MetadataWriter rows) => rows.Streams()
+        .Where(stream => !stream.Site).Select(stream => stream.BucketId).Distinct().Select(rows.Bucket).OfType<BucketRow>();
+}

@@ -1,0 +1,89 @@
+using System.Buffers.Binary;
+using Predastore.Actors.Metadata.Storage;
+
+namespace Predastore.Actors.Metadata.Apply.Sites;
+
+/// <summary>
+/// The primary's log of changed settings. A lost change could leave a revoked key working at the standby, so each change is
+/// numbered in the batch that makes it. The log holds only names, and each setting once, under its last number: the sender reads
+/// the current value. Invariant: every setting that the standby may lack has an entry above the confirmed number.
+/// </summary>
+internal sealed class SettingChangeLog(ApplyContext context)
+{
+    private readonly MetadataWriter _rows = context.Rows;
+
+    // The names of the settings that this command changes.
+    private readonly List<Setting> _pending = [];
+
+    public void Add(Setting name) => _pending.Add(name);
+
+    /// <summary>
+    /// Adds the identities that a command is about to change. False if it changes only what is local to a site.
+    /// </summary>
+    public bool AddIdentities(ChangeIdentities change)
+    {
+        var identities = new IdentityTables(_rows.Now);
+        foreach (IdentityRow row in change.Deletes.Select(name => identities.Find(name.Kind, name.Id)).OfType<IdentityRow>())
+            Add(Setting.Of(row).Name());
+        foreach (Setting put in change.Puts.Select(row => Setting.Of(new IdentityRow(row) { Account = change.Account })))
+        {
+            if (!put.Equals(_rows.Current(put)))
+                Add(put.Name());
+        }
+
+        return _pending.Count > 0;
+    }
+
+    /// <summary>Numbers the changes of a successful command, if this site has changes of its own to send.</summary>
+    public void Flush()
+    {
+        if (_pending.Count == 0 || _rows.Site() is not { Role: not SiteRole.SiteNone, Follows: false } site)
+            return;
+        Append(site, _pending);
+        _rows.Put(KeySchema.Site, site);
+    }
+
+    /// <summary>Begins a new series that names all settings, for a standby whose state is not known.</summary>
+    public void BeginSeries(SiteRow site)
+    {
+        Append(site, _rows.SettingNames());
+        StampClock.Meet(_rows.Counters(), site.Settings.Series);
+        (site.Settings.Series, site.Whole) = (context.NextStamp(), true);
+    }
+
+    /// <summary>The standby has applied the changes up to a mark. A mark of another series is ignored.</summary>
+    public void Confirm(SiteRow site, ConfirmSettings confirm)
+    {
+        if (site.Follows || !site.Holds(confirm.Mark))
+            return;
+        Truncate(site, confirm.Mark.Number);
+        (site.Confirmed, site.Whole) = (confirm.Mark.Number, false);
+        site.ChangedSinceMs = Math.Max(site.ChangedSinceMs, confirm.ReadMs);
+    }
+
+    /// <summary>Deletes the entries up to and including a number.</summary>
+    public void Truncate(SiteRow site, ulong until)
+    {
+        byte[] from = KeySchema.SettingChange(site.Confirmed + 1);
+        foreach ((byte[] key, byte[] name) in _rows.Page([KeySchema.SettingChangeTable], from, int.MaxValue))
+        {
+            if (BinaryPrimitives.ReadUInt64BigEndian(key.AsSpan(1)) > until)
+                return;
+            _rows.Delete(key);
+            _rows.Delete(KeySchema.SettingNumber(Setting.Parser.ParseFrom(name)));
+        }
+    }
+
+    private void Append(SiteRow site, List<Setting> names)
+    {
+        site.ChangedSinceMs = site.HasUnconfirmed ? Math.Min(site.ChangedSinceMs, context.TimeMs) : context.TimeMs;
+        foreach (Setting name in names)
+        {
+            byte[] numberKey = KeySchema.SettingNumber(name);
+            if (_rows.View.Get(numberKey) is { } previous)
+                _rows.Delete(KeySchema.SettingChange(BinaryPrimitives.ReadUInt64BigEndian(previous)));
+            _rows.Put(KeySchema.SettingChange(++site.Settings.Number), name);
+            _rows.PutRaw(numberKey, KeySchema.BytesOf(site.Settings.Number));
+        }
+    }
+}

@@ -1,0 +1,82 @@
+using System.Text;
+using Predastore.Actors.Metadata.Storage;
+using static Predastore.Actors.Metadata.Apply.RowRules;
+
+namespace Predastore.Actors.Metadata.Apply.Sites;
+
+/// <summary>
+/// Writes the primary's settings into the rows of a standby. The primary has validated them, so nothing is refused. The fields
+/// that belong to one cluster, such as ids, encryption keys and times of last use, keep their local values.
+/// </summary>
+internal sealed class SettingsWriter(ApplyContext context, DroppedBuckets dropped, SuspendedRules suspendedRules)
+{
+    private readonly MetadataWriter _rows = context.Rows;
+
+    public void Write(List<Setting> settings)
+    {
+        WriteIdentities(settings.FindAll(setting => setting.Identity is not null));
+        foreach (Setting setting in settings)
+        {
+            if (setting.Bucket is { } bucket)
+                WriteBucket(bucket, setting.Gone);
+            else if (setting.Quota is { } usage)
+                _rows.ChangeAccountUsage(usage.Account).Quota = setting.Gone ? null : usage.Quota;
+        }
+    }
+
+    private void WriteIdentities(List<Setting> settings)
+    {
+        if (settings.Count == 0)
+            return;
+
+        // Old rows go first, because a name may pass from one identity to another.
+        var identities = new IdentityTables(_rows.Now);
+        foreach (IdentityRow row in settings.Select(setting => setting.Identity))
+        {
+            if (identities.Find(row.Kind, row.Id) is not { } old)
+                continue;
+            row.UsedMs = old.UsedMs;
+            context.Core.DeleteIdentity(old);
+            MarkAccountChanged(old.Account);
+        }
+
+        foreach (IdentityRow row in settings.Where(setting => !setting.Gone).Select(setting => setting.Identity))
+        {
+            row.Changed = context.Index;
+            _rows.Put(KeySchema.Identity(row.Kind, row.Id), row);
+            _rows.PutRaw(KeySchema.IdentityByName(row.Account, row.Kind, row.Folded), Encoding.UTF8.GetBytes(row.Id));
+            MarkAccountChanged(row.Account);
+        }
+
+        context.Core.MarkIdentitiesChanged();
+    }
+
+    private void MarkAccountChanged(string account)
+        => _rows.PutRaw(KeySchema.AccountChanged(account), KeySchema.BytesOf(context.Index));
+
+    private void WriteBucket(BucketRow row, bool isDeleted)
+    {
+        // Another uid means that the primary has deleted the bucket and created one with the same name.
+        BucketRow? old = _rows.Bucket(row.Name);
+        if (old is not null && (isDeleted || !row.Uid.Equals(old.Uid)))
+        {
+            dropped.Drop(old);
+            old = null;
+        }
+
+        if (isDeleted)
+            return;
+
+        // One command may create many buckets, so its log index cannot be their id. Timestamps lie far above any index.
+        row.Id = old?.Id ?? Stamp.TicksOf(context.NextStamp()!);
+        (row.Generation, row.Move, row.Dropped) = ((old?.Generation ?? 0) + 1, null, false);
+        (row.HasAliases, row.HasInboundStreams) = (old is { HasAliases: true }, old is { HasInboundStreams: true });
+        if (old is null)
+            _rows.Counters().Buckets++;
+        else
+            Assign(row.Keys, old.Keys);
+        suspendedRules.Set(row.Id, row.Links);
+        row.Links.Clear();
+        _rows.PutBucket(row);
+    }
+}

@@ -1,0 +1,161 @@
+using Predastore.Actors.Metadata.Apply.Replication;
+using Predastore.Actors.Metadata.Storage;
+using static Predastore.Actors.Metadata.Apply.CommandResults;
+using Op = Predastore.Actors.Metadata.Command.OpOneofCase;
+using Step = Predastore.Actors.Metadata.ChangeSite.StepOneofCase;
+
+namespace Predastore.Actors.Metadata.Apply.Sites;
+
+/// <summary>
+/// The site part of one command: <see cref="ChangeSite"/>, and the hooks that the core calls. A primary site sends its objects to
+/// the standby through one replication stream for each bucket, and its <b>settings</b> (buckets, identities and quotas) through
+/// the <see cref="SettingChangeLog"/>. Invariant: clients change only a site that is the primary, or has no peer.
+/// A cluster without a second site pays one read of a cached row for each write.
+/// </summary>
+internal sealed class SiteApplier(ApplyContext context, ReplicationApplier replication)
+{
+    private SettingChangeLog? _changeLog;
+
+    private MetadataWriter Rows => context.Rows;
+
+    private SettingChangeLog ChangeLog => _changeLog ??= new SettingChangeLog(context);
+
+    private SuspendedRules SuspendedRules => field ??= new SuspendedRules(context, replication);
+
+    private RoleEffects Effects => field ??= new RoleEffects(context, replication, SuspendedRules);
+
+    public CommandResult Apply(ChangeSite change)
+    {
+        SiteRow site = Rows.Site() ?? new SiteRow();
+        if (!context.HasStamps)
+            return NoStamps();
+        if (change.StepCase is not (Step.Lead or Step.Follow or Step.Sweep))
+        {
+            if (site.Role == SiteRole.SiteNone && change.StepCase != Step.Leave)
+            {
+                return InvalidState(
+                    "This cluster has no second site. Run 's3d admin site join' at the cluster that has the data.");
+            }
+
+            if (change.Era != site.Era)
+                return Refuse(ResultCode.ResultConflict, "The era has changed meanwhile. Look at 's3d admin site status'.");
+        }
+
+        if (ApplyStep(site, change) is { } refusal)
+            return refusal;
+        Rows.Put(KeySchema.Site, site);
+        return new CommandResult { Site = new SitePage { Row = site } };
+    }
+
+    /// <summary>Null if the role of this site allows the command. Call it before each command.</summary>
+    public CommandResult? CheckRole()
+    {
+        Command command = context.Command;
+        bool isClientWrite = IsClientWrite(command);
+        if (!isClientWrite && command.OpCase is not (Op.RemoveRemote or Op.MergeOffer))
+            return null;
+        if (Rows.Site() is not { Role: not SiteRole.SiteNone } site)
+            return null;
+        if (command.RemoveRemote?.Name == site.Remote)
+            return InvalidState($"The remote {site.Remote} is the other site. Run 's3d admin site leave' first.");
+        if (site.Leads && command.MergeOffer is { Head.Site: true } offer && offer.Items.Any(IsDeletion))
+        {
+            var page = new ReplicationPage { Error = SiteGuard.NoDeletions };
+            return new CommandResult { Code = ResultCode.ResultRefused, Links = page };
+        }
+
+        // Each site records for itself when an access key was last used, so a standby accepts a change of only that.
+        if (command.ChangeIdentities is { } change && !ChangeLog.AddIdentities(change))
+            return null;
+        return isClientWrite && !site.TakesWrites ? Refuse(ResultCode.ResultReadOnly, SiteGuard.WhyReadOnly(Rows, site)) : null;
+    }
+
+    /// <summary>Call it before the row of a new bucket is stored.</summary>
+    public void OnBucketCreated(BucketRow bucket)
+    {
+        if (Rows.Site() is { Role: SiteRole.SitePrimary } site)
+            Effects.AddSiteStream(site, bucket);
+    }
+
+    /// <summary>A command has changed a bucket as a side effect.</summary>
+    public void OnBucketChanged(BucketRow bucket) => ChangeLog.Add(Setting.OfBucket(bucket.Name));
+
+    /// <summary>Call it once, after the command has succeeded. It may start streams, so call it before they are stored.</summary>
+    public void Commit(CommandResult result)
+    {
+        Command command = context.Command;
+        switch (command.OpCase)
+        {
+            // What a change of the role does to buckets is local to each site.
+            case Op.ChangeSite:
+                return;
+            case Op.CreateBucket or Op.UpdateBucket or Op.DeleteBucket when Rows.Site() is not null:
+                OnBucketChanged(result.Bucket);
+                if (command is { DeleteBucket: not null } or { UpdateBucket.Links: not null })
+                    SuspendedRules.Set(result.Bucket.Id, []);
+                break;
+            case Op.SetAccountQuota:
+                ChangeLog.Add(Setting.OfQuota(command.SetAccountQuota.Account));
+                break;
+            case Op.PutRemote when Rows.Site() is { TakesWrites: true }:
+                SuspendedRules.ResumeAll();
+                break;
+        }
+
+        _changeLog?.Flush();
+    }
+
+    // SiteGuard judges what replication brings. A running migration may go on and end, but none may start.
+    private static bool IsClientWrite(Command command) => command.OpCase switch
+    {
+        Op.PutVersion => command.PutVersion is { Link: null, Fill: null },
+        Op.PutPart => command.PutPart is { Link: null, Fill: null },
+        Op.CompleteUpload => command.CompleteUpload.Link is null,
+        Op.ChangeMove => command.ChangeMove.Start.Length > 0,
+        Op.DeleteVersions or Op.UpdateVersion or Op.CreateUpload => true,
+        Op.CreateBucket or Op.UpdateBucket or Op.DeleteBucket or Op.ChangeIdentities or Op.SetAccountQuota => true,
+        _ => false,
+    };
+
+    private static bool IsDeletion(OfferedVersion item) => item is { Removed: not null } or { Version.DeleteMarker: true };
+
+    // Each step changes `site` and returns null, or returns its refusal with nothing written.
+    private CommandResult? ApplyStep(SiteRow site, ChangeSite change)
+    {
+        var dropped = new DroppedBuckets(context, replication, SuspendedRules);
+        var settings = new SettingsWriter(context, dropped, SuspendedRules);
+        var roles = new RoleTransitions(context, replication, Effects, site);
+        var pairing = new SitePairing(context, replication, Effects, ChangeLog, site);
+        var rejoin = new RejoinSteps(context, replication, Effects, site);
+        return change.StepCase switch
+        {
+            Step.Lead => pairing.JoinAsPrimary(change.Lead, settings),
+            Step.Follow => pairing.JoinAsStandby(change.Follow),
+            Step.Resend => pairing.Resynchronize(change.Resend.Peer),
+            Step.Leave => pairing.Leave(SuspendedRules),
+            Step.Confirm => Always(() => ChangeLog.Confirm(site, change.Confirm)),
+            Step.Piece => new SettingsInbox(context, settings).Stage(site, change.Piece),
+            Step.Sweep => dropped.Sweep(change.Sweep),
+            Step.Meet => Always(() => roles.ObservePeer(change.Meet)),
+            Step.DrainSeconds => roles.BeginSwitchover(change.DrainSeconds),
+            Step.GiveUp => roles.CancelSwitchover(change.GiveUp),
+            Step.StepDown => roles.StepDown(change.StepDown),
+            Step.TakeOver => roles.TakeOver(change.TakeOver),
+            Step.Promote => roles.Promote(),
+            Step.OpenRejoin => rejoin.Open(change.OpenRejoin),
+            Step.Notes => rejoin.RecordVerdicts(change.Notes),
+            Step.Settle => rejoin.Acknowledge(change.Settle),
+            Step.Rejoined => rejoin.Finish(change.Rejoined),
+            Step.Resign => rejoin.Resign(),
+            Step.Problem => Always(() => site.SetProblem(change.Problem, context.TimeMs)),
+            _ => Refuse(ResultCode.ResultInvalidArgument, "The change of the site names no step."),
+        };
+
+        // For the steps that are never refused.
+        static CommandResult? Always(Action step)
+        {
+            step();
+            return null;
+        }
+    }
+}

@@ -1,0 +1,96 @@
+using Google.Protobuf;
+using Predastore.Actors.Metadata.Apply.Replication;
+using Predastore.Actors.Metadata.Storage;
+using static Predastore.Actors.Metadata.Apply.CommandResults;
+
+namespace Predastore.Actors.Metadata.Apply.Sites;
+
+/// <summary>
+/// Pairs two clusters, resynchronizes them, and separates them. The standby joins first, and must be empty, because the primary's
+/// settings replace all of its own. Each step returns null, or its refusal with nothing written.
+/// </summary>
+internal sealed class SitePairing(
+    ApplyContext context, ReplicationApplier replication, RoleEffects effects, SettingChangeLog changeLog, SiteRow site)
+{
+    private readonly MetadataWriter _rows = context.Rows;
+
+    public CommandResult? JoinAsPrimary(JoinSite join, SettingsWriter settings)
+    {
+        if (site.Role == SiteRole.SitePrimary && site.Knows(join.Peer))
+            return null;
+        if (site.Role != SiteRole.SiteNone || join.Peer is not { Role: SiteRole.SiteStandby } || join.SessionKey.IsEmpty)
+            return InvalidState("This cluster has a second site already, or the other one is no standby.");
+        if (_rows.Remote(join.Remote) is null)
+            return NoRemote(join.Remote);
+        if (context.Core.AdmitSecrets([join.SessionKey]) is { } refusal)
+            return refusal;
+
+        // The session key from the time of an earlier standby is kept, so temporary credentials go on working.
+        const string Id = SiteRow.SessionKeyId;
+        if (new IdentityTables(_rows.Now).Find(IdentityType.IdentitySiteKey, Id) is null)
+        {
+            var key = new IdentityRow { Kind = IdentityType.IdentitySiteKey, Id = Id, Folded = Id, Secret = join.SessionKey };
+            settings.Write([new Setting { Identity = key }]);
+        }
+
+        SetPeer(join, ownsOddEpochs: true);
+        effects.BecomePrimary(site, epoch: 1, scans: true);
+        changeLog.BeginSeries(site);
+        return null;
+    }
+
+    public CommandResult? JoinAsStandby(JoinSite join)
+    {
+        if (join.Peer is null || _rows.Remote(join.Remote) is null)
+            return NoRemote(join.Remote);
+        if (site.JoinRefusal(join.Peer, _rows.IsEmptySite()) is { } why)
+            return InvalidState(why);
+        SetPeer(join, ownsOddEpochs: false);
+        effects.BecomeStandby(site, SiteRole.SiteStandby, epoch: 1);
+        return null;
+    }
+
+    /// <summary>At the primary: sends all settings again, to a standby that has rejoined or was restored.</summary>
+    public CommandResult? Resynchronize(SiteState standby)
+    {
+        if (!site.Leads || !site.HasAsStandby(standby) || site.WasRestored(_rows.Counters()))
+            return InvalidState("This site is not the primary of the other one.");
+
+        // A standby that was restored may lack versions that it has acknowledged.
+        if (standby.Origin != site.PeerOrigin)
+            _rows.SiteStreams().ForEach(stream => replication.Streams.Get(stream.Id).RestartScan());
+
+        // The standby accepts only a series above its own.
+        if (standby.Staged?.Series is { } series)
+            StampClock.Meet(_rows.Counters(), series);
+        (site.PeerOrigin, site.Rejoin) = (standby.Origin, RejoinPhase.RejoinNone);
+        effects.RemoveInboundSiteStreams();
+        changeLog.BeginSeries(site);
+        site.SetProblem("", context.TimeMs);
+        return null;
+    }
+
+    /// <summary>Makes this site a cluster on its own, which takes writes.</summary>
+    public CommandResult? Leave(SuspendedRules suspendedRules)
+    {
+        if (site.Role == SiteRole.SiteNone)
+            return _rows.Site() is null ? InvalidState("This cluster has no second site.") : null;
+        _rows.SiteStreams().ForEach(stream => replication.StreamLifecycle.Remove(replication.Streams.Get(stream.Id)));
+        changeLog.Truncate(site, ulong.MaxValue);
+        effects.RemoveInboundSiteStreams();
+        _rows.Clear(KeySchema.StagedTable);
+        site.SetRole(SiteRole.SiteNone, epoch: 0, context.TimeMs);
+        (site.Remote, site.PeerCluster, site.PeerEra) = ("", ByteString.Empty, 0);
+        (site.Settings, site.Confirmed, site.Whole, site.Inbox, site.UntilMs) = (null, 0, false, null, 0);
+        site.Noted.Clear();
+        _rows.Clear(KeySchema.SiteNoteTable);
+        suspendedRules.ResumeAll();
+        return null;
+    }
+
+    private void SetPeer(JoinSite join, bool ownsOddEpochs)
+    {
+        (site.Remote, site.Odd) = (join.Remote, ownsOddEpochs);
+        (site.PeerCluster, site.PeerOrigin) = (join.Peer.ClusterId, join.Peer.Origin);
+    }
+}
