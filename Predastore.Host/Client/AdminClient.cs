@@ -36,7 +36,7 @@ internal sealed class AdminClient(TimeProvider time)
                 using HttpResponseMessage response = await http.SendAsync(message, cancel);
                 byte[] answer = await response.Content.ReadAsByteArrayAsync(cancel);
                 if (response.IsSuccessStatusCode)
-                    return JsonSerializer.Deserialize(answer, action.Answer) ?? throw new JsonException("an empty answer");
+                    return JsonSerializer.Deserialize(answer, action.Answer) ?? throw new JsonException("empty response");
                 string why = MessageOf(answer) ?? $"{(int)response.StatusCode} {response.ReasonPhrase}";
                 // While the cluster is upgraded, another node may run a version that has the action.
                 bool isOlder = response.StatusCode == HttpStatusCode.NotFound && why.StartsWith("There is no such action", StringComparison.Ordinal);
@@ -61,16 +61,16 @@ internal sealed class AdminClient(TimeProvider time)
                 || (error is TaskCanceledException && !cancel.IsCancellationRequested))
             {
                 string why = error is HttpRequestException broken ? ClusterHttp.Explain(broken, endpoint)
-                    : error is JsonException ? $"the answer is not what was asked for: {error.Message}"
-                    : $"no answer within {timeout.TotalSeconds:0} s";
+                    : error is JsonException ? $"unexpected response: {error.Message}"
+                    : $"no response within {timeout.TotalSeconds:0} s";
                 if (changes)
                     throw InDoubt(endpoint, why);
                 reasons.Add($"{endpoint.Authority}: {why}");
             }
         }
 
-        string hint = isForbidden ? "; the key is wrong, or may not manage the cluster" : "";
-        throw new StartupException($"no node answered ({string.Join("; ", reasons)}){hint}", ExitCode.Unreachable);
+        string hint = isForbidden ? "; the access key is wrong, or is not an admin key" : "";
+        throw new StartupException($"no node responded ({string.Join("; ", reasons)}){hint}", ExitCode.Unreachable);
     }
 
     /// <summary>Writes what an action answers with to a file that can be written anew, from the first node that gives all of it.</summary>
@@ -118,11 +118,11 @@ internal sealed class AdminClient(TimeProvider time)
             }
             catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
             {
-                reasons.Add($"{endpoint.Authority}: it was silent for {ActionTimeout.TotalSeconds:0} s");
+                reasons.Add($"{endpoint.Authority}: no data received for {ActionTimeout.TotalSeconds:0} s");
             }
         }
 
-        throw new StartupException($"no node answered ({string.Join("; ", reasons)})", ExitCode.Unreachable);
+        throw new StartupException($"no node responded ({string.Join("; ", reasons)})", ExitCode.Unreachable);
     }
 
     public HttpRequestMessage Sign(StatusTarget target, Uri endpoint, AdminContract action, byte[] body)
@@ -153,6 +153,6 @@ internal sealed class AdminClient(TimeProvider time)
             || why.Contains("may have taken effect", StringComparison.Ordinal);
 
     private static StartupException InDoubt(Uri endpoint, string why) => new(
-        $"{endpoint.Authority}: {why}; the cluster may have carried out the request, so check before you repeat it",
+        $"{endpoint.Authority}: {why}; the cluster may have carried out the request, so check before you retry",
         ExitCode.Refused);
 }

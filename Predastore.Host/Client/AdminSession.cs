@@ -31,7 +31,7 @@ internal sealed class AdminSession(StatusTarget target, TimeProvider time, TimeS
             reasons.Add($"{target.Endpoints[at].Authority}: {why}");
         }
 
-        throw new StartupException($"no node answered ({string.Join("; ", reasons)})", ExitCode.Unreachable);
+        throw new StartupException($"no node responded ({string.Join("; ", reasons)})", ExitCode.Unreachable);
     }
 
     /// <summary>Asks all nodes at once.</summary>
@@ -56,7 +56,7 @@ internal sealed class AdminSession(StatusTarget target, TimeProvider time, TimeS
                 return (answer, "");
             string why = AdminClient.MessageOf(answer) ?? $"{(int)response.StatusCode} {response.ReasonPhrase}";
             if (response.StatusCode == HttpStatusCode.Forbidden)
-                why += ": the key is wrong, or may not manage the cluster";
+                why += ": the access key is wrong, or is not an admin key";
             return response.StatusCode == HttpStatusCode.Conflict ? throw new StartupException(why, ExitCode.Refused) : (null, why);
         }
         catch (HttpRequestException error)
@@ -65,7 +65,7 @@ internal sealed class AdminSession(StatusTarget target, TimeProvider time, TimeS
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
-            return (null, $"no answer within {timeout.TotalSeconds:0} s");
+            return (null, $"no response within {timeout.TotalSeconds:0} s");
         }
     }
 }

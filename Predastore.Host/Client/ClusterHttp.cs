@@ -35,10 +35,10 @@ internal static class ClusterHttp
         return Inner<SocketException>(error)?.SocketErrorCode switch
         {
             SocketError.HostNotFound or SocketError.NoData or SocketError.TryAgain =>
-                $"the name {endpoint.Host} has no address; correct the host in the cluster file, or the entry in DNS or /etc/hosts",
-            SocketError.ConnectionRefused => "nothing listens there; start the node",
-            SocketError.HostUnreachable or SocketError.NetworkUnreachable => "there is no route to this host",
-            SocketError.TimedOut => "the host does not answer",
+                $"cannot resolve {endpoint.Host}; correct the host in the cluster file, or the entry in DNS or /etc/hosts",
+            SocketError.ConnectionRefused => "connection refused; start the node",
+            SocketError.HostUnreachable or SocketError.NetworkUnreachable => "no route to host",
+            SocketError.TimedOut => "connection timed out",
             _ => error.GetBaseException().Message,
         };
     }
@@ -72,12 +72,12 @@ internal static class ClusterHttp
     private static bool Refuse(X509Certificate2? cert, X509Chain? chain, SslPolicyErrors errors)
     {
         if (cert is null || chain is null)
-            throw new OutboundRefusedException("it sends no certificate");
+            throw new OutboundRefusedException("the node sent no certificate");
         throw new OutboundRefusedException((errors & SslPolicyErrors.RemoteCertificateChainErrors) != 0
             ? $"its certificate is not valid: {CertificateFault.Explain(cert, chain, DateTimeOffset.UtcNow)}"
-                + (chain.ChainPolicy.CustomTrustStore.Count == 0 ? "; name the cluster's CA with --tls-ca" : "")
-            : $"its certificate is for {string.Join(", ", NodeCertificate.NamesOf(cert))} and not for the address that was asked; "
-                + "make a new one, or ask one of these");
+                + (chain.ChainPolicy.CustomTrustStore.Count == 0 ? "; give the cluster's CA with --tls-ca" : "")
+            : $"its certificate is for {string.Join(", ", NodeCertificate.NamesOf(cert))}, not for the requested address; "
+                + "create a new certificate, or use one of these names");
     }
 
     private static T? Inner<T>(Exception error)

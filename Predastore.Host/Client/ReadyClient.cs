@@ -23,7 +23,7 @@ internal sealed class ReadyClient(TimeProvider time, bool trustsSystem = false)
     private async Task<string?> WaitOneAsync(
         HttpClient http, Uri endpoint, CancellationToken over, CancellationToken cancellation)
     {
-        string reason = "not asked yet";
+        string reason = "not contacted yet";
         while (true)
         {
             try
@@ -38,7 +38,7 @@ internal sealed class ReadyClient(TimeProvider time, bool trustsSystem = false)
                 if (!cancellation.IsCancellationRequested)
                     reason = e is HttpRequestException error
                         ? ClusterHttp.Explain(error, endpoint)
-                        : $"no answer within {AnswerTimeout.TotalSeconds:0} s";
+                        : $"no response within {AnswerTimeout.TotalSeconds:0} s";
             }
             try
             {

@@ -4,35 +4,56 @@ using Predastore.Http.Admin;
 
 namespace Predastore.Host.Client;
 
-/// <summary>What objects survive, and the work that is left, as lines for people.</summary>
+/// <summary>Formats how many failures the objects tolerate, and the progress of healing, rebalancing and re-encoding.</summary>
 internal static class RedundancyLines
 {
-    public static IEnumerable<string> Of(ClusterStatus status)
+    public static IEnumerable<string> Tolerance(RedundancyStatus? redundancy)
     {
-        // Everybody knows that a store on one machine cannot lose that machine.
-        if (status.Redundancy is { Hosts: 1, DisksSpared: >= 0 and int disks })
-            yield return disks == 0 ? "objects cannot lose a disk" : $"every object can lose {Count(disks, "disk")}";
-        IEnumerable<RedundancyLevel> levels = status.Redundancy?.Levels ?? [];
-        foreach (RedundancyLevel level in levels.Where(level => status.Redundancy!.Hosts > 1 || level.Hosts < 0))
+        if (redundancy is null)
+            yield break;
+
+        // A store on one machine obviously cannot lose that machine, so its tolerance is given in disks.
+        if (redundancy is { Hosts: 1, DisksSpared: >= 0 and int disks })
         {
-            string objects = (status.Redundancy!.Exact ? "" : "about ") + Count(level.Objects, "object");
-            yield return level.Hosts switch
-            {
-                < 0 => $"{objects} may not be readable now",
-                0 => $"{objects} cannot lose a host",
-                _ => $"{objects} can lose {Count(level.Hosts, "host")}",
-            };
+            yield return disks == 0
+                ? "objects cannot survive the loss of a disk"
+                : $"every object survives the loss of {Count(disks, "disk")}";
         }
 
-        foreach (WorkStatus work in status.Maintenance.Work)
+        foreach (RedundancyLevel level in redundancy.Levels.Where(level => redundancy.Hosts > 1 || level.Hosts < 0))
         {
-            string left = Count(work.Left, work.Kind == WorkLeft.Rewriting ? "object" : "shard");
-            yield return work.Ends is { } ends
+            string objects = (redundancy.Exact ? "" : "about ") + Count(level.Objects, "object");
+            yield return level.Hosts switch
+            {
+                < 0 => $"{objects} may be unreadable now",
+                0 => $"{objects} cannot survive the loss of a host",
+                _ => $"{objects} can survive the loss of {Count(level.Hosts, "host")}",
+            };
+        }
+    }
+
+    public static IEnumerable<string> Progress(MaintenanceStatus maintenance)
+    {
+        foreach (WorkStatus work in maintenance.Work)
+        {
+            (string name, string unit) = work.Kind switch
+            {
+                WorkLeft.Rewriting => ("re-encoding", "object"),
+                WorkLeft.Moving => ("rebalancing", "shard"),
+                _ => (work.Kind, "shard"),
+            };
+            string end = work.Ends is { } ends
                 ? string.Create(
                     CultureInfo.InvariantCulture,
-                    $"{work.Kind}: {left} left, {work.PerSecond:#,0.##} a second, ends about "
-                    + $"{ends.UtcDateTime:yyyy-MM-dd HH:mm} UTC")
-                : $"{work.Kind}: {left} left, its end is not known yet";
+                    $"{work.PerSecond:#,0.##} per second, estimated end {ends.UtcDateTime:yyyy-MM-dd HH:mm} UTC")
+                : "no estimate yet";
+            yield return $"{name}: {Count(work.Left, unit)} left, {end}";
+        }
+
+        foreach (StorageProgress disk in maintenance.Storages)
+        {
+            string progress = disk.Percent is int percent ? $"{percent} % done" : $"{Count(disk.DataRows, "object")} to move";
+            yield return $"disk {disk.Storage} is {disk.Work}: {progress}";
         }
     }
 

@@ -4,7 +4,7 @@ using static Predastore.Http.Admin.Replication.ReplicationText;
 
 namespace Predastore.Host.Client;
 
-/// <summary>The first lines about a replication: where it goes, and up to when everything has arrived.</summary>
+/// <summary>Formats the destination, recovery point and backlog of each replication stream.</summary>
 internal static class ReplicationSummary
 {
     public static IEnumerable<string> Of(ReplicationReport? sums)
@@ -13,22 +13,49 @@ internal static class ReplicationSummary
             : Site(sums.Site).Concat(sums.Outgoing.SelectMany(Outgoing)).Concat(sums.Incoming.SelectMany(Incoming))
                 .Select(SafeText.Line);
 
+    /// <summary>One line for the site, for each remote and for each source.</summary>
+    public static IEnumerable<string> Brief(ReplicationReport? sums)
+    {
+        if (sums?.Site is { } site)
+            yield return SafeText.Line($"site: {site.Role} in epoch {site.Era}, paired with {site.Remote}");
+        foreach (OutgoingReplication one in sums?.Outgoing ?? [])
+        {
+            yield return SafeText.Line(
+                $"replication to {one.Remote}: {Count(one.Buckets, "bucket")}, {one.State}, "
+                + (one.CompleteUntil is null ? "no recovery point yet" : $"lag {Length(one.LagSeconds)}")
+                + (one.Waiting > 0 ? $", {one.Waiting:N0} pending" : "")
+                + (one.Failed > 0 ? $", {one.Failed:N0} failed" : "")
+                + (one.Disabled > 0 ? $", rules disabled for {Count(one.Disabled, "bucket")}" : "")
+                + (one.Held > 0 ? $", {one.Held:N0} held without a rule" : ""));
+        }
+
+        foreach (IncomingReplication one in sums?.Incoming ?? [])
+        {
+            yield return SafeText.Line(
+                $"replication from {(one.Site ? "the other site" : one.Key)}: {Count(one.Buckets, "bucket")}, "
+                + (one is { CompleteUntil: not null, LagSeconds: { } lag } ? $"lag {Length(lag)}" : "no recovery point yet"));
+        }
+    }
+
     public static IEnumerable<string> Site(ReplicationSite? site)
     {
         if (site is null)
             yield break;
-        yield return $"Role of this site: {site.Role}, in era {site.Era}. The other site is {site.Remote}.";
+        yield return $"Role of this site: {site.Role}, in epoch {site.Era}. The other site is {site.Remote}.";
         yield return site.CompleteUntil is { } until
             ? $"  Everything that the primary acknowledged before {Moment(until)} is at the standby."
-            : "  No time can be promised for the standby now. 's3d admin site status' says more.";
+            : "  The standby has no recovery point now. See 's3d admin site status'.";
     }
 
     public static IEnumerable<string> Outgoing(OutgoingReplication one)
     {
-        yield return one.Bucket is null
-            ? $"Replication of {Count(one.Buckets, "bucket")} to {(one.Site ? "the standby site " : "")}{one.Remote}: {one.State}"
-            : $"Replication of {one.Bucket} to {(one.Site ? $"the standby site {one.Remote}" : $"{one.Remote}/{one.Target}")}: "
-                + one.State;
+        string destination = one switch
+        {
+            { Site: true } => $"the standby site {one.Remote}",
+            { Bucket: null } => one.Remote,
+            _ => $"{one.Remote}/{one.Target}",
+        };
+        yield return $"Replication of {one.Bucket ?? Count(one.Buckets, "bucket")} to {destination}: {one.State}";
         if (one.Disabled > 0)
         {
             yield return $"  All rules are disabled{(one.Bucket is null ? $" for {Count(one.Disabled, "bucket")}" : "")}, "
@@ -36,26 +63,31 @@ internal static class ReplicationSummary
         }
 
         if (one.Held > 0)
-            yield return $"  Held until a rule fits again: changes or deletions of {Count(one.Held, "replicated version")}.";
+            yield return $"  Held until a rule matches again: changes or deletions of {Count(one.Held, "replicated version")}.";
         if (one.CompleteUntil is { } until && one.Disabled < Math.Max(1, one.Buckets))
-            yield return $"  Everything acknowledged before {Moment(until)} is there. The lag is {Length(one.LagSeconds)}.";
+            yield return $"  Everything acknowledged before {Moment(until)} is replicated. The lag is {Length(one.LagSeconds)}.";
         else if (one is { CompleteUntil: null } and not { Site: true, Bucket: null })
-            yield return "  No time can be promised yet, because existing versions are still being listed or moved in.";
+            yield return "  No recovery point yet, because existing versions are still being listed or migrated.";
         if (one.Waiting > 0)
         {
             yield return $"  Waiting: {Count(one.Waiting, "version")} with {StatusTable.Bytes(one.WaitingBytes)}."
-                + (one.Failed > 0 ? $" Of these, {one.Failed:N0} failed and will be tried again." : "");
+                + (one.Failed > 0 ? $" Of these, {one.Failed:N0} failed and will be retried." : "");
         }
     }
 
     public static IEnumerable<string> Incoming(IncomingReplication one)
     {
-        string from = one.Site ? "the other site" : one.Source is null ? one.Key : $"{one.Key}/{one.Source}";
+        string from = one switch
+        {
+            { Site: true } => "the other site",
+            { Source: null } => one.Key,
+            _ => $"{one.Key}/{one.Source}",
+        };
         yield return $"Replication from {from} into {one.Bucket ?? Count(one.Buckets, "bucket")}";
         yield return one is { CompleteUntil: { } until, LagSeconds: { } lag }
-            ? $"  Everything acknowledged there before {Moment(until)} is here. That was {Length(lag)} ago."
-            : "  No time can be promised yet, because the source has not finished listing its existing versions.";
+            ? $"  Everything that the source acknowledged before {Moment(until)} has arrived. That was {Length(lag)} ago."
+            : "  No recovery point yet, because the source has not finished listing its existing versions.";
         if (one.Heard is { } heard)
-            yield return $"  The source was last heard at {Moment(heard)}.";
+            yield return $"  Last contact with the source: {Moment(heard)}.";
     }
 }

@@ -29,23 +29,23 @@ internal sealed class StatusClient(TimeProvider time)
                 if (!response.IsSuccessStatusCode)
                 {
                     reasons.Add($"{endpoint.Authority}: {(int)response.StatusCode} {response.ReasonPhrase}"
-                        + ((int)response.StatusCode == 403 ? ", so the key is wrong or may not manage the store" : ""));
+                        + ((int)response.StatusCode == 403 ? ", so the access key is wrong or is not an admin key" : ""));
                     continue;
                 }
                 await using Stream body = await response.Content.ReadAsStreamAsync(cancellation);
                 return await JsonSerializer.DeserializeAsync(body, ClusterStatusJson.Default.ClusterStatus, cancellation)
-                    ?? throw new JsonException("an empty answer");
+                    ?? throw new JsonException("empty response");
             }
             catch (Exception e) when (e is HttpRequestException or JsonException or TaskCanceledException && !cancellation.IsCancellationRequested)
             {
                 reasons.Add($"{endpoint.Authority}: " + e switch
                 {
-                    TaskCanceledException => $"no answer within {NodeTimeout.TotalSeconds:0} s",
+                    TaskCanceledException => $"no response within {NodeTimeout.TotalSeconds:0} s",
                     HttpRequestException error => ClusterHttp.Explain(error, endpoint),
-                    _ => $"the answer is not a status: {e.Message}",
+                    _ => $"the response is not a cluster status: {e.Message}",
                 });
             }
         }
-        throw new StartupException($"no node answered ({string.Join("; ", reasons)})", ExitCode.Unreachable);
+        throw new StartupException($"no node responded ({string.Join("; ", reasons)})", ExitCode.Unreachable);
     }
 }

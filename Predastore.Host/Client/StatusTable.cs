@@ -6,26 +6,19 @@ using Spectre.Console;
 
 namespace Predastore.Host.Client;
 
-/// <summary>The status of a cluster as tables for people.</summary>
+/// <summary>The details that <c>s3d status --verbose</c> prints after the <see cref="StatusSummary"/>.</summary>
 internal static class StatusTable
 {
     public static void Write(IAnsiConsole console, ClusterStatus status)
     {
-        string leader = status.Raft.Leader is uint node ? $"node {node}" : "none";
-        console.MarkupLineInterpolated($"[bold]{status.Cluster}[/] {ClusterId(status)}, answered by node {status.AnsweredBy}, version {status.Version}");
-        console.MarkupLineInterpolated($"health: [bold]{status.Health}[/]");
-        console.MarkupLineInterpolated(
-            $"leader {leader}, term {status.Raft.Term}, commit index {status.Raft.CommitIndex}, {status.Raft.VotersReachable} of {status.Raft.Voters} voters reachable");
-        if (status.Raft is { Voters: 1, Copies: int copies })
-            console.WriteLine($"the metadata has {copies} of {status.Raft.CopiesWanted} copies on the disks of its node");
-        else if (status.Raft.Voters == 1)
-            console.WriteLine("the metadata has a single copy");
-        string epoch = status.Ring.Epoch > 0 ? $"epoch {status.Ring.Epoch}" : "not known yet, by the cluster file";
+        console.WriteLine($"cluster ID: {ClusterId(status)}");
+        console.WriteLine($"Raft: term {status.Raft.Term}, commit index {status.Raft.CommitIndex}, {status.Raft.VotersReachable} of {status.Raft.Voters} voters reachable");
+        string epoch = status.Ring.Epoch > 0 ? $"epoch {status.Ring.Epoch}" : "not known yet (values are from the cluster file)";
         string level = status.FeatureLevel is uint inForce ? $", feature level {inForce}" : "";
-        console.MarkupLineInterpolated($"ring {epoch}, RS({status.Ring.Data},{status.Ring.Parity}), {status.Sessions.Count} sessions{level}");
-        console.MarkupLineInterpolated(
-            $"heal backlog {status.Maintenance.HealBacklog}, garbage {status.Maintenance.GarbageBacklog}, open uploads {status.Maintenance.OpenUploads}");
-        foreach (string line in RedundancyLines.Of(status).Concat(ReplicationSummary.Of(status.Replication)))
+        console.WriteLine($"ring: {epoch}, {RedundancyLines.Count(status.Sessions.Count, "writer session")}{level}");
+        console.WriteLine(
+            $"heal backlog {status.Maintenance.HealBacklog}, garbage backlog {status.Maintenance.GarbageBacklog}, open multipart uploads {status.Maintenance.OpenUploads}");
+        foreach (string line in ReplicationSummary.Of(status.Replication))
             console.WriteLine(line);
         console.Write(Nodes(status));
         if (status.Nodes.Any(node => node.LevelMax is not null))
@@ -35,17 +28,10 @@ internal static class StatusTable
             console.Write(Maintenance(status));
         if (status.Nodes.Any(node => node.Jobs is not null))
             console.Write(Jobs(status));
-        foreach (StorageProgress work in status.Maintenance.Storages)
-        {
-            string how = work.Percent is int percent ? $"{percent} % done" : $"{work.DataRows:N0} objects to move";
-            console.MarkupLineInterpolated($"storage {work.Storage} is {work.Work}: {how}");
-        }
-
-        if (status.MasterKeys is { Message.Length: > 0 } keys)
-            console.MarkupLineInterpolated($"{keys.Message}");
-        foreach (string warning in status.Warnings)
-            console.MarkupLineInterpolated($"[yellow]! {warning}[/]");
     }
+
+    public static string StateOf(NodeStatus node)
+        => (node.Stopping ? "stopping" : node.State) + (node.MaintenanceUntil is null ? "" : ", maintenance");
 
     private static Table Nodes(ClusterStatus status)
     {
@@ -54,7 +40,7 @@ internal static class StatusTable
         {
             PeerTransportStatus? transport = status.Transports.FirstOrDefault(peer => peer.Peer == node.Node);
             string via = node.Node == status.AnsweredBy ? "-" : transport is null ? "" : transport.Kind + (transport.Why is null ? "" : $" ({transport.Why})");
-            Tables.Row(table, Number(node.Node), node.Host, (node.Stopping ? "stopping" : node.State) + (node.MaintenanceUntil is null ? "" : ", maintenance"), string.Join(' ', node.Roles), node.Replica?.Role ?? "-",
+            Tables.Row(table, Number(node.Node), node.Host, StateOf(node), string.Join(' ', node.Roles), node.Replica?.Role ?? "-",
                 Number(node.Replica?.Term), Number(node.Replica?.CommitIndex), Number(node.Replica?.AppliedIndex), via);
         }
         return table;
@@ -62,7 +48,7 @@ internal static class StatusTable
 
     private static Table Programs(ClusterStatus status)
     {
-        Table table = Tables.New("Node", "Version", "Levels", "Clock", "Certificate ends");
+        Table table = Tables.New("Node", "Version", "Feature levels", "Clock", "Certificate expires");
         foreach (NodeStatus node in status.Nodes)
             Tables.Row(table, Number(node.Node), node.Version ?? "?", Levels(node), node.Node == status.AnsweredBy ? "-" : Clock(node.ClockAheadMs),
                 node.CertificateEnds?.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture) ?? "?");
@@ -75,37 +61,37 @@ internal static class StatusTable
     private static string Clock(long? aheadMs) => aheadMs switch
     {
         null => "?",
-        > -1000 and < 1000 => "right",
+        > -1000 and < 1000 => "in sync",
         _ => string.Create(CultureInfo.InvariantCulture, $"{aheadMs / 1000.0:+0;-0} s"),
     };
 
     // Without a replica that answers, nobody knows whether there is a cluster already.
     private static string ClusterId(ClusterStatus status) =>
-        status.ClusterId ?? (status.Raft.VotersReachable > 0 ? "(not created yet)" : "(cluster id not known)");
+        status.ClusterId ?? (status.Raft.VotersReachable > 0 ? "(not created yet)" : "(not known)");
 
     private static Table Storages(ClusterStatus status)
     {
-        Table table = Tables.New("Storage", "Node", "State", "Total", "Free", "Live", "Shards", "Weight", "Zone", "Scrub");
+        Table table = Tables.New("Disk", "Node", "State", "Total", "Free", "Live", "Shards", "Weight", "Zone", "Scrub");
         foreach (StorageStatus storage in status.Storages)
-            Tables.Row(table, Number(storage.Id), Number(storage.Node), storage.State, Bytes(storage.BytesTotal), Free(storage),
+            Tables.Row(table, Number(storage.Id), Number(storage.Node), storage.State, Bytes(storage.BytesTotal), Free(storage.BytesFree, storage.BytesTotal),
                 Bytes(storage.BytesLive), Number(storage.Shards), Number(storage.Weight), storage.Zone, Scrub(storage.Scrub));
         return table;
     }
 
     private static Table Maintenance(ClusterStatus status)
     {
-        Table table = Tables.New("Node", "Healed", "Moved", "Rewritten", "Orphans", "Garbage", "Failed", "Rate", "Bound");
+        Table table = Tables.New("Node", "Healed", "Rebalanced", "Re-encoded", "Orphans", "Garbage", "Failed", "Rate", "Rate limit");
         foreach (NodeMaintenance of in status.Maintenance.Nodes)
             Tables.Row(table, Number(of.Node), $"{Number(of.HealedShards)} ({Bytes(of.HealedBytes)})", $"{Number(of.MovedShards)} ({Bytes(of.MovedBytes)})",
                 Number(of.Rewritten), Number(of.Orphans), Number(of.Collected), Number(of.Failures), Bytes(of.Rate) + "/s",
-                (of.RateMax is long bound ? Bytes(bound) + "/s" : "none") + (of.Yields ? ", yields" : ""));
+                (of.RateMax is long bound ? Bytes(bound) + "/s" : "none") + (of.Yields ? ", lowered for clients" : ""));
         return table;
     }
 
     // Nodes on which a job stands alike share a row.
     private static Table Jobs(ClusterStatus status)
     {
-        Table table = Tables.New("Job", "Nodes", "State", "Progress").AddColumn("Last fault");
+        Table table = Tables.New("Job", "Nodes", "State", "Progress").AddColumn("Last error");
         var rows = from node in status.Nodes
                    from job in node.Jobs ?? []
                    where job.State != JobState.Standby || job.LastFault is not null
@@ -130,7 +116,7 @@ internal static class StatusTable
 
     private static string Number(ulong? number) => number?.ToString("N0", CultureInfo.InvariantCulture) ?? "?";
 
-    private static string Free(StorageStatus storage) => storage is { BytesFree: long free, BytesTotal: > 0 and long total }
+    public static string Free(long? freeBytes, long? totalBytes) => (freeBytes, totalBytes) is (long free, > 0 and long total)
         ? string.Create(CultureInfo.InvariantCulture, $"{Bytes(free)} ({100.0 * free / total:0} %)")
         : "?";
 

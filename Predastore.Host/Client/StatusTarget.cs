@@ -22,7 +22,7 @@ internal sealed record StatusTarget(IReadOnlyList<Uri> Endpoints, string? CaFile
         IReadOnlyList<Uri> endpoints =
             endpoint is not null ? [ParseEndpoint(endpoint, allowsHttp || root is not null)]
             : file is not null ? [.. file.Nodes.Select(node => EndpointOf(file, node))]
-            : throw Usage("name the cluster with --config FILE or a node with --endpoint URL; "
+            : throw Usage("give a cluster file with --config FILE or a node with --endpoint URL; "
                 + $"for 's3d server', set {RootKey.User} and {RootKey.Password}");
         string? caFile = ca ?? TlsCaOf(file) ?? environment("AWS_CA_BUNDLE");
         AuthEntry credentials = root is null ? CredentialsOf(file, environment) : Key(root.Id, root.Secret);

@@ -10,16 +10,16 @@ internal static class CheckCommand
     public static Command Create(CommandContext context)
     {
         var command = new Command(
-            "check", "Check a cluster file, and the certificates and keys that are given or named in it, as a start would. Nothing is started.");
+            "check", "Validate a cluster file without starting a node. It also checks the certificates and master keys that the file or the options name, and prints the digest of the file, which must be equal on all nodes.");
         Option<string> config = new("--config", "-c") { Description = "The cluster file.", HelpName = "FILE", Required = true };
-        Option<bool> list = new("--list-nodes") { Description = "Print only the number and the host of each node, one node a line." };
+        Option<bool> list = new("--list-nodes") { Description = "Print only the number and host of each node, one per line." };
         Option<uint?> node = new("--node") { Description = "Check the files of this node only.", HelpName = "N" };
         Option<string?> ca = new("--tls-ca") { Description = "The cluster's CA (PEM).", HelpName = "FILE" };
         Option<string?> cert = new("--tls-cert") { Description = "The node's certificate (PEM); {node} in a TLS path stands for the node number.", HelpName = "FILE" };
         Option<string?> key = new("--tls-key") { Description = "The node's private key (PEM).", HelpName = "FILE" };
         Option<string[]> masterKeys = new("--encryption-key-file")
         {
-            Description = "A master key file. Repeat the flag for several.", HelpName = "FILE", Arity = ArgumentArity.OneOrMore,
+            Description = "A master key file. Repeat the option for several keys.", HelpName = "FILE", Arity = ArgumentArity.OneOrMore,
         };
         foreach (Option option in new Option[] { config, list, node, ca, cert, key, masterKeys })
             command.Options.Add(option);
@@ -44,7 +44,7 @@ internal static class CheckCommand
             IReadOnlyList<string> checkedFiles = [.. NodeFilesCheck.Run(file, flags, context)];
             context.Out.WriteLine(
                 $"{file.Source}: {Counted(file.Nodes.Count, "node")}, {Counted(file.Dbs.Count, "metadata replica")}, "
-                + $"{Counted(file.Storages.Count, "storage id")}, "
+                + $"{Counted(file.Storages.Count, "disk")}, "
                 + $"RS({file.Rs.Data},{file.Rs.Parity}), digest {Convert.ToHexStringLower(file.SharedDigest())}");
             foreach (string line in checkedFiles)
                 context.Out.WriteLine(line);

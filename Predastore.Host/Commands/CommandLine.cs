@@ -1,6 +1,8 @@
 using System.CommandLine;
+using System.CommandLine.Help;
 using System.CommandLine.Parsing;
 using Predastore.Host.Commands.Admin;
+using Predastore.Host.Commands.Help;
 using Predastore.Host.Config;
 using Predastore.Host.Terminal;
 using Predastore.Shards.Crypto;
@@ -16,14 +18,18 @@ internal static class CommandLine
         RootCommand root = RunCommand.Create(context);
         root.Subcommands.Add(ServerCommand.Create(context));
         root.Subcommands.Add(SetupCommand.Create(context));
+        root.Subcommands.Add(StatusCommand.Create(context));
+        Command admin = AdminCommand.Create(context);
+        root.Subcommands.Add(admin);
+        // 's3d site' is short for 's3d admin site'.
+        root.Subcommands.Add(admin.Subcommands.Single(command => command.Name == "site"));
         root.Subcommands.Add(new GrowCommand(context).Create());
         root.Subcommands.Add(CertsCommand.Create(context));
         root.Subcommands.Add(KeygenCommand.Create(context));
-        root.Subcommands.Add(StatusCommand.Create(context));
-        root.Subcommands.Add(AdminCommand.Create(context));
         root.Subcommands.Add(WaitCommand.Create(context));
         root.Subcommands.Add(CheckCommand.Create(context));
         root.Subcommands.Add(RestoreCommand.Create(context));
+        root.Options.OfType<HelpOption>().Single().Action = new PrintHelp(context, root);
         return root;
     }
 
@@ -32,7 +38,7 @@ internal static class CommandLine
         context = context with { Out = new TerminalWriter(context.Out), Error = new TerminalWriter(context.Error) };
         ParseResult result = Create(context).Parse(args);
         if (result.Errors is [ParseError first, ..])
-            return Fail(context, ExitCode.Usage, $"{first.Message} (s3d --help lists the flags)");
+            return Fail(context, ExitCode.Usage, $"{first.Message} (see '{HelpText.PathOf(result.CommandResult)} --help')");
         return await result.InvokeAsync(new InvocationConfiguration
         {
             Output = context.Out,

@@ -7,57 +7,59 @@ using Predastore.Host.Terminal;
 namespace Predastore.Host.Commands;
 
 /// <summary>
-/// <c>s3d grow</c>: adds hosts to the folder of a cluster, or makes that folder for a store of <c>s3d server</c>.
+/// <c>s3d grow</c>: adds hosts to the setup directory of a cluster, or creates that directory for a store of <c>s3d server</c>.
 /// </summary>
 internal sealed class GrowCommand(CommandContext context)
 {
     private const int ServerPort = 9000;
 
-    private readonly Option<string[]> _hosts = Words("--host", "HOST", "The new hosts. Each runs one node.");
+    private readonly Option<string[]> _hosts = ListOption("--host", "HOST", "The new hosts. Each runs one node.");
 
-    private readonly Option<string[]> _disks = Words(
-        "--disk", "DIR", "The folders for data on each new host. Without the flag, they are those of the last host.");
+    private readonly Option<string[]> _disks = ListOption(
+        "--disk", "DIR", "The data directories on each new host, one per disk. Default: the same as on the last host.");
 
     private readonly Option<string?> _voter = SetupCommand.VoterOption();
 
     private readonly Option<string?> _shards = new("--shards")
     {
-        Description = "The new code, like 4+2. Without the flag, a cluster with the recommended code gets that for its new size.",
+        Description = "The new erasure coding scheme, like 4+2. "
+            + "Default: the recommended scheme for the new host count, unless the cluster uses a custom one.",
         HelpName = "K+M",
     };
 
     private readonly Option<string> _output = new("--out", "-o")
     {
-        Description = "The folder of the cluster.",
+        Description = "The directory that 's3d setup' created.",
         HelpName = "DIR",
         DefaultValueFactory = _ => "cluster",
     };
 
-    private readonly Option<string[]> _server = Words(
-        "--server", "DIR", "The folders of an 's3d server' on this machine. It becomes the first host of a new cluster.");
+    private readonly Option<string[]> _server = ListOption(
+        "--server", "DIR", "The data directories of an 's3d server' on this machine, which becomes the first host of a cluster.");
 
     private readonly Option<string?> _name = new("--as")
     {
-        Description = "With --server: the name or address under which the other hosts reach this machine.",
+        Description = "With --server: the name or address at which the other hosts reach this machine.",
         HelpName = "HOST",
     };
 
     private readonly Option<int?> _plain = new("--plain-port")
     {
-        Description = $"With --server: the port where clients go on with plain HTTP, or 0 for none. The default is {ServerPort}.",
+        Description = $"With --server: the port that keeps serving plain HTTP, or 0 for none. Default: {ServerPort}.",
         HelpName = "PORT",
     };
 
     private readonly Option<string[]> _masters = new("--encryption-key-file")
     {
-        Description = "With --server: its master key, if that is not beside the data.",
+        Description = "With --server: the server's master key file, if it is not stored with the data.",
         HelpName = "FILE",
     };
 
     public Command Create()
     {
         var command = new Command(
-            "grow", "Add hosts to the folder of a cluster, and refresh the files of all hosts. Without flags it only refreshes.")
+            "grow", "Add hosts to a cluster's setup directory, and regenerate the files of all hosts. "
+                + "Without options, only regenerate the files.")
         {
             _hosts, _disks, _voter, _shards, _output, _server, _name, _plain, _masters, GrowFinishCommand.Create(context),
         };
@@ -65,7 +67,7 @@ internal sealed class GrowCommand(CommandContext context)
         return command;
     }
 
-    private static Option<string[]> Words(string name, string value, string description) => new(name)
+    private static Option<string[]> ListOption(string name, string value, string description) => new(name)
     {
         Description = description,
         HelpName = value,
@@ -73,7 +75,7 @@ internal sealed class GrowCommand(CommandContext context)
         AllowMultipleArgumentsPerToken = true,
     };
 
-    private static StartupException Wrong(string message) => new(message, ExitCode.Usage);
+    private static StartupException UsageError(string message) => new(message, ExitCode.Usage);
 
     private ExitCode Run(ParseResult result)
     {
@@ -82,7 +84,7 @@ internal sealed class GrowCommand(CommandContext context)
         {
             Hosts = result.GetValue(_hosts) is [_, ..] hosts ? ClusterPlan.ReadHosts(hosts) : [],
             Disks = ClusterPlan.ReadDisks(result.GetValue(_disks) ?? []),
-            Voter = ClusterPlan.ReadHost(result.GetValue(_voter), "--voter"),
+            Voter = ClusterPlan.ReadHost(result.GetValue(_voter), "--witness"),
             Shards = result.GetValue(_shards) is { } shards ? ClusterPlan.ReadShards(shards) : null,
         };
         if (result.GetValue(_server) is [_, ..] store)
@@ -94,10 +96,10 @@ internal sealed class GrowCommand(CommandContext context)
         }
 
         if (Array.Find<Option>([_name, _plain, _masters], option => result.GetResult(option) is { Implicit: false }) is { } stray)
-            throw Wrong($"{stray.Name} belongs to --server; name the folders of the store, or leave it out");
+            throw UsageError($"{stray.Name} requires --server DIR...; add --server, or remove {stray.Name}");
         if (!folder.IsWhole)
-            throw Wrong(
-                $"{folder.ConfigFile} does not exist; name the folder of 's3d setup' with --out, or a store with --server");
+            throw UsageError(
+                $"{folder.ConfigFile} does not exist; give the directory of 's3d setup' with --out, or use --server");
         folder.Grow(growth, context.Time).Write(context.Out, folder);
         return ExitCode.Ok;
     }
@@ -105,7 +107,7 @@ internal sealed class GrowCommand(CommandContext context)
     private ClusterPlan PlanOf(ParseResult result, string[] store)
     {
         string host = ClusterPlan.ReadHost(result.GetValue(_name), "--as")
-            ?? throw Wrong("--server needs --as HOST: the name or address under which the other hosts reach this machine");
+            ?? throw UsageError("--server needs --as HOST: the name or address at which other hosts reach this machine");
         var flags =
             new ServerFlags { Folders = store, Node = new NodeFlags { EncryptionKeyFiles = result.GetValue(_masters) ?? [] } };
         int plain = result.GetValue(_plain) ?? ServerPort;

@@ -13,7 +13,7 @@ using Predastore.Http.Admin.Storages;
 namespace Predastore.Host.Commands;
 
 /// <summary>
-/// <c>s3d grow finish</c>: gives every new node of a cluster file its vote and its data, and then sets the code.
+/// <c>s3d grow finish</c>: adds the metadata replica and the disks of every new node, then sets the erasure coding scheme.
 /// </summary>
 internal sealed class GrowFinishCommand(CommandContext context, StatusTarget target, TimeSpan limit, CancellationToken cancel)
 {
@@ -27,15 +27,19 @@ internal sealed class GrowFinishCommand(CommandContext context, StatusTarget tar
 
     public static Command Create(CommandContext context)
     {
-        Option<string?> shards = new("--shards") { Description = "Then rewrite all objects with this code.", HelpName = "K+M" };
-        Option<bool> fewer = new("--fewer") { Description = "Take that code even if objects then survive fewer losses." };
+        Option<string?> shards = new("--shards")
+        {
+            Description = "Afterwards, re-encode all objects with this erasure coding scheme.",
+            HelpName = "K+M",
+        };
+        Option<bool> fewer = CommonOptions.AllowReducedRedundancy("Use the new scheme even if it tolerates fewer failures.");
         Option<double> timeout = new("--timeout")
         {
             Description = "How many seconds to wait for the nodes.",
             HelpName = "SECONDS",
             DefaultValueFactory = _ => DefaultTimeoutSeconds,
         };
-        var command = new Command("finish", "Give the new nodes of a cluster file their votes and their data.")
+        var command = new Command("finish", "Add the new nodes of a cluster file to the metadata quorum and to the ring.")
         {
             shards, fewer, timeout,
         };
@@ -44,17 +48,19 @@ internal sealed class GrowFinishCommand(CommandContext context, StatusTarget tar
         command.SetAction((result, cancel) => CommandLine.GuardAsync(context, async () =>
         {
             ClusterFile file = ClusterFile.Load(
-                flags.ConfigOf(result) ?? throw new StartupException("name the cluster file with --config", ExitCode.Usage));
+                flags.ConfigOf(result) ?? throw new StartupException("give the cluster file with --config", ExitCode.Usage));
             CodeChange? code = result.GetValue(shards) is { } text && ClusterPlan.ReadShards(text) is var (data, parity)
                 ? new CodeChange(data, parity, result.GetValue(fewer))
                 : null;
-            if (result.GetValue(timeout) is not (> 0 and < 86_400) || (code is null && result.GetValue(fewer)))
-                throw new StartupException("--timeout must be between 0 and 86400, and --fewer needs --shards", ExitCode.Usage);
+            if (result.GetValue(timeout) is not (> 0 and < 86_400))
+                throw new StartupException("--timeout must be between 0 and 86400 seconds", ExitCode.Usage);
+            if (code is null && result.GetValue(fewer))
+                throw new StartupException($"{fewer.Name} needs --shards", ExitCode.Usage);
             if (code is not null && code.Data + code.Parity > file.Storages.Count)
             {
                 throw new StartupException(
                     $"{code.Data}+{code.Parity} needs {code.Data + code.Parity} disks, and the cluster file has "
-                    + $"{file.Storages.Count}: choose another code. Nothing was changed.", ExitCode.Refused);
+                    + $"{file.Storages.Count}: choose another scheme. Nothing was changed.", ExitCode.Refused);
             }
 
             TimeSpan limit = TimeSpan.FromSeconds(result.GetValue(timeout));
@@ -80,20 +86,21 @@ internal sealed class GrowFinishCommand(CommandContext context, StatusTarget tar
         if (code is not null)
         {
             await SetCodeAsync(code);
-            context.Out.WriteLine($"New objects have the code {code.Data}+{code.Parity}, and the cluster rewrites the others.");
+            context.Out.WriteLine(
+                $"New objects use the erasure coding scheme {code.Data}+{code.Parity}. Existing objects are being re-encoded.");
         }
 
         context.Out.WriteLine(
-            "All nodes of the file are in the cluster. 's3d status' shows what is left to move and to rewrite.");
+            "All nodes of the file are in the cluster. 's3d status' shows the progress of rebalancing and re-encoding.");
         return ExitCode.Ok;
 
-        bool IsNew(uint node) => LacksVote(node) || file.StoragesOf(node).Any(disk => Waits(disk.Id));
+        bool IsNew(uint node) => LacksVote(node) || file.StoragesOf(node).Any(disk => NeedsAdding(disk.Id));
 
         bool LacksVote(uint node) => file.DbOf(node) is not null
             && !replicas.Replicas.Any(one => one.Node == node && one.Member == ReplicaMembers.Voter);
 
         // A disk that the operator drains, or has removed, stays out.
-        bool Waits(uint disk) => ring.Storages.FirstOrDefault(listed => listed.Id == disk) is not { HostInFile: null } known
+        bool NeedsAdding(uint disk) => ring.Storages.FirstOrDefault(listed => listed.Id == disk) is not { HostInFile: null } known
             || (!known.InRing && known.State is not (DiskStates.Draining or DiskStates.Removed));
     }
 
@@ -110,9 +117,9 @@ internal sealed class GrowFinishCommand(CommandContext context, StatusTarget tar
     }
 
     // The nodes have just been started, and the others may not have read their new file yet.
-    private async Task<TAnswer> AskAsync<TRequest, TAnswer>(AdminContract<TRequest, TAnswer> action, TRequest request)
+    private async Task<TResponse> AskAsync<TRequest, TResponse>(AdminContract<TRequest, TResponse> action, TRequest request)
     {
-        for (string said = ""; ; await Task.Delay(Pause, context.Time, cancel))
+        for (string lastReason = ""; ; await Task.Delay(Pause, context.Time, cancel))
         {
             try
             {
@@ -120,8 +127,8 @@ internal sealed class GrowFinishCommand(CommandContext context, StatusTarget tar
             }
             catch (StartupException early) when (early.ExitCode is ExitCode.Unreachable or ExitCode.Refused && HasTime)
             {
-                if (early.Message != said)
-                    context.Out.WriteLine($"Waiting: {said = early.Message}");
+                if (early.Message != lastReason)
+                    context.Out.WriteLine($"Waiting: {lastReason = early.Message}");
             }
         }
     }

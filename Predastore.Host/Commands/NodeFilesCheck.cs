@@ -61,9 +61,9 @@ internal static class NodeFilesCheck
         using ClusterTrust trust = NodeFiles.LoadCertificate(tls, node);
         yield return $"certificate of node {node}: {tls.CertFile}, valid until {NodeCertificate.Day(trust.Certificate.NotAfter)}";
         if (trust.Certificate.NotAfter.ToUniversalTime() - time.GetUtcNow().UtcDateTime < NodeCertificate.EndsSoon)
-            yield return $"warning: {tls.CertFile} ends soon; replace it and restart node {node}";
+            yield return $"warning: {tls.CertFile} expires soon; replace it (node {node} reloads it without a restart)";
         if (NodeCertificate.Missing(trust.Certificate, NodeCertificate.HostsOf(file, node)) is { Count: > 0 } missing)
-            yield return $"warning: {tls.CertFile} is not for {string.Join(", ", missing)}, so clients that use this address refuse node {node}; s3d certs makes a certificate that is";
+            yield return $"warning: {tls.CertFile} is not valid for {string.Join(", ", missing)}, so clients that use this address reject node {node}; create a new certificate with 's3d certs'";
     }
 
     // One certificate without a placeholder is that of one node: the one that it names, where no flag does.
@@ -79,7 +79,7 @@ internal static class NodeFilesCheck
             if (!NodeName.TryRead(found[0], out uint named))
                 return [file.Nodes[0]];
             return file.Nodes.Contains(named) ? [named]
-                : throw new StartupException($"the certificate {cert} is that of node {named}, and {file.Source} has no such node");
+                : throw new StartupException($"the certificate {cert} belongs to node {named}, but {file.Source} has no such node");
         }
         catch (InvalidDataException e)
         {

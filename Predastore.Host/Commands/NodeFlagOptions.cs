@@ -9,31 +9,31 @@ internal sealed class NodeFlagOptions
 {
     public Option<string?> Config { get; } = new("--config", "-c")
     {
-        Description = "The cluster file (TOML). Without it, s3d runs a built-in cluster of three nodes in this process.",
+        Description = "The cluster file (TOML). Without it, s3d runs a built-in demo cluster of three nodes in this process.",
         HelpName = "FILE",
     };
 
     private readonly Option<uint?> _node = new("--node")
     {
-        Description = "The number of the node that this process runs. Without it, the process runs all nodes of the cluster file, on loopback only.",
+        Description = "The node to run. Without it, this process runs all nodes of the cluster file, which must have loopback addresses.",
         HelpName = "N",
     };
 
     private readonly Option<string?> _host = new("--host")
     {
-        Description = "The address that S3 listens on. It overrides [s3] bind and the node's own host.",
+        Description = "The address that S3 listens on. Overrides [s3] bind and the node's own host.",
         HelpName = "ADDRESS",
     };
 
     private readonly Option<int?> _port = new("--port")
     {
-        Description = "The HTTPS port of S3. It overrides [s3] port.",
+        Description = "The HTTPS port of S3. Overrides [s3] port.",
         HelpName = "PORT",
     };
 
     public Option<string?> BasePath { get; } = new("--base-path")
     {
-        Description = "The folder for data. Node N uses DIR/node-N.",
+        Description = "The data directory. Node N uses DIR/node-N, so the nodes of one machine can share it. Relative paths in the cluster file are resolved against it.",
         HelpName = "DIR",
     };
 
@@ -49,20 +49,20 @@ internal sealed class NodeFlagOptions
 
     public Option<string[]> Keys { get; } = new("--encryption-key-file")
     {
-        Description = $"The master key file: 32 bytes, mode 0600. Repeat the flag while the cluster changes to a new master key. Without the flag, ${NodeOptionsResolver.KeyFileVariable} names the file.",
+        Description = $"The master key file: 32 bytes, mode 0600. During a key rotation, the file may hold several keys, or the option may be repeated. Default: ${NodeOptionsResolver.KeyFileVariable}.",
         HelpName = "FILE",
         Arity = ArgumentArity.OneOrMore,
     };
 
     private readonly Option<bool> _newReplica = new("--new-replica")
     {
-        Description = "Accept an empty metadata folder, because the replica in it was lost. The new replica takes part after 's3d admin replica replace'.",
+        Description = "Start with an empty metadata directory, because the node's replica was lost. The new replica joins after 's3d admin replica replace'.",
     };
 
     private readonly Option<uint[]> _newDisks = new("--new-disk")
     {
-        Description = "Accept an empty folder for this storage id, because its disk was lost. The other disks fill it. The flag is only needed "
-            + "where the folder looks like a bare mount point, or more disks are new than parity can replace. "
+        Description = "Accept an empty directory as the replacement of this lost disk, even if nothing is mounted there. The cluster heals it from the other disks. "
+            + "Only needed if the directory looks like a bare mount point, or if more disks are new than parity can rebuild. "
             + "Repeat it for several disks.",
         HelpName = "ID",
         Arity = ArgumentArity.OneOrMore,
@@ -70,41 +70,41 @@ internal sealed class NodeFlagOptions
 
     private readonly Option<bool> _olderMetadata = new("--accept-older-metadata")
     {
-        Description = "Start although the metadata is older than the disks. The later changes are missing then, their shards "
+        Description = "Start even though the metadata is older than the data on the disks. Later changes are then missing, their shards "
             + "are kept, and background jobs are paused as after a restore.",
     };
 
     private readonly Option<int?> _stopGrace = new("--stop-grace")
     {
-        Description = "When the node stops: how long it serves on while /_/health/ready already answers 503, for load balancers. Default "
-            + $"{NodeOptions.DefaultStopGrace.TotalSeconds:0}; overrides [s3] stop_grace_seconds.",
+        Description = "How long a stopping node keeps serving requests while /_/health/ready returns 503, so that load balancers can react. Default: "
+            + $"{NodeOptions.DefaultStopGrace.TotalSeconds:0}. Overrides [s3] stop_grace_seconds.",
         HelpName = "SECONDS",
     };
 
     private readonly Option<string?> _metrics = new("--metrics")
     {
-        Description = $"Where Prometheus finds the node's metrics: PORT, ADDRESS:PORT or off. It overrides ${MetricsAddress.Variable} and [metrics].",
+        Description = $"Where the node serves Prometheus metrics: PORT, ADDRESS:PORT or off. Overrides ${MetricsAddress.Variable} and [metrics].",
         HelpName = "ADDRESS",
     };
 
     private readonly Option<string?> _accessLog = new("--access-log")
     {
-        Description = "Write one line of JSON for each request to this file, to stdout, or nowhere (off). It overrides [s3] access_log.",
+        Description = "Write one JSON line per request to this file. The values stdout and off are also accepted. Overrides [s3] access_log.",
         HelpName = "FILE",
     };
 
     private readonly Option<string?> _auditLog = new("--audit-log")
     {
-        Description = "Write one line of JSON for each change, deletion and denial to this file, to stdout, or nowhere (off). It overrides [s3] audit_log.",
+        Description = "Write one JSON line per change, deletion and denied request to this file. The values stdout and off are also accepted. Overrides [s3] audit_log.",
         HelpName = "FILE",
     };
 
     private readonly Option<TimeSpan?> _slowRequest = DurationOption.Create(
-        "--slow-request", "Log each request that takes this long, like 500ms, with its phases. It overrides [s3] slow_request_ms.");
+        "--slow-request", "Log each request that takes at least this long, like 500ms, with the time of each phase. Overrides [s3] slow_request_ms.");
 
     private readonly Option<LogLevel?> _logLevel = new("--log-level")
     {
-        Description = "The least severe lines in the log: Trace, Debug, Information, Warning or Error.",
+        Description = "The minimum log level: Trace, Debug, Information, Warning or Error. Default: Information, or Warning for 's3d server' and the built-in cluster.",
         HelpName = "LEVEL",
     };
 

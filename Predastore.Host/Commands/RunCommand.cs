@@ -14,7 +14,8 @@ internal static class RunCommand
 {
     public static RootCommand Create(CommandContext context)
     {
-        var root = new RootCommand("Predastore: a distributed, S3-compatible object store.");
+        var root = new RootCommand(
+            "Predastore: a distributed, S3-compatible object store. Without a command, s3d runs the nodes of a cluster file.");
         var flags = new NodeFlagOptions();
         flags.AddTo(root);
         root.SetAction((result, cancellation) => CommandLine.GuardAsync(
@@ -28,7 +29,7 @@ internal static class RunCommand
         if (config is null)
         {
             if (flags.NeedFile)
-                throw new StartupException("these flags work only with a cluster file; add --config FILE", ExitCode.Usage);
+                throw new StartupException("these options work only with a cluster file; add --config FILE", ExitCode.Usage);
             local = LocalCluster.Prepare(flags.BasePath ?? LocalCluster.DefaultFolder(context.Environment), context.Time);
             config = local.ConfigFile;
             // Log only warnings, so that a new user finds the guide.
@@ -61,7 +62,7 @@ internal static class RunCommand
         context = context with { Out = new LastingWriter(context.Out), Error = new LastingWriter(context.Error) };
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation, context.Stop);
         using var signals = new StopSignals(
-            stop, reload: () => context.Out.WriteLine("SIGHUP changes nothing, because a node reads its files again by itself"));
+            stop, reload: () => context.Out.WriteLine("SIGHUP is ignored, because a node reloads its files automatically"));
         return await NodeGroup.RunAsync(context, nodes, () => guide(context.Out), stop.Token);
     }
 }

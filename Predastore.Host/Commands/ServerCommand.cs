@@ -6,31 +6,35 @@ using Predastore.Host.Terminal;
 
 namespace Predastore.Host.Commands;
 
-/// <summary><c>s3d server</c>: one node on one or more folders, without a cluster file.</summary>
+/// <summary><c>s3d server</c>: one node on one or more directories, without a cluster file.</summary>
 internal static class ServerCommand
 {
     public static Command Create(CommandContext context)
     {
-        Argument<string[]> folders = new("DIR") { Description = "The folder for the data, or one on each disk. {1...4} counts." };
-        Option<string?> address = Text("--address", "[HOST]:PORT", "Where S3 listens. The default is :9000, on all addresses.");
+        Argument<string[]> directories = new("DIR")
+        {
+            Description = "The data directory, or one directory per disk. /mnt/disk{1...4} expands to four directories.",
+        };
+        Option<string?> address = Text("--address", "[HOST]:PORT", "Where S3 listens. Default: :9000 (all addresses).");
         Option<string?> console = Text(
-            "--console-address", "[HOST]:PORT", "Where the console listens, or off. The default is :9001.");
-        Option<string?> cert = Text("--tls-cert", "FILE", "A certificate (PEM). With it, S3 and the console speak HTTPS.");
+            "--console-address", "[HOST]:PORT", "Where the console listens, or off. Default: :9001.");
+        Option<string?> cert = Text("--tls-cert", "FILE", "A certificate (PEM). With it, S3 and the console use HTTPS.");
         Option<string?> key = Text("--tls-key", "FILE", "The private key of that certificate (PEM).");
-        Option<string?> certs = Text("--certs-dir", "DIR", "A folder with public.crt and private.key, or tls.crt and tls.key.");
+        Option<string?> certs = Text("--certs-dir", "DIR", "A directory with public.crt/private.key or tls.crt/tls.key.");
         certs.Aliases.Add("-S");
         Option<string?> settings = Text(
-            "--config", "FILE", "More settings: [s3], [metrics], [backup], [nats] and [vault] of a cluster file.");
+            "--config", "FILE", "A TOML file with the cluster file tables [s3], [metrics], [backup], [nats] and [vault].");
         Option<string[]> masters = new("--encryption-key-file")
         {
-            Description = "Keeps the master key in this file, and not beside the data. A new store makes it if it is missing.",
+            Description = "Keep the master key in this file instead of with the data. A new store creates a missing file.",
             HelpName = "FILE",
         };
-        Option<bool> quiet = new("--quiet") { Description = "Print no addresses, keys and hints at the start." };
-        Option<bool> anonymous = new("--anonymous") { Description = "Do not print the key that the store has made." };
-        var command = new Command("server", "Run a store on one machine: no cluster file, plain HTTP, keys from two variables.")
+        Option<bool> quiet = new("--quiet") { Description = "Do not print addresses, credentials and hints at startup." };
+        Option<bool> anonymous = new("--anonymous") { Description = "Do not print the generated root credentials." };
+        var command = new Command("server", "Run a single server without a cluster file. It uses plain HTTP by default, "
+            + "and takes its root credentials from S3D_ROOT_USER and S3D_ROOT_PASSWORD.")
         {
-            folders, address, console, cert, key, certs, settings, masters, quiet, anonymous,
+            directories, address, console, cert, key, certs, settings, masters, quiet, anonymous,
         };
         var common = new NodeFlagOptions();
         common.AddCommonTo(command);
@@ -39,7 +43,7 @@ internal static class ServerCommand
             NodeFlags node = common.ReadCommon(result);
             var flags = new ServerFlags
             {
-                Folders = result.GetValue(folders) ?? [],
+                Folders = result.GetValue(directories) ?? [],
                 Address = result.GetValue(address),
                 ConsoleAddress = result.GetValue(console),
                 TlsCert = result.GetValue(cert),

@@ -11,7 +11,8 @@ internal static class SetupCommand
     public static Command Create(CommandContext context)
     {
         var command = new Command(
-            "setup", "Make the cluster file, certificates and keys of a new cluster, with a folder for each host. Without --host it asks for hosts and disks.");
+            "setup", "Create the configuration of a new cluster. It writes the cluster file, CA, certificates, master key and access key, with a directory for each host, and prints the next steps. "
+                + "Nothing is overwritten. Without --host, it prompts for hosts and disks.");
         Option<string[]> hosts = new("--host")
         {
             Description = "The hosts: names or IP addresses that all hosts and clients can reach. Each host runs one node.",
@@ -21,25 +22,25 @@ internal static class SetupCommand
         };
         Option<string[]> disks = new("--disk")
         {
-            Description = "The folders for data on each host, one for each disk. Without the flag, each host has one disk, in the node's folder.",
+            Description = "The data directories, one per disk and the same on all hosts. Default: one disk per host, in the node's directory.",
             HelpName = "DIR",
             Arity = ArgumentArity.OneOrMore,
             AllowMultipleArgumentsPerToken = true,
         };
-        Option<string> output = new("--out", "-o") { Description = "The new folder. A folder with files in it is refused.", HelpName = "DIR", DefaultValueFactory = _ => "cluster" };
-        Option<string?> shards = new("--shards") { Description = "Data and parity shards of each object, like 4+2. Without the flag, s3d chooses them by the number of hosts.", HelpName = "K+M" };
-        Option<string> name = new("--name") { Description = "A name for people.", HelpName = "NAME", DefaultValueFactory = _ => "predastore" };
+        Option<string> output = new("--out", "-o") { Description = "The directory to create. It must not contain files.", HelpName = "DIR", DefaultValueFactory = _ => "cluster" };
+        Option<string?> shards = new("--shards") { Description = "The erasure coding scheme: data and parity shards per object, like 4+2. Default: the recommended scheme for the number of hosts.", HelpName = "K+M" };
+        Option<string> name = new("--name") { Description = "The display name of the cluster.", HelpName = "NAME", DefaultValueFactory = _ => "predastore" };
         Option<string> region = new("--region") { Description = "The region that clients sign requests for.", HelpName = "REGION", DefaultValueFactory = _ => "us-east-1" };
         Option<int> port = new("--port") { Description = "The HTTPS port of S3.", HelpName = "PORT", DefaultValueFactory = _ => ClusterPlan.DefaultS3Port };
         Option<string[]> domains = new("--domain")
         {
-            Description = "The name of a load balancer or service in front of the hosts. Certificates are then valid for it, and for buckets below it.",
+            Description = "The name of a load balancer or service in front of the hosts. Certificates are then valid for it, and for its subdomains (virtual-hosted buckets).",
             HelpName = "NAME",
             Arity = ArgumentArity.OneOrMore,
             AllowMultipleArgumentsPerToken = true,
         };
         Option<string?> voter = VoterOption();
-        Option<bool> keep = new("--keep") { Description = "Succeed and change nothing if the folder has a cluster already." };
+        Option<bool> keep = new("--keep") { Description = "Succeed without changes if the directory already has a cluster. For containers that run setup at every start." };
         foreach (Option option in new Option[] { hosts, disks, voter, output, shards, name, region, port, domains, keep })
             command.Options.Add(option);
         command.SetAction((result, cancellation) => CommandLine.GuardAsync(context, async () =>
@@ -48,7 +49,7 @@ internal static class SetupCommand
             var made = new ClusterFolder(folder);
             if (result.GetValue(keep) && made.IsWhole)
             {
-                context.Out.WriteLine($"{made.ConfigFile} exists; nothing is changed");
+                context.Out.WriteLine($"{made.ConfigFile} exists; nothing was changed");
                 return ExitCode.Ok;
             }
 
@@ -68,7 +69,7 @@ internal static class SetupCommand
                 S3Port = result.GetValue(port),
                 Domains = result.GetValue(domains) ?? [],
             };
-            var growth = new ClusterGrowth { Voter = ClusterPlan.ReadHost(result.GetValue(voter), "--voter") };
+            var growth = new ClusterGrowth { Voter = ClusterPlan.ReadHost(result.GetValue(voter), "--witness") };
             (_, ClusterFile file) = made.Make(plan, growth, context.Time);
             NextSteps.Write(context.Out, plan, file, made, folder);
             return ExitCode.Ok;
@@ -77,9 +78,9 @@ internal static class SetupCommand
     }
 
     /// <summary>The flag for the third voter of two hosts.</summary>
-    public static Option<string?> VoterOption() => new("--voter")
+    public static Option<string?> VoterOption() => new("--witness", "--voter")
     {
-        Description = "A small third host for two. It has the metadata and no disks, so that one of the two may be down.",
+        Description = "A small third host for a two-host cluster. It holds a metadata replica and no disks, so that the quorum survives the loss of either host.",
         HelpName = "HOST",
     };
 
@@ -94,7 +95,7 @@ internal static class SetupCommand
             "Hosts, separated by spaces (names or addresses that all hosts and clients can reach)", "--host",
             answer => ClusterPlan.ReadHosts([answer]), cancel);
         return (asked, disks.Length > 0 ? ClusterPlan.ReadDisks(disks) : await questions.AskAsync(
-            "Folders of the disks on each host, separated by spaces (leave empty for one disk, in /var/lib/predastore)", "--disk",
+            "Data directories on each host, one per disk, separated by spaces (leave empty for one disk, in /var/lib/predastore)", "--disk",
             answer => ClusterPlan.ReadDisks(answer.Split(' ')), cancel));
     }
 }

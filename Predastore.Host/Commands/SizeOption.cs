@@ -40,7 +40,7 @@ internal static class SizeOption
         string text = given.Tokens[0].Value;
         if (ByteSizes.Parse(text) is { } bytes && bytes <= max)
             return bytes;
-        given.AddError($"{name} must be a size of at least one byte, such as 1000000, 500GB or 1.5TiB, and not '{text}'");
+        given.AddError($"{name} must be a size of at least one byte, such as 1000000, 500GB or 1.5TiB, not '{text}'");
         return 0;
     }
 }

@@ -13,17 +13,22 @@ internal static class StatusCommand
 {
     public static Command Create(CommandContext context)
     {
-        var command = new Command("status", "Show how a cluster is: nodes, leader, disks, connections, background work, and what needs attention.");
+        var command = new Command("status", "Show the health of a cluster: problems first, then a summary of its nodes and disks.");
         var target = new TargetOptions();
-        Option<bool> json = new("--json") { Description = "Print the answer as JSON." };
+        Option<bool> json = CommonOptions.Json();
+        Option<bool> verbose = new("--verbose", "-v")
+        {
+            Description = "Also show Raft indexes, connections, versions, clocks, certificates, each disk with its scrub, and background jobs.",
+        };
         Option<string?> failIf = new("--fail-if")
         {
-            Description = "Exit with code 1 if the cluster is in this state or a worse one, and say why on standard error. "
-                + "warning: something asks for attention. degraded: a node, a disk or a copy is missing. critical: one more loss may stop requests. down: requests fail.",
+            Description = "Exit with code 1 if the cluster is in this state or a worse one, and print the reason to standard error. "
+                + "warning: something needs attention. degraded: a node, a disk or a copy is missing. critical: one more failure may stop requests. down: requests fail.",
             HelpName = "STATE",
         };
         failIf.AcceptOnlyFromAmong([.. ClusterHealth.Words.Skip(1)]);
         target.AddTo(command);
+        command.Options.Add(verbose);
         command.Options.Add(json);
         command.Options.Add(failIf);
         command.SetAction((result, cancellation) => CommandLine.GuardAsync(context, async () =>
@@ -35,7 +40,7 @@ internal static class StatusCommand
             if (result.GetValue(json))
                 context.Out.WriteLine(JsonSerializer.Serialize(status, ClusterStatusJson.Default.ClusterStatus));
             else
-                StatusTable.Write(Tables.ConsoleFor(context), status);
+                StatusSummary.Write(Tables.ConsoleFor(context), status, result.GetValue(verbose));
             if (result.GetValue(failIf) is not { } limit || !ClusterHealth.IsAtLeast(status.Health, limit))
                 return ExitCode.Ok;
 

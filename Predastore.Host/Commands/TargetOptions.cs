@@ -10,26 +10,31 @@ internal sealed class TargetOptions
 {
     private readonly Option<string?> _config = new("--config", "-c")
     {
-        Description = "The cluster file. Its nodes are asked, and its first administrator's key signs the request.",
+        Description = "The cluster file. Its nodes are tried in order, and its first admin key signs the request.",
         HelpName = "FILE",
     };
 
     private readonly Option<string?> _endpoint = new("--endpoint")
     {
-        Description = "The node to ask, like https://127.11.12.1:8443. Without it, the nodes of the cluster file are asked in turn, or $AWS_ENDPOINT_URL if there is no file.",
+        Description = "The node to contact, like https://s3-a.example.com:8443. Default: the nodes of the cluster file, or else $AWS_ENDPOINT_URL.",
         HelpName = "URL",
     };
 
     private readonly Option<string?> _ca = new("--tls-ca", "--ca")
     {
-        Description = "The cluster's CA (PEM). Without it, s3d takes [tls] ca, then $AWS_CA_BUNDLE, then the authorities of the operating system.",
+        Description = "The cluster's CA (PEM). Default: [tls] ca of the cluster file, then $AWS_CA_BUNDLE, then the system trust store.",
         HelpName = "FILE",
     };
 
     private readonly Option<bool> _http = new("--allow-http")
     {
-        Description = "Allow plain HTTP to another machine. Whoever listens there can read answers, and repeat requests for 15 minutes.",
+        Description = "Allow plain HTTP to another machine. An eavesdropper can then read responses, and replay requests for 15 minutes.",
     };
+
+    /// <summary>The options that <see cref="AddTo"/> has added to a command; none if it contacts no cluster.</summary>
+    public static IEnumerable<Option> Of(Command command) => command.Options.Any(option => option.Name == "--allow-http")
+        ? command.Options.Where(option => option.Name is "--config" or "--endpoint" or "--tls-ca" or "--allow-http")
+        : [];
 
     public void AddTo(Command command)
     {

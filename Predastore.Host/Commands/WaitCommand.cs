@@ -15,10 +15,10 @@ internal static class WaitCommand
     {
         var command = new Command("wait", "Wait until every node of a cluster file is ready.");
         Option<string> config = new("--config", "-c") { Description = "The cluster file.", HelpName = "FILE", Required = true };
-        Option<string?> ca = new("--tls-ca", "--ca") { Description = "The cluster's CA (PEM). Without it, s3d takes [tls] ca.", HelpName = "FILE" };
+        Option<string?> ca = new("--tls-ca", "--ca") { Description = "The cluster's CA (PEM). Default: [tls] ca of the cluster file.", HelpName = "FILE" };
         Option<double> timeout = new("--timeout") { Description = "How many seconds to wait.", HelpName = "SECONDS", DefaultValueFactory = _ => DefaultTimeoutSeconds };
         Option<uint?> only = new("--node") { Description = "Wait for this node only.", HelpName = "N" };
-        Option<string?> guide = new("--guide") { Description = "When all nodes are ready, print the endpoint, the keys and commands to try. DIR is the cluster's data folder.", HelpName = "DIR" };
+        Option<string?> guide = new("--guide") { Description = "When all nodes are ready, print the endpoint, the credentials and commands to try. DIR is the cluster's data directory.", HelpName = "DIR" };
         command.Options.Add(config);
         command.Options.Add(ca);
         command.Options.Add(timeout);

@@ -33,13 +33,13 @@ public sealed class ImportSpecs(SharedCluster shared)
     [Fact]
     public Task Programs_should_go_on_with_their_keys_on_every_node() => Cluster.RunAsync(async () =>
     {
-        Assert.Contains("Would be made:", await ImportAsync("--dry-run"), StringComparison.Ordinal);
+        Assert.Contains("Would be created:", await ImportAsync("--dry-run"), StringComparison.Ordinal);
         Assert.DoesNotContain((await Cluster.Client().ListBucketsAsync()).Buckets ?? [], bucket => bucket.BucketName == "from-minio");
 
         string made = await ImportAsync();
         foreach (string line in new[] { "policy (1): photos", "group (1): dev", "user (1): ann", "key (1): ann", "bucket (1): from-minio" })
             Assert.Contains(line, made, StringComparison.Ordinal);
-        Assert.StartsWith("Already there:", await ImportAsync(), StringComparison.Ordinal);
+        Assert.StartsWith("Already present:", await ImportAsync(), StringComparison.Ordinal);
 
         foreach (int node in Cluster.Nodes)
         {

@@ -41,6 +41,7 @@ public sealed class StatusSpecs(ITestOutputHelper output) : ClusterSpecs(output)
     public Task Numbers_should_be_true_while_nodes_are_away() => Cluster.RunAsync(async () =>
     {
         ClusterStatus whole = await ReachAsync(ClusterHealth.Ok);
+        Assert.InRange((await StatusAsync()).Output.TrimEnd().Split('\n').Length, 10, 24);
         Assert.All(whole.Storages, storage => Assert.NotNull(storage.Shards));
         Assert.All(whole.Nodes, node => Assert.True(node.CertificateEnds > DateTimeOffset.UtcNow.AddYears(1)));
         await Cluster.WaitStoppableAsync(1, HttpStatusCode.OK);
@@ -53,7 +54,7 @@ public sealed class StatusSpecs(ITestOutputHelper output) : ClusterSpecs(output)
         Assert.Equal(1, failed.ExitCode);
         Assert.Contains("s3d: the cluster is critical: Node 3 does not answer.", failed.Error);
         Assert.Equal(0, (await StatusAsync()).ExitCode);
-        Assert.Contains("3 storage ids (1 unreachable)", (await AdminAsync("storage", "list")).Output);
+        Assert.Contains("3 disks (1 unreachable)", (await AdminAsync("storage", "list")).Output);
 
         await Cluster.KillAsync(2);
         ClusterStatus two = await ReachAsync(ClusterHealth.Down);

@@ -37,5 +37,10 @@ public sealed class TraceSpecs(SharedCluster shared)
         }
 
         Assert.Empty(missing);
+
+        // The status fits a terminal of 80 by 24. Other tests of the shared cluster may leave warnings, which do not count.
+        string status = await admin.RunAsync(["status", .. admin.Target]);
+        Assert.Contains("3 of 3 voters reachable", status);
+        Assert.InRange(status.TrimEnd().Split('\n').Where(line => !line.StartsWith('!')).Sum(line => 1 + ((line.Length - 1) / 80)), 10, 24);
     });
 }

@@ -30,7 +30,7 @@ public sealed class HelmChartSpecs
 
         Assert.True(code == 0, runner.Error.ToString());
         Assert.Equal(nodes, Regex.Count(runner.Out.ToString(), "^certificate of node", RegexOptions.Multiline));
-        Assert.DoesNotContain("is not for", runner.Out.ToString());
+        Assert.DoesNotContain("is not valid for", runner.Out.ToString());
         ClusterFile made = ClusterFile.Load(temp["cluster.toml"]);
         Assert.Equal(ClusterLayout.For(nodes, disks), new ClusterLayout(made.Rs.Data, made.Rs.Parity, made.Dbs.Count));
         Assert.Equal((nodes * disks, "a\"b\\c#long"), (made.Storages.Count, made.Auths[0].SecretAccessKey));

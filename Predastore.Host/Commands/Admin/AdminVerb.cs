@@ -53,12 +53,12 @@ internal sealed record AdminVerb<TRequest, TAnswer>(AdminContract<TRequest, TAns
         foreach (Option option in Options)
             command.Options.Add(option);
         var target = new TargetOptions();
-        Option<bool> json = new("--json") { Description = "Print the answer as JSON." };
+        Option<bool> json = CommonOptions.Json();
         target.AddTo(command);
         command.Options.Add(json);
         Option<double> timeout = new("--timeout")
         {
-            Description = "How many seconds to go on until the change is done.", HelpName = "SECONDS", DefaultValueFactory = _ => DefaultTimeoutSeconds,
+            Description = "How many seconds to wait for the change to complete.", HelpName = "SECONDS", DefaultValueFactory = _ => DefaultTimeoutSeconds,
         };
         if (IsUnderWay is not null)
             command.Options.Add(timeout);

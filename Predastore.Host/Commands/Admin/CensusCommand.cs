@@ -19,10 +19,11 @@ internal static class CensusCommand
 
     public static Command Create(CommandContext context)
     {
-        Option<uint> from = new("--from") { Description = "Begin at this partition, where an earlier census stopped.", HelpName = "N" };
+        Option<uint> from = new("--from") { Description = "Start at this partition, to resume an interrupted check.", HelpName = "N" };
         return new AdminVerb<CensusStep, CensusResult>(CensusActions.Count)
         {
-            Description = $"{CensusActions.Count.Description} The exit code is 1 if anything is.",
+            Verb = "fsck",
+            Description = $"{CensusActions.Count.Description} The exit code is 1 unless disks and metadata match exactly.",
             Timeout = Timeout,
             Options = [from],
             Read = result => new CensusStep(result.GetValue(from)),
@@ -47,7 +48,7 @@ internal static class CensusCommand
                 census = more.From == next ? census.Plus(more) : more;
                 answered = context.Time.GetTimestamp();
                 if (census.Next is not null)
-                    context.Error.WriteLine($"{census.Rows} rows so far, {census.Missing + census.Wrong} bad shards; next is --from {census.Next}");
+                    context.Error.WriteLine($"{census.Rows} records checked so far, {census.Missing + census.Wrong} bad shards; to resume, use --from {census.Next}");
             }
             catch (StartupException away) when (away.ExitCode == ExitCode.Unreachable && context.Time.GetElapsedTime(answered) < Patience)
             {
@@ -60,14 +61,14 @@ internal static class CensusCommand
 
     private static void Show(IAnsiConsole console, CensusResult census)
     {
-        string verdict = census.Exact ? "exact" : census.Complete ? "complete, with leftovers on disks" : "NOT COMPLETE";
+        string verdict = census.Exact ? "exact" : census.Complete ? "complete, with unreferenced shards on disks" : "NOT COMPLETE";
         if (census.From > 0)
             verdict += $", from partition {census.From} on";
         console.MarkupLineInterpolated(
-            $"{verdict}: {census.Rows} rows name {census.Named} shards: {census.Present} there, {census.Missing} missing, {census.Wrong} wrong, {census.Unreachable} unreachable");
+            $"{verdict}: {census.Rows} records reference {census.Named} shards: {census.Present} present, {census.Missing} missing, {census.Wrong} wrong, {census.Unreachable} unreachable");
         console.MarkupLineInterpolated(
-            $"{census.Narrow} rows narrower than the ring, {census.HealBacklog} to heal, {census.GarbageBacklog} garbage rows; took {census.Seconds} s");
-        Table table = Tables.New("Storage", "Listed", "Named", "Duplicates", "Undecided", "Garbage", "Orphans", "Error");
+            $"{census.Narrow} records with fewer shards than the current scheme, {census.HealBacklog} to heal, {census.GarbageBacklog} awaiting garbage collection; took {census.Seconds} s");
+        Table table = Tables.New("Disk", "On disk", "Referenced", "Duplicates", "In flight", "Garbage", "Orphans", "Error");
         foreach (CensusOfDisk disk in census.Disks)
             Tables.Row(table, disk.Storage.ToString(CultureInfo.InvariantCulture), Number(disk.Listed), Number(disk.Named), Number(disk.Duplicates),
                 Number(disk.Undecided), Number(disk.Garbage), Number(disk.Orphans), disk.Error ?? "");

@@ -7,11 +7,11 @@ using Spectre.Console;
 
 namespace Predastore.Host.Commands.Admin;
 
-/// <summary><c>s3d admin code</c>: the erasure code of the cluster.</summary>
+/// <summary><c>s3d admin erasure</c>: the erasure coding scheme of the cluster.</summary>
 internal static class CodeCommands
 {
     public static Command Create(CommandContext context)
-        => new("code", "Show and change how many data and parity shards objects have.")
+        => new("erasure", "Show or change the erasure coding scheme (data and parity shards per object).")
     {
         new AdminVerb<NoArguments, CodeState>(CodeActions.Show) { Read = _ => new NoArguments(), Show = Show }.Create(context),
         Set().Create(context),
@@ -19,9 +19,9 @@ internal static class CodeCommands
 
     private static AdminVerb<CodeChange, CodeState> Set()
     {
-        Option<int> data = new("--data") { Description = "The data shards of an object.", HelpName = "K", Required = true };
-        Option<int> parity = new("--parity") { Description = "The parity shards of an object.", HelpName = "M", Required = true };
-        Option<bool> fewer = new("--fewer") { Description = "Change the code even if objects then survive fewer losses." };
+        Option<int> data = new("--data") { Description = "Data shards per object.", HelpName = "K", Required = true };
+        Option<int> parity = new("--parity") { Description = "Parity shards per object.", HelpName = "M", Required = true };
+        Option<bool> fewer = CommonOptions.AllowReducedRedundancy("Change the scheme even if it tolerates fewer failures.");
         return new(CodeActions.Set)
         {
             Options = [data, parity, fewer],
@@ -30,7 +30,7 @@ internal static class CodeCommands
             {
                 Show(console, code);
                 console.WriteLine("Older metadata-only backups become useless, because re-encoding replaces the shards that "
-                    + "they refer to. Make a new backup when all objects are re-encoded.");
+                    + "they refer to. Take a new backup when all objects are re-encoded.");
             },
         };
     }
@@ -38,15 +38,16 @@ internal static class CodeCommands
     private static void Show(IAnsiConsole console, CodeState code)
     {
         console.WriteLine(
-            $"New objects get {code.Data}+{code.Parity} shards. They can lose {RedundancyLines.Count(code.Parity, "disk")}, "
+            $"New objects get {code.Data}+{code.Parity} shards. "
+            + $"They survive the loss of {RedundancyLines.Count(code.Parity, "disk")}, "
             + $"or {code.HostsSpared} of {RedundancyLines.Count(code.Hosts, "host")}.");
         console.WriteLine(code.ObjectsLeft switch
         {
-            null => "The cluster has not counted the codes of its objects yet.",
-            0 => "All objects have this code.",
+            null => "The cluster has not yet counted how many objects use this scheme.",
+            0 => "All objects use this scheme.",
             long left
-                => $"The cluster still rewrites {RedundancyLines.Count(left, "object")} ({StatusTable.Bytes(code.BytesLeft)}). "
-                + "'s3d status' shows when that will end.",
+                => $"Still to be re-encoded: {RedundancyLines.Count(left, "object")} ({StatusTable.Bytes(code.BytesLeft)}). "
+                + "'s3d status' shows the estimated end.",
         });
     }
 }

@@ -14,12 +14,12 @@ internal static class EventCommands
     public static Command Create(CommandContext context)
     {
         Option<string> name = new("--name") { Description = "The name of the target.", HelpName = "NAME", Required = true };
-        Option<bool> force = new("--force") { Description = "Remove it even if buckets use it, and drop the events that wait." };
-        Option<int> limit = new("--limit") { Description = "How many to show, up to 1,000.", HelpName = "N", DefaultValueFactory = _ => 20 };
-        Option<string> since = new("--since") { Description = "Also send again what was sent since then: an age such as 90m or 2h, or a time such as 2027-01-31T12:00Z.", HelpName = "WHEN" };
-        Option<ulong> through = new("--through") { Description = "The number of the last event to drop, as 'waiting' shows it.", HelpName = "N", Required = true };
+        Option<bool> force = new("--force") { Description = "Remove the target even if buckets use it, and drop its queued events." };
+        Option<int> limit = new("--limit") { Description = "How many events to show, up to 1,000.", HelpName = "N", DefaultValueFactory = _ => 20 };
+        Option<string> since = new("--since") { Description = "Also resend the events that were delivered since this time: an age such as 90m or 2h, or a time such as 2027-01-31T12:00Z.", HelpName = "WHEN" };
+        Option<ulong> through = new("--through") { Description = "The number of the last event to drop, as shown by 'events waiting'.", HelpName = "N", Required = true };
         Option<string> only = new("--name") { Description = "Resume only this target.", HelpName = "NAME" };
-        return new("events", "Manage the targets that buckets send events to.")
+        return new("events", "Manage the targets of bucket event notifications, and their queues.")
         {
             new AdminVerb<NoArguments, TargetList>(EventActions.List) { Read = _ => new NoArguments(), Show = ShowTargets }
                 .Create(context),
@@ -62,7 +62,7 @@ internal static class EventCommands
     {
         if (list.Targets.Count == 0)
         {
-            console.WriteLine("There is no target. 's3d admin events set' adds one.");
+            console.WriteLine("There are no event targets. Add one with 's3d admin events set'.");
             return;
         }
 
@@ -70,10 +70,10 @@ internal static class EventCommands
         foreach (TargetStatus one in list.Targets)
             Tables.Row(table, one.Target.Name!, one.Target.Address!, one.Target.Topic ?? "", $"{one.Waiting:N0}", $"{one.Oldest:u}", $"{one.Sent:N0}", $"{one.Dropped:N0}");
         console.Write(table);
-        console.WriteLine($"Buckets call a target by an ARN that ends in its name: {list.Targets[0].Arn}");
+        console.WriteLine($"Notification rules refer to a target by an ARN that ends in its name: {list.Targets[0].Arn}");
         foreach (TargetStatus one in list.Targets.Where(one => one.LastError is not null))
         {
-            string text = one.Paused ? $"{one.Target.Name} is paused since a restore: run 's3d admin events resume'." : $"The last attempt for {one.Target.Name} failed: {one.LastError}";
+            string text = one.Paused ? $"{one.Target.Name} is paused after a restore: run 's3d admin events resume'." : $"The last delivery to {one.Target.Name} failed: {one.LastError}";
             console.MarkupLineInterpolated($"[yellow]! {text}[/]");
         }
     }
@@ -84,6 +84,6 @@ internal static class EventCommands
         Table table = Tables.New("Number", "Time", "Event", "Bucket").AddColumn("Key");
         foreach (WaitingEvent one in waiting.Events)
             Tables.Row(table, $"{one.Number}", $"{one.Time:u}", one.Name, one.Bucket, string.Concat(one.Key.Select(letter => char.IsControl(letter) ? '?' : letter)));
-        console.Write(waiting.Events.Count > 0 ? table : new Text("No event waits.\n"));
+        console.Write(waiting.Events.Count > 0 ? table : new Text("No events are waiting.\n"));
     }
 }

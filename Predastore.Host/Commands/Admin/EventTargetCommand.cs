@@ -14,18 +14,18 @@ internal static class EventTargetCommand
     {
         Option<string> kind = Flag("--kind", "KIND", "webhook, nats, kafka or amqp.", required: true);
         Option<string> address = Flag("--address", "URL", "http://, nats://, kafka:// or amqp://. With TLS: https://, tls://, kafkas:// or amqps://.", required: true);
-        Option<string> topic = Flag("--topic", "NAME", "The subject of NATS, the topic of Kafka, or the routing key of AMQP.");
-        Option<string> exchange = Flag("--exchange", "NAME", "The exchange of AMQP. Without it the topic names a queue.");
-        Option<string> user = Flag("--user", "NAME", "The user at the target.");
-        Option<string> secret = Flag("--secret-file", "FILE", "Holds the user's password. Without --user it holds a token for a webhook or NATS.");
-        Option<string> signingKey = Flag("--signing-key-file", "FILE", "Holds a key that signs each request of a webhook.");
-        Option<string> mechanism = Flag("--mechanism", "NAME", "SASL of Kafka: plain (the default), scram-sha-256 or scram-sha-512.");
-        Option<string> ca = Flag("--target-ca", "FILE", "The CA of the target's certificate, in PEM. The default is the authorities of the system.");
-        Option<string[]> accounts = new("--account") { Description = "Only buckets of this account may use the target. Repeat it for more. The default is all accounts.", HelpName = "ID" };
-        Option<int> batch = new("--batch") { Description = "The most events in one request of a webhook. The default is 1.", HelpName = "N" };
-        Option<long> bytes = SizeOption.Create("--max-bytes", "If more than this waits, the oldest events are dropped. The default is 4GiB.");
-        Option<int> days = new("--max-days") { Description = "An event that waits longer is dropped. The default is 30.", HelpName = "N" };
-        Option<bool> skipTest = new("--skip-test") { Description = "Store the target without sending it a test event." };
+        Option<string> topic = Flag("--topic", "NAME", "The NATS subject, Kafka topic or AMQP routing key.");
+        Option<string> exchange = Flag("--exchange", "NAME", "The AMQP exchange. Without it, --topic names a queue.");
+        Option<string> user = Flag("--user", "NAME", "The user name for the target.");
+        Option<string> secret = Flag("--secret-file", "FILE", "A file with the user's password or, without --user, a token for a webhook or NATS.");
+        Option<string> signingKey = Flag("--signing-key-file", "FILE", "A file with the key that signs webhook requests.");
+        Option<string> mechanism = Flag("--mechanism", "NAME", "The Kafka SASL mechanism: plain (the default), scram-sha-256 or scram-sha-512.");
+        Option<string> ca = Flag("--target-ca", "FILE", "The CA of the target's certificate (PEM). Default: the system trust store.");
+        Option<string[]> accounts = new("--account") { Description = "Only buckets of this account may use the target. Repeat it for several accounts. Default: all accounts.", HelpName = "ID" };
+        Option<int> batch = new("--batch") { Description = "The maximum number of events per webhook request. Default: 1.", HelpName = "N" };
+        Option<long> bytes = SizeOption.Create("--max-bytes", "The maximum size of the queue. Beyond it, the oldest events are dropped. Default: 4GiB.");
+        Option<int> days = new("--max-days") { Description = "Drop events that have been queued for more days than this. Default: 30.", HelpName = "N" };
+        Option<bool> skipTest = new("--skip-test") { Description = "Save the target without sending it a test event." };
         return new AdminVerb<TargetChange, EventAnswer>(EventActions.Set)
         {
             Options = [name, kind, address, topic, exchange, user, secret, signingKey, mechanism, ca, accounts, batch, bytes, days, skipTest],

@@ -10,10 +10,10 @@ namespace Predastore.Host.Commands.Admin;
 /// <summary><c>s3d admin master-key</c>: the keys that everything is encrypted under, and the change to a new one.</summary>
 internal static class MasterKeyCommands
 {
-    public static Command Create(CommandContext context) => new("master-key", "Show the master keys of the cluster, and change to a new one.")
+    public static Command Create(CommandContext context) => new("master-key", "List and rotate the master keys of the cluster.")
     {
         List().Create(context),
-        Use().Create(context),
+        Use().Create(context).WithAlias("use"),
     };
 
     private static AdminVerb<NoArguments, MasterKeyList> List() => new(MasterKeyActions.List)
@@ -24,9 +24,10 @@ internal static class MasterKeyCommands
 
     private static AdminVerb<MasterKeyRequest, MasterKeyList> Use()
     {
-        Option<string> key = new("--key") { Description = "Id of the key, as 'list' and 's3d keygen' show it.", HelpName = "ID", Required = true };
+        Option<string> key = new("--key") { Description = "The ID of the new key, as shown by 'master-key list' and 's3d keygen'.", HelpName = "ID", Required = true };
         return new(MasterKeyActions.Use)
         {
+            Verb = "rotate",
             Options = [key],
             Read = result => new MasterKeyRequest(result.GetRequiredValue(key)),
             Show = Show,
@@ -42,8 +43,8 @@ internal static class MasterKeyCommands
         console.MarkupLineInterpolated($"{list.Message}");
         if (list.Keys.Count > 1)
         {
-            console.WriteLine("Change master.key also in the folder of 's3d setup', in its host folders, and in your copy "
-                + "apart from the hosts: a restore needs the new key. Keep the old key for older backups.");
+            console.WriteLine("Also update master.key in the directory of 's3d setup', in its host directories, and in your "
+                + "offline copy: a restore needs the new key. Keep the old key for older backups.");
         }
     }
 }

@@ -10,14 +10,14 @@ namespace Predastore.Host.Commands.Admin;
 /// <summary><c>s3d admin node</c>: whole nodes, with their metadata replica and their disks.</summary>
 internal static class NodeCommands
 {
-    public static Command Create(CommandContext context) => new("node", "Add, replace and remove whole nodes while the cluster serves.")
+    public static Command Create(CommandContext context) => new("node", "Add, replace and remove nodes without downtime, and schedule their maintenance.")
     {
         Change(NodeActions.Add).Create(context),
         (Change(NodeActions.Add) with
         {
             Verb = "replace",
-            Description = "Put a new server in the place of a lost one. It has the same node number, and the cluster file "
-                + "says where it is. Start it with --new-replica first.",
+            Description = "Replace a lost node with a new machine that has the same node number. Put its address into the "
+                + "cluster file, and start it with --new-replica first.",
         }).Create(context),
         Remove().Create(context),
         Maintenance().Create(context),
@@ -26,7 +26,7 @@ internal static class NodeCommands
     private static AdminVerb<NodeMaintenanceChange, NodeChange> Maintenance()
     {
         Option<uint> node = Node();
-        Option<TimeSpan?> length = DurationOption.Create("--for", "How long the node may be away, like 30m or 4h. At most 24h.");
+        Option<TimeSpan?> length = DurationOption.Create("--for", "How long the node may be offline, like 30m or 4h. At most 24h.");
         Option<bool> end = new("--end") { Description = "End the maintenance now." };
         return new(NodeActions.Maintenance)
         {
@@ -38,11 +38,11 @@ internal static class NodeCommands
         };
     }
 
-    private static Option<uint> Node() => new("--node") { Description = "The number of the node.", HelpName = "N", Required = true };
+    private static Option<uint> Node() => new("--node") { Description = "The node number.", HelpName = "N", Required = true };
 
     private static AdminVerb<NodeTarget, NodeChange> Remove()
     {
-        Option<bool> fewer = new("--fewer") { Description = "Remove the node even if the metadata group can then lose fewer voters." };
+        Option<bool> fewer = CommonOptions.AllowReducedRedundancy("Remove the node even if the metadata quorum then tolerates fewer failures.");
         return Change(NodeActions.Remove, fewer);
     }
 

@@ -15,11 +15,11 @@ internal static class PublicAccessCommands
     [
         (AccessFinding.Repaired, "Repaired:"),
         (AccessFinding.Repairable, "--apply would repair:"),
-        (AccessFinding.Unconfirmed, "Left as it is, because it may be intended:"),
+        (AccessFinding.Unconfirmed, "Left unchanged, because it may be intended:"),
         (AccessFinding.Failed, "Could not be repaired:"),
     ];
 
-    public static Command Create(CommandContext context) => new("public-access", "See and limit what anonymous callers reach.")
+    public static Command Create(CommandContext context) => new("public-access", "Audit and restrict anonymous access.")
     {
         List(context.Out).Create(context),
         Set(context.Out).Create(context),
@@ -53,7 +53,7 @@ internal static class PublicAccessCommands
 
     private static AdminVerb<PublicAclChange, PublicAclState> Set(TextWriter to)
     {
-        Option<string> acls = new("--acls") { Description = "ignore or honour.", HelpName = "WHAT", Required = true };
+        Option<string> acls = new("--acls") { Description = "What to do with public ACLs.", HelpName = "ignore|honour", Required = true };
         Option<string> bucket = new("--bucket") { Description = "Only this bucket. Default: all buckets.", HelpName = "BUCKET" };
         return new(PublicAccessActions.Set)
         {
@@ -63,7 +63,7 @@ internal static class PublicAccessCommands
             {
                 { Bucket: null, IgnoredBy: null } => "Public ACLs are honoured, unless a bucket or its account ignores them.",
                 { Bucket: null } => "All buckets ignore public ACLs. Bucket policies still apply.",
-                { IgnoredBy: null } => $"The bucket {state.Bucket} honours public ACLs, also those that were set before.",
+                { IgnoredBy: null } => $"The bucket {state.Bucket} honours public ACLs, including those that were set earlier.",
                 _ => $"The bucket {state.Bucket} ignores public ACLs, because of {state.IgnoredBy}.",
             }),
         };
@@ -71,12 +71,12 @@ internal static class PublicAccessCommands
 
     private static AdminVerb<AccessRepairRequest, AccessRepairReport> Repair(TextWriter to)
     {
-        Option<bool> apply = new("--apply") { Description = "Make the changes. The exit code is 1 while findings are left." };
+        Option<bool> apply = new("--apply") { Description = "Apply the repairs. The exit code is 1 while findings remain." };
         Option<bool> dryRun = new("--dry-run") { Description = "Change nothing. This is the default." };
         Option<string[]> buckets = Names("--bucket", "This bucket came from MinIO: ignore its public ACLs and fix its policy.");
-        Option<string[]> remotes = Names("--remote", "The migrations from this remote came from MinIO.");
+        Option<string[]> remotes = Names("--remote", "The source of the migrations from this remote was MinIO.");
         Option<string[]> replicas = Names("--replicas", "Remove the public ACLs of all replicas in this bucket.");
-        Option<string[]> policies = Names("--policy", "This policy, or that of this access key, came from MinIO. '*' means all.");
+        Option<string[]> policies = Names("--policy", "This policy, or this access key's policy, came from MinIO. '*' means all.");
         return new(PublicAccessActions.Repair)
         {
             Options = [apply, dryRun, buckets, remotes, replicas, policies],
@@ -133,10 +133,10 @@ internal static class PublicAccessCommands
         }
 
         if (report.Findings.Count == 0)
-            to.WriteLine("Nothing to repair was found.");
+            to.WriteLine("Found nothing to repair.");
         if (report.Findings.Any(one => one.Before is not null))
             to.WriteLine("--json shows each policy before and after the repair.");
-        to.WriteLine("Buckets that 's3d admin import minio' of version 0.3.0 made have no record, so name them with --bucket.");
+        to.WriteLine("Version 0.3.0 did not record which buckets 's3d admin import minio' created. List them with --bucket.");
         to.WriteLine("'s3d admin public-access list' shows what is public.");
     }
 }

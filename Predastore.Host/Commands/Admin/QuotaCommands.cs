@@ -10,7 +10,7 @@ namespace Predastore.Host.Commands.Admin;
 /// <summary><c>s3d admin usage</c> and <c>s3d admin quota</c>: what buckets and accounts hold, and what they may hold.</summary>
 internal static class QuotaCommands
 {
-    public static Command Create(CommandContext context) => new("quota", "Limit what a bucket or an account may store. 's3d admin usage' shows the quotas.")
+    public static Command Create(CommandContext context) => new("quota", "Set and remove storage quotas of buckets and accounts. 's3d admin usage' shows the quotas.")
     {
         Change(hasLimits: true).Create(context),
         (Change(hasLimits: false) with { Verb = "remove", Description = "Remove the quota of a bucket or of an account." })
@@ -20,7 +20,7 @@ internal static class QuotaCommands
     public static Command Usage(CommandContext context)
     {
         (Option<string> bucket, Option<string> account) = Whose();
-        Option<string> after = new("--after") { Description = "Begin after this bucket. An answer has up to 1,000.", HelpName = "BUCKET" };
+        Option<string> after = new("--after") { Description = "Start the list after this bucket.", HelpName = "BUCKET" };
         return new AdminVerb<UsageRequest, UsageList>(QuotaActions.Usage)
         {
             Verb = "usage",
@@ -33,8 +33,8 @@ internal static class QuotaCommands
     private static AdminVerb<QuotaChange, UsageList> Change(bool hasLimits)
     {
         (Option<string> bucket, Option<string> account) = Whose();
-        Option<long> bytes = SizeOption.Create("--bytes", "The most bytes in all versions and open uploads, such as 500GB or 1.5TiB.");
-        Option<long?> objects = new("--objects") { Description = "The most objects. Each version counts.", HelpName = "N" };
+        Option<long> bytes = SizeOption.Create("--bytes", "The maximum size of all versions and open multipart uploads, such as 500GB or 1.5TiB.");
+        Option<long?> objects = new("--objects") { Description = "The maximum number of objects. Each version counts as one.", HelpName = "N" };
         return new(QuotaActions.Set)
         {
             Options = hasLimits ? [bucket, account, bytes, objects] : [bucket, account],
@@ -58,7 +58,7 @@ internal static class QuotaCommands
             Tables.Row(table, ["(all buckets)", account.Id, .. Cells(account.Used, account.Quota)]);
         console.Write(table);
         if (usage.Buckets.Any(bucket => bucket.Counting))
-            console.WriteLine("The cluster is still counting older data. Until it is done, these figures are too low, and quotas allow too much.");
+            console.WriteLine("The cluster is still counting older data. Until it is done, these figures are too low, and quotas can be exceeded.");
         if (usage.Next is not null)
             console.WriteLine($"There are more buckets. 's3d admin usage --after {usage.Next}' shows them.");
     }

@@ -11,7 +11,7 @@ namespace Predastore.Host.Commands.Admin;
 internal static class RecoveryCommands
 {
     public static Command Create(CommandContext context)
-        => new("recovery", "Resume what is paused after a restore, a rollback or a jump of the clock.")
+        => new("recovery", "Review and resume the jobs that are paused after a restore, a rollback or a clock jump.")
         {
             Verb(RecoveryActions.Status).Create(context),
             Resume().Create(context),
@@ -26,7 +26,7 @@ internal static class RecoveryCommands
     {
         Option<bool> migrations = new("--migrations")
         {
-            Description = "Resume unfinished migrations too. They delete the objects that their source no longer has.",
+            Description = "Also resume unfinished migrations. They delete objects that no longer exist at the source.",
         };
         return new(RecoveryActions.Resume)
         {
@@ -38,12 +38,12 @@ internal static class RecoveryCommands
 
     private static AdminVerb<NoArguments, RecoveryStatus> ReleaseShards(CommandContext context)
     {
-        Option<bool> yes = new("--yes") { Description = "Do not ask for confirmation." };
+        Option<bool> yes = CommonOptions.Yes();
         return Verb(RecoveryActions.ReleaseShards) with
         {
             Options = [yes],
             Confirm = (result, cancel) => new Questions(context.In, context.Error).ConfirmAsync(
-                "Objects that only newer metadata knows are lost permanently, and the restore can no longer be undone.",
+                "Objects that only newer metadata references will be permanently lost. The restore can no longer be undone.",
                 result.GetValue(yes), cancel),
         };
     }

@@ -10,7 +10,7 @@ namespace Predastore.Host.Commands.Admin;
 /// <summary><c>s3d admin replica</c>: who is in the metadata group.</summary>
 internal static class ReplicaCommands
 {
-    public static Command Create(CommandContext context) => new("replica", "Show and change the metadata replicas.")
+    public static Command Create(CommandContext context) => new("replica", "List and change the metadata replicas (the members of the Raft group).")
     {
         List().Create(context),
         Change(ReplicaActions.Add).Create(context),
@@ -27,7 +27,7 @@ internal static class ReplicaCommands
 
     private static AdminVerb<ReplicaTarget, ReplicaChange> Remove()
     {
-        Option<bool> fewer = new("--fewer") { Description = "Remove the replica even if the group can then lose fewer voters." };
+        Option<bool> fewer = CommonOptions.AllowReducedRedundancy("Remove the replica even if the metadata quorum then tolerates fewer failures.");
         return Change(ReplicaActions.Remove, fewer);
     }
 
@@ -42,8 +42,8 @@ internal static class ReplicaCommands
     private static AdminVerb<ReplicaTarget, ReplicaChange> Change(
         AdminContract<ReplicaTarget, ReplicaChange> action, Option<bool>? fewer = null)
     {
-        Option<uint> node = new("--node") { Description = "The number of the replica's node.", HelpName = "N", Required = true };
-        Option<string?> replica = new("--replica") { Description = "The replica's id in 'replica list'. It is only needed if the node has several replicas.", HelpName = "HEX" };
+        Option<uint> node = new("--node") { Description = "The node of the replica.", HelpName = "N", Required = true };
+        Option<string?> replica = new("--replica") { Description = "The replica's ID, as shown by 'replica list'. Only needed if the node has several replicas.", HelpName = "HEX" };
         return new(action)
         {
             Options = fewer is null ? [node, replica] : [node, replica, fewer],
@@ -57,7 +57,7 @@ internal static class ReplicaCommands
     {
         string leader = list.Leader is { } node ? $"node {node}" : "none";
         int voters = list.Replicas.Count(replica => replica.Member == ReplicaMembers.Voter);
-        console.MarkupLineInterpolated($"leader {leader}, term {list.Term}, {list.Quorum} of {voters} votes decide");
+        console.MarkupLineInterpolated($"leader {leader}, term {list.Term}, quorum {list.Quorum} of {voters} voters");
         Table table = Tables.New("Node", "Replica", "Member", "Role", "Behind", "Applied", "Note");
         foreach (Replica replica in list.Replicas)
             Tables.Row(table, replica.Node.ToString(CultureInfo.InvariantCulture), replica.Incarnation, replica.Member, replica.Role,

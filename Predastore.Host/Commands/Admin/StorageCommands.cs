@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using Predastore.Actors.Nodes;
+using Predastore.Host.Client;
 using Predastore.Host.Terminal;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Storages;
@@ -11,7 +12,7 @@ namespace Predastore.Host.Commands.Admin;
 /// <summary><c>s3d admin storage</c>: which disks take part, and scrub on demand.</summary>
 internal static class StorageCommands
 {
-    public static Command Create(CommandContext context) => new("storage", "Show and change the disks of the cluster, and check their data.")
+    public static Command Create(CommandContext context) => new("disk", "List, add, drain, replace and scrub disks.")
     {
         List().Create(context),
         Change(StorageActions.Add).Create(context),
@@ -41,8 +42,8 @@ internal static class StorageCommands
 
     private static AdminVerb<StorageReplacement, StorageList> Replace()
     {
-        Option<uint> old = new("--id") { Description = "The storage id of the old disk.", Required = true };
-        Option<uint> by = new("--by") { Description = "The storage id of the new disk.", Required = true };
+        Option<uint> old = new("--id") { Description = "The ID of the old disk, which is then drained.", HelpName = "ID", Required = true };
+        Option<uint> by = new("--by") { Description = "The ID of the new disk.", HelpName = "ID", Required = true };
         return new(StorageActions.Replace)
         {
             Options = [old, by],
@@ -58,13 +59,14 @@ internal static class StorageCommands
         {
             Options = [ids],
             Read = result => new StorageIds { Ids = result.GetValue(ids) ?? [] },
-            Show = (console, begun) => console.MarkupLineInterpolated($"begun on storage ids {string.Join(", ", begun.Ids)}"),
+            Show = (console, begun) => console.MarkupLineInterpolated($"Scrub started on disks {string.Join(", ", begun.Ids)}"),
         };
     }
 
     private static Option<uint[]> Ids(bool required) => new("--id")
     {
-        Description = required ? "The storage ids of the disks." : "The storage ids of the disks. Without it, all disks.",
+        Description = required ? "The disk IDs, as shown by 'disk list'." : "The disk IDs. Default: all disks.",
+        HelpName = "ID",
         Required = required,
         AllowMultipleArgumentsPerToken = true,
     };
@@ -74,8 +76,8 @@ internal static class StorageCommands
         StorageEntry[] ring = [.. list.Storages.Where(storage => storage.InRing)];
         int away = ring.Count(storage => storage.Reachable == false);
         console.MarkupLineInterpolated(
-            $"ring epoch {list.Epoch}, {ring.Length} storage ids{(away > 0 ? $" ({away} unreachable)" : "")}, {list.Shards} shards an object");
-        Table table = Tables.New("Storage", "Node", "Ring", "State", "Objects", "Weight", "Zone", "Host");
+            $"ring epoch {list.Epoch}, {RedundancyLines.Count(ring.Length, "disk")}{(away > 0 ? $" ({away} unreachable)" : "")}, {list.Shards} shards per object");
+        Table table = Tables.New("Disk", "Node", "Ring", "State", "Objects", "Weight", "Zone", "Host");
         foreach (StorageEntry storage in list.Storages)
             Tables.Row(table, Text(storage.Id), Text(storage.Node), storage.InRing ? "in" : "out",
                 storage.Reachable == false && storage.State is not (DiskStates.Removed or DiskStates.Unregistered)
@@ -84,8 +86,8 @@ internal static class StorageCommands
         console.Write(table);
         foreach (StorageEntry moved in ring.Where(storage => storage.HostInFile is not null).DistinctBy(storage => storage.Node))
         {
-            string fact = $"Node {moved.Node} is on {moved.HostInFile} by the cluster file, "
-                + $"and placement still counts it to {moved.Host}";
+            string fact = $"Node {moved.Node} is on {moved.HostInFile} in the cluster file, "
+                + $"but shard placement still assumes {moved.Host}";
             console.MarkupLineInterpolated($"[yellow]! {fact}: run 's3d admin node replace --node {moved.Node}'.[/]");
         }
     }

@@ -18,11 +18,11 @@ internal static class TraceCommand
 
     public static Command Create(CommandContext context)
     {
-        Option<TimeSpan?> slower = DurationOption.Create("--slower", "Show only requests that take this long or longer, like 100ms.");
-        Option<TimeSpan?> length = DurationOption.Create("--for", "End after this time. Without it, Ctrl+C ends the command.");
+        Option<TimeSpan?> slower = DurationOption.Create("--slower", "Show only requests that take at least this long, like 100ms.");
+        Option<TimeSpan?> length = DurationOption.Create("--for", "Stop after this time. Default: run until Ctrl+C.");
         Option<bool> errors = new("--errors") { Description = "Show only requests with a status of 400 or more." };
-        Option<bool> json = new("--json") { Description = "Print one line of JSON for each request." };
-        var command = new Command("trace", "Show the requests of all nodes as they end, and where their time went.") { slower, errors, length, json };
+        Option<bool> json = new("--json") { Description = "Print one JSON line per request." };
+        var command = new Command("trace", "Show the requests of all nodes live, with the time spent in each phase.") { slower, errors, length, json };
         var target = new TargetOptions();
         target.AddTo(command);
         command.SetAction((result, cancel) => CommandLine.GuardAsync(context, async () =>
@@ -56,9 +56,9 @@ internal static class TraceCommand
     }
 
     private static string Coverage(WatchAnswer answer) => answer.Nodes.Count == 0
-        ? throw new StartupException("too many traces are running; end one, and try again after 15 seconds", ExitCode.Refused)
+        ? throw new StartupException("too many traces are running; stop one, and try again after 15 seconds", ExitCode.Refused)
         : $"Tracing node {string.Join(", ", answer.Nodes)}."
-            + (answer.Silent.Count == 0 ? "" : $" Node {string.Join(", ", answer.Silent)} does not answer, or the upgrade of the cluster is not finished.");
+            + (answer.Silent.Count == 0 ? "" : $" Node {string.Join(", ", answer.Silent)} is not responding, or the cluster upgrade is not finished.");
 
     private static void Show(CommandContext context, WatchAnswer answer, bool json)
     {
@@ -76,6 +76,6 @@ internal static class TraceCommand
         }
 
         if (answer.Dropped > 0)
-            context.Error.WriteLine($"{answer.Dropped} more requests are not shown; choose fewer with --slower or --errors.");
+            context.Error.WriteLine($"{answer.Dropped} more requests are not shown; narrow the trace with --slower or --errors.");
     }
 }

@@ -10,7 +10,7 @@ namespace Predastore.Host.Commands.Admin;
 /// <summary><c>s3d admin upgrade</c>: which versions the nodes run, and the end of an upgrade.</summary>
 internal static class UpgradeCommand
 {
-    public static Command Create(CommandContext context) => new("upgrade", "The versions of the nodes, and the end of a rolling upgrade.")
+    public static Command Create(CommandContext context) => new("upgrade", "Show the version of each node, and finish a rolling upgrade.")
     {
         Verb(UpgradeActions.Status).Create(context),
         Verb(UpgradeActions.Finish).Create(context),

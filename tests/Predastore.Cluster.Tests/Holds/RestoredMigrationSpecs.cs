@@ -33,7 +33,7 @@ public sealed class RestoredMigrationSpecs
             $"remote set --name old --address {minio.Url} --plain-http --key-id {minio.KeyId} --secret-file {store["secret"]}");
         await store.AdminAsync("move start --remote old --no-users");
         await StoreUnderTest.WaitAsync(
-            async () => (await store.TryAsync("admin", "census")).Output.Contains(": 1 rows"), "the object is copied");
+            async () => (await store.TryAsync("admin", "census")).Output.Contains(": 1 record"), "the object is copied");
         await store.AdminAsync($"backup --repository {store["repository"]}");
         await store.StopAsync();
         await source.DeleteObjectAsync(Bucket, "key");

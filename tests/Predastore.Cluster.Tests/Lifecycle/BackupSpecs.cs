@@ -89,7 +89,7 @@ public sealed class BackupSpecs(ITestOutputHelper output)
             await admin.AdminAsync("node", "replace", "--node", "1");
             Assert.Equal(picture, await ClusterPicture.TakeAsync(empty.Client(2)));
             await empty.WaitExactAsync(Administrator.Limit);
-            output.WriteLine($"{note.Rows} rows and {note.Data!.Bytes >> 20} MiB are restored.\n{await admin.RunAsync(["status", .. admin.Target])}");
+            output.WriteLine($"{note.Rows} rows and {note.Data!.Bytes >> 20} MiB are restored.\n{await admin.RunAsync(["status", "--verbose", .. admin.Target])}");
             await empty.KillAsync(1);
             await objects.ReadAllAsync([empty.Client(3)]);
         }));

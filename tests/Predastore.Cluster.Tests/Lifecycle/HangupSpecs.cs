@@ -23,7 +23,7 @@ public sealed class HangupSpecs(ITestOutputHelper output)
         await cluster.RunAsync(async () =>
         {
             Signals.Send(cluster.Process(1).Pid, Signals.Hangup);
-            await UntilAsync(() => cluster.Files.HasLogged(1, "SIGHUP changes nothing"), "the node says what SIGHUP does");
+            await UntilAsync(() => cluster.Files.HasLogged(1, "SIGHUP is ignored"), "the node says what SIGHUP does");
             await cluster.WaitReadyAsync(1);
 
             Signals.Send(cluster.Process(1).Pid, Signals.Quit);

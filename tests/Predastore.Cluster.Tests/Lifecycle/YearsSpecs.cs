@@ -54,7 +54,7 @@ public sealed partial class YearsSpecs(ITestOutputHelper output)
             Assert.Empty(await clients.CheckAndEmptyAsync());
             await cluster.Client(5).DeleteBucketAsync(OrdinaryClients.Bucket);
             Assert.Equal(picture, await ClusterPicture.TakeAsync(cluster.Client(5)));
-            Say($"seed {_options.Seed}: the data of the old program reads the same, and the census is exact\n{await Admin.RunAsync(["status", .. Admin.Target])}");
+            Say($"seed {_options.Seed}: the data of the old program reads the same, and the census is exact\n{await Admin.RunAsync(["status", "--verbose", .. Admin.Target])}");
             Assert.True(clients.Failures.IsEmpty, string.Join('\n', clients.Failures));
         });
     }

@@ -61,7 +61,7 @@ public sealed partial class MigrationGuideSpecs(ITestOutputHelper output)
         Assert.Contains("not in the move: scratch.", Said("move cut"), StringComparison.Ordinal);
         Assert.Contains("These keys work here, and not in the old store: gone.", Said("move cut"), StringComparison.Ordinal);
         Assert.Matches("secrets/of a client, version null: .*SSE-C", Said("--wait"));
-        Assert.Matches("given up \\(1\\):\n  secrets/of a client", Said("move report"));
+        Assert.Matches("were skipped \\(1\\):\n  secrets/of a client", Said("move report"));
         Assert.Matches("secrets/sealed, version null: .*KMS key arn:aws:kms:old-key", Said("move report"));
         Assert.Matches("bucket photos: Its lifecycle rule .* keeps 2 older versions", Said("move report"));
         Assert.Matches("policy consoleAdmin: ", Said("move report"));

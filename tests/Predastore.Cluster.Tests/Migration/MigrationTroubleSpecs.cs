@@ -141,7 +141,8 @@ public sealed class MigrationTroubleSpecs(ITestOutputHelper output)
         Assert.Equal((6, 1, 0), (mistyped.ExitCode, nothing.Refused.Count, nothing.Imported.Count));
         CommandResult start = await move.TryAsync("start --no-users --bucket history sealed taken absent");
         Assert.Equal(6, start.ExitCode);
-        Assert.Matches("(?s)begun \\(2\\).*absent cannot move.*NoSuchBucket.*taken cannot move.*has objects here", start.Output);
+        Assert.Matches(
+            "(?s)started \\(2\\).*absent cannot be migrated.*NoSuchBucket.*taken cannot be migrated.*has objects here", start.Output);
         Assert.Equal(VersionStatus.Off, (await here.GetBucketVersioningAsync("taken")).VersioningConfig.Status);
         Assert.Contains("are not cut", (await move.TryAsync("finish")).Error, StringComparison.Ordinal);
 
@@ -152,7 +153,7 @@ public sealed class MigrationTroubleSpecs(ITestOutputHelper output)
         Assert.Contains("add --force", (await move.TryAsync("cancel")).Error, StringComparison.Ordinal);
         MigrationReport report = await move.FinishAsync();
         Assert.Equal(Enumerable.Range(0, 1100).Select(key => $"{key}").Order(), report.Lines.Select(line => line.Name).Order());
-        Assert.Contains("begun before (1)", await move.RunAsync("start --no-users --bucket sealed"), StringComparison.Ordinal);
+        Assert.Contains("already started (1)", await move.RunAsync("start --no-users --bucket sealed"), StringComparison.Ordinal);
     });
 
     private async Task RunAsync(int versions, Func<S3Cluster, MigrationAdministrator, StoreProxy, OtherStore, Task> test)

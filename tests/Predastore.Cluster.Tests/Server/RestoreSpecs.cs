@@ -58,7 +58,7 @@ public sealed class RestoreSpecs : IDisposable
         await FillAsync();
         await _server.TypeAsync($"admin backup --out {_server["before"]} --metadata-only");
         Assert.Contains("metadata-only backups become useless", await _server.TypeAsync("admin code set --data 1 --parity 2"));
-        await _server.WaitForAsync("admin code show", "All objects have this code");
+        await _server.WaitForAsync("admin code show", "All objects use this scheme");
         await _server.WaitForAsync("admin census --json", "\"garbageBacklog\": 0");
         await _server.Process.KillAsync();
         await File.WriteAllTextAsync(_server["d1/_predastore/master.key"], "damaged");

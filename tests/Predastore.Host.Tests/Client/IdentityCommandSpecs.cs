@@ -38,7 +38,7 @@ public sealed class IdentityCommandSpecs : IDisposable
             """;
         await RunAsync(IdentityActions.Read, Answer, "key", "review");
         Assert.Equal(
-            "K of the root in account 1\n  Active, made May, last used June\n  Why.\n  How.\n"
+            "K of the root in account 1\n  Active, created May, last used June\n  Why.\n  How.\n"
             + "Keys to review: 1.\n! Some [are] missing.\n",
             _runner.Out.ToString().ReplaceLineEndings("\n"));
     }
@@ -68,8 +68,8 @@ public sealed class IdentityCommandSpecs : IDisposable
     }
 
     [Theory]
-    [InlineData("session end", "give one of --user, --role and --root")]
-    [InlineData("session end --root --user ann", "give one of --user, --role and --root")]
+    [InlineData("session end", "give exactly one of --user, --role and --root")]
+    [InlineData("session end --root --user ann", "give exactly one of --user, --role and --root")]
     [InlineData("audit --limit 0", "--limit must be 1 or more")]
     [InlineData("limit user --name ann --bytes 5XB", "--bytes must be a size")]
     [InlineData("bucket-policy set --bucket one --file missing.json", "missing.json")]

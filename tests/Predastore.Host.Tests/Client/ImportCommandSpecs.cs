@@ -57,7 +57,7 @@ public sealed class ImportCommandSpecs : IDisposable
     public async Task Wrong_archive_should_be_one_line_and_reach_no_node()
     {
         await using RealDoor door = await StartAsync();
-        Assert.Contains("name the archive of 'mc admin cluster iam export' with --iam", await _runner.FailAsync(ExitCode.Usage, Command(door)), StringComparison.Ordinal);
+        Assert.Contains("give the archive of 'mc admin cluster iam export' with --iam", await _runner.FailAsync(ExitCode.Usage, Command(door)), StringComparison.Ordinal);
         string text = _temp.Write("users.json", "{}");
         Assert.Contains($"{text}: it is JSON and no zip archive", await _runner.FailAsync(ExitCode.Usage, Command(door, "--buckets", text)), StringComparison.Ordinal);
         Assert.Empty(_asked);

@@ -20,9 +20,9 @@ public sealed class MoveWaitSpecs
 
     [Theory]
     [InlineData("failing away away on away silent silent silent on done", null, null)]
-    [InlineData("stuck,on stuck,done", null, "does not send 2 of the versions")]
+    [InlineData("stuck,on stuck,done", null, "2 of the versions cannot be read")]
     [InlineData("away away away", null, "The store is away.")]
-    [InlineData("on cancelled", null, "has cancelled")]
+    [InlineData("on cancelled", null, "of a was cancelled")]
     [InlineData("on on", 30u, "within 30 s")]
     public async Task Wait_should_end_when_the_move_ends_or_cannot(string answers, uint? seconds, string? failure)
     {

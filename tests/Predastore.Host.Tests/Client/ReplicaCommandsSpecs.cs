@@ -30,7 +30,7 @@ public sealed class ReplicaCommandsSpecs : IDisposable
         _runner.Out.GetStringBuilder().Clear();
         Assert.Equal(0, await RunAsync(door, "list", "--json"));
 
-        foreach (string expected in new[] { "leader node 2, term 7, 2 of 2 votes decide", "00000000000000aa", "learner", "1,200", "emptied [x]" })
+        foreach (string expected in new[] { "leader node 2, term 7, quorum 2 of 2 voters", "00000000000000aa", "learner", "1,200", "emptied [x]" })
             Assert.Contains(expected, table);
         using JsonDocument json = JsonDocument.Parse(_runner.Out.ToString());
         Assert.Equal(1200, json.RootElement.GetProperty("replicas")[2].GetProperty("behind").GetInt64());

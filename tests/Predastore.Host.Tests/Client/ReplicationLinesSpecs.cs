@@ -35,21 +35,21 @@ public sealed class ReplicationLinesSpecs
 
         Assert.Equal(
             """
-            Role of this site: primary, in era 3. The other site is b.
-              No time can be promised for the standby now. 's3d admin site status' says more.
+            Role of this site: primary, in epoch 3. The other site is b.
+              The standby has no recovery point now. See 's3d admin site status'.
             Replication of 10,000 buckets to the standby site b: listing
               Sent so far: 0 versions with 0 B.
             Replication of photos to dr/copy: failing
-              Everything acknowledged before 2027-01-05 12:00:00 UTC is there. The lag is 6 minutes.
-              Waiting: 3 versions with 2.0 KiB. Of these, 2 failed and will be tried again.
+              Everything acknowledged before 2027-01-05 12:00:00 UTC is replicated. The lag is 6 minutes.
+              Waiting: 3 versions with 2.0 KiB. Of these, 2 failed and will be retried.
                 photos/a\u000Ab, version null: quota: It is\u001B[2J full.
                 and 1 more
               What to do about 'quota': Raise it.
               Sent so far: 0 versions with 0 B.
-              The last deep comparison ended at 2027-01-05 12:00:00 UTC: 1,500 versions compared, 2 sent again, 1 difference left.
+              The last deep comparison ended at 2027-01-05 12:00:00 UTC: 1,500 versions compared, 2 resent, 1 difference left.
             Replication from paris/out into in
-              Everything acknowledged there before 2027-01-05 12:00:00 UTC is here. That was 2 hours ago.
-              The source was last heard at 2027-01-05 12:00:00 UTC.
+              Everything that the source acknowledged before 2027-01-05 12:00:00 UTC has arrived. That was 2 hours ago.
+              Last contact with the source: 2027-01-05 12:00:00 UTC.
             ! Look.
 
             """,
@@ -86,10 +86,10 @@ public sealed class ReplicationLinesSpecs
 
         Assert.Equal(
             """
-            photos is no longer replicated to dr/copy. The copies there stay.
-              Everything acknowledged before 2027-01-05 12:00:00 UTC is there.
+            photos is no longer replicated to dr/copy. Existing replicas are kept.
+              Everything acknowledged before 2027-01-05 12:00:00 UTC is replicated.
               Not sent: 3 versions with 2.0 KiB.
-            These have not arrived:
+            These versions were not replicated:
               photos/k, deletion of version null
               and 2 more
 

@@ -69,13 +69,14 @@ public sealed class StatusCommandSpecs : IDisposable
     {
         await using FakeDoor door = await FakeDoor.StartAsync(Answer);
 
-        int code = await _runner.RunAsync("status", "--endpoint", door.Address.ToString(), "--tls-ca", _temp.Write("ca.pem", door.CaPem));
+        int code = await _runner.RunAsync("status", "--verbose", "--endpoint", door.Address.ToString(), "--tls-ca", _temp.Write("ca.pem", door.CaPem));
 
         Assert.True(code == 0, _runner.Error.ToString());
         string text = _runner.Out.ToString();
         foreach (string expected in new[]
         {
-            "demo [x]", "leader node 2, term 7, commit index 12345, 2 of 3 voters reachable", "ring epoch 4, RS(2,1), 1 sessions",
+            "demo [x]", "leader is node 2", "term 7, commit index 12345, 2 of 3 voters reachable", "ring: epoch 4, 1 writer session",
+            "erasure coding: 2+1", "00112233445566778899aabbccddeeff", "version 0.1.0",
             "heal backlog 17", "127.0.0.2:6660", "unreachable", "follower", "12,340", "tls (libmsquic is missing)", "10.0 GiB",
             "5.0 GiB (50 %)", "1.5 KiB", "rack[1]", "! storage id 2 is unreachable",
         })
@@ -122,7 +123,7 @@ public sealed class StatusCommandSpecs : IDisposable
         string error = await _runner.FailAsync(
             ExitCode.Unreachable, "status", "--endpoint", door.Address.ToString(), "--tls-ca", _temp.Write("ca.pem", door.CaPem));
 
-        Assert.Contains("its certificate is for node-1.predastore.internal, localhost, node-1, 127.0.0.1 and not for the address that was asked", error);
+        Assert.Contains("its certificate is for node-1.predastore.internal, localhost, node-1, 127.0.0.1, not for the requested address", error);
     }
 
     [Fact]
@@ -134,7 +135,7 @@ public sealed class StatusCommandSpecs : IDisposable
         string error = await _runner.FailAsync(
             ExitCode.Unreachable, "status", "--endpoint", door.Address.ToString(), "--tls-ca", _temp.Write("ca.pem", other.CaPem));
 
-        Assert.Contains("no node answered", error);
+        Assert.Contains("no node responded", error);
         Assert.Contains("its certificate is not valid: it was signed by another CA that is also called 'test'", error);
     }
 

@@ -24,7 +24,7 @@ public sealed class VerifyWaitSpecs
     [InlineData("away away on away silent silent silent on done", null, null)]
     [InlineData("paused,on paused,done", null, "is paused")]
     [InlineData("away away paused,away", null, "dr cannot be used (unreachable: No route)")]
-    [InlineData("on on", 30u, "more than 30 s. It goes on, with 7 versions")]
+    [InlineData("on on", 30u, "more than 30 s. It continues, with 7 versions")]
     public async Task Wait_should_end_when_the_comparison_ends_or_cannot(string answers, uint? seconds, string? failure)
     {
         var cluster = new ScriptedAnswers(answers);

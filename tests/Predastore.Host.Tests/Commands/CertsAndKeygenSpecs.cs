@@ -143,7 +143,7 @@ public sealed class CertsAndKeygenSpecs : IDisposable
     public async Task Check_should_print_the_digest_or_the_mistake()
     {
         Assert.Equal(0, await _runner.RunAsync("check", "--config", _temp.Write("x.toml", Sample.Three)));
-        Assert.Contains("3 nodes, 3 metadata replicas, 3 storage ids, RS(2,1), digest ", _runner.Out.ToString());
+        Assert.Contains("3 nodes, 3 metadata replicas, 3 disks, RS(2,1), digest ", _runner.Out.ToString());
 
         Assert.Contains("y.toml:1: ", await _runner.FailAsync(ExitCode.ClusterFile, "check", "--config", _temp.Write("y.toml", "x = 1")));
     }

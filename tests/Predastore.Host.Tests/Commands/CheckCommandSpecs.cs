@@ -77,7 +77,7 @@ public sealed class CheckCommandSpecs : IDisposable
 
         Assert.Equal(0, await _runner.RunAsync(Args("1")));
 
-        Assert.Contains($"warning: {_temp["c/node-1.pem"]} is not for 127.9.9.11", _runner.Out.ToString());
+        Assert.Contains($"warning: {_temp["c/node-1.pem"]} is not valid for 127.9.9.11", _runner.Out.ToString());
     }
 
     [Theory]

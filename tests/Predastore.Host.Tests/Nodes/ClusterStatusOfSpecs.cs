@@ -253,8 +253,11 @@ public sealed class ClusterStatusOfSpecs
         Assert.StartsWith("One lost host may take 30 objects away", Assert.Single(status.Warnings), StringComparison.Ordinal);
         Assert.Equal(new WorkStatus("rewriting", 30, 3, Now.AddSeconds(10)), Assert.Single(status.Maintenance.Work));
         Assert.Equal(
-            ["30 objects cannot lose a host", "12 objects can lose 1 host", "rewriting: 30 objects left, 3 a second, ends about 2026-05-01 00:00 UTC"],
-            Predastore.Host.Client.RedundancyLines.Of(status));
+            ["30 objects cannot survive the loss of a host", "12 objects can survive the loss of 1 host"],
+            Predastore.Host.Client.RedundancyLines.Tolerance(status.Redundancy));
+        Assert.Equal(
+            ["re-encoding: 30 objects left, 3 per second, estimated end 2026-05-01 00:00 UTC"],
+            Predastore.Host.Client.RedundancyLines.Progress(status.Maintenance));
     }
 
     [Fact]
@@ -298,9 +301,9 @@ public sealed class ClusterStatusOfSpecs
         foreach (RingMember disk in _rows!.Rings[0].Members)
             disk.Host = "one";
 
-        Assert.Equal(["every object can lose 1 disk"], Predastore.Host.Client.RedundancyLines.Of(Make()));
+        Assert.Equal(["every object survives the loss of 1 disk"], Predastore.Host.Client.RedundancyLines.Tolerance(Make().Redundancy));
         _reports[3].Storages.Clear();
-        Assert.Equal(["objects cannot lose a disk"], Predastore.Host.Client.RedundancyLines.Of(Make()));
+        Assert.Equal(["objects cannot survive the loss of a disk"], Predastore.Host.Client.RedundancyLines.Tolerance(Make().Redundancy));
     }
 
     private void Count(params (byte[] Shape, ulong Rows)[] shapes)

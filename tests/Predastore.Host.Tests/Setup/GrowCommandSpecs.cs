@@ -74,7 +74,7 @@ public sealed class GrowCommandSpecs : IDisposable
     [InlineData("--host localhost", "its own machine")]
     [InlineData("--disk /d", "--host")]
     [InlineData("--shards 9+9", "add disks")]
-    [InlineData("--as a", "belongs to --server")]
+    [InlineData("--as a", "requires --server")]
     [InlineData("--server /none", "needs --as")]
     [InlineData("--server /none --as a", "has no store")]
     [InlineData("--host d", "newer master key")]

@@ -40,7 +40,7 @@ public sealed class SetupCommandSpecs : IDisposable
         _runner.Out.GetStringBuilder().Clear();
         Assert.Equal(0, await _runner.RunAsync(
             "check", "--config", Path.Combine(host, "cluster.toml"), "--node", "2", "--encryption-key-file", Path.Combine(host, "master.key")));
-        Assert.Contains("3 nodes, 3 metadata replicas, 3 storage ids, RS(2,1)", _runner.Out.ToString());
+        Assert.Contains("3 nodes, 3 metadata replicas, 3 disks, RS(2,1)", _runner.Out.ToString());
         Assert.DoesNotContain("warning", _runner.Out.ToString());
         using X509Certificate2 cert = X509Certificate2.CreateFromPem(File.ReadAllText(Path.Combine(host, "node-2.pem")));
         Assert.All(["s3-b.example.com", "localhost", "s3.example.com", "demo.s3.example.com"], name => Assert.True(cert.MatchesHostname(name), name));

@@ -12,28 +12,28 @@ internal static class AccessCommands
 {
     public static IEnumerable<Command> Create(CommandContext context)
     {
-        yield return new Command("access", "Who may do what, and why.") { Explain().Create(context) };
-        yield return new Command("bucket-policy", "The policy of any bucket, also one that shuts out its owner.")
+        yield return new Command("access", "Explain why a request is allowed or denied.") { Explain().Create(context) };
+        yield return new Command("bucket-policy", "Manage the policy of any bucket, even one that locks out the bucket's owner.")
         {
-            Policy("show", "Show the policy.", needsFile: false, remove: false).Create(context),
-            Policy("set", "Set the policy.", needsFile: true, remove: false).Create(context),
-            Policy("remove", "Remove the policy.", needsFile: false, remove: true).Create(context),
+            Policy("show", "Show the policy of a bucket.", needsFile: false, remove: false).Create(context),
+            Policy("set", "Set the policy of a bucket.", needsFile: true, remove: false).Create(context),
+            Policy("remove", "Remove the policy of a bucket.", needsFile: false, remove: true).Create(context),
         };
         yield return AuditCommand.Create(context);
     }
 
     private static AdminVerb<AccessQuestion, AccessAnswer> Explain()
     {
-        Option<string?> account = IdentityVerb.Account(), user = IdentityVerb.Optional("--user", "The user who asks. Without it, the account itself.");
+        Option<string?> account = IdentityVerb.Account(), user = IdentityVerb.Optional("--user", "The user who sends the request. Default: the account's root.");
         Option<string?> key = IdentityVerb.Optional("--key", "An access key instead of a user.", "ID");
-        Option<string?> token = IdentityVerb.Optional("--session-token", "The token, if the key is that of a session.", "TOKEN");
-        Option<bool> anonymous = new("--anonymous") { Description = "Ask about requests without a signature." };
-        Option<string> action = IdentityVerb.Needed("--action", "What he would do, such as s3:GetObject.", "ACTION");
-        Option<string> resource = IdentityVerb.Needed("--resource", "What he would do it to, such as arn:aws:s3:::BUCKET/KEY.", "ARN");
+        Option<string?> token = IdentityVerb.Optional("--session-token", "The token, if the access key is temporary.", "TOKEN");
+        Option<bool> anonymous = new("--anonymous") { Description = "Evaluate an anonymous (unsigned) request." };
+        Option<string> action = IdentityVerb.Needed("--action", "The action, such as s3:GetObject.", "ACTION");
+        Option<string> resource = IdentityVerb.Needed("--resource", "The resource, such as arn:aws:s3:::BUCKET/KEY.", "ARN");
         Option<string[]> with = IdentityVerb.Several("--with", "A condition key of the request, such as aws:SourceIp=192.0.2.1.", "KEY=VALUE");
         return new(IdentityActions.Explain)
         {
-            Description = $"{IdentityActions.Explain.Description} The exit code is 0 if he may, else 1.",
+            Description = $"{IdentityActions.Explain.Description} The exit code is 0 if the request is allowed, and 1 if it is denied.",
             Options = [account, user, key, token, anonymous, action, resource, with],
             Read = result => new AccessQuestion
             {
@@ -66,7 +66,7 @@ internal static class AccessCommands
             Show = (console, answer) =>
             {
                 // The console would wrap long lines inside the strings of the JSON.
-                console.Profile.Out.Writer.WriteLine(needsFile ? "The policy is in force."
+                console.Profile.Out.Writer.WriteLine(needsFile ? "The policy is set."
                     : remove ? "The policy is removed."
                     : answer.Policy is { Length: > 0 } text ? SafeText.Lines(text) : "The bucket has no policy.");
                 Warn(console, answer.Warnings);

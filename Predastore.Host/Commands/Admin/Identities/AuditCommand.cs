@@ -15,13 +15,13 @@ internal static class AuditCommand
     {
         Option<int> limit = new("--limit")
         {
-            Description = $"How many entries to show. A page has {MetadataQueries.RowsMax} at most.",
+            Description = $"How many entries to show. At most {MetadataQueries.RowsMax} per page.",
             HelpName = "N",
             DefaultValueFactory = _ => 50,
         };
         Option<ulong> before = new("--before")
         {
-            Description = "Show only entries with a lower number: the next page.",
+            Description = "Show only entries with a lower number, to get the next page.",
             HelpName = "NUMBER",
         };
         return new AdminVerb<AuditQuestion, AuditAnswer>(IdentityActions.Audit)
@@ -45,6 +45,6 @@ internal static class AuditCommand
 
         console.Write(table);
         if (answer.Next is { } next)
-            console.WriteLine($"Older entries follow: add --before {next}");
+            console.WriteLine($"To see older entries, add --before {next}");
     }
 }

@@ -7,14 +7,14 @@ namespace Predastore.Host.Commands.Admin.Identities;
 /// <summary><c>s3d admin encryption-key</c>: the keyring for SSE-KMS.</summary>
 internal static class EncryptionKeyCommands
 {
-    public static Command Create(CommandContext context) => new("encryption-key", "The keys that clients can name for SSE-KMS.")
+    public static Command Create(CommandContext context) => new("encryption-key", "Manage the encryption keys for SSE-KMS.")
     {
         Make("list", "List the keys.", "ListEncryptionKeys", [], Table("Keys", ("Key", "KeyName"), ("Status", "Status"), ("Created", "Created"))).Create(context),
-        Make("add", "Add a key. It cannot be removed, because nobody could read its objects any more.", "CreateEncryptionKey",
-            [(Needed("--name", "The key."), "KeyName")], Done("The key is there.")).Create(context),
-        Make("disable", "Refuse new objects under a key. Existing ones can still be read.", "SetEncryptionKeyStatus",
-            [(Needed("--name", "The key."), "KeyName")], Done("The key is disabled."), ("Status", "Disabled")).Create(context),
-        Make("enable", "Let a disabled key seal new objects again.", "SetEncryptionKeyStatus",
-            [(Needed("--name", "The key."), "KeyName")], Done("The key is enabled."), ("Status", "Enabled")).Create(context),
+        Make("add", "Add a key. Keys cannot be removed, because their objects would become unreadable.", "CreateEncryptionKey",
+            [(Needed("--name", "The name of the key."), "KeyName")], Done("The key is created.")).Create(context),
+        Make("disable", "Disable a key for new objects. Existing objects stay readable.", "SetEncryptionKeyStatus",
+            [(Needed("--name", "The name of the key."), "KeyName")], Done("The key is disabled."), ("Status", "Disabled")).Create(context),
+        Make("enable", "Enable a disabled key for new objects.", "SetEncryptionKeyStatus",
+            [(Needed("--name", "The name of the key."), "KeyName")], Done("The key is enabled."), ("Status", "Enabled")).Create(context),
     };
 }

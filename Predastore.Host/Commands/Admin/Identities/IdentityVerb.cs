@@ -14,7 +14,7 @@ internal static class IdentityVerb
     /// <summary>The account that a verb is about.</summary>
     public static Option<string?> Account() => new("--account")
     {
-        Description = "The account. Without it, the first one of the cluster file.", HelpName = "ID",
+        Description = "The account. Default: the first account of the cluster file.", HelpName = "ID",
     };
 
     /// <param name="verb">Name on the command line.</param>
@@ -65,14 +65,14 @@ internal static class IdentityVerb
     public static Option<string[]> Several(string name, string description, string help = "NAME")
         => NotEmpty(new Option<string[]>(name)
         {
-            Description = description + " Repeat the flag for more.", HelpName = help, AllowMultipleArgumentsPerToken = true,
+            Description = description + " Can be repeated.", HelpName = help, AllowMultipleArgumentsPerToken = true,
         });
 
     /// <summary>The flags that give rights, for users, groups and keys.</summary>
     public static (Option Flag, string Parameter)[] Rights() =>
     [
-        (Several("--may-read", "A bucket that may be listed and read, or only the keys in it that begin with PREFIX.", "BUCKET[/PREFIX]"), "MayRead"),
-        (Several("--may-write", "A bucket that may be listed, read, written and emptied, or only the keys that begin with PREFIX.", "BUCKET[/PREFIX]"), "MayWrite"),
+        (Several("--may-read", "Allow listing and reading this bucket, or only its keys that start with PREFIX.", "BUCKET[/PREFIX]"), "MayRead"),
+        (Several("--may-write", "Allow listing, reading, writing and deleting objects in this bucket, or only keys that start with PREFIX.", "BUCKET[/PREFIX]"), "MayWrite"),
     ];
 
     /// <summary>A table of a list in an answer.</summary>
@@ -92,7 +92,7 @@ internal static class IdentityVerb
     {
         console.WriteLine($"Access key   {result["AccessKeyId"]}");
         console.WriteLine($"Secret key   {result["SecretAccessKey"]}");
-        console.WriteLine("Keep the secret key now: nobody can show it again.");
+        console.WriteLine("Save the secret key now: it cannot be shown again.");
     }
 
     /// <summary>The text of a file that a flag names.</summary>
@@ -123,7 +123,7 @@ internal static class IdentityVerb
         flag.Validators.Add(result =>
         {
             if (result.Tokens.Any(token => token.Value.Length == 0))
-                result.AddError($"{flag.Name} is empty. Give it a value, or leave the flag out.");
+                result.AddError($"{flag.Name} is empty. Give it a value, or omit the option.");
         });
         return flag;
     }

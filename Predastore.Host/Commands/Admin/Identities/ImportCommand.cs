@@ -15,21 +15,21 @@ internal static class ImportCommand
     private const int BatchBytesMax = 96 << 10;
     private const int BatchItemsMax = 100;
 
-    public static Command Create(CommandContext context) => new("import", "Take over users, policies and buckets of another store.") { Minio(context) };
+    public static Command Create(CommandContext context) => new("import", "Import users, policies and bucket settings from another store.") { Minio(context) };
 
     private static Command Minio(CommandContext context)
     {
-        Option<string?> iam = IdentityVerb.Optional("--iam", "What 'mc admin cluster iam export ALIAS' wrote.", "FILE.zip");
-        Option<string?> buckets = IdentityVerb.Optional("--buckets", "What 'mc admin cluster bucket export ALIAS' wrote.", "FILE.zip");
-        Option<bool> dryRun = new("--dry-run") { Description = "Change nothing, and say what would be made and what does not carry over." };
-        Option<bool> replace = new("--replace") { Description = "Change what is there already and differs from MinIO. Without the flag it stays as it is." };
+        Option<string?> iam = IdentityVerb.Optional("--iam", "The archive from 'mc admin cluster iam export ALIAS'.", "FILE.zip");
+        Option<string?> buckets = IdentityVerb.Optional("--buckets", "The archive from 'mc admin cluster bucket export ALIAS'.", "FILE.zip");
+        Option<bool> dryRun = new("--dry-run") { Description = "Change nothing. Show what would be created and what cannot be imported." };
+        Option<bool> replace = new("--replace") { Description = "Overwrite existing entries that differ from MinIO's. By default they are kept." };
         Option<bool> noQuotas =
-            new("--no-quotas") { Description = "Leave the quotas out, so that buckets above their quota can be copied." };
-        Option<string?> root = IdentityVerb.Optional("--root-user", "The root user of MinIO. His service accounts become keys that may do everything in the account.");
+            new("--no-quotas") { Description = "Do not import quotas, so that buckets above their quota can be copied." };
+        Option<string?> root = IdentityVerb.Optional("--root-user", "MinIO's root user. Its service accounts become keys with full access to the account.");
         Option<string?> account = IdentityVerb.Account();
-        Option<bool> json = new("--json") { Description = "Print the answer as JSON." };
+        Option<bool> json = CommonOptions.Json();
         var command = new Command(
-            "minio", "Take over users, access keys, groups, policies and buckets of MinIO. It can be repeated.")
+            "minio", "Import users, access keys, groups, policies and buckets from MinIO. Safe to repeat.")
         {
             iam, buckets, dryRun, replace, noQuotas, root, account, json,
         };
@@ -56,7 +56,7 @@ internal static class ImportCommand
     private static MinioImport Read(string? iam, string? buckets, string? root, DateTimeOffset now)
     {
         if (iam is null && buckets is null)
-            throw new StartupException("there is nothing to import; name the archive of 'mc admin cluster iam export' with --iam, that of 'mc admin cluster bucket export' with --buckets, or both", ExitCode.Usage);
+            throw new StartupException("there is nothing to import; give the archive of 'mc admin cluster iam export' with --iam, the archive of 'mc admin cluster bucket export' with --buckets, or both", ExitCode.Usage);
         try
         {
             return MinioImport.Read(iam, buckets, root, now);
@@ -88,7 +88,7 @@ internal static class ImportCommand
         catch (StartupException error) when (done > 0)
         {
             return (results, new StartupException(
-                $"the import stopped after {done} of {items.Count} entries: {error.Message}. Run the same command again: it goes on with the rest", error.ExitCode));
+                $"the import stopped after {done} of {items.Count} entries: {error.Message}. Run the same command again to import the rest", error.ExitCode));
         }
     }
 

@@ -11,11 +11,11 @@ internal static class ImportReport
     {
         if (dryRun)
             to.WriteLine("This is a dry run: nothing has changed.");
-        Names(dryRun ? "Would be made" : "Made", ImportOutcome.Made);
+        Names(dryRun ? "Would be created" : "Created", ImportOutcome.Made);
         Reasons(dryRun ? "Would be replaced" : "Replaced", ImportOutcome.Replaced);
-        Names("Already there", ImportOutcome.Same);
-        Reasons("Already there and different. It stays as it is, also for users who come over. With --replace it becomes what MinIO has", ImportOutcome.Differs);
-        Reasons("Does not carry over", ImportOutcome.Lost);
+        Names("Already present", ImportOutcome.Same);
+        Reasons("Already present but different. These are kept, and also apply to imported users. --replace overwrites them with MinIO's", ImportOutcome.Differs);
+        Reasons("Not imported", ImportOutcome.Lost);
         if (results.Where(result => result.IgnoresPublicAcls).Select(result => Clean(result.Name)).ToArray() is [_, ..] ignoring)
         {
             to.WriteLine($"These buckets {(dryRun ? "would " : "")}ignore public ACLs, as in MinIO (IgnorePublicAcls): "
@@ -28,7 +28,7 @@ internal static class ImportReport
             .Select(result => result.Name)];
         if (buckets.Where(bucket => bucket.QuotaBytes > 0 && changed.Contains(bucket.Name)).ToArray() is { Length: > 0 } limited)
         {
-            to.WriteLine("A quota stops the copy of a bucket that is above it in MinIO. "
+            to.WriteLine("A bucket that exceeds its quota in MinIO cannot be copied completely. "
                 + "Import with --no-quotas, or use 's3d admin quota remove':");
             foreach (ImportedBucket bucket in limited)
                 to.WriteLine($"  bucket {Clean(bucket.Name)}: {bucket.QuotaBytes:N0} bytes");

@@ -12,7 +12,7 @@ internal static class ProviderCommands
     private static readonly (string Title, string List)[] Lists =
         [("Client id", "ClientIDList"), ("Thumbprint", "ThumbprintList"), ("CA", "CaList")];
 
-    public static Command Create(CommandContext context) => new("provider", "The OpenID Connect providers of an account.")
+    public static Command Create(CommandContext context) => new("provider", "Manage OpenID Connect identity providers.")
     {
         Make("list", "List providers.", "ListOpenIDConnectProviders", [],
             Table("OpenIDConnectProviderList", ("ARN", "Arn"))).Create(context),
@@ -20,34 +20,34 @@ internal static class ProviderCommands
             .Create(context),
         Make("add", "Add a provider.", "CreateOpenIDConnectProvider",
             [
-                (Needed("--url", "The issuer, as its tokens name it.", "URL"), "Url"),
-                (Several("--client-id", "A client whose tokens count.", "ID"), "ClientIDList"),
-                Ca("The CA of its certificate. Without it, the authorities of the system count."),
-                (new Option<bool>("--console") { Description = "Let people sign in to the console, with the first client id." }, "Console"),
+                (Needed("--url", "The issuer URL, as it appears in tokens.", "URL"), "Url"),
+                (Several("--client-id", "A client whose tokens are accepted.", "ID"), "ClientIDList"),
+                Ca("The CA of the provider's certificate (PEM). Default: the system trust store."),
+                (new Option<bool>("--console") { Description = "Enable console sign-in, using the first client ID." }, "Console"),
             ],
             (console, result) => console.MarkupLineInterpolated($"{result["OpenIDConnectProviderArn"]?.ToString()}"))
             .Create(context),
-        Make("set-ca", "Name the CA of a provider's certificate.", "UpdateOpenIDConnectProviderCa",
-            [Arn(), Ca("The CA. Without it, the provider has none, and the authorities of the system count again.")],
-            Done("It applies from the next token on.")).Create(context),
-        Make("allow", "Give the members of a group of a provider these rights, in place of those that it had.", "AllowGroup",
+        Make("set-ca", "Set or remove the CA of a provider's certificate.", "UpdateOpenIDConnectProviderCa",
+            [Arn(), Ca("The CA (PEM). Without it, the provider's CA is removed and the system trust store is used.")],
+            Done("The change applies to the next token.")).Create(context),
+        Make("allow", "Set the permissions of a provider's group, replacing its previous ones.", "AllowGroup",
             [.. Group(), .. Rights(), (Several("--policy", "A policy by name, such as AmazonS3ReadOnlyAccess."), "Policies")],
-            (console, result) => console.MarkupLineInterpolated($"They get sessions of {result["Arn"]?.ToString()}")).Create(context),
-        Make("disallow", "Take the rights of such a group away. Its sessions end at once.", "DisallowGroup", Group(),
+            (console, result) => console.MarkupLineInterpolated($"Members can assume {result["Arn"]?.ToString()}")).Create(context),
+        Make("disallow", "Remove the permissions of a provider's group, and revoke its sessions.", "DisallowGroup", Group(),
             Done("The role of the group is removed.")).Create(context),
-        Make("remove", "Remove a provider. Its tokens get no more sessions.", "DeleteOpenIDConnectProvider", [Arn()],
+        Make("remove", "Remove a provider. Its tokens can no longer create sessions.", "DeleteOpenIDConnectProvider", [Arn()],
             Done("The provider is removed.")).Create(context),
     };
 
     private static (Option, string) Arn()
-        => (Needed("--arn", "The provider, as 'provider list' shows it.", "ARN"), "OpenIDConnectProviderArn");
+        => (Needed("--arn", "The provider, as shown by 'provider list'.", "ARN"), "OpenIDConnectProviderArn");
 
     private static (Option Flag, string Parameter)[] Group() =>
     [
-        (Needed("--url", "The provider, as it was added.", "URL"), "Url"),
-        (Needed("--group", "The group, as tokens name it."), "Group"),
-        (Optional("--claim", "The claim that lists the groups. The default is groups."), "Claim"),
-        (Optional("--role", "The role for them. The default is the name of the group."), "RoleName"),
+        (Needed("--url", "The issuer URL of the provider.", "URL"), "Url"),
+        (Needed("--group", "The group name, as it appears in tokens."), "Group"),
+        (Optional("--claim", "The claim that lists the groups. Default: groups."), "Claim"),
+        (Optional("--role", "The role that members assume. Default: the name of the group."), "RoleName"),
     ];
 
     private static (Option, string) Ca(string description)

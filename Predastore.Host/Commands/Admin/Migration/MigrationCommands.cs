@@ -10,22 +10,24 @@ using static Predastore.Host.Commands.Admin.EventTargetCommand;
 
 namespace Predastore.Host.Commands.Admin.Migration;
 
-/// <summary><c>s3d admin move</c>: moves buckets in from another store.</summary>
+/// <summary><c>s3d admin migrate</c>: migrates buckets from another S3 store.</summary>
 internal static class MigrationCommands
 {
-    /// <summary>For a change. A node makes it bucket by bucket, and there may be thousands.</summary>
+    /// <summary>A node applies a change bucket by bucket, and there may be thousands.</summary>
     public static readonly TimeSpan ChangeTimeout = TimeSpan.FromMinutes(30);
 
-    // JSON may take six bytes for each of a key, and a request has at most 256 KiB.
-    private const int KeysAtOnce = 40;
+    // JSON may take six bytes for each byte of a key, and a request has at most 256 KiB.
+    private const int KeysPerRequest = 40;
 
     public static Command Create(CommandContext context)
     {
-        MigrationFlags status = new(needsRemote: false), limit = new(), cut = new(), cancel = new(), report = new(needsRemote: false);
+        MigrationFlags status = new(needsRemote: false), report = new(needsRemote: false);
+        MigrationFlags limit = new(), cut = new(), cancel = new();
         Option<long?> bytes = MigrationFlags.Limit(required: true);
-        Option<bool> forceCut = MigrationFlags.Switch("--force", "Cut without checking the listing and the settings of the source.");
-        Option<bool> forceCancel = MigrationFlags.Switch("--force", "Cancel after the cut too. Clients lose what has not come yet.");
-        return new Command("move", "Move buckets in from another S3 store, with all versions, while clients work.")
+        Option<bool> forceCut = CommonOptions.Switch("--force", "Cut over without checking the source's listing and settings.");
+        Option<bool> forceCancel = CommonOptions.Switch(
+            "--force", "Cancel even after the cutover. Clients lose the versions that have not been copied yet.");
+        return new Command("migrate", "Migrate buckets with all versions from MinIO or another S3 store, while clients keep working.")
         {
             Start(context),
             Verb(context, MigrationActions.Status, [status.Remote, status.Buckets],
@@ -34,7 +36,8 @@ internal static class MigrationCommands
                 flags => new(flags.GetValue(limit.Remote), flags.GetValue(bytes))),
             Keys(context),
             Verb(context, MigrationActions.Cut, [cut.Remote, cut.Buckets, forceCut],
-                flags => new(flags.GetValue(cut.Remote), flags.GetValue(cut.Buckets), flags.GetValue(forceCut))),
+                flags => new(flags.GetValue(cut.Remote), flags.GetValue(cut.Buckets), flags.GetValue(forceCut)),
+                name: "cutover").WithAlias("cut"),
             MigrationFinishCommand.Create(context),
             Verb(context, MigrationActions.Cancel, [cancel.Remote, cancel.Buckets, forceCancel],
                 flags => new(flags.GetValue(cancel.Remote), flags.GetValue(cancel.Buckets), flags.GetValue(forceCancel))),
@@ -59,9 +62,11 @@ internal static class MigrationCommands
     }
 
     private static Command Verb<T>(
-        CommandContext context, AdminContract<T, MigrationStatus> action, Option[] options, Func<ParseResult, T> read)
+        CommandContext context, AdminContract<T, MigrationStatus> action, Option[] options, Func<ParseResult, T> read,
+        string? name = null)
         => new AdminVerb<T, MigrationStatus>(action)
         {
+            Verb = name ?? action.Name.Split('/')[^1],
             Options = options,
             Read = read,
             Timeout = action.Changes ? ChangeTimeout : Client.AdminClient.ActionTimeout,
@@ -73,16 +78,16 @@ internal static class MigrationCommands
         var which = new MigrationFlags();
         Option<string?> account = IdentityVerb.Account();
         Option<long?> bytes = MigrationFlags.Limit(required: false);
-        Option<bool> noUsers = MigrationFlags.Switch("--no-users", "Leave the users, keys, groups and policies of a MinIO behind.");
+        Option<bool> noUsers = CommonOptions.Switch("--no-users", "Do not import MinIO's users, keys, groups and policies.");
         Option<string> root = Flag(
             "--root-user", "NAME",
-            "The root user of a MinIO. His service accounts become keys that may do everything in the account.");
-        Option<bool> replace = MigrationFlags.Switch("--replace", "Change the users and settings that are here already and differ.");
-        Option<bool> currentOnly = MigrationFlags.Switch(
+            "MinIO's root user. Its service accounts become keys with full access to the account.");
+        Option<bool> replace = CommonOptions.Switch("--replace", "Overwrite existing users and settings that differ.");
+        Option<bool> currentOnly = CommonOptions.Switch(
             "--current-only", "Migrate only the current objects, without older versions, delete markers and version ids.");
         return new AdminVerb<MigrationStart, MigrationStarted>(MigrationActions.Start)
         {
-            Description = $"{MigrationActions.Start.Description} The exit code is 6 if a bucket cannot move.",
+            Description = $"{MigrationActions.Start.Description} The exit code is 6 if a bucket cannot be migrated.",
             Options = [which.Remote, which.Buckets, account, bytes, noUsers, root, replace, currentOnly],
             Read = flags => new MigrationStart(flags.GetValue(which.Remote), flags.GetValue(which.Buckets))
             {
@@ -101,23 +106,23 @@ internal static class MigrationCommands
 
     private static Command Keys(CommandContext context)
     {
-        Option<string> bucket = Flag("--bucket", "NAME", "A bucket that is being moved in.", required: true);
-        Option<string> file = Flag("--file", "FILE", "Holds one key in each line.", required: true);
+        Option<string> bucket = Flag("--bucket", "NAME", "A bucket that is being migrated.", required: true);
+        Option<string> file = Flag("--file", "FILE", "A file with one object key per line.", required: true);
         return new AdminVerb<MigrationKeys, KeysFound>(MigrationActions.Keys)
         {
-            Description = $"{MigrationActions.Keys.Description} The exit code is 1 if one is missing.",
+            Description = $"{MigrationActions.Keys.Description} The exit code is 1 if a key is missing.",
             Options = [bucket, file],
             Read = flags => new MigrationKeys(flags.GetValue(bucket), KeysOf(Content(flags, file)!, flags.GetValue(file)!)),
             InSteps = async (ask, all, _) =>
             {
                 List<string> missing = [];
-                foreach (string[] keys in all.Keys!.Chunk(KeysAtOnce))
+                foreach (string[] keys in all.Keys!.Chunk(KeysPerRequest))
                     missing.AddRange((await ask(all with { Keys = keys })).Missing);
                 return new KeysFound(all.Keys!.Count - missing.Count, missing);
             },
             Show = (_, keys) =>
             {
-                context.Out.WriteLine($"Keys that are here: {keys.Found:N0}. Keys that are missing: {keys.Missing.Count:N0}.");
+                context.Out.WriteLine($"Keys found: {keys.Found:N0}. Keys missing: {keys.Missing.Count:N0}.");
                 foreach (string key in keys.Missing)
                     context.Out.WriteLine($"  {SafeText.Line(key)}");
             },
@@ -128,7 +133,7 @@ internal static class MigrationCommands
     private static Command Slashes(CommandContext context)
     {
         Option<string> bucket = Flag("--bucket", "NAME", "The bucket.", required: true);
-        Option<string> leading = Flag("--leading", "drop|keep", "What to do with leading slashes. Without it, nothing changes.");
+        Option<string> leading = Flag("--leading", "drop|keep", "What to do with leading slashes. Default: only show the setting.");
         leading.AcceptOnlyFromAmong("drop", "keep");
         return new AdminVerb<SlashChange, SlashSetting>(MigrationActions.Slashes)
         {
@@ -146,6 +151,6 @@ internal static class MigrationCommands
         int bad = Array.FindIndex(lines, key => key.Contains('\0') || Encoding.UTF8.GetByteCount(key) > ResourceName.KeyBytesMax);
         return bad < 0
             ? [.. lines.Where(key => key.Length > 0).Distinct()]
-            : throw new StartupException($"{file}, line {bad + 1}: a key has at most 1,024 bytes, and no NUL", ExitCode.Usage);
+            : throw new StartupException($"{file}, line {bad + 1}: a key must be at most 1,024 bytes, without NUL", ExitCode.Usage);
     }
 }

@@ -8,20 +8,21 @@ using Predastore.Http.Admin.Migration;
 
 namespace Predastore.Host.Commands.Admin.Migration;
 
-/// <summary><c>s3d admin move finish</c>. The cluster ends the move also if nobody waits for it.</summary>
+/// <summary><c>s3d admin migrate finish</c>. The cluster finishes the migration even if nobody waits for it.</summary>
 internal static class MigrationFinishCommand
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500), Telling = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan PatienceWithStore = TimeSpan.FromMinutes(1), PatienceWithCluster = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500), ProgressInterval = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan SourceOutageMax = TimeSpan.FromMinutes(1), ClusterOutageMax = TimeSpan.FromMinutes(10);
 
     public static Command Create(CommandContext context)
     {
         var which = new MigrationFlags();
-        Option<bool> wait = MigrationFlags.Switch("--wait", "Wait for the end, and print the report. Fail if the move cannot end.");
-        Option<bool> drop = new("--drop-unreadable") { Description = "Give up the versions that the old store does not send." };
-        Option<bool> accept = MigrationFlags.Switch("--accept-mismatches", "End although the verification reports mismatches.");
+        Option<bool> wait = CommonOptions.Switch(
+            "--wait", "Wait until the migration has finished, and print the report. The exit code is 6 if it cannot finish.");
+        Option<bool> drop = CommonOptions.Switch("--drop-unreadable", "Skip the versions that cannot be read from the source.");
+        Option<bool> accept = CommonOptions.Switch("--accept-mismatches", "Finish even if the verification reports mismatches.");
         Option<uint?> timeout = new("--timeout") { Description = "With --wait: fail after this time.", HelpName = "SECONDS" };
-        Option<bool> json = new("--json") { Description = "Print the answer as JSON." };
+        Option<bool> json = CommonOptions.Json();
         var command = new Command("finish", MigrationActions.Finish.Description)
         {
             which.Remote, which.Buckets, wait, drop, accept, timeout, json,
@@ -31,7 +32,7 @@ internal static class MigrationFinishCommand
         command.SetAction((flags, cancel) => CommandLine.GuardAsync(context, async () =>
         {
             if (flags.GetValue(timeout) is not null && !flags.GetValue(wait))
-                throw new StartupException("--timeout is for --wait; add that, or leave it out", ExitCode.Usage);
+                throw new StartupException("--timeout requires --wait", ExitCode.Usage);
             StatusTarget whom = target.Read(flags, context);
             var client = new AdminClient(context.Time);
             var choice = new MigrationChoice(flags.GetValue(which.Remote), flags.GetValue(which.Buckets));
@@ -39,7 +40,8 @@ internal static class MigrationFinishCommand
             {
                 AcceptMismatches = flags.GetValue(accept),
             };
-            MigrationStatus status = await client.RunAsync(whom, MigrationActions.Finish, finish, MigrationCommands.ChangeTimeout, cancel);
+            MigrationStatus status = await client.RunAsync(
+                whom, MigrationActions.Finish, finish, MigrationCommands.ChangeTimeout, cancel);
             if (!flags.GetValue(wait))
                 return Print(MigrationActions.Finish, status, MigrationLines.Status);
             string? failure = await WaitAsync(
@@ -66,14 +68,14 @@ internal static class MigrationFinishCommand
         return command;
     }
 
-    /// <returns>Null if all moves that ran at first are done, else why they are not.</returns>
+    /// <returns>Null once all migrations that were running at the start are done, else the reason why not.</returns>
     internal static async Task<string?> WaitAsync(
         Func<Task<MigrationStatus>> ask, MigrationStatus status, uint? seconds, CommandContext context, CancellationToken cancel)
     {
         TimeProvider time = context.Time;
         HashSet<string> ours = [.. status.Buckets.Where(bucket => bucket.Phase != "cancelled").Select(bucket => bucket.Bucket)];
         if (ours.Count == 0)
-            return "the move was cancelled, so it cannot finish; 's3d admin move start' begins another";
+            return "the migration was cancelled, so it cannot finish; start a new one with 's3d admin migrate start'";
         long began = time.GetTimestamp(), answered = began, usable = began, told = began;
         while (true)
         {
@@ -81,32 +83,36 @@ internal static class MigrationFinishCommand
             if (open.Length == 0)
                 return null;
             if (open.FirstOrDefault(bucket => bucket.Phase == "cancelled") is { } cancelled)
-                return $"somebody has cancelled the move of {cancelled.Bucket}";
+                return $"the migration of {cancelled.Bucket} was cancelled";
             if (open.All(bucket => bucket.Stuck))
                 return WhyStuck(open);
             string? error = open.All(bucket => bucket.Stuck || bucket.Error is not null)
                 ? open.Max(bucket => bucket.Error)
                 : null;
             usable = error is null ? answered : usable;
-            if (time.GetElapsedTime(usable, answered) >= PatienceWithStore)
-                return $"the move cannot end now. {error} The move goes on by itself when the old store is back";
+            if (time.GetElapsedTime(usable, answered) >= SourceOutageMax)
+                return $"the migration cannot finish now. {error} It resumes automatically when the source is back";
             if (time.GetElapsedTime(began).TotalSeconds >= seconds)
-                return $"the move has not ended within {seconds} s, and goes on. {MigrationLines.Progress(status)} {error}".TrimEnd();
-            if (time.GetElapsedTime(told) >= Telling)
+            {
+                return $"the migration did not finish within {seconds} s, and continues. "
+                    + $"{MigrationLines.Progress(status)} {error}".TrimEnd();
+            }
+
+            if (time.GetElapsedTime(told) >= ProgressInterval)
             {
                 context.Error.WriteLine($"{MigrationLines.Progress(status)} {error}".TrimEnd());
                 told = time.GetTimestamp();
             }
 
-            await Task.Delay(Pause, time, cancel);
+            await Task.Delay(PollInterval, time, cancel);
             try
             {
                 (status, answered) = (await ask(), time.GetTimestamp());
             }
-            catch (StartupException away)
-                when (away.ExitCode == ExitCode.Unreachable && time.GetElapsedTime(answered) < PatienceWithCluster)
+            catch (StartupException outage)
+                when (outage.ExitCode == ExitCode.Unreachable && time.GetElapsedTime(answered) < ClusterOutageMax)
             {
-                // The move survives a restart of the nodes, so the wait does too.
+                // The migration survives a restart of the nodes, so the wait does too.
             }
         }
     }
@@ -114,11 +120,15 @@ internal static class MigrationFinishCommand
     private static string WhyStuck(MigratedBucket[] open)
     {
         long failing = open.Sum(bucket => bucket.Failing), mismatches = open.Sum(bucket => bucket.Verified?.Mismatches ?? 0);
-        string unreadable = $"the old store does not send {failing:N0} of the versions. The report says why. "
-            + "Mend that, or give them up with --drop-unreadable";
-        string different = $"the verification has found mismatches ({mismatches:N0}). The report names them. "
+        string unreadable = $"{failing:N0} of the versions cannot be read from the source. The report says why. "
+            + "Fix the source, or skip them with --drop-unreadable";
+        string different = $"the verification found mismatches ({mismatches:N0}). The report lists them. "
             + "Repair them and run this command again, or add --accept-mismatches";
-        return "the move cannot end, because "
-            + (mismatches == 0 ? unreadable : failing == 0 ? different : $"{unreadable}. Also, {different}");
+        return "the migration cannot finish, because " + (failing, mismatches) switch
+        {
+            (_, 0) => unreadable,
+            (0, _) => different,
+            _ => $"{unreadable}. Also, {different}",
+        };
     }
 }

@@ -7,37 +7,37 @@ using Spectre.Console;
 
 namespace Predastore.Host.Commands.Admin.Migration;
 
-/// <summary>Moves and their reports, for people.</summary>
+/// <summary>Formats the status and the report of migrations.</summary>
 internal static class MigrationLines
 {
-    private const string None = "There is no move. 's3d admin move start' begins one.";
+    private const string None = "There are no migrations. Start one with 's3d admin migrate start'.";
 
     private static readonly Dictionary<string, string> Headings = new()
     {
-        ["unreadable"] = "The old store does not send these versions. The move tries again",
-        ["mismatch"] = "The verification has found these differences from the source",
-        ["dropped"] = "These versions were given up",
-        ["late write lost"] = "These versions were written to the old store after the cut, and did not move",
-        ["late write"] = "These versions were written to the old store after the cut, and have moved",
-        ["changed"] = "These versions have moved, but something of them differs",
-        ["setting"] = "These users and settings did not carry over as they were",
+        ["unreadable"] = "These versions cannot be read from the source. The migration retries them",
+        ["mismatch"] = "The verification found these differences from the source",
+        ["dropped"] = "These versions were skipped",
+        ["late write lost"] = "These versions were written to the source after the cutover, and were not migrated",
+        ["late write"] = "These versions were written to the source after the cutover, and were migrated",
+        ["changed"] = "These versions were migrated, but some of their attributes differ",
+        ["setting"] = "These users and settings were not migrated unchanged",
     };
 
     public static void Start(TextWriter to, MigrationStarted start)
     {
         ImportReport.Write(to, start.Imported, [], dryRun: false);
         if (start.Started.Count > 0)
-            to.WriteLine($"The move has begun ({start.Started.Count}): {string.Join(", ", start.Started)}");
+            to.WriteLine($"Migration started ({start.Started.Count}): {string.Join(", ", start.Started)}");
         if (start.Known.Count > 0)
-            to.WriteLine($"The move had begun before ({start.Known.Count}): {string.Join(", ", start.Known)}");
+            to.WriteLine($"Migration already started ({start.Known.Count}): {string.Join(", ", start.Known)}");
         foreach (RefusedBucket refused in start.Refused)
-            to.WriteLine(SafeText.Line($"The bucket {refused.Bucket} cannot move. {refused.Reason}"));
+            to.WriteLine(SafeText.Line($"The bucket {refused.Bucket} cannot be migrated. {refused.Reason}"));
         if (start.Started.Count > 0)
-            to.WriteLine("These buckets take no writes here until the cut. 's3d admin move status' shows the progress.");
+            to.WriteLine("These buckets are read-only until the cutover. 's3d admin migrate status' shows the progress.");
         foreach (string warning in start.Warnings)
             to.WriteLine($"! {warning}");
         if (start is { Started: [], Known: [], Refused: [] })
-            to.WriteLine("The remote has no bucket that its key can see.");
+            to.WriteLine("The remote's access key cannot list any bucket.");
     }
 
     public static void Status(CommandContext context, MigrationStatus status)
@@ -49,7 +49,7 @@ internal static class MigrationLines
         }
 
         Table table = Tables.New(
-            "Bucket", "Remote", "Phase", "Versions here", "Bytes here", "Delete markers", "Failing", "Notes");
+            "Bucket", "Remote", "Phase", "Versions copied", "Bytes copied", "Delete markers", "Failing", "Notes");
         foreach (MigratedBucket one in status.Buckets)
         {
             string more = one is { Listed: false, Ended: null } ? "+" : "";
@@ -64,7 +64,7 @@ internal static class MigrationLines
         foreach (string line in status.Buckets.Select(one => one.Error).OfType<string>().Distinct().Concat(status.Warnings))
             context.Out.WriteLine($"! {SafeText.Line(line)}");
         if (status.Buckets.Any(one => one.Failing > 0))
-            context.Out.WriteLine("! Some versions fail. 's3d admin move report' says why.");
+            context.Out.WriteLine("! Some versions cannot be copied. 's3d admin migrate report' says why.");
     }
 
     /// <summary>What is left, and what comes next.</summary>
@@ -72,24 +72,21 @@ internal static class MigrationLines
     {
         MigratedBucket[] open = [.. status.Buckets.Where(one => one.Ended is null)];
         if (open.Length == 0)
-            return "The move has ended. 's3d admin move report' shows what did not carry over.";
+            return "The migration has ended. 's3d admin migrate report' shows what was not migrated.";
         long versions = open.Sum(one => one.VersionsLeft), limit = open.Max(one => one.Limit);
         long again = open.Where(one => one.Cut is not null).Sum(one => one.Unchecked);
         long speed = open.Sum(one => one.BytesPerSecond);
         string?[] sentences =
         [
-            open.Any(one => !one.Listed) ? "The old store is still being listed." : null,
-            open.Any(one => one is { Listed: true, Verifying: true }) ? "A second listing is still to be compared." : null,
+            open.Any(one => !one.Listed) ? "The source is still being listed." : null,
+            open.Any(one => one is { Listed: true, Verifying: true }) ? "Verification against a second listing is pending." : null,
             versions == 0 ? null
-                : $"Still to come: {Count(versions, "version")} with {StatusTable.Bytes(open.Sum(one => one.BytesLeft))}.",
-            versions == 0 || speed == 0 ? null : $"The speed is {StatusTable.Bytes(speed)}/s.",
-            again == 0 ? null : $"Tags and locks are read again for {Count(again, "version")}.",
+                : $"Remaining: {Count(versions, "version")} with {StatusTable.Bytes(open.Sum(one => one.BytesLeft))}.",
+            versions == 0 || speed == 0 ? null : $"Speed: {StatusTable.Bytes(speed)}/s.",
+            again == 0 ? null : $"Tags and locks remain to be rechecked for {Count(again, "version")}.",
             status.SecondsLeft is > 0 and long seconds ? $"About {TimeOf(seconds)} left." : null,
-            limit == 0 ? null : $"The limit is {StatusTable.Bytes(limit)}/s.",
-            open.Any(one => one.Phase == "copying") ? "Next: stop the writes to the old store, and run 's3d admin move cut'."
-                : open.Any(one => one.Phase == "cut") ? "Clients can write here. Next: 's3d admin move finish --wait'."
-                : open.All(one => one.Phase is "ending" or "cancelled") ? "The move is about to end."
-                : "Keep the old store running until the move has ended.",
+            limit == 0 ? null : $"Bandwidth limit: {StatusTable.Bytes(limit)}/s.",
+            NextStep(open),
         ];
         return string.Join(' ', sentences.OfType<string>());
     }
@@ -100,9 +97,9 @@ internal static class MigrationLines
         foreach (MigratedBucket one in report.Buckets)
         {
             to.WriteLine($"{one.Bucket} from {one.Remote}: {one.Phase}. "
-                + $"Here: {Count(one.Versions - one.VersionsLeft, "version")} "
+                + $"Copied: {Count(one.Versions - one.VersionsLeft, "version")} "
                 + $"with {StatusTable.Bytes(one.Bytes - one.BytesLeft)}, and {Count(one.DeleteMarkers, "delete marker")}."
-                + (one.VersionsLeft > 0 ? $" Still to come: {Count(one.VersionsLeft, "version")}." : "")
+                + (one.VersionsLeft > 0 ? $" Remaining: {Count(one.VersionsLeft, "version")}." : "")
                 + (one.SizeOnly > 0 ? $" Compared by size only: {Count(one.SizeOnly, "version")}." : ""));
             if (one.Verified is { } verified)
                 to.WriteLine($"  {Verification(verified)}");
@@ -122,17 +119,28 @@ internal static class MigrationLines
         }
 
         if (report.Buckets.Sum(one => one.Notes) - report.Lines.Count is > 0 and long unnamed)
-            to.WriteLine($"The cluster has counted {Count(unnamed, "further note")}, which were too many to keep.");
+            to.WriteLine($"Counted but not listed, because the report is full: {Count(unnamed, "further note")}.");
         if (report.Buckets.Count == 0)
             to.WriteLine(None);
         else if (report.Lines.Count == 0 && report.Buckets.All(one => one.Phase == "done"))
-            to.WriteLine("Everything has carried over.");
+            to.WriteLine("Everything was migrated.");
+    }
+
+    private static string NextStep(MigratedBucket[] open)
+    {
+        if (open.Any(one => one.Phase == "copying"))
+            return "Next: stop all writes to the source, and run 's3d admin migrate cutover'.";
+        if (open.Any(one => one.Phase == "cut"))
+            return "Clients can write to this cluster. Next: 's3d admin migrate finish --wait'.";
+        return open.All(one => one.Phase is "ending" or "cancelled")
+            ? "The migration is about to end."
+            : "Keep the source running until the migration has ended.";
     }
 
     private static string Verification(VerifiedCounts counts)
         => $"Verified: the source lists {Count(counts.Objects, "current object")} with {Count(counts.Bytes, "byte")}. "
-            + $"The same here: {counts.Same:N0} with {Count(counts.SameBytes, "byte")}."
-            + (counts.Superseded > 0 ? $" Replaced or deleted here since the cutover: {counts.Superseded:N0}." : "")
+            + $"Identical in this cluster: {counts.Same:N0} with {Count(counts.SameBytes, "byte")}."
+            + (counts.Superseded > 0 ? $" Replaced or deleted by clients since the cutover: {counts.Superseded:N0}." : "")
             + (counts.Unreadable > 0 ? $" Unreadable: {counts.Unreadable:N0}." : "")
             + (counts.Unlisted > 0 ? $" In both stores, but not listed: {counts.Unlisted:N0}." : "")
             + (counts.Recovered > 0 ? $" Omitted by the first listing, and fetched: {Count(counts.Recovered, "version")}." : "")

@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Globalization;
-using Predastore.Host.Commands.Admin.Migration;
 using Predastore.Host.Config;
 using Predastore.Host.Terminal;
 using Predastore.Http.Admin.Remotes;
@@ -19,17 +18,18 @@ internal static class AcceptCommands
         Option<string> name = Name();
         Option<string[]> buckets = new("--bucket")
         {
-            Description = "The buckets here that it may write to; * stands for any text. They replace those before.",
+            Description = "The local buckets that the source cluster may write to; * is a wildcard. Replaces the previous list.",
             HelpName = "PATTERN",
             AllowMultipleArgumentsPerToken = true,
             Arity = ArgumentArity.OneOrMore,
         };
-        Option<bool> deletes = MigrationFlags.Switch(
-            "--deletes", "It may also delete versions for ever. A bucket without versioning needs this.");
-        Option<bool> site = MigrationFlags.Switch(
-            "--site", "It is the other site, and replicates all buckets, deletions and settings.");
+        Option<bool> deletes = CommonOptions.Switch(
+            "--deletes", "Also accept permanent deletions. An unversioned bucket requires this.");
+        Option<bool> site = CommonOptions.Switch(
+            "--site", "The source is the other site of a standby pair, and replicates all buckets, deletions and settings.");
         Option<string> ahead = Flag(
-            "--ahead-until", "TIME", "Take versions that a wrong clock has stamped up to this time, like 2030-01-31T12:00Z.");
+            "--ahead-until", "TIME",
+            "Accept versions with future timestamps (from a wrong clock) up to this time, like 2030-01-31T12:00Z.");
         return new AdminVerb<Acceptance, Accepted>(RemoteActions.Accept)
         {
             Options = [name, buckets, deletes, site, ahead],
@@ -55,7 +55,7 @@ internal static class AcceptCommands
         }.Create(context);
     }
 
-    private static Option<string> Name() => Flag("--name", "NAME", "What you call the cluster that sends.", required: true);
+    private static Option<string> Name() => Flag("--name", "NAME", "A name for the source cluster.", required: true);
 
     private static DateTimeOffset TimeOf(string text)
         => DateTimeOffset.TryParseExact(
@@ -70,18 +70,18 @@ internal static class AcceptCommands
         RemoteLines.ShowKeys(console, [key]);
         if (answer.Secret is null)
         {
-            console.WriteLine("The key and its secret stay the same.");
+            console.WriteLine("The key and its secret are unchanged.");
             return;
         }
 
         // Written past the console, which would break a long line that is meant to be copied.
         TextWriter lines = console.Profile.Out.Writer;
         lines.WriteLine($"Secret: {answer.Secret}");
-        lines.WriteLine("It is shown only now. Put it into a file at the other cluster, and run there:");
+        lines.WriteLine("The secret is shown only once. Save it in a file, and run this command on the source cluster:");
         lines.WriteLine(
             $"  s3d admin remote set --name NAME --address https://HOST:PORT --key-id {key.KeyId} --secret-file FILE"
             + string.Concat(key.Buckets.Select(pattern => $" --allow 'ACCOUNT:{pattern}'"))
             + (key is { Deletes: true, Site: false } ? " --deletes" : ""));
-        lines.WriteLine("The address is that of this cluster's S3 API. Add --ca FILE if its certificate has a CA of its own.");
+        lines.WriteLine("--address is the S3 endpoint of this cluster. Add --ca FILE if its certificate is from a private CA.");
     }
 }

@@ -9,9 +9,9 @@ namespace Predastore.Host.Commands.Admin.Remotes;
 internal sealed class ProxyFlags(string description)
 {
     private readonly Option<string> _address = Flag("--proxy", "URL", description);
-    private readonly Option<string> _credentials = Flag("--proxy-credentials-file", "FILE", "Holds USER:PASSWORD for the proxy.");
+    private readonly Option<string> _credentials = Flag("--proxy-credentials-file", "FILE", "A file with USER:PASSWORD.");
     private readonly Option<string> _ca = Flag(
-        "--proxy-ca", "FILE", "The CA of a proxy with https://, in PEM. The default is the authorities of the system.");
+        "--proxy-ca", "FILE", "The CA of an https:// proxy (PEM). Default: the system trust store.");
 
     public Option[] Options => [_address, _credentials, _ca];
 

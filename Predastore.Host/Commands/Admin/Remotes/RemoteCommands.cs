@@ -16,7 +16,7 @@ internal static class RemoteCommands
     public static Command Create(CommandContext context)
     {
         Option<string> name = Name();
-        return new Command("remote", "Enter other stores for moves and replication, and accept replication from other clusters.")
+        return new Command("remote", "Register S3 stores for migration and replication, and issue replication keys.")
         {
             Set(context),
             new AdminVerb<NoArguments, RemoteList>(RemoteActions.List) { Read = _ => new(), Show = RemoteLines.Show }
@@ -32,41 +32,41 @@ internal static class RemoteCommands
         };
     }
 
-    private static Option<string> Name() => Flag("--name", "NAME", "What you call the store, such as old.", required: true);
+    private static Option<string> Name() => Flag("--name", "NAME", "The name of the remote, such as old.", required: true);
 
     private static Command Set(CommandContext context)
     {
         Option<string> name = Name();
-        Option<string> address = Flag("--address", "URL", "Its S3 API, like https://minio.example.com:9000.");
-        Option<string> key = Flag("--key-id", "ID", "An access key of that store, or one from its 's3d admin remote accept'.");
-        Option<string> secret = Flag("--secret-file", "FILE", "Holds the secret of that key.");
-        Option<string> token = Flag("--session-token-file", "FILE", "Holds the session token, if the key is temporary.");
+        Option<string> address = Flag("--address", "URL", "The S3 endpoint, like https://minio.example.com:9000.");
+        Option<string> key = Flag("--key-id", "ID", "An access key ID of the remote, or a key from its 'remote accept'.");
+        Option<string> secret = Flag("--secret-file", "FILE", "A file with the secret key.");
+        Option<string> token = Flag("--session-token-file", "FILE", "A file with the session token of a temporary key.");
         Option<bool?> virtualHost = new("--virtual-host")
         {
-            Description = "Put the bucket into the host name, and not into the path. '--virtual-host false' takes that back.",
+            Description = "Use virtual-hosted-style instead of path-style requests. '--virtual-host false' turns it off.",
         };
         Option<bool?> pays = new("--requester-pays")
         {
-            Description = "Accept the charges of Requester Pays buckets. '--requester-pays false' takes that back.",
+            Description = "Accept the charges of Requester Pays buckets. '--requester-pays false' turns it off.",
         };
-        var proxy = new ProxyFlags("Reach the store through this proxy, like http://proxy.example.com:3128. none removes it.");
+        var proxy = new ProxyFlags("An HTTP proxy for the remote, like http://proxy.example.com:3128, or none to remove it.");
         Option<string> ca = Flag(
-            "--ca", "FILE", "The CA of its certificate, in PEM. The default is the authorities of the system.");
-        Option<string> region = Flag("--region", "NAME", "Its region. The default is us-east-1.");
+            "--ca", "FILE", "The CA of the remote's certificate (PEM). Default: the system trust store.");
+        Option<string> region = Flag("--region", "NAME", "The region of the remote. Default: us-east-1.");
         Option<bool> plain = new("--plain-http") { Description = "Allow an address with http://." };
-        Option<string> bucket = Flag("--bucket", "BUCKET", "Test with this bucket, for a key that may not list the buckets.");
-        Option<bool> skipTest = new("--skip-test") { Description = "Store the remote without asking it." };
+        Option<string> bucket = Flag("--bucket", "BUCKET", "Test the key on this bucket, if it may not list all buckets.");
+        Option<bool> skipTest = new("--skip-test") { Description = "Save the remote without testing the connection." };
         Option<string[]> allow = new("--allow")
         {
-            Description = "Buckets of this account may replicate to these buckets there; * stands for any text. "
-                + "Repeat it for more. It replaces the list before, and none empties it.",
+            Description = "Allow this account's buckets to replicate to the matching buckets of the remote; * is a wildcard. "
+                + "Can be repeated. Replaces the previous list, and none clears it.",
             HelpName = "ACCOUNT:PATTERN",
         };
         Option<bool?> deletes = new("--deletes")
         {
-            Description = "Rules may send deletions for ever there. '--deletes false' takes that back.",
+            Description = "Allow rules to replicate permanent deletions to the remote. '--deletes false' turns it off.",
         };
-        Option<long?> limit = MigrationFlags.Limit(required: false, "replication sends");
+        Option<long?> limit = MigrationFlags.Limit(required: false, "replication");
         return new AdminVerb<RemoteChange, RemoteList>(RemoteActions.Set)
         {
             Options =
@@ -100,6 +100,6 @@ internal static class RemoteCommands
         .. given.Select(text => text.Split(':') is [var account, var pattern]
             ? new Allowance(account, pattern)
             : throw new StartupException(
-                $"--allow must be ACCOUNT:PATTERN, like 123456789012:photos-*, or only none, and not '{text}'", ExitCode.Usage)),
+                $"--allow must be ACCOUNT:PATTERN, like 123456789012:photos-*, or only none, not '{text}'", ExitCode.Usage)),
     ];
 }

@@ -13,17 +13,12 @@ internal static class RemoteLines
     {
         Table table = Tables.New("Remote", "Address", "Region", "Key", "CA");
         foreach (KnownRemote remote in list.Remotes)
-        {
-            string ca = remote.OwnCa
-                ? "its own"
-                : remote.Address.StartsWith("https", StringComparison.Ordinal) ? "of the system" : "";
-            Tables.Row(table, remote.Name, remote.Address, remote.Region, remote.KeyId, ca);
-        }
+            Tables.Row(table, remote.Name, remote.Address, remote.Region, remote.KeyId, CaOf(remote));
 
         if (list.Remotes.Count > 0)
             console.Write(table);
         else
-            console.WriteLine("The cluster has no remotes now.");
+            console.WriteLine("The cluster has no remotes.");
         foreach (KnownRemote remote in list.Remotes)
         {
             if (string.Join(", ", OptionsOf(remote)) is { Length: > 0 } options)
@@ -33,7 +28,7 @@ internal static class RemoteLines
         foreach (KnownRemote remote in list.Remotes.Where(one => one.Allow.Count > 0 || one.Deletes || one.BytesPerSecond > 0))
         {
             string who = string.Join(", ", remote.Allow.Select(one => $"{one.Account}:{one.Pattern}").DefaultIfEmpty("nobody"));
-            string limit = remote.BytesPerSecond > 0 ? $", at up to {StatusTable.Bytes(remote.BytesPerSecond)} a second" : "";
+            string limit = remote.BytesPerSecond > 0 ? $", at up to {StatusTable.Bytes(remote.BytesPerSecond)}/s" : "";
             console.WriteLine(
                 $"Replication to {remote.Name} is allowed for {who}, {(remote.Deletes ? "with" : "without")} deletions{limit}.");
         }
@@ -45,7 +40,7 @@ internal static class RemoteLines
     public static void ShowKeys(IAnsiConsole console, IReadOnlyList<AcceptedKey> keys)
     {
         Table accepted = Tables.New("Accepted from", "Key", "Buckets", "Deletions");
-        Table arriving = Tables.New("Bucket", "Replicated from", "Complete until", "Last heard");
+        Table arriving = Tables.New("Bucket", "Replicated from", "Recovery point", "Last contact");
         foreach (AcceptedKey key in keys)
         {
             string buckets = key.Site ? "the whole site" : string.Join(' ', key.Buckets);
@@ -58,8 +53,15 @@ internal static class RemoteLines
         if (arriving.Rows.Count > 0)
             console.Write(arriving);
         foreach (AcceptedKey key in keys.Where(key => key.AheadUntil is not null))
-            console.WriteLine($"Versions from {key.Name} are taken with stamps up to {Time(key.AheadUntil)}.");
+            console.WriteLine($"Versions from {key.Name} are accepted with timestamps up to {Time(key.AheadUntil)}.");
     }
+
+    private static string CaOf(KnownRemote remote) => remote switch
+    {
+        { OwnCa: true } => "custom",
+        _ when remote.Address.StartsWith("https", StringComparison.Ordinal) => "system",
+        _ => "",
+    };
 
     private static IEnumerable<string> OptionsOf(KnownRemote remote)
     {

@@ -6,15 +6,15 @@ using Predastore.Http.Admin.Replication;
 
 namespace Predastore.Host.Commands.Admin.Replication;
 
-/// <summary><c>s3d admin replication</c>: shows how far replication is, and steers it.</summary>
+/// <summary><c>s3d admin replication</c>: monitors and controls bucket replication.</summary>
 internal static class ReplicationCommands
 {
-    /// <summary>For a change. A node makes it bucket by bucket, and a site may have thousands.</summary>
+    /// <summary>A node applies a change bucket by bucket, and a site may have thousands.</summary>
     public static readonly TimeSpan ChangeTimeout = TimeSpan.FromMinutes(10);
 
     public static Command Create(CommandContext context)
     {
-        return new Command("replication", "Show how far replication is, and steer it.")
+        return new Command("replication", "Monitor, verify and control bucket replication.")
         {
             Verb(context, ReplicationActions.Status, ReplicationLines.Status),
             VerifyCommand.Create(context),
@@ -47,8 +47,8 @@ internal static class ReplicationCommands
     private static Command Share(CommandContext context)
     {
         Option<string> bucket = Required("--bucket", "The source bucket."), remote = Required("--remote", "The remote.");
-        Option<string> target = Required("--target", "The bucket of the remote.");
-        Option<bool> revoke = new("--revoke") { Description = "Take the consent back." };
+        Option<string> target = Required("--target", "The destination bucket on the remote.");
+        Option<bool> revoke = new("--revoke") { Description = "Withdraw the permission to share the destination." };
         return new AdminVerb<ReplicationShare, ReplicationShare>(ReplicationActions.Share)
         {
             Options = [bucket, remote, target, revoke],
@@ -57,7 +57,7 @@ internal static class ReplicationCommands
                 flags.GetValue(revoke)),
             Show = (_, share) => context.Out.WriteLine(
                 $"{share.Bucket} may {(share.Revoke ? "no longer" : "now")} replicate to {share.Remote}/{share.Target} "
-                + "beside other buckets."),
+                + "together with other source buckets."),
         }.Create(context);
 
         static Option<string> Required(string name, string text)

@@ -5,16 +5,16 @@ using static Predastore.Http.Admin.Replication.ReplicationText;
 
 namespace Predastore.Host.Commands.Admin.Replication;
 
-/// <summary>Replication, for people. Keys and the words of a remote are foreign text, so each line is made safe.</summary>
+/// <summary>Formats replication reports. Object keys and a remote's errors are untrusted, so every line is escaped.</summary>
 internal static class ReplicationLines
 {
     private static readonly Dictionary<string, string> Headings = new()
     {
-        ["missing"] = "These versions were missing there, and are sent again",
-        ["behind"] = "These versions were outdated or wrong there, and are sent again",
-        ["changed"] = "These versions differ there. 's3d admin replication verify --repair' repairs what it safely can",
-        ["extra"] = "Only the destination has these versions, and they stay",
-        ["damaged"] = "The bytes of these versions differ, or one end cannot read them",
+        ["missing"] = "These versions were missing at the destination, and are being resent",
+        ["behind"] = "These versions were outdated or wrong at the destination, and are being resent",
+        ["changed"] = "These versions differ at the destination. 's3d admin replication verify --repair' repairs what it safely can",
+        ["extra"] = "These versions exist only at the destination, and are kept",
+        ["damaged"] = "The content of these versions differs, or one side cannot read it",
     };
 
     public static void Status(TextWriter to, ReplicationReport report)
@@ -31,25 +31,25 @@ internal static class ReplicationLines
     {
         foreach (OutgoingReplication one in removed.Removed)
         {
-            Write(to, [$"{one.Bucket} is no longer replicated to {one.Remote}/{one.Target}. The copies there stay."]);
+            Write(to, [$"{one.Bucket} is no longer replicated to {one.Remote}/{one.Target}. Existing replicas are kept."]);
             to.WriteLine(one.CompleteUntil is { } until
-                ? $"  Everything acknowledged before {Moment(until)} is there."
-                : "  Its existing versions were still being listed, so any of them may be missing there.");
+                ? $"  Everything acknowledged before {Moment(until)} is replicated."
+                : "  Its existing versions were still being listed, so any of them may be missing at the destination.");
             if (one.Waiting > 0)
                 to.WriteLine($"  Not sent: {Count(one.Waiting, "version")} with {StatusTable.Bytes(one.WaitingBytes)}.");
         }
 
         if (removed.Unsent.Count > 0)
-            to.WriteLine("These have not arrived:");
+            to.WriteLine("These versions were not replicated:");
         Write(to, Versions(removed.Unsent, removed.Removed.Sum(one => one.Waiting), "  "));
     }
 
     public static void Findings(TextWriter to, FindingList list)
     {
         if (list.Comparison is { } check)
-            Write(to, [$"{(check.Ended is null ? "So far" : "In all")}: {Figures(check)}.", .. Skipped(check, "")]);
+            Write(to, [$"{(check.Ended is null ? "So far" : "Total")}: {Figures(check)}.", .. Skipped(check, "")]);
         if (list is { Findings: [], Counted: 0 })
-            to.WriteLine("There is no finding. 's3d admin replication status' shows when the last comparison was.");
+            to.WriteLine("There are no findings. 's3d admin replication status' shows the time of the last comparison.");
         foreach (IGrouping<string, ReplicationFinding> kind in list.Findings.GroupBy(one => one.Kind))
         {
             to.WriteLine($"{Headings.GetValueOrDefault(kind.Key, kind.Key)} ({kind.Count():N0}):");
@@ -59,7 +59,7 @@ internal static class ReplicationLines
         }
 
         if (list.Counted - list.Findings.Count is > 0 and long unnamed)
-            to.WriteLine($"The cluster has counted {Count(unnamed, "further finding")}, which were too many to keep.");
+            to.WriteLine($"Counted but not listed, because the list is full: {Count(unnamed, "further finding")}.");
     }
 
     private static void Write(TextWriter to, IEnumerable<string> lines)
@@ -78,9 +78,9 @@ internal static class ReplicationLines
         foreach (ReplicationFault fault in faults.DistinctBy(fault => fault.Class))
             yield return $"  What to do about '{fault.Class}': {fault.Advice}";
         if (one is { Error: { } error, ErrorSince: { } since })
-            yield return $"  Nothing can be sent since {Moment(since)}. The reason is {Reason(error)}";
+            yield return $"  Blocked since {Moment(since)}. The reason is {Reason(error)}";
         if (one.Deleted > 0)
-            yield return $"  Deleted here: {Count(one.Deleted, "bucket")}. The last deletions are still being sent.";
+            yield return $"  Deleted at the source: {Count(one.Deleted, "bucket")}. Their last deletions are still being sent.";
         yield return $"  Sent so far: {Count(one.Sent, "version")} with {StatusTable.Bytes(one.SentBytes)}."
             + (one.Kept > 0 ? $" The destination has declined {Count(one.Kept, "deletion")}." : "");
         if (one.Degraded > 0)
@@ -88,7 +88,7 @@ internal static class ReplicationLines
         foreach (DegradedVersion version in one.DegradedVersions)
             yield return $"    {version.Bucket}/{version.Key}, version {version.VersionId}: {string.Join(", ", version.Dropped)}";
         if (one.Comparing is { } running)
-            yield return $"  A {KindOf(running, one)} runs since {Moment(running.Started)}: {Figures(running)}.";
+            yield return $"  A {KindOf(running, one)} is running since {Moment(running.Started)}: {Figures(running)}.";
         if (one.Compared is { Ended: { } ended } last)
             yield return $"  The last {KindOf(last, one)} ended at {Moment(ended)}: {Figures(last)}.";
         foreach (string line in Skipped(one.Compared, "  "))
@@ -134,6 +134,6 @@ internal static class ReplicationLines
         => $"{(check.Deep ? "deep " : "")}comparison{(of.Bucket is null ? $" of {Count(check.Buckets, "bucket")}" : "")}";
 
     private static string Figures(ReplicationComparison check)
-        => $"{Count(check.Versions, "version")} compared, {check.Mended:N0} sent again, {Count(check.Left, "difference")} left"
-            + (check.Extra > 0 ? $", {check.Extra:N0} only there" : "");
+        => $"{Count(check.Versions, "version")} compared, {check.Mended:N0} resent, {Count(check.Left, "difference")} left"
+            + (check.Extra > 0 ? $", {check.Extra:N0} only at the destination" : "");
 }

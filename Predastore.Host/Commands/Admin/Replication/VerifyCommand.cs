@@ -8,28 +8,28 @@ using static Predastore.Http.Admin.Replication.ReplicationText;
 
 namespace Predastore.Host.Commands.Admin.Replication;
 
-/// <summary><c>s3d admin replication verify</c>. The cluster compares also if nobody waits for it.</summary>
+/// <summary><c>s3d admin replication verify</c>. The comparison runs even if nobody waits for it.</summary>
 internal static class VerifyCommand
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500), Telling = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan PatienceWithRemote = TimeSpan.FromMinutes(1), PatienceWithCluster = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500), ProgressInterval = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan RemoteOutageMax = TimeSpan.FromMinutes(1), ClusterOutageMax = TimeSpan.FromMinutes(10);
 
     public static Command Create(CommandContext context)
     {
         Option<string> bucket = ReplicationCommands.Bucket(), remote = ReplicationCommands.Remote();
-        Option<bool> deep = new("--deep") { Description = "Read the bytes at both ends too." };
+        Option<bool> deep = new("--deep") { Description = "Also read and compare the content on both sides." };
         Option<bool> repair = new("--repair")
         {
-            Description = "Repair changed replicas, and with --deep those whose bytes differ. "
+            Description = "Repair changed replicas, and with --deep those whose content differs. "
                 + "The destination keeps its locks and ACLs.",
         };
         Option<bool> wait = new("--wait")
         {
-            Description = "Wait for the end. The exit code is 1 if differences are left, a version has failed or no version of a "
-                + "non-empty bucket was compared, and 6 if the comparison cannot end.",
+            Description = "Wait for the result. The exit code is 1 if differences remain, a version has failed or no version "
+                + "of a non-empty bucket was compared, and 6 if the comparison cannot finish.",
         };
         Option<uint?> timeout = new("--timeout") { Description = "With --wait: fail after this time.", HelpName = "SECONDS" };
-        Option<bool> json = new("--json") { Description = "Print the answer as JSON." };
+        Option<bool> json = CommonOptions.Json();
         var command = new Command("verify", ReplicationActions.Verify.Description)
         {
             bucket, remote, deep, repair, wait, timeout, json,
@@ -40,7 +40,7 @@ internal static class VerifyCommand
         {
             bool waits = flags.GetValue(wait);
             if (!waits && flags.GetValue(timeout) is not null)
-                throw new StartupException("--timeout is for --wait; add that, or leave it out", ExitCode.Usage);
+                throw new StartupException("--timeout requires --wait", ExitCode.Usage);
             var choice = new ReplicationChoice(flags.GetValue(bucket), flags.GetValue(remote));
             (StatusTarget whom, var client) = (target.Read(flags, context), new AdminClient(context.Time));
             ReplicationReport report = await CompareAsync(flags.GetValue(repair));
@@ -79,7 +79,7 @@ internal static class VerifyCommand
         => one.Failed > 0 || one.Compared is { Left: > 0 } or { Unverified: > 0 };
 
     /// <returns>The first report in which no comparison runs.</returns>
-    /// <exception cref="StartupException">The comparison cannot end now.</exception>
+    /// <exception cref="StartupException">The comparison cannot finish now.</exception>
     internal static async Task<ReplicationReport> WaitAsync(
         Func<Task<ReplicationReport>> ask, ReplicationReport report, uint? seconds, CommandContext context,
         CancellationToken cancel)
@@ -90,29 +90,29 @@ internal static class VerifyCommand
         {
             // In a sum, the other buckets may still be compared.
             if (open.All(one => one.Paused >= one.Comparing!.Buckets))
-                throw Stopped("replication is paused. It goes on after 's3d admin replication resume'");
+                throw Stopped("replication is paused. It continues after 's3d admin replication resume'");
             if (open.Any(one => one.Paused + one.Blocked < one.Comparing!.Buckets))
                 usable = answered;
-            else if (answered - usable >= PatienceWithRemote
+            else if (answered - usable >= RemoteOutageMax
                 && open.First(one => one.Blocked > 0) is { Error: { } error } blocked)
-                throw Stopped($"{blocked.Remote} cannot be used ({Reason(error).TrimEnd('.')}). It goes on by itself after that");
+                throw Stopped($"{blocked.Remote} cannot be used ({Reason(error).TrimEnd('.')}). It resumes automatically");
 
             string progress = $"{Count(open.Sum(one => one.Comparing!.Versions), "version")} compared so far";
             if ((time.GetUtcNow() - began).TotalSeconds >= seconds)
-                throw Stopped($"it takes more than {seconds} s. It goes on, with {progress}");
-            if (time.GetUtcNow() - told >= Telling)
+                throw Stopped($"it takes more than {seconds} s. It continues, with {progress}");
+            if (time.GetUtcNow() - told >= ProgressInterval)
             {
                 told = time.GetUtcNow();
-                context.Error.WriteLine($"The comparison runs, with {progress}.");
+                context.Error.WriteLine($"The comparison is running, with {progress}.");
             }
 
-            await Task.Delay(Pause, time, cancel);
+            await Task.Delay(PollInterval, time, cancel);
             try
             {
                 (report, answered) = (await ask(), time.GetUtcNow());
             }
-            catch (StartupException away)
-                when (away.ExitCode == ExitCode.Unreachable && time.GetUtcNow() - answered < PatienceWithCluster)
+            catch (StartupException outage)
+                when (outage.ExitCode == ExitCode.Unreachable && time.GetUtcNow() - answered < ClusterOutageMax)
             {
                 // The comparison survives a restart of the nodes, so the wait does too.
             }
@@ -120,10 +120,10 @@ internal static class VerifyCommand
 
         return report;
 
-        static StartupException Stopped(string why) => new($"the comparison has not ended, because {why}", ExitCode.Refused);
+        static StartupException Stopped(string why) => new($"the comparison did not finish, because {why}", ExitCode.Refused);
     }
 
-    // Until what the comparison has found is sent, or cannot be sent.
+    // Waits until the repairs that the comparison enqueued are sent, or cannot be sent.
     private static async Task DrainAsync(
         Func<Task<ReplicationReport>> ask, ReplicationReport report, uint? seconds, TimeProvider time, CancellationToken cancel)
     {
@@ -132,8 +132,8 @@ internal static class VerifyCommand
             && !(one.CompleteUntil >= ended)))
         {
             if ((time.GetUtcNow() - began).TotalSeconds >= seconds)
-                throw new StartupException($"the repairs were not sent within {seconds} s. They go on", ExitCode.Refused);
-            await Task.Delay(Pause, time, cancel);
+                throw new StartupException($"the repairs were not sent within {seconds} s, and continue", ExitCode.Refused);
+            await Task.Delay(PollInterval, time, cancel);
             report = await ask();
         }
     }

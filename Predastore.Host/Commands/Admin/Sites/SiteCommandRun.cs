@@ -9,19 +9,19 @@ using Predastore.Http.Admin.Sites;
 
 namespace Predastore.Host.Commands.Admin.Sites;
 
-/// <summary>One run of a verb of <c>s3d admin site</c>. Most send several requests: they ask first, or wait afterwards.</summary>
+/// <summary>One run of a <c>s3d admin site</c> command. Most send several requests: they confirm first, or poll afterwards.</summary>
 internal sealed class SiteCommandRun(CommandContext context, StatusTarget whom, bool isJson, CancellationToken cancel)
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250), Telling = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan AnswerMax = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250), ProgressInterval = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan ChangeTimeout = TimeSpan.FromMinutes(3);
 
     private readonly AdminClient _client = new(context.Time);
 
     public static Command Command(
-        CommandContext context, AdminContract action, Option[] options, Func<SiteCommandRun, ParseResult, Task> run)
+        CommandContext context, string name, AdminContract action, Option[] options, Func<SiteCommandRun, ParseResult, Task> run)
     {
-        Option<bool> json = new("--json") { Description = "Print the answer as JSON." };
-        var command = new Command(action.Name.Split('/')[^1], action.Description);
+        Option<bool> json = CommonOptions.Json();
+        var command = new Command(name, action.Description);
         foreach (Option option in options)
             command.Options.Add(option);
 
@@ -37,28 +37,28 @@ internal sealed class SiteCommandRun(CommandContext context, StatusTarget whom, 
     }
 
     public Task<TAnswer> AskAsync<T, TAnswer>(AdminContract<T, TAnswer> action, T request)
-        => _client.RunAsync(whom, action, request, action.Changes ? AnswerMax : AdminClient.ActionTimeout, cancel);
+        => _client.RunAsync(whom, action, request, action.Changes ? ChangeTimeout : AdminClient.ActionTimeout, cancel);
 
     public Task<SiteStatus> StatusAsync() => AskAsync(SiteActions.Status, new NoArguments());
 
-    /// <summary>The status once it is no longer under way, or when the time is over.</summary>
-    public async Task<SiteStatus> WaitAsync(SiteStatus status, Func<SiteStatus, bool> isUnderWay, uint seconds)
+    /// <summary>Polls the status until the operation is no longer in progress, or the time is up.</summary>
+    public async Task<SiteStatus> WaitAsync(SiteStatus status, Func<SiteStatus, bool> isInProgress, uint seconds)
     {
         long began = context.Time.GetTimestamp(), told = began;
-        while (isUnderWay(status) && context.Time.GetElapsedTime(began).TotalSeconds < seconds)
+        while (isInProgress(status) && context.Time.GetElapsedTime(began).TotalSeconds < seconds)
         {
-            if (context.Time.GetElapsedTime(told) >= Telling)
+            if (context.Time.GetElapsedTime(told) >= ProgressInterval)
             {
-                context.Error.WriteLine($"It is still under way. {status.Problem}".TrimEnd());
+                context.Error.WriteLine($"Still in progress. {status.Problem}".TrimEnd());
                 told = context.Time.GetTimestamp();
             }
 
-            await Task.Delay(Pause, context.Time, cancel);
+            await Task.Delay(PollInterval, context.Time, cancel);
             try
             {
                 status = await StatusAsync();
             }
-            catch (StartupException away) when (away.ExitCode == ExitCode.Unreachable)
+            catch (StartupException outage) when (outage.ExitCode == ExitCode.Unreachable)
             {
                 // Each step survives a change of the leader, so the wait does too.
             }
@@ -93,6 +93,8 @@ internal sealed class SiteCommandRun(CommandContext context, StatusTarget whom, 
         while (page.Next is not null);
 
         context.Out.WriteLine(
-            isJson ? JsonSerializer.Serialize(page with { Notes = notes }, SiteJson.Default.RejoinReport) : SiteLines.Sum(page));
+            isJson
+                ? JsonSerializer.Serialize(page with { Notes = notes }, SiteJson.Default.RejoinReport)
+                : SiteLines.Total(page));
     }
 }

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Predastore.Host.Commands.Admin.Migration;
 using Predastore.Host.Commands.Admin.Remotes;
 using Predastore.Host.Config;
 using Predastore.Host.Terminal;
@@ -12,62 +11,62 @@ namespace Predastore.Host.Commands.Admin.Sites;
 /// <summary><c>s3d admin site</c>.</summary>
 internal static class SiteCommands
 {
-    public static Command Create(CommandContext context) => new("site", "Keep a standby site, and change over to it.")
+    public static Command Create(CommandContext context) => new("site", "Manage a standby site: switchover, failover and failback.")
     {
-        SiteCommandRun.Command(context, SiteActions.Status, [], async (talk, _) => talk.Print(await talk.StatusAsync())),
+        SiteCommandRun.Command(context, "status", SiteActions.Status, [], async (run, _) => run.Print(await run.StatusAsync())),
         Join(context),
-        Switch(context),
-        Asking(context, SiteActions.Promote, SiteLines.BeforePromotion),
+        Switchover(context).WithAlias("switch"),
+        WithConfirmation(context, "failover", SiteActions.Promote, SiteLines.FailoverRisk).WithAlias("promote"),
         Rejoin(context),
-        SiteCommandRun.Command(context, SiteActions.Report, [], (talk, _) => talk.ReportAsync()),
-        Asking(context, SiteActions.Leave, SiteLines.BeforeLeaving),
+        SiteCommandRun.Command(context, "report", SiteActions.Report, [], (run, _) => run.ReportAsync()),
+        WithConfirmation(context, "leave", SiteActions.Leave, SiteLines.LeaveRisk),
     };
 
     private static Command Join(CommandContext context)
     {
         Option<string> remote = Flag(
-            "--remote", "NAME", "The standby, as 's3d admin remote set' has entered it.", required: true);
+            "--remote", "NAME", "The standby, as registered with 's3d admin remote set'.", required: true);
         Option<string> address = Flag(
             "--address", "URL",
-            "Where the standby reaches this cluster. The default is [s3] public_url, or the node that answers.");
-        Option<string> ca = Flag("--ca", "FILE", "The CA of the certificate there, in PEM. The default is that of this cluster.");
-        Option<bool> plain = MigrationFlags.Switch("--plain-http", "Allow an address with http://.");
-        Option<bool> differences = MigrationFlags.Switch(
+            "The URL at which the standby reaches this cluster. Default: [s3] public_url, or the node that handles the request.");
+        Option<string> ca = Flag("--ca", "FILE", "The CA of the certificate at --address (PEM). Default: this cluster's CA.");
+        Option<bool> plain = CommonOptions.Switch("--plain-http", "Allow an address with http://.");
+        Option<bool> differences = CommonOptions.Switch(
             "--allow-differences",
-            "Join although region, domains, root keys or Vault differ between the cluster files. "
-            + "If the sites are joined already, accept their present differences.");
+            "Join even if region, domains, root keys or Vault settings differ between the cluster files. "
+            + "If the sites are already joined, accept their current differences.");
         var proxy = new ProxyFlags("The proxy through which the standby reaches this cluster.");
         Option[] options = [remote, address, ca, plain, .. proxy.Options, differences];
-        return SiteCommandRun.Command(context, SiteActions.Join, options, async (talk, flags) =>
+        return SiteCommandRun.Command(context, "join", SiteActions.Join, options, async (run, flags) =>
         {
             var join = new SiteJoin(
                 flags.GetValue(remote), flags.GetValue(address), Content(flags, ca), flags.GetValue(plain),
                 flags.GetValue(differences));
-            talk.Print(await talk.AskAsync(SiteActions.Join, join with { Proxy = proxy.Read(flags) }));
+            run.Print(await run.AskAsync(SiteActions.Join, join with { Proxy = proxy.Read(flags) }));
         });
     }
 
-    private static Command Switch(CommandContext context)
+    private static Command Switchover(CommandContext context)
     {
-        Option<bool> force = MigrationFlags.Switch(
+        Option<bool> force = CommonOptions.Switch(
             "--force",
-            "Switch although multipart uploads are open, the standby lacks targets of events or remotes, "
-            + "it was restored and may hold deleted objects, or the sites differ in root keys or settings.");
+            "Switch over even if multipart uploads are open, the standby is missing event targets or remotes, "
+            + "the standby was restored and may hold deleted objects, or the sites differ in root keys or settings.");
         Option<uint> seconds = new("--drain-seconds")
         {
-            Description = "Take writes again if the standby does not have everything after this time.",
+            Description = "Abort and accept writes again if the standby has not caught up after this time.",
             HelpName = "SECONDS",
             DefaultValueFactory = _ => new SiteSwitchRequest().DrainSeconds,
         };
-        Option<bool> cancel = MigrationFlags.Switch("--cancel", "Give up the switch that is under way.");
-        return SiteCommandRun.Command(context, SiteActions.Switch, [force, seconds, cancel], async (talk, flags) =>
+        Option<bool> cancel = CommonOptions.Switch("--cancel", "Cancel the switchover that is in progress.");
+        return SiteCommandRun.Command(context, "switchover", SiteActions.Switch, [force, seconds, cancel], async (run, flags) =>
         {
             var asked = new SiteSwitchRequest(flags.GetValue(force), flags.GetValue(seconds), flags.GetValue(cancel));
-            SiteStatus status = await talk.WaitAsync(
-                await talk.AskAsync(SiteActions.Switch, asked),
+            SiteStatus status = await run.WaitAsync(
+                await run.AskAsync(SiteActions.Switch, asked),
                 now => now.Role is "draining" or "handing-over",
                 asked.DrainSeconds + 30);
-            talk.Print(status);
+            run.Print(status);
             if (!asked.Cancel && status.Role != "standby")
                 throw new StartupException(SiteLines.WhyNotSwitched(status), ExitCode.Refused);
         });
@@ -75,35 +74,36 @@ internal static class SiteCommands
 
     private static Command Rejoin(CommandContext context)
     {
-        Option<bool> giveUp = MigrationFlags.Switch("--give-up", "Lose the versions that cannot be brought. The report names them.");
+        Option<bool> giveUp = CommonOptions.Switch(
+            "--give-up", "Discard the versions that cannot be copied from the former primary. The report lists them.");
         Option<uint> timeout = new("--timeout")
         {
-            Description = "How long to wait. The rejoin goes on after that.",
+            Description = "How long to wait. The rejoin continues in the background afterwards.",
             HelpName = "SECONDS",
             DefaultValueFactory = _ => 600,
         };
-        return SiteCommandRun.Command(context, SiteActions.Rejoin, [giveUp, timeout], async (talk, flags) =>
+        return SiteCommandRun.Command(context, "rejoin", SiteActions.Rejoin, [giveUp, timeout], async (run, flags) =>
         {
-            SiteStatus status = await talk.AskAsync(SiteActions.Rejoin, new SiteRejoin(flags.GetValue(giveUp)));
-            status = await talk.WaitAsync(status, now => now.Rejoin == "running", flags.GetValue(timeout));
-            await talk.ReportAsync();
+            SiteStatus status = await run.AskAsync(SiteActions.Rejoin, new SiteRejoin(flags.GetValue(giveUp)));
+            status = await run.WaitAsync(status, now => now.Rejoin == "running", flags.GetValue(timeout));
+            await run.ReportAsync();
             if (status.Rejoin is not null)
                 throw new StartupException(
-                    $"the rejoin has not ended, and goes on. {status.Problem}".TrimEnd(), ExitCode.Refused);
+                    $"the rejoin has not finished, and continues. {status.Problem}".TrimEnd(), ExitCode.Refused);
         });
     }
 
-    // A step that can lose data says so first, and asks.
-    private static Command Asking(
-        CommandContext context, AdminContract<NoArguments, SiteStatus> action, Func<SiteStatus, string?> risk)
+    // A command that can lose data states the risk, and asks for confirmation.
+    private static Command WithConfirmation(
+        CommandContext context, string name, AdminContract<NoArguments, SiteStatus> action, Func<SiteStatus, string?> risk)
     {
-        Option<bool> yes = MigrationFlags.Switch("--yes", "Do not ask.");
-        return SiteCommandRun.Command(context, action, [yes], async (talk, flags) =>
+        Option<bool> yes = CommonOptions.Yes();
+        return SiteCommandRun.Command(context, name, action, [yes], async (run, flags) =>
         {
-            if (risk(await talk.StatusAsync()) is { } text)
-                await talk.ConfirmAsync(text, flags.GetValue(yes));
+            if (risk(await run.StatusAsync()) is { } text)
+                await run.ConfirmAsync(text, flags.GetValue(yes));
 
-            talk.Print(await talk.AskAsync(action, new NoArguments()));
+            run.Print(await run.AskAsync(action, new NoArguments()));
         });
     }
 }

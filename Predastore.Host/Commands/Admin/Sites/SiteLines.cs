@@ -4,7 +4,7 @@ using static Predastore.Http.Admin.Replication.ReplicationText;
 
 namespace Predastore.Host.Commands.Admin.Sites;
 
-/// <summary>What <c>s3d admin site</c> tells people. Keys come from users, and must not steer the terminal.</summary>
+/// <summary>Formats the output of <c>s3d admin site</c>. Object keys are untrusted, so they are escaped.</summary>
 internal static class SiteLines
 {
     public static void Status(TextWriter output, SiteStatus site)
@@ -13,25 +13,25 @@ internal static class SiteLines
         output.WriteLine(site.Role switch
         {
             "none" => "This cluster has no second site.",
-            "primary" => $"This site is the primary, in era {site.Era}. The other site is {other}.",
-            "draining" => $"This site is switching to {other}. It takes no writes, and sends what is left.",
-            "handing-over" => $"This site has stepped down, and waits until {other} has taken era {site.Era}.",
-            "standby" => $"This site is the standby, in era {site.Era}. The primary is {other}.",
-            _ => $"This site was the primary in era {site.Era}. The other site is {other}.",
+            "primary" => $"This site is the primary, in epoch {site.Era}. The other site is {other}.",
+            "draining" => $"This site is switching over to {other}. It rejects writes, and is sending its backlog.",
+            "handing-over" => $"This site has stepped down, and is waiting for {other} to become primary in epoch {site.Era}.",
+            "standby" => $"This site is the standby, in epoch {site.Era}. The primary is {other}.",
+            _ => $"This site was the primary in epoch {site.Era}. The other site is {other}.",
         });
         if (site is { Role: not ("none" or "former"), Rejoin: null })
         {
             output.WriteLine(site.CompleteUntil is { } until
-                ? $"The standby has all that was acknowledged before {Moment(until)}."
-                : "The standby is not complete yet.");
+                ? $"Recovery point: the standby has every write acknowledged before {Moment(until)}."
+                : "There is no recovery point yet: the standby is incomplete.");
         }
 
         if (site.Due > 0)
-            output.WriteLine($"Versions that the other site lacks: {site.Due:N0}, with {site.DueBytes:N0} bytes.");
+            output.WriteLine($"Versions not yet replicated to the other site: {site.Due:N0}, with {site.DueBytes:N0} bytes.");
         if (site.Rejoin == "running")
-            output.WriteLine("A rejoin is running. 's3d admin site report' shows how far it is.");
+            output.WriteLine("A rejoin is running. 's3d admin site report' shows its progress.");
         if (site.SwitchGivenUp is { } why)
-            output.WriteLine($"The last switch was given up. {SafeText.Line(why)}");
+            output.WriteLine($"The last switchover was aborted. {SafeText.Line(why)}");
         if (site is { Role: not "none", HealthCheck: { } url })
             output.WriteLine($"Health check for a load balancer, with the same path at both sites: {url}");
 
@@ -39,51 +39,58 @@ internal static class SiteLines
             output.WriteLine($"Warning: {SafeText.Line(warning)}");
     }
 
-    public static string? BeforePromotion(SiteStatus site) => site.Role is "none" or "primary" or "draining" ? null : string.Join(
+    /// <summary>What a failover to this site may lose; null in the roles that cannot fail over.</summary>
+    public static string? FailoverRisk(SiteStatus site) => site.Role is "none" or "primary" or "draining" ? null : string.Join(
         Environment.NewLine,
         [
-            site.Role == "former" ? "This site lacks all that the other one has taken since it became the primary."
-            : site.CompleteUntil is { } until
-                ? $"This site has all that the primary acknowledged before {Moment(until)}. "
-                    + "Later writes may be missing, in any order."
-                : "This site was never complete. Any object may be missing.",
+            site switch
+            {
+                { Role: "former" } => "This site is missing every write that the other site accepted since it became primary.",
+                { CompleteUntil: { } until }
+                    => $"Recovery point: this site has every write that the primary acknowledged before {Moment(until)}. "
+                        + "Later writes may be missing, in any order.",
+                _ => "This site has no recovery point, because it was never complete. Any object may be missing.",
+            },
             .. site.Warnings.Select(warning => $"Warning: {SafeText.Line(warning)}"),
-            $"Go on only if clients can no longer write to {site.Address}. "
-                + "If it still runs, 's3d admin site switch' there loses nothing.",
+            $"Continue only if clients can no longer write to {site.Address}. "
+                + "If that site is still running, run 's3d admin site switchover' on it instead, which loses no data.",
         ]);
 
-    public static string? BeforeLeaving(SiteStatus site) => site.Role == "none"
+    public static string? LeaveRisk(SiteStatus site) => site.Role == "none"
         ? null
-        : $"This site will take writes, and exchange nothing with {site.Address} any more. Versions that it has not sent: "
+        : $"This site will accept writes, and stop replicating with {site.Address}. Versions that it has not sent: "
             + $"{site.Due:N0}. Only an empty cluster can become a standby again.";
 
     public static string WhyNotSwitched(SiteStatus site) => site.Role switch
     {
-        "primary" => "the switch was given up, and this site takes writes again",
-        "draining" => "the switch has not ended. Run it again to wait, or give it up with --cancel",
-        "handing-over" => "the other site has not answered, so perhaps no site takes writes. The switch goes on when it is back. "
-            + "If it is gone, run 's3d admin site promote' here",
-        _ => "the role of this site has changed during the switch",
+        "primary" => "the switchover was aborted, and this site accepts writes again",
+        "draining" => "the switchover has not finished. Run the command again to wait, or abort it with --cancel",
+        "handing-over" => "the other site has not responded, so possibly neither site accepts writes. The switchover continues "
+            + "when it is back. If it is lost, run 's3d admin site failover' on this site",
+        _ => "the role of this site changed during the switchover",
     };
 
     public static void Notes(TextWriter output, IEnumerable<RejoinNote> notes)
     {
         foreach (RejoinNote note in notes)
         {
-            string what = note is { Bucket: null }
-                ? $"{note.Key}"
-                : note.Key is null ? $"bucket {note.Bucket}" : $"{note.Bucket}/{note.Key}";
+            string what = note switch
+            {
+                { Bucket: null } => $"{note.Key}",
+                { Key: null } => $"bucket {note.Bucket}",
+                _ => $"{note.Bucket}/{note.Key}",
+            };
             string version = note.VersionId is null ? "" : $" (version {note.VersionId})";
             output.WriteLine(SafeText.Line($"{note.Kind,-15} {what}{version}  {note.Text}").TrimEnd());
         }
     }
 
-    public static string Sum(RejoinReport report) => string.Join(
+    public static string Total(RejoinReport report) => string.Join(
         Environment.NewLine,
-        $"Settings, none of them applied: {report.RevokedKeys:N0} revoked keys, {report.Settings:N0} others.",
+        $"Settings changes (not applied): {report.RevokedKeys:N0} revoked keys, {report.Settings:N0} others.",
         $"Writes: {report.Merged:N0} merged, {report.LostAndFound:N0} in lost and found, "
-            + $"{report.DeletedSince:N0} deleted here since, "
-            + $"{report.GivenUp:N0} given up. Deletions: {report.Undone:N0} undone, {report.Arrived:N0} had arrived.",
-        report.Done ? "The other site is the standby now. 's3d admin site switch' makes it the primary again."
+            + $"{report.DeletedSince:N0} since deleted on this site, "
+            + $"{report.GivenUp:N0} discarded. Deletions: {report.Undone:N0} undone, {report.Arrived:N0} already replicated.",
+        report.Done ? "The other site is the standby now. To fail back, run 's3d admin site switchover' on this site."
             : "The rejoin is running.");
 }

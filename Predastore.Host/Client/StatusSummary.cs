@@ -1,0 +1,123 @@
+using Predastore.Actors.Hosting;
+using Predastore.Actors.Nodes;
+using Predastore.Host.Terminal;
+using Predastore.Http.Admin;
+using Predastore.Http.Protocol;
+using Spectre.Console;
+using static Predastore.Host.Client.RedundancyLines;
+
+namespace Predastore.Host.Client;
+
+/// <summary>
+/// The text output of <c>s3d status</c>: health, problems, then a summary. A healthy cluster of three nodes fits a terminal
+/// of 80 by 24 characters. <c>--verbose</c> adds <see cref="StatusTable"/>, but no problem appears only there.
+/// </summary>
+internal static class StatusSummary
+{
+    public static void Write(IAnsiConsole console, ClusterStatus status, bool isVerbose)
+    {
+        console.MarkupLineInterpolated($"health: [bold]{status.Health}[/]");
+        foreach (string problem in status.Warnings.Concat(FailingJobs(status)).Concat(PausedJobs(status)))
+            console.MarkupLineInterpolated($"[yellow]! {problem}[/]");
+        console.WriteLine();
+        foreach (string line in Overview(status).Concat(BackgroundWork(status)))
+            console.WriteLine(SafeText.Line(line));
+        if (isVerbose)
+        {
+            StatusTable.Write(console, status);
+            return;
+        }
+
+        foreach (string line in ReplicationSummary.Brief(status.Replication))
+            console.WriteLine(line);
+        console.Write(Nodes(status));
+        console.WriteLine("Add --verbose for Raft, disks, certificates and background jobs.");
+    }
+
+    // A node usually warns about its failing jobs itself, and then the job is not named twice.
+    private static IEnumerable<string> FailingJobs(ClusterStatus status)
+        => from node in status.Nodes
+           from job in node.Jobs ?? []
+           where job.State == JobState.Failing && !status.Warnings.Any(warning => IsAbout(warning, job))
+           select $"Node {node.Node}: the job '{job.Name}' is failing: {job.LastFault}.";
+
+    private static bool IsAbout(string warning, JobStatus job) => warning.Contains(job.Name, StringComparison.Ordinal)
+        && warning.Contains(job.LastFault ?? "", StringComparison.Ordinal);
+
+    private static IEnumerable<string> PausedJobs(ClusterStatus status)
+    {
+        string[] names = [.. status.Nodes.SelectMany(node => node.Jobs ?? []).Where(job => job.State == JobState.Paused)
+            .Select(job => job.Name).Distinct().Order(StringComparer.Ordinal)];
+        return names.Length == 0 ? [] : [$"Paused jobs: {string.Join(", ", names)}."];
+    }
+
+    private static IEnumerable<string> Overview(ClusterStatus status)
+    {
+        IEnumerable<string> versions = status.Nodes.Select(node => node.Version).OfType<string>().Prepend(status.Version);
+        yield return $"cluster: {status.Cluster}, version {string.Join(" and ", versions.Distinct())}, "
+            + $"reported by node {status.AnsweredBy}";
+        yield return $"metadata: {Metadata(status.Raft)}";
+        yield return $"disks: {Disks(status.Storages)}";
+        yield return $"erasure coding: {status.Ring.Data}+{status.Ring.Parity} (data+parity shards)";
+        foreach (string line in Tolerance(status.Redundancy))
+            yield return $"redundancy: {line}";
+    }
+
+    private static string Metadata(RaftStatus raft)
+    {
+        string leader = raft.Leader is uint node ? $"leader is node {node}" : "no leader";
+        return raft switch
+        {
+            { Voters: 1, Copies: int copies } => $"{leader}, {copies} of {raft.CopiesWanted} copies on its disks",
+            { Voters: 1 } => $"{leader}, a single copy",
+            _ => $"{leader}, {raft.VotersReachable} of {raft.Voters} voters reachable",
+        };
+    }
+
+    // Disks that are not ok are named, because the commands that repair them take their IDs.
+    private static string Disks(IEnumerable<StorageStatus> disks)
+    {
+        IEnumerable<string> states = Present(disks).GroupBy(disk => disk.State).OrderBy(state => state.Key != DiskStates.Ok)
+            .Select(state => $"{state.Count()} {state.Key}"
+                + (state.Key == DiskStates.Ok ? "" : $" (ID {string.Join(", ", state.Select(disk => disk.Id))})"));
+        return string.Join(", ", states.DefaultIfEmpty("none"));
+    }
+
+    private static IEnumerable<string> BackgroundWork(ClusterStatus status)
+    {
+        foreach (string line in Progress(status.Maintenance))
+            yield return line;
+        if (status.Storages.Sum(disk => disk.Scrub?.Faults ?? 0) is > 0 and long faults)
+            yield return $"scrub: found {Count(faults, "corrupt or missing shard")}";
+        if (status.MasterKeys is { Message.Length: > 0 } keys)
+            yield return keys.Message;
+    }
+
+    private static Table Nodes(ClusterStatus status)
+    {
+        // Only the host may wrap: a name in Kubernetes can fill most of the line.
+        Table table = Tables.New("Node", "Host", "State", "Metadata", "Disks ok", "Free");
+        table.Columns[1].NoWrap = false;
+        foreach (NodeStatus node in status.Nodes)
+        {
+            StorageStatus[] disks = Present(status.Storages.Where(disk => disk.Node == node.Node));
+            string host = node.Host.LastIndexOf(':') is > 0 and int port ? node.Host[..port] : node.Host;
+            string healthy = disks.Length == 0 ? "-" : $"{disks.Count(disk => disk.State == DiskStates.Ok)} of {disks.Length}";
+            Tables.Row(table, $"{node.Node}", host, StatusTable.StateOf(node), node.Replica?.Role ?? "-", healthy, Free(disks));
+        }
+
+        return table;
+    }
+
+    // Disks on one file system share its free space, which must count once.
+    private static string Free(StorageStatus[] disks)
+    {
+        StorageStatus[] fileSystems = [.. disks.Where(disk => disk.BytesFree is not null)
+            .DistinctBy(disk => disk.FileSystem ?? $"disk {disk.Id}")];
+        return fileSystems.Length == 0 ? "-"
+            : StatusTable.Free(fileSystems.Sum(disk => disk.BytesFree), fileSystems.Sum(disk => disk.BytesTotal));
+    }
+
+    private static StorageStatus[] Present(IEnumerable<StorageStatus> disks)
+        => [.. disks.Where(disk => disk.State != DiskStates.Removed)];
+}

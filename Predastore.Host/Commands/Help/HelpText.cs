@@ -1,0 +1,60 @@
+using System.CommandLine;
+using System.CommandLine.Help;
+using System.CommandLine.Parsing;
+
+namespace Predastore.Host.Commands.Help;
+
+/// <summary>One option, argument or subcommand: how it is written, and what it means.</summary>
+internal sealed record HelpRow(string Syntax, string Description);
+
+/// <summary>The content of <c>--help</c> and of <c>docs/commands.md</c>. Standard names come before their aliases.</summary>
+internal static class HelpText
+{
+    /// <summary>The standard names that lead to a parsed command, like <c>s3d admin disk</c>.</summary>
+    public static string PathOf(CommandResult result)
+        => result.Parent is CommandResult parent ? $"{PathOf(parent)} {result.Command.Name}" : "s3d";
+
+    public static IEnumerable<string> Usage(Command command, string path)
+    {
+        if (command.Action is not null)
+        {
+            IEnumerable<string> required = command.Options.Where(option => option.Required)
+                .Select(option => option.Name + ValueOf(option));
+            yield return string.Join(' ', [path, .. Arguments(command).Select(row => row.Syntax), .. required, "[options]"]);
+        }
+
+        if (command.Subcommands.Count > 0)
+            yield return $"{path} COMMAND [options]";
+    }
+
+    public static IEnumerable<HelpRow> Arguments(Command command) => command.Arguments.Select(argument => new HelpRow(
+        argument.Name + (argument.Arity.MaximumNumberOfValues > 1 ? "..." : ""), argument.Description ?? ""));
+
+    public static IEnumerable<HelpRow> Subcommands(Command command) => command.Subcommands.Where(child => !child.Hidden)
+        .Select(child => new HelpRow(string.Join(", ", [child.Name, .. child.Aliases]), Summary(child)));
+
+    /// <summary>The first sentence of a command's description.</summary>
+    public static string Summary(Command command) => (command.Description ?? "").Split(". ")[0].TrimEnd('.') + ".";
+
+    /// <summary>The options of a command, without those that select the cluster.</summary>
+    public static IEnumerable<HelpRow> Options(Command command) => command.Options.Except(TargetOptions.Of(command))
+        .Where(option => option is { Hidden: false } and not HelpOption).Select(RowOf);
+
+    public static IEnumerable<HelpRow> ConnectionOptions(Command command) => TargetOptions.Of(command).Select(RowOf);
+
+    private static HelpRow RowOf(Option option)
+    {
+        string description = option.Description ?? "";
+        if (option.Required)
+            description += " Required.";
+        else if (TakesValue(option) && option.HasDefaultValue)
+            description += FormattableString.Invariant($" Default: {option.GetDefaultValue()}.");
+        return new HelpRow(string.Join(", ", [option.Name, .. option.Aliases]) + ValueOf(option), description);
+    }
+
+    private static bool TakesValue(Option option)
+        => option is not (Option<bool> or Option<bool?>) && option.Arity.MaximumNumberOfValues > 0;
+
+    private static string ValueOf(Option option)
+        => TakesValue(option) ? $" {option.HelpName ?? "VALUE"}{(option.AllowMultipleArgumentsPerToken ? "..." : "")}" : "";
+}

@@ -1,0 +1,72 @@
+using System.CommandLine;
+using System.CommandLine.Invocation;
+using Predastore.Host.Terminal;
+
+namespace Predastore.Host.Commands.Help;
+
+/// <summary>
+/// Prints <c>--help</c>. The help of System.CommandLine has no examples, and sorts aliases before the standard name.
+/// </summary>
+internal sealed class PrintHelp(CommandContext context, RootCommand root) : SynchronousCommandLineAction
+{
+    private const int SyntaxColumnsMax = 30, TextColumnsMin = 30;
+
+    /// <summary>Help is also shown when required options are missing.</summary>
+    public override bool ClearsParseErrors => true;
+
+    public override int Invoke(ParseResult parseResult)
+    {
+        Command command = parseResult.CommandResult.Command;
+        int width = Tables.ConsoleFor(context).Profile.Width;
+        foreach (string line in Wrap(command.Description ?? "", width))
+            context.Out.WriteLine(line);
+        Section("Usage", HelpText.Usage(command, HelpText.PathOf(parseResult.CommandResult)));
+        Section("Aliases", command.Aliases);
+        Section("Commands", Columns(HelpText.Subcommands(command), width));
+        Section("Arguments", Columns(HelpText.Arguments(command), width));
+        Section("Options", Columns(HelpText.Options(command), width));
+        Section("Connection options", Columns(HelpText.ConnectionOptions(command), width));
+        Section("Examples", new CommandExamples(root).ForHelp(command));
+        return 0;
+    }
+
+    private void Section(string title, IEnumerable<string> lines)
+    {
+        string body = string.Concat(lines.Select(line => $"  {line}\n"));
+        if (body.Length > 0)
+            context.Out.Write($"\n{title}:\n{body}");
+    }
+
+    // A syntax that is too long for the first column gets a line of its own.
+    private static IEnumerable<string> Columns(IEnumerable<HelpRow> source, int width)
+    {
+        HelpRow[] rows = [.. source];
+        int indent = rows.Select(row => row.Syntax.Length).Where(length => length <= SyntaxColumnsMax).DefaultIfEmpty().Max() + 2;
+        foreach (HelpRow row in rows)
+        {
+            string left = row.Syntax;
+            if (left.Length > SyntaxColumnsMax)
+            {
+                yield return left;
+                left = "";
+            }
+
+            foreach (string line in Wrap(row.Description, Math.Max(TextColumnsMin, width - indent - 2)))
+            {
+                yield return left.PadRight(indent) + line;
+                left = "";
+            }
+        }
+    }
+
+    private static IEnumerable<string> Wrap(string text, int width)
+    {
+        while (text.Length > width && text.LastIndexOf(' ', width) is > 0 and int space)
+        {
+            yield return text[..space];
+            text = text[(space + 1)..];
+        }
+
+        yield return text;
+    }
+}

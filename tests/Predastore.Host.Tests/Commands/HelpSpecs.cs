@@ -1,0 +1,87 @@
+using System.CommandLine;
+using Predastore.Host.Commands;
+using Predastore.Host.Commands.Help;
+using Predastore.Host.Config;
+
+namespace Predastore.Host.Tests.Commands;
+
+public sealed class HelpSpecs : IDisposable
+{
+    private readonly CommandRunner _runner = new();
+
+    public void Dispose() => _runner.Dispose();
+
+    [Fact]
+    public void Every_command_should_have_an_example()
+    {
+        RootCommand root = CommandLine.Create(_runner.Context);
+        var examples = new CommandExamples(root);
+
+        string[] without = [.. CommandReference.All(root)
+            .Where(one => one.Command.Action is not null && !examples.Of(one.Command).Any()).Select(one => one.Path)];
+
+        Assert.True(without.Length == 0, $"Add lines to Commands/Help/examples.txt for: {string.Join(", ", without)}");
+    }
+
+    [Fact]
+    public void Every_example_should_parse_as_the_command_that_shows_it()
+    {
+        RootCommand root = CommandLine.Create(_runner.Context);
+        var examples = new CommandExamples(root);
+
+        Assert.All(CommandExamples.Lines(), line =>
+        {
+            Assert.StartsWith("s3d ", line, StringComparison.Ordinal);
+            ParseResult result = root.Parse([.. line.Split(' ').Skip(1).Select(word => word.Trim('\''))]);
+            Assert.Empty(result.Errors);
+            Assert.Contains(line, examples.Of(result.CommandResult.Command));
+        });
+    }
+
+    [Fact]
+    public void Help_of_every_command_should_end_with_examples()
+    {
+        RootCommand root = CommandLine.Create(_runner.Context);
+
+        Assert.All(CommandReference.All(root), one =>
+        {
+            _runner.Out.GetStringBuilder().Clear();
+            ParseResult result = root.Parse([.. one.Path.Split(' ').Skip(1), "--help"]);
+            Assert.Empty(result.Errors);
+            Assert.Equal(0, result.Invoke());
+            Assert.Contains($"\nExamples:\n  {one.Path} ", _runner.Out.ToString().TrimEnd() + " ", StringComparison.Ordinal);
+        });
+    }
+
+    [Theory]
+    [InlineData("admin move cut", "s3d admin migrate cutover")]
+    [InlineData("admin site promote", "s3d admin site failover")]
+    [InlineData("admin site switch", "s3d admin site switchover")]
+    [InlineData("site promote", "s3d site failover")]
+    [InlineData("admin census", "s3d admin fsck")]
+    [InlineData("admin code set", "s3d admin erasure set")]
+    [InlineData("admin storage drain", "s3d admin disk drain")]
+    [InlineData("admin master-key use", "s3d admin master-key rotate")]
+    [InlineData("admin session end", "s3d admin session revoke")]
+    public async Task Former_name_should_lead_to_the_help_of_the_standard_name(string former, string standard)
+    {
+        Assert.Equal(0, await _runner.RunAsync([.. former.Split(' '), "--help"]));
+
+        Assert.Contains($"Usage:\n  {standard} ", _runner.Out.ToString(), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("admin", "fsck, census")]
+    [InlineData("setup", "--witness, --voter HOST")]
+    [InlineData("admin node remove", "--allow-reduced-redundancy, --fewer")]
+    public async Task Help_should_show_the_standard_name_first(string command, string names)
+    {
+        await _runner.RunAsync([.. command.Split(' '), "-h"]);
+
+        Assert.Contains($"\n  {names}", _runner.Out.ToString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Usage_error_should_point_to_the_help_of_its_command()
+        => Assert.Contains("'s3d admin disk drain --help'", await _runner.FailAsync(ExitCode.Usage, "admin", "disk", "drain"));
+}
