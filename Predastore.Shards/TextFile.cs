@@ -51,7 +51,7 @@ public static class TextFile
         }
         catch (DecoderFallbackException)
         {
-            throw new TextFileException(1, $"the file begins like {name} and is not {name} throughout; save it as UTF-8");
+            throw new TextFileException(1, $"the file starts as {name} but is not valid {name} throughout; save it as UTF-8");
         }
     }
 
@@ -66,7 +66,8 @@ public static class TextFile
             {
                 throw new TextFileException(line, string.Create(
                     CultureInfo.InvariantCulture,
-                    $"the line is not UTF-8: byte 0x{bytes[at]:X2} at column {Encoding.UTF8.GetCharCount(bytes[lineStart..at]) + 1} is no character of it; save the file as UTF-8"));
+                    $"the line is not UTF-8: byte 0x{bytes[at]:X2} at column "
+                        + $"{Encoding.UTF8.GetCharCount(bytes[lineStart..at]) + 1} is invalid; save the file as UTF-8"));
             }
 
             bool ends = bytes[at] == LineFeed || (bytes[at] == CarriageReturn && (at + 1 == bytes.Length || bytes[at + 1] != LineFeed));

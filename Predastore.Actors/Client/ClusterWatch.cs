@@ -46,7 +46,7 @@ public sealed class ClusterWatch : ReceiveActor, IWithTimers
             }
             catch (StoreException error)
             {
-                _log.Debug("Could not read the ring and the storage ids: {0}", error.Message);
+                _log.Debug("Could not read the ring and the disk list: {0}", error.Message);
             }
 
             Timers!.StartSingleTimer(Read.Instance, Read.Instance, next);
@@ -72,7 +72,7 @@ public sealed class ClusterWatch : ReceiveActor, IWithTimers
         if (view.Epoch == _epoch)
             return;
         _epoch = view.Epoch;
-        _log.Info("Ring epoch {0}: {1} over {2} storage ids", view.Epoch, view.Geometry, view.Ring.Members.Count);
+        _log.Info("Ring epoch {0}: {1} over {2} disks", view.Epoch, view.Geometry, view.Ring.Members.Count);
     }
 
     private sealed class Read

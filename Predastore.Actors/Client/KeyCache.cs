@@ -35,7 +35,7 @@ public sealed class KeyCache(MasterKeys masters) : IDisposable
     /// <exception cref="StoreException">The row holds no key for the bucket, or it cannot be unwrapped.</exception>
     public DataKey Unwrap(BucketRow bucket, IEnumerable<WrappedKey> keys)
         => Unwrap(bucket, keys.FirstOrDefault(key => key.BucketId == bucket.Id)
-            ?? throw new StoreException(StoreFailure.Damaged, $"The data row has no key for bucket {bucket.Name}."));
+            ?? throw new StoreException(StoreFailure.Damaged, $"The data record has no key for bucket {bucket.Name}."));
 
     /// <summary>Unwraps one data key of a bucket. The caller disposes it.</summary>
     public DataKey Unwrap(BucketRow bucket, WrappedKey key)

@@ -49,9 +49,9 @@ public sealed class MetadataEndpoint(IMetadata replica, IRaftGroup? group = null
                 {
                     Changed = request.Change.ToChange() is { } change
                         ? (await group.Change(change, timeout).WaitAsync(cancel).ConfigureAwait(false)).ToWire()
-                        : ChangeResult.Refused("this node runs a version that does not know this change").ToWire(),
+                        : ChangeResult.Refused("this node runs a version that does not support this change").ToWire(),
                 },
-                _ => Failed(StoreFailure.Unavailable, "this node runs a version that does not know this request"),
+                _ => Failed(StoreFailure.Unavailable, "this node runs a version that does not support this request"),
             };
         }
         catch (StoreException error)

@@ -112,5 +112,5 @@ public sealed class RemoteMetadata(ITopology topology, BulkRequest bulk) : IMeta
             MetadataReply.Types.Outcome.Full => StoreFailure.Full,
             _ => StoreFailure.Unknown,
         },
-        $"The metadata group did not answer: {reply.Message}");
+        $"The metadata group did not respond: {reply.Message}");
 }

@@ -15,6 +15,7 @@ public static class EventPause
                 .Where(state => state is { Outbox.IsPaused: true, Target: not null }).Select(state => state.Target.Name),
         ];
         return names.Length == 0 ? []
-            : [$"The event targets {string.Join(", ", names)} are paused since the restore: run 's3d admin events resume'."];
+            : [$"The event targets {string.Join(", ", names)} have been paused since the restore: "
+                + "run 's3d admin events resume'."];
     }
 }

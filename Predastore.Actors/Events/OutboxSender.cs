@@ -147,9 +147,10 @@ internal sealed partial class OutboxSender(string name, ILeaderRows rows, SinkOp
         LogFails(log, name, error);
     }
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "Cannot send events to the target {Target}: {Reason}. They wait and are sent again; 's3d admin events list' shows how many")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Cannot send events to the target {Target}: {Reason}. "
+        + "They stay queued and will be retried; 's3d admin events list' shows how many")]
     private static partial void LogFails(ILogger log, string target, string reason);
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "The target {Target} takes events again")]
+    [LoggerMessage(Level = LogLevel.Information, Message = "The target {Target} accepts events again")]
     private static partial void LogWorks(ILogger log, string target);
 }

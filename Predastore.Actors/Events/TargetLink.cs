@@ -74,7 +74,7 @@ public sealed class TargetLink(SinkOpener open, TimeProvider time) : IAsyncDispo
         catch (Exception error)
         {
             cancel.ThrowIfCancellationRequested();
-            return late.IsCancellationRequested ? $"the target did not answer within {timeout.TotalSeconds} s" : Describe(error);
+            return late.IsCancellationRequested ? $"the target did not respond within {timeout.TotalSeconds} s" : Describe(error);
         }
     }
 

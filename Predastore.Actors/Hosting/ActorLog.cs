@@ -69,7 +69,7 @@ internal sealed class ActorLog : ActorBase, IRequiresMessageQueue<ILoggerMessage
         text = FirstLine(text);
         if (line.Cause is { } cause)
             text += ": " + FirstLine(cause.GetBaseException().Message);
-        Log.Actor(log, level, dropped == 0 ? text : $"{text} ({dropped} earlier lines of this class were left out)", null);
+        Log.Actor(log, level, dropped == 0 ? text : $"{text} ({dropped} earlier lines of this class were suppressed)", null);
     }
 
     private (ILogger, LineBudget) SourceOf(string name) => (_factory.CreateLogger(name), new LineBudget(TimeProvider.System));

@@ -23,7 +23,8 @@ public sealed class BackgroundJobs(ILogger log, TimeProvider time)
 
     /// <summary>One sentence for each job that is failing.</summary>
     public IEnumerable<string> Troubles
-        => States.Where(job => job.IsFailing).Select(job => $"the {job.Name} fails, and is tried again: {job.LastFault}");
+        => States.Where(job => job.IsFailing).Select(job =>
+            $"the background job '{job.Name}' is failing and will be retried: {job.LastFault}");
 
     /// <summary>Runs jobs until they are done or cancelled. Never throws.</summary>
     public Task RunAsync(IEnumerable<Job> jobs, CancellationToken cancel) => Task.WhenAll(jobs.Select(job => RunAsync(job, cancel)));
@@ -43,20 +44,20 @@ public sealed class BackgroundJobs(ILogger log, TimeProvider time)
     {
         meter.CreateObservableGauge(
             "predastore.job.failing", () => Measure(job => job.IsFailing ? 1 : 0), null,
-            "1 while a background job of this node fails.");
+            "1 while a background job of this node is failing.");
         meter.CreateObservableCounter(
-            "predastore.job.faults", () => Measure(job => job.Faults), null, "Faults of a background job of this node.");
+            "predastore.job.faults", () => Measure(job => job.Faults), null, "Failures of a background job of this node.");
         meter.CreateObservableCounter(
-            "predastore.job.rounds", () => Measure(job => job.Rounds), null, "Rounds of a background job without a fault.");
+            "predastore.job.rounds", () => Measure(job => job.Rounds), null, "Successful runs of a background job.");
         meter.CreateObservableGauge(
             "predastore.job.running", () => Measure(job => job.Phase == JobState.Running ? 1 : 0), null,
-            "1 while a round of a background job runs on this node.");
+            "1 while a background job is running on this node.");
         meter.CreateObservableGauge(
             "predastore.job.progress_ratio", () => Measure(job => job.Progress?.Share), null,
-            "How far a background job is, from 0 to 1.");
+            "Progress of a background job, from 0 to 1.");
         meter.CreateObservableGauge(
             "predastore.job.last_fault_timestamp", () => Measure(job => job.LastFaultMs / 1000), "s",
-            "When a background job had its last fault, as Unix time; 0 if it had none.");
+            "When a background job last failed, as Unix time; 0 if it never has.");
 
         // Prometheus keeps the label "job" for itself.
         IEnumerable<Measurement<double>> Measure(Func<JobState, double?> of)

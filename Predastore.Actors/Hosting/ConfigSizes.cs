@@ -19,6 +19,6 @@ internal static class ConfigSizes
             // The parser's message does not name the key.
         }
 
-        throw new ConfigurationException($"{key} is no size: give 0, or a size such as 512m or 32g");
+        throw new ConfigurationException($"{key} is not a size: specify 0, or a size such as 512m or 32g");
     }
 }

@@ -114,9 +114,9 @@ internal sealed partial class JobRun(Job job, BackgroundJobs host, ILogger log, 
         return !cancel.IsCancellationRequested;
     }
 
-    [LoggerMessage(40, LogLevel.Error, "The {Job} failed, and is tried again: {Reason}")]
+    [LoggerMessage(40, LogLevel.Error, "The background job '{Job}' failed and will be retried: {Reason}")]
     private static partial void LogFails(ILogger log, Exception? error, string job, string reason);
 
-    [LoggerMessage(41, LogLevel.Information, "The {Job} works again")]
+    [LoggerMessage(41, LogLevel.Information, "The background job '{Job}' has recovered")]
     private static partial void LogWorks(ILogger log, string job);
 }

@@ -11,13 +11,15 @@ internal static partial class Log
     public static partial void NodeUp(ILogger log, uint node, int incarnation);
 
     [LoggerMessage(3, LogLevel.Warning,
-        "Node {Node} has lost its place in the cluster ({Reason}, actor system {Incarnation}); it answers 503 until it has joined again")]
+        "Node {Node} has lost its cluster membership ({Reason}, actor system {Incarnation}); "
+            + "it returns 503 until it has rejoined")]
     public static partial void SystemEnded(ILogger log, uint node, int incarnation, string reason);
 
     [LoggerMessage(4, LogLevel.Error, "Node {Node} could not build a new actor system; trying again")]
     public static partial void RebuildFailed(ILogger log, uint node, Exception error);
 
-    [LoggerMessage(5, LogLevel.Warning, "Node {Node} ended before it could leave the cluster; the other nodes will notice that it is gone")]
+    [LoggerMessage(5, LogLevel.Warning,
+        "Node {Node} stopped before it could leave the cluster; the other nodes will notice that it is gone")]
     public static partial void StopCutShort(ILogger log, uint node);
 
     [LoggerMessage(7, LogLevel.Warning, "Node {Node} could not join the cluster with actor system {Incarnation}; retrying with a new one")]

@@ -39,7 +39,7 @@ internal sealed class QuarantineWatch(NodeSettings settings) : UntypedActor
         int votes = _by.Values.Count(at => now - at <= Window);
         _log.Warning("{0} has quarantined this node, as {1} of {2} metadata nodes have now", quarantined.RemoteAddress, votes, voters.Count);
         if (votes <= voters.Count / 2) return;
-        _log.Warning("Most metadata nodes have quarantined this node; it joins again with a new actor system");
+        _log.Warning("Most metadata nodes have quarantined this node; it rejoins with a new actor system");
         _ = CoordinatedShutdown.Get(Context.System).Run(CoordinatedShutdown.ClusterDowningReason.Instance);
     }
 }

@@ -66,12 +66,13 @@ internal sealed partial class LifecycleWork(MaintenanceParts parts, LifecycleClo
         round.Progress = null;
     }
 
-    [LoggerMessage(1, LogLevel.Information, "Lifecycle rules of bucket {Bucket}: {Deleted} versions deleted, {Moved} got another storage class, {Aborted} uploads aborted")]
+    [LoggerMessage(1, LogLevel.Information, "Lifecycle rules of bucket {Bucket}: "
+        + "{Deleted} versions deleted, {Moved} changed storage class, {Aborted} uploads aborted")]
     private static partial void Done(ILogger log, string bucket, int deleted, int moved, int aborted);
 
     [LoggerMessage(
-        2, LogLevel.Warning, "Bucket {Bucket} has lifecycle rules with unclear conditions, so they are not carried out in "
-        + "full. Their numbers: {Rules}. Put the lifecycle configuration again: the answer says what is wrong")]
+        2, LogLevel.Warning, "Bucket {Bucket} has lifecycle rules with ambiguous conditions, so they are not fully applied. "
+        + "Rule numbers: {Rules}. Put the lifecycle configuration again: the error response says what is wrong")]
     private static partial void Unclear(ILogger log, string bucket, IReadOnlyList<int> rules);
 
     /// <summary>One walk over one bucket.</summary>

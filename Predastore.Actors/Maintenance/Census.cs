@@ -47,7 +47,8 @@ internal sealed class Census(uint node, IMetadata metadata, IShardAccess shards,
             disks.Add(await ListDiskAsync(storageId, cancel).ConfigureAwait(false));
         QueryResult backlog = await QueryAsync(new Query { GetCluster = new GetCluster { RingHistory = 1 } }, cancel).ConfigureAwait(false);
         if (_crowded > 0)
-            Tell("Some rows have too many shards on one host or in one zone. The cluster moves them apart when all hosts are there.");
+            Tell("Some objects have too many shards on one host or in one zone. "
+                + "The cluster rebalances them when all hosts are online.");
         return new CensusResult
         {
             AnsweredBy = node,
@@ -100,7 +101,7 @@ internal sealed class Census(uint node, IMetadata metadata, IShardAccess shards,
         {
             // Wait only once for a silent disk, not again with every page.
             if (_silent.Contains(storageId))
-                throw new ShardException(ShardError.Unavailable, "it did not answer in time");
+                throw new ShardException(ShardError.Unavailable, "it did not respond in time");
             IReadOnlyList<ShardRow?> found = await shards.StatAsync(
                 new StatShardsRequest(storageId, [.. wanted.Select(item => KeyOf(item.Row, item.Shard))]), cancel).ConfigureAwait(false);
             for (int i = 0; i < wanted.Length; i++)
@@ -110,7 +111,7 @@ internal sealed class Census(uint node, IMetadata metadata, IShardAccess shards,
         {
             _unreachable += wanted.Length;
             if (_silent.Add(storageId))
-                Tell($"Storage {storageId} does not answer: {error.Message}");
+                Tell($"Disk {storageId} does not respond: {error.Message}");
         }
     }
 
@@ -119,7 +120,8 @@ internal sealed class Census(uint node, IMetadata metadata, IShardAccess shards,
         if (found is not { } there)
         {
             _missing++;
-            Tell($"Shard {shard} of {Name(row)} is missing on storage {storageId}{(row.Missing.Contains((uint)shard) ? ", as its row says" : "")}.");
+            Tell($"Shard {shard} of {Name(row)} is missing on disk "
+                + $"{storageId}{(row.Missing.Contains((uint)shard) ? ", as its metadata record says" : "")}.");
             return;
         }
 
@@ -134,7 +136,8 @@ internal sealed class Census(uint node, IMetadata metadata, IShardAccess shards,
         }
 
         _wrong++;
-        Tell($"Shard {shard} of {Name(row)} on storage {storageId} differs from its row: it has {there.Length} bytes of RS({there.K},{there.M}).");
+        Tell($"Shard {shard} of {Name(row)} on disk {storageId} differs from its metadata record: "
+            + $"it has {there.Length} bytes of RS({there.K},{there.M}).");
     }
 
     private async Task<CensusOfDisk> ListDiskAsync(uint storageId, CancellationToken cancel)
@@ -172,7 +175,8 @@ internal sealed class Census(uint node, IMetadata metadata, IShardAccess shards,
         }));
         QueryResult answer = await QueryAsync(new Query { CheckExtents = check }, cancel).ConfigureAwait(false);
         if (answer.Extents.Count != rows.Count)
-            throw new StoreException(StoreFailure.Unavailable, "The node that answered runs a version that has no census.");
+            throw new StoreException(StoreFailure.Unavailable,
+                "The node that responded runs a version without the consistency check.");
         for (int i = 0; i < rows.Count; i++)
         {
             count.Listed++;
@@ -181,7 +185,7 @@ internal sealed class Census(uint node, IMetadata metadata, IShardAccess shards,
                 // The listing is ordered by shard, its attempts follow each other.
                 case ExtentState.ExtentNamed when count.Last == rows[i].Key:
                     count.Duplicates++;
-                    Tell($"Storage {storageId} has several copies of shard {rows[i].Key.ShardIndex} of {rows[i].Key.ObjectHash}.");
+                    Tell($"Disk {storageId} has several copies of shard {rows[i].Key.ShardIndex} of {rows[i].Key.ObjectHash}.");
                     break;
                 case ExtentState.ExtentNamed:
                     count.Named++;
@@ -194,7 +198,8 @@ internal sealed class Census(uint node, IMetadata metadata, IShardAccess shards,
                     break;
                 default:
                     count.Orphans++;
-                    Tell($"Storage {storageId} has an orphan: shard {rows[i].Key.ShardIndex} of {rows[i].Key.ObjectHash}, write id {rows[i].WriteId:x16}.");
+                    Tell($"Disk {storageId} has an orphan: "
+                        + $"shard {rows[i].Key.ShardIndex} of {rows[i].Key.ObjectHash}, write id {rows[i].WriteId:x16}.");
                     break;
             }
 

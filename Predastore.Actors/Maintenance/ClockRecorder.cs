@@ -38,8 +38,8 @@ internal sealed partial class ClockRecorder(MaintenanceParts parts, Func<ClockGu
 
     [LoggerMessage(
         Level = LogLevel.Warning,
-        Message = "The clock has jumped by {Days:0.##} days since the last recorded time. Correct it, "
-            + "or run 's3d admin recovery accept-clock' if it is right")]
+        Message = "The clock has jumped by {Days:0.##} days since the last recorded time. "
+            + "Correct it, or run 's3d admin recovery accept-clock' if it is correct")]
     private static partial void LogJump(ILogger log, double days);
 
     private async Task RecordAsync(ClockGuard clock, CancellationToken cancel)

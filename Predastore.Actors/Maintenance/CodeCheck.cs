@@ -18,7 +18,7 @@ internal static class CodeCheck
         if (code == now)
             return null;
         if (cluster.FeatureLevel < Feature.NewCodes)
-            return NeedsLevel("Another code", Feature.NewCodes);
+            return NeedsLevel("Changing the erasure coding scheme", Feature.NewCodes);
         if (cluster.Ring.Members.Count < code.Total)
         {
             return $"{Name(code)} needs {code.Total} disks, and the ring has {cluster.Ring.Members.Count}: add nodes or "
@@ -28,14 +28,14 @@ internal static class CodeCheck
         (int hostsNow, int hosts) = (Redundancy.HostsSpared(cluster.Ring, now), Redundancy.HostsSpared(cluster.Ring, code));
         if (!acceptFewer && (hosts < hostsNow || code.M < now.M))
         {
-            return $"With {Name(code)} an object can lose {Losses(code.M, hosts)}, and with {Name(now)} it can lose "
-                + $"{Losses(now.M, hostsNow)}: add --fewer if you want that.";
+            return $"With {Name(code)} an object can lose {Losses(code.M, hosts)}, "
+                + $"and with {Name(now)} it can lose {Losses(now.M, hostsNow)}: add --allow-reduced-redundancy to accept this.";
         }
 
         if (!acceptFewer && hostsNow > 0 && WritesWithoutAHost(cluster, now) && !WritesWithoutAHost(cluster, code))
         {
             return $"With {Name(code)} an upload needs {code.M + 1} disks, so uploads would fail while one host is down: "
-                + "add a host first, or add --fewer if you want that.";
+                + "add a host first, or add --allow-reduced-redundancy to accept this.";
         }
 
         return WhyTooLarge(cluster, code);

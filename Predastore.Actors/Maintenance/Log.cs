@@ -9,7 +9,7 @@ internal static partial class Log
     [LoggerMessage(1, LogLevel.Debug, "Maintenance of partition {Partition} is waiting: {Why}")]
     public static partial void Waiting(ILogger log, int partition, string why);
 
-    [LoggerMessage(2, LogLevel.Debug, "Healed shard {Shard} of {ObjectHash} on storage {StorageId}")]
+    [LoggerMessage(2, LogLevel.Debug, "Healed shard {Shard} of {ObjectHash} on disk {StorageId}")]
     public static partial void Healed(ILogger log, uint shard, string objectHash, uint storageId);
 
     [LoggerMessage(3, LogLevel.Warning, "Could not heal shard {Shards} of {ObjectHash} yet: {Why}")]
@@ -18,10 +18,10 @@ internal static partial class Log
     [LoggerMessage(4, LogLevel.Error, "Did not store rebuilt shard {Shard} of {ObjectHash}, because its digest differs from the original")]
     public static partial void WrongDigest(ILogger log, uint shard, string objectHash);
 
-    [LoggerMessage(5, LogLevel.Information, "Deleted {Count} orphaned shards on storage {StorageId}")]
+    [LoggerMessage(5, LogLevel.Information, "Deleted {Count} orphaned shards on disk {StorageId}")]
     public static partial void Orphans(ILogger log, int count, uint storageId);
 
-    [LoggerMessage(6, LogLevel.Debug, "Could not delete garbage on storage {StorageId} yet: {Why}")]
+    [LoggerMessage(6, LogLevel.Debug, "Could not delete garbage on disk {StorageId} yet: {Why}")]
     public static partial void GarbageKept(ILogger log, uint storageId, string why);
 
     [LoggerMessage(7, LogLevel.Warning, "A read found a bad shard: {Fault}")]
@@ -30,56 +30,63 @@ internal static partial class Log
     [LoggerMessage(8, LogLevel.Information, "Aborted the abandoned upload of {Key}, which began at {Begun:u}")]
     public static partial void Reaped(ILogger log, string key, DateTimeOffset begun);
 
-    [LoggerMessage(9, LogLevel.Debug, "Rewrote {ObjectHash} as {Geometry}: {Outcome}")]
+    [LoggerMessage(9, LogLevel.Debug, "Re-encoded {ObjectHash} as {Geometry}: {Outcome}")]
     public static partial void Rewritten(ILogger log, string objectHash, string geometry, string outcome);
 
-    [LoggerMessage(10, LogLevel.Warning, "Could not rewrite {ObjectHash} with all its shards yet: {Why}")]
+    [LoggerMessage(10, LogLevel.Warning, "Could not re-encode {ObjectHash} with all its shards yet: {Why}")]
     public static partial void NotRewritten(ILogger log, string objectHash, string why);
 
-    [LoggerMessage(11, LogLevel.Debug, "Moved shard {Shard} of {ObjectHash} from storage {From} to {To}")]
+    [LoggerMessage(11, LogLevel.Debug, "Moved shard {Shard} of {ObjectHash} from disk {From} to {To}")]
     public static partial void Moved(ILogger log, uint shard, string objectHash, uint from, uint to);
 
     [LoggerMessage(12, LogLevel.Warning, "Could not move shards of {ObjectHash} yet: {Why}")]
     public static partial void NotMoved(ILogger log, string objectHash, string why);
 
-    [LoggerMessage(13, LogLevel.Information, "The new disk of storage {StorageId} has all its shards again")]
+    [LoggerMessage(13, LogLevel.Information, "The replacement for disk {StorageId} is fully rebuilt")]
     public static partial void DiskHealed(ILogger log, uint storageId);
 
-    [LoggerMessage(14, LogLevel.Debug, "Could not list the new disk of storage {StorageId}: {Why}")]
+    [LoggerMessage(14, LogLevel.Debug, "Could not list the replacement for disk {StorageId}: {Why}")]
     public static partial void DiskSilent(ILogger log, uint storageId, string why);
 
-    [LoggerMessage(15, LogLevel.Warning, "Scrub found a problem: shard {Shard} of {ObjectHash} on storage {StorageId}: {Fault}; it will be healed")]
+    [LoggerMessage(15, LogLevel.Warning,
+        "Scrub found a problem: shard {Shard} of {ObjectHash} on disk {StorageId}: {Fault}; it will be healed")]
     public static partial void ScrubFault(ILogger log, uint shard, string objectHash, uint storageId, string fault);
 
-    [LoggerMessage(16, LogLevel.Information, "Scrub of storage {StorageId} finished: {Shards} shards, {Bytes} bytes, {Faults} bad or missing")]
+    [LoggerMessage(16, LogLevel.Information,
+        "Scrub of disk {StorageId} finished: {Shards} shards, {Bytes} bytes, {Faults} bad or missing")]
     public static partial void Scrubbed(ILogger log, uint storageId, ulong shards, ulong bytes, ulong faults);
 
-    [LoggerMessage(17, LogLevel.Warning, "Scrub of storage {StorageId} failed: {Why}")]
+    [LoggerMessage(17, LogLevel.Warning, "Scrub of disk {StorageId} failed: {Why}")]
     public static partial void ScrubFailed(ILogger log, uint storageId, string why);
 
-    [LoggerMessage(18, LogLevel.Debug, "Could not save the position of a job of storage {StorageId}: {Why}")]
+    [LoggerMessage(18, LogLevel.Debug, "Could not save the cursor of a background job on disk {StorageId}: {Why}")]
     public static partial void PositionNotSaved(ILogger log, uint storageId, string why);
 
-    [LoggerMessage(19, LogLevel.Warning, "This node's clock is {Ahead} ahead of the median of the cluster, so old uploads and sessions are not removed: set the clock right")]
+    [LoggerMessage(19, LogLevel.Warning, "This node's clock is {Ahead} ahead of the cluster median, "
+        + "so old uploads and sessions are not removed: synchronize the clock")]
     public static partial void ClockHeld(ILogger log, TimeSpan ahead);
 
-    [LoggerMessage(20, LogLevel.Information, "This node's clock is near the median of the cluster's again")]
+    [LoggerMessage(20, LogLevel.Information, "This node's clock is close to the cluster median again")]
     public static partial void ClockTrusted(ILogger log);
 
-    [LoggerMessage(21, LogLevel.Information, "Healing began: objects with missing or damaged shards are being repaired")]
+    [LoggerMessage(21, LogLevel.Information, "Healing started: objects with missing or damaged shards are being repaired")]
     public static partial void HealBegan(ILogger log);
 
     [LoggerMessage(22, LogLevel.Information,
-        "Healing goes on: {Shards} shards ({MiB} MiB) rebuilt and {Objects} objects rewritten in {Seconds} s; {Failures} attempts failed and will be repeated")]
+        "Healing continues: {Shards} shards ({MiB} MiB) rebuilt and {Objects} objects re-encoded in {Seconds} s; "
+            + "{Failures} attempts failed and will be retried")]
     public static partial void HealGoesOn(ILogger log, long shards, long miB, long objects, long seconds, long failures);
 
     [LoggerMessage(23, LogLevel.Information,
-        "Healing ended: {Shards} shards ({MiB} MiB) rebuilt and {Objects} objects rewritten in {Seconds} s; {Failures} attempts failed on the way")]
+        "Healing finished: {Shards} shards ({MiB} MiB) rebuilt and {Objects} objects re-encoded in {Seconds} s; "
+            + "{Failures} attempts failed")]
     public static partial void HealEnded(ILogger log, long shards, long miB, long objects, long seconds, long failures);
 
-    [LoggerMessage(24, LogLevel.Information, "Found {Shards} shards on storage {StorageId} that were moved there after the backup was taken")]
+    [LoggerMessage(24, LogLevel.Information,
+        "Found {Shards} shards on disk {StorageId} that were moved there after the backup was taken")]
     public static partial void FoundMoved(ILogger log, int shards, uint storageId);
 
-    [LoggerMessage(25, LogLevel.Information, "Write session {Session} of node {Node} was silent for {Time}: close answered {Code}")]
+    [LoggerMessage(25, LogLevel.Information,
+        "Write session {Session} of node {Node} was idle for {Time}: closing it returned {Code}")]
     public static partial void SessionSilent(ILogger log, uint session, uint node, TimeSpan time, ResultCode code);
 }

@@ -64,7 +64,8 @@ internal sealed class RewriteWork(
 
         // Do not commit it, because that would remove the mark that asks for a rewrite.
         if (staged.Narrow)
-            throw new StoreException(StoreFailure.Unavailable, "disks failed during the rewrite, so the object would lack shards again");
+            throw new StoreException(StoreFailure.Unavailable,
+                "disks failed during re-encoding, so the object would lack shards again");
         return await new DataReplacement(parts.Proposer, parts.Keys, parts.QueryAsync)
             .CommitAsync(row, staged, bucket, cancel).ConfigureAwait(false);
     }

@@ -78,7 +78,7 @@ internal sealed partial class RowKeeper
         }
         catch (SourceException error)
         {
-            Log.Fault(log, $"shard {move.Shard} of {name} on storage {move.From}: {error.Message}");
+            Log.Fault(log, $"shard {move.Shard} of {name} on disk {move.From}: {error.Message}");
             return null;
         }
     }

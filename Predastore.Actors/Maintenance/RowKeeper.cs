@@ -140,7 +140,7 @@ internal sealed partial class RowKeeper(MaintenanceParts parts, ILogger log)
             if (outcome.Failure is WrongDigestException)
                 Log.WrongDigest(log, outcome.Task.Shard, name);
             else
-                Log.NotHealed(log, $"{outcome.Task.Shard} on storage {outcome.Task.StorageId}", name, outcome.Failure!.Message);
+                Log.NotHealed(log, $"{outcome.Task.Shard} on disk {outcome.Task.StorageId}", name, outcome.Failure!.Message);
         }
 
         return [.. outcomes.Where(outcome => outcome.Ok)];

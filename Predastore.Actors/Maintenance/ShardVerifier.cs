@@ -55,7 +55,7 @@ internal sealed class ShardVerifier(DataRow row, uint shard, DataKey key) : IDis
     }
 
     /// <summary>After the last step: null if the shard is what was written.</summary>
-    public string? Finish() => _digest.Finish().AsSpan().SequenceEqual(row.Digests[(int)shard].Span) ? null : "its digest is not the row's";
+    public string? Finish() => _digest.Finish().AsSpan().SequenceEqual(row.Digests[(int)shard].Span) ? null : "its digest does not match the metadata record";
 
     /// <inheritdoc/>
     public void Dispose()

@@ -58,11 +58,11 @@ public sealed class StorageAdmin(IMetadata metadata, TimeProvider time)
     {
         QueryResult rows = await RowsAsync(cancel).ConfigureAwait(false);
         StorageRow? storage = rows.Storages.FirstOrDefault(row => row.Id == storageId)
-            ?? throw new StorageChangeException(refused: false, $"Storage id {storageId} is not registered.");
+            ?? throw new StorageChangeException(refused: false, $"Disk {storageId} is not registered.");
         if (storage.State == StorageState.StorageRemoved)
             return;
         if (rows.Rings[0].Members.Any(member => member.StorageId == storageId))
-            throw new StorageChangeException(refused: true, $"Storage id {storageId} is in the ring: drain it first.");
+            throw new StorageChangeException(refused: true, $"Disk {storageId} is in the ring: drain it first.");
         CommandResult result = await ProposeAsync(
             new Command { RemoveStorage = new RemoveStorage { Id = storage.Id, DiskUuid = storage.DiskUuid } }, cancel).ConfigureAwait(false);
         if (result.Code != ResultCode.ResultOk)
@@ -75,7 +75,7 @@ public sealed class StorageAdmin(IMetadata metadata, TimeProvider time)
     /// <param name="cancel">Ends the wait for the metadata group.</param>
     public Task<RingRow> SetCodeAsync(Geometry code, bool acceptFewer, CancellationToken cancel) => ChangeAsync(
         rows => CodeCheck.WhyNot(ClusterView.From(rows)!, code, acceptFewer) is { } why
-            ? throw new StorageChangeException(refused: true, $"{why} The code stays as it is.")
+            ? throw new StorageChangeException(refused: true, $"{why} The erasure coding scheme is unchanged.")
             : rows.Rings[0].Members,
         cancel, code);
 
@@ -86,7 +86,8 @@ public sealed class StorageAdmin(IMetadata metadata, TimeProvider time)
             throw new StorageChangeException(refused: true, CodeCheck.NeedsLevel("Maintenance", Feature.Maintenance));
         var set = new SetMaintenance { Node = node, UntilMs = until?.ToUnixTimeMilliseconds() ?? 0 };
         if ((await ProposeAsync(new Command { SetMaintenance = set }, cancel).ConfigureAwait(false)).Code != ResultCode.ResultOk)
-            throw new StorageChangeException(refused: false, $"The cluster has no disk on a node {node}: 's3d status' lists the nodes.");
+            throw new StorageChangeException(refused: false,
+                $"The cluster has no disk on node {node}: 's3d status' lists the nodes.");
     }
 
     /// <summary>The rows that all of this is decided on.</summary>
@@ -123,7 +124,8 @@ public sealed class StorageAdmin(IMetadata metadata, TimeProvider time)
         {
             throw new StorageChangeException(
                 refused: true,
-                $"An object has {geometry.Total} shards and the ring would have {members.Count} storage ids: add one first, or replace.");
+                $"An object has {geometry.Total} shards and the ring would have {members.Count} disks: "
+                    + "add a disk first, or replace this one.");
         }
     }
 
@@ -141,9 +143,9 @@ public sealed class StorageAdmin(IMetadata metadata, TimeProvider time)
         return row switch
         {
             null => throw new StorageChangeException(
-                refused: true, $"Storage id {storageId} is not registered: start its node with the cluster file that has it."),
+                refused: true, $"Disk {storageId} is not registered: start its node with a cluster file that lists it."),
             { State: StorageState.StorageRemoved } => throw new StorageChangeException(
-                refused: true, $"Storage id {storageId} was removed: use a new id."),
+                refused: true, $"Disk {storageId} was removed: use a new ID."),
             _ => row,
         };
     }

@@ -148,7 +148,7 @@ public sealed class MetadataStore : IDisposable
         {
             using IKvCursor cursor = view.Cursor();
             cursor.Seek([]);
-            if (cursor.Valid) throw new InvalidDataException("the metadata database has rows but no schema version");
+            if (cursor.Valid) throw new InvalidDataException("the metadata database has records but no schema version");
             database.Write(new KvBatch().Put(KeySchema.SchemaVersion, SchemaVersions.ToBytes(KeySchema.FirstVersion)), sync: false);
         }
 

@@ -27,7 +27,7 @@ public sealed class DiskChanges
     {
         RenewReply? reply = await AskAsync(begins: false).ConfigureAwait(false);
         if (reply is { Serves: true })
-            return "it is in service. Use 's3d admin storage replace' for a disk that still works";
+            return "it is in service. Use 's3d admin disk replace' for a disk that still works";
         long began = TimeProvider.System.GetTimestamp();
         reply = reply is null ? null : await AskAsync(begins: true).ConfigureAwait(false);
         while (reply is { Serves: false, Renewing: true } && TimeProvider.System.GetElapsedTime(began) < DiskTries.RenewalMax)
@@ -38,9 +38,9 @@ public sealed class DiskChanges
 
         return reply switch
         {
-            null => $"node {node} does not answer. Start it with --new-disk {storageId}",
+            null => $"node {node} does not respond. Start it with --new-disk {storageId}",
             { Serves: true } => null,
-            { Renewing: true } => $"node {node} is still opening it, or the disk hangs. Look at 's3d status'",
+            { Renewing: true } => $"node {node} is still opening it, or the disk hangs. Check 's3d status'",
             _ => reply.Failure,
         };
 

@@ -29,7 +29,7 @@ internal sealed class DiskFinder(IDisk disk, Guid clusterId, IReadOnlyDictionary
 
         DiskPath path = paths[found.Value];
         uint user = _users.GetOrAdd(path.Folder, storageId);
-        return user == storageId ? path : throw new DiskAbsentException($"storage {user} still uses {path.Folder}");
+        return user == storageId ? path : throw new DiskAbsentException($"disk {user} still uses {path.Folder}");
     }
 
     public void Release(uint storageId)
@@ -68,8 +68,8 @@ internal sealed class DiskFinder(IDisk disk, Guid clusterId, IReadOnlyDictionary
             if (held.Keys.Where(id => id != path && held[id] == other).Min(id => (uint?)id) is uint twin)
             {
                 throw new DiskAbsentException(
-                    $"{paths[path].Folder} belongs to storage disk {other}, and so does {paths[twin].Folder}: "
-                    + $"mount the disk of storage {storageId} in the place of the older one, or move that aside");
+                    $"{paths[path].Folder} belongs to disk {other}, and so does {paths[twin].Folder}: "
+                    + $"mount disk {storageId} in place of the older directory, or move that one aside");
             }
 
             path = other;

@@ -112,7 +112,8 @@ internal sealed class DiskOpener(
         if (disk.List(folder).Any(name => name is SegmentStore.SegmentsFolder or SegmentStore.IndexFolder))
         {
             throw new IOException(
-                $"{folder} has segments but no identity file; give storage {storageId} its own folder, or an empty one to have its shards rebuilt");
+                $"{folder} has segments but no identity file; "
+                    + $"give disk {storageId} its own directory, or an empty one to have its shards rebuilt");
         }
 
         var made = new DiskIdentity(clusterId, IdentityKind.Storage, storageId, Guid.NewGuid(), Incarnation: 0, Boots: 1);

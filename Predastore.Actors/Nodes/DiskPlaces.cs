@@ -37,7 +37,7 @@ public sealed class DiskPlaces(IDisk disk, string? nodeFolder, Func<MountTable> 
         // The disk itself may have been moved to another file system.
         return table.PlaceOf(folder)?.IsBeneath(before) == true && (empty || IsAnother(folder, uuid))
             ? Advice(wanted ?? storageId,
-                $"{folder} was on a file system of its own, and that is not mounted at {before.MountPoint} now")
+                $"{folder} was on its own file system, which is no longer mounted at {before.MountPoint}")
             : null;
     }
 
@@ -86,8 +86,8 @@ public sealed class DiskPlaces(IDisk disk, string? nodeFolder, Func<MountTable> 
     }
 
     private static string Advice(uint storageId, string cause)
-        => $"{cause}: mount the disk. If it is lost, mount an empty one there. To use the folder as it is, "
-            + $"run 's3d admin storage renew --id {storageId}', or start the node with --new-disk {storageId}";
+        => $"{cause}: mount the disk. If it is lost, mount an empty disk in its place. To use the directory as it is, "
+            + $"run 's3d admin disk renew --id {storageId}', or start the node with --new-disk {storageId}";
 
     private bool IsAnother(string folder, Guid uuid)
         => IdentityFile.WhyGone(disk, folder, found => found.DiskUuid == uuid) is not null;

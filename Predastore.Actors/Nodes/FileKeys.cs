@@ -15,8 +15,9 @@ public sealed record FileDifference(string Key, string InFile, string InForce, u
     public string Remedy => Storage is uint moved && Key == FileKeys.OfStorage(moved, "host")
         ? "run 's3d admin node replace' for its node to use the value of the file, or correct the file"
         : Storage is uint id
-        ? $"run 's3d admin storage add --id {id}' to use the value of the file, or correct the file"
-        : Key is FileKeys.Data or FileKeys.Parity ? "correct the file, or change the code with 's3d admin code set' or 's3d grow finish --shards'"
+        ? $"run 's3d admin disk add --id {id}' to use the value of the file, or correct the file"
+        : Key is FileKeys.Data or FileKeys.Parity ? "correct the file, or change the erasure coding scheme with "
+            + "'s3d admin erasure set' or 's3d grow finish --shards'"
         : "correct the file";
 
     /// <inheritdoc/>

@@ -11,7 +11,7 @@ internal static partial class Log
     [LoggerMessage(2, LogLevel.Critical, "Node {Node} cannot join the cluster: {Why}")]
     public static partial void NotJoined(ILogger log, uint node, string why);
 
-    [LoggerMessage(160, LogLevel.Warning, "A state of the metadata was quarantined: {Why}")]
+    [LoggerMessage(160, LogLevel.Warning, "A metadata database was quarantined: {Why}")]
     public static partial void Quarantined(ILogger log, string why);
 
     [LoggerMessage(3, LogLevel.Warning, "Node {Node} is joining the cluster with a problem: {What}")]
@@ -26,19 +26,21 @@ internal static partial class Log
     [LoggerMessage(6, LogLevel.Debug, "A request from node {Node} failed: {Why}")]
     public static partial void PeerFailed(ILogger log, uint node, string why);
 
-    [LoggerMessage(7, LogLevel.Warning, "Rebuilding the index of storage {StorageId} from its segments: {Why}")]
+    [LoggerMessage(7, LogLevel.Warning, "Rebuilding the index of disk {StorageId} from its segments: {Why}")]
     public static partial void IndexLost(ILogger log, uint storageId, string why);
 
-    [LoggerMessage(8, LogLevel.Warning, "Rebuilt the index of storage {StorageId}: {Shards} shards, {Incomplete} incomplete, {DamagedSegments} segments with a damaged header; a scrub now verifies the whole disk")]
+    [LoggerMessage(8, LogLevel.Warning, "Rebuilt the index of disk {StorageId}: {Shards} shards, {Incomplete} incomplete, "
+        + "{DamagedSegments} segments with a damaged header; a scrub now verifies the whole disk")]
     public static partial void IndexRebuilt(ILogger log, uint storageId, long shards, long incomplete, int damagedSegments);
 
-    [LoggerMessage(32, LogLevel.Warning, "The disk of storage {StorageId} failed while its newest shards were looked for; a scrub now verifies the whole disk")]
+    [LoggerMessage(32, LogLevel.Warning,
+        "Disk {StorageId} failed during the search for its newest shards; a scrub now verifies the whole disk")]
     public static partial void TailInDoubt(ILogger log, uint storageId);
 
-    [LoggerMessage(9, LogLevel.Error, "Storage {StorageId} is out of service because it could not be reopened; trying again: {Why}")]
+    [LoggerMessage(9, LogLevel.Error, "Disk {StorageId} is out of service because it could not be reopened; trying again: {Why}")]
     public static partial void NotReopened(ILogger log, uint storageId, string why);
 
-    [LoggerMessage(10, LogLevel.Warning, "Reopened storage {StorageId} after a failure: {Why}")]
+    [LoggerMessage(10, LogLevel.Warning, "Reopened disk {StorageId} after a failure: {Why}")]
     public static partial void Reopened(ILogger log, uint storageId, string why);
 
     [LoggerMessage(11, LogLevel.Warning, "{What}")]
@@ -47,51 +49,54 @@ internal static partial class Log
     [LoggerMessage(13, LogLevel.Warning, "{Why}")]
     public static partial void DiskRefused(ILogger log, string why);
 
-    [LoggerMessage(14, LogLevel.Warning, "The clock of {Whose} is {Difference} {Direction} {Others}. Let all nodes take their time from the same server: a node refuses requests that are signed more than 15 minutes away from its own time")]
+    [LoggerMessage(14, LogLevel.Warning, "The clock of {Whose} is {Difference} {Direction} {Others}. Synchronize all nodes with "
+        + "the same NTP server: a node rejects requests whose signature time differs from its clock by more than 15 minutes")]
     public static partial void ClockDiffers(ILogger log, string whose, string difference, string direction, string others);
 
     [LoggerMessage(15, LogLevel.Information, "The clock of {Whose} agrees with {Others} again")]
     public static partial void ClockAgrees(ILogger log, string whose, string others);
 
-    [LoggerMessage(16, LogLevel.Warning, "This node does not have the master key that the cluster uses now: give it the key file that the other nodes have")]
+    [LoggerMessage(16, LogLevel.Warning,
+        "This node does not have the cluster's current master key: copy the key file of the other nodes to it")]
     public static partial void LacksMasterKey(ILogger log);
 
-    [LoggerMessage(17, LogLevel.Debug, "Could not wrap secrets under the new master key; trying again: {Why}")]
+    [LoggerMessage(17, LogLevel.Debug, "Could not rewrap secrets with the new master key; trying again: {Why}")]
     public static partial void NotWrapped(ILogger log, string why);
 
     [LoggerMessage(18, LogLevel.Information,
-        "All secrets are wrapped under the new master key; 's3d admin master-key list' says when the old one can go")]
+        "All secrets are rewrapped with the new master key; 's3d admin master-key list' shows when the old key can be removed")]
     public static partial void Retired(ILogger log);
 
-    [LoggerMessage(20, LogLevel.Error, "Storage {StorageId} is out of service, and the node goes on without it: {Why}")]
+    [LoggerMessage(20, LogLevel.Error, "Disk {StorageId} is out of service, and the node continues without it: {Why}")]
     public static partial void OutOfService(ILogger log, uint storageId, string why);
 
-    [LoggerMessage(21, LogLevel.Warning, "Storage {StorageId} is in service again, in {Folder}")]
+    [LoggerMessage(21, LogLevel.Warning, "Disk {StorageId} is in service again, in {Folder}")]
     public static partial void InService(ILogger log, uint storageId, string folder);
 
     [LoggerMessage(22, LogLevel.Warning,
-        "The disk of storage {StorageId} was replaced: {Folder} is empty, so the cluster rebuilds its shards")]
+        "Disk {StorageId} was replaced: {Folder} is empty, so the cluster rebuilds its shards")]
     public static partial void DiskReplaced(ILogger log, uint storageId, string folder);
 
     [LoggerMessage(23, LogLevel.Warning,
-        "Could not note where storage {StorageId} is mounted, so a missing mount may go unnoticed: {Why}")]
+        "Could not record where disk {StorageId} is mounted, so a missing mount may go unnoticed: {Why}")]
     public static partial void PlaceNotNoted(ILogger log, uint storageId, string why);
 
-    [LoggerMessage(24, LogLevel.Information, "Storage {StorageId} uses {Folder}, although the cluster file names {Named} for it")]
+    [LoggerMessage(24, LogLevel.Information,
+        "Disk {StorageId} uses {Folder}, although the cluster file specifies {Named} for it")]
     public static partial void FoundElsewhere(ILogger log, uint storageId, string folder, string named);
 
     [LoggerMessage(200, LogLevel.Warning,
-        "The identity file of storage {StorageId} in {Folder} is damaged or missing, and is rewritten from other files")]
+        "The identity file of disk {StorageId} in {Folder} is damaged or missing, and is rewritten from other files")]
     public static partial void IdentityRepaired(ILogger log, uint storageId, string folder);
 
-    [LoggerMessage(201, LogLevel.Information, "Storage {StorageId} has recovered {Shards} complete shards that its index lacked")]
+    [LoggerMessage(201, LogLevel.Information, "Disk {StorageId} has recovered {Shards} complete shards that its index lacked")]
     public static partial void ShardsRecovered(ILogger log, uint storageId, int shards);
 
     [LoggerMessage(25, LogLevel.Information,
-        "The cluster file has the new storage {StorageId} in {Folder}. It gets shards after 's3d admin storage add'")]
+        "The cluster file has the new disk {StorageId} in {Folder}. It gets shards after 's3d admin disk add'")]
     public static partial void DiskAdded(ILogger log, uint storageId, string folder);
 
-    [LoggerMessage(30, LogLevel.Information, "The cluster has feature level {Level} now")]
+    [LoggerMessage(30, LogLevel.Information, "The cluster is now at feature level {Level}")]
     public static partial void Raised(ILogger log, uint level);
 
     [LoggerMessage(31, LogLevel.Warning, "The new cluster stays at feature level {Level}, because node {Other} {Why}. Then run 's3d admin upgrade finish'")]

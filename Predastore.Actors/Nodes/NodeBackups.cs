@@ -38,7 +38,8 @@ public sealed class NodeBackups
         if (_replica is null)
             throw new StoreException(StoreFailure.Unavailable, $"Node {_node} has no metadata replica: ask another node.");
         if (Interlocked.Exchange(ref _backingUp, 1) != 0)
-            throw new StoreException(StoreFailure.Busy, $"Node {_node} is writing a backup already: ask another node, or try again later.");
+            throw new StoreException(StoreFailure.Busy,
+                $"Node {_node} is already writing a backup: ask another node, or try again later.");
         try
         {
             using ISnapshotSource rows = await TakeRowsAsync(_replica, cancel).ConfigureAwait(false);

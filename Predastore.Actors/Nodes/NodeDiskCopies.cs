@@ -104,7 +104,7 @@ internal sealed class NodeDiskCopies : IStateCopy, IDisposable
             uint[] current = [.. _keeper.Disks.Where(disk => disk.Copies.Exists(copy => copy.IsCurrent))
                 .Select(disk => disk.Disk.Id)];
             round.Progress = !_keeper.Snapshot.IsCompleted ? new("writing a new copy")
-                : current.Length > 0 ? new($"current on storage {string.Join(", ", current.Order())}")
+                : current.Length > 0 ? new($"up to date on disk {string.Join(", ", current.Order())}")
                 : null;
         }
 

@@ -82,7 +82,7 @@ internal sealed partial class NodeDisks
     {
         uint id = request.StorageId;
         if (!opener.Paths.ContainsKey(id))
-            return new RenewReply { Failure = "its node does not have it. Give every node the same cluster file" };
+            return new RenewReply { Failure = "its node does not have it. Copy the same cluster file to every node" };
         lock (_opened)
         {
             bool serves = _opened.ContainsKey(id);
@@ -146,8 +146,9 @@ internal sealed partial class NodeDisks
                 : await JoinAsync(tries, renews, Vanished(gone)).ConfigureAwait(false);
         }).ConfigureAwait(false);
 
-        string Vanished(string why) => $"{why}, so the disk has vanished while the node ran: mount it again. If it is lost, "
-            + $"mount an empty one in its place, or run 's3d admin storage renew --id {storageId}' to use the folder as it is";
+        string Vanished(string why) => $"{why}, so the disk disappeared while the node was running: mount it again. "
+            + "If it is lost, mount an empty one in its place, "
+            + $"or run 's3d admin disk renew --id {storageId}' to use the directory as it is";
     }
 
     private async Task<OpenDisk> JoinAsync(DiskTries tries, bool renews, string? vanished)

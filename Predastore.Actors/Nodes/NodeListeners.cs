@@ -46,12 +46,13 @@ public sealed class NodeListeners
             {
                 ListenAnswer?[] answers = await AskAsync(cancel).ConfigureAwait(false);
                 if (answers[0] is { IsFull: true })
-                    throw new StoreException(StoreFailure.Busy, $"A node has {BucketListeners.ListenersMax} listeners at most.");
+                    throw new StoreException(StoreFailure.Busy,
+                        $"A node accepts at most {BucketListeners.ListenersMax} listeners.");
                 List<EventRow> events = [.. answers.OfType<ListenAnswer>().SelectMany(answer => answer.Events)];
                 yield return events;
                 if (answers[0] is not { HasGap: false } told || (told.IsNew && !isFirst))
                     throw new StoreException(
-                        StoreFailure.Unavailable, $"A listener is too slow, or node {teller} does not answer.");
+                        StoreFailure.Unavailable, $"A listener is too slow, or node {teller} does not respond.");
                 await Task.Delay(events.Count > 0 ? PauseBusy : PauseQuiet, cancel).ConfigureAwait(false);
             }
         }
@@ -80,7 +81,7 @@ public sealed class NodeListeners
         if (Interlocked.Increment(ref _anonymous) <= Math.Max(1, AnonymousMax / _peers.All.Count()))
             return;
         Interlocked.Decrement(ref _anonymous);
-        throw new StoreException(StoreFailure.Busy, "This node has its share of anonymous listeners.")
+        throw new StoreException(StoreFailure.Busy, "This node has reached its limit of anonymous listeners.")
         {
             Advice = "There are too many anonymous listeners. Sign the request, or try again later.",
         };

@@ -50,7 +50,7 @@ public sealed class NodeMaintenance
     public async Task<CensusResult> CensusAsync(uint? from, CancellationToken cancel)
     {
         if (Interlocked.Exchange(ref _counting, 1) != 0)
-            throw new StoreException(StoreFailure.Busy, "This node is already running a census; try again later.");
+            throw new StoreException(StoreFailure.Busy, "This node is already running a consistency check; try again later.");
         try
         {
             return await new Census(_peers.Self, Parts.Metadata, Parts.Shards, Parts.Cluster.Require(), from).RunAsync(cancel).ConfigureAwait(false);

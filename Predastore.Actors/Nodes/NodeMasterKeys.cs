@@ -89,8 +89,9 @@ public sealed class NodeMasterKeys
         if (!FollowMasterKey(cluster) || missing.Length > 0)
         {
             throw new NodeRefusedException(missing.Length > 0
-                ? $"this node does not have master key {string.Join(" and ", missing)}, and secrets of the cluster are wrapped under it: give it the key file that the other nodes have"
-                : "the master key of this node is not the cluster's: give it the same key file");
+                ? $"this node does not have master key {string.Join(" and ", missing)}, which wraps secrets of the cluster: "
+                    + "copy the key file of the other nodes to it"
+                : "the master key of this node is not the cluster's: copy the key file of the other nodes to it");
         }
     }
 

@@ -24,10 +24,11 @@ internal sealed class NodeMetrics(ClusterNode node, ClusterNodeSettings settings
     public Meter MakeMeter()
     {
         Meter meter = settings.Meters.Create("Node");
-        Gauge(meter, "predastore.build.info", null, "Version of the program, and the highest feature level that it knows. The value is always 1.", () =>
+        Gauge(meter, "predastore.build.info", null, "The s3d version, and the highest feature level that it supports. "
+            + "The value is always 1.", () =>
             [new Measurement<double>(1, new("version", FeatureLevels.Version), new("feature_level", FeatureLevels.Max))]);
         Gauge(meter, "predastore.node.ready", null, "1 while this node serves requests.", () => One(node.IsReady ? 1 : 0));
-        Gauge(meter, "predastore.certificate.expiry.timestamp", "s", "When the node's certificate ends, as Unix time.", () =>
+        Gauge(meter, "predastore.certificate.expiry.timestamp", "s", "When the node's certificate expires, as Unix time.", () =>
             settings.System.Trust is { } trust
                 ? [new(new DateTimeOffset(trust.Certificate.NotAfter).ToUnixTimeSeconds(), new KeyValuePair<string, object?>("use", "node"))]
                 : Array.Empty<Measurement<double>>());
@@ -56,7 +57,8 @@ internal sealed class NodeMetrics(ClusterNode node, ClusterNodeSettings settings
             node.Topology.View.Nodes.Values
                 .Where(peer => peer.Node != node.Node && (peer.Alive || node.NodesInFile.Contains(peer.Node)))
                 .Select(peer => Of("peer", peer.Node, peer.Alive ? 1 : 0)));
-        Gauge(meter, "predastore.clock.skew", "s", "By how much the clock of the other node is ahead of this node's; negative if it is behind.", () =>
+        Gauge(meter, "predastore.clock.skew", "s", "Clock offset of the other node relative to this node; "
+            + "negative if the other node is behind.", () =>
             node.ClocksAhead.Select(clock => Of("peer", clock.Key, clock.Value.TotalSeconds)));
     }
 
@@ -64,7 +66,7 @@ internal sealed class NodeMetrics(ClusterNode node, ClusterNodeSettings settings
     {
         GaugeOfDisks("size", "By", "Size of the file system of a disk.", stats => stats.Disk.TotalBytes);
         GaugeOfDisks("free", "By", "Free space of the file system of a disk.", stats => stats.Disk.FreeBytes);
-        GaugeOfDisks("live", "By", "Bytes that shards in use take.", stats => stats.LiveBytes);
+        GaugeOfDisks("live", "By", "Bytes used by live shards.", stats => stats.LiveBytes);
         GaugeOfDisks("dead", "By", "Bytes that compaction can free.", stats => stats.DeadBytes);
         GaugeOfDisks("shards", null, "Shards on a disk.", stats => stats.Shards);
         Gauge(meter, "predastore.disk.state", null, "1 for the state that a disk is in: ok, low, full, failed or offline.", () =>
@@ -80,10 +82,11 @@ internal sealed class NodeMetrics(ClusterNode node, ClusterNodeSettings settings
         Counter("moved", "By", "Bytes of shards that this node has copied to another disk.", () => done.MovedBytes);
         Counter("scrubbed", "By", "Bytes that this node has read and verified.", () => done.ScrubbedBytes);
         Counter("scrub.faults", null, "Damaged or missing shards that the scrub of this node has found.", () => done.ScrubFaults);
-        Counter("maintenance.failures", null, "Heals and moves that failed and are tried again.", () => done.Failures);
-        Gauge(meter, "predastore.scrub.progress_ratio", null, "How far the running scrub of a disk is, from 0 to 1.", () =>
+        Counter("maintenance.failures", null, "Heals and moves that failed and will be retried.", () => done.Failures);
+        Gauge(meter, "predastore.scrub.progress_ratio", null, "Progress of the running scrub of a disk, from 0 to 1.", () =>
             node.Disks.Stores().Select(disk => Of("storage", disk.Id, (node.Scrubs.Report(disk.Id)?.Percent ?? 0) / 100.0)));
-        Gauge(meter, "predastore.scrub.last_completed.timestamp", "s", "When the last scrub of a disk ended, as Unix time. Missing before the first one has ended.", () =>
+        Gauge(meter, "predastore.scrub.last_completed.timestamp", "s", "When the last scrub of a disk finished, as Unix time. "
+            + "Absent until the first scrub finishes.", () =>
             node.Disks.Stores().Select(disk => (disk.Id, Scrub: node.Scrubs.Report(disk.Id))).Where(disk => disk.Scrub is { EndedMs: > 0 })
                 .Select(disk => Of("storage", disk.Id, disk.Scrub!.EndedMs / 1000.0)));
 
@@ -96,10 +99,10 @@ internal sealed class NodeMetrics(ClusterNode node, ClusterNodeSettings settings
         Raft("has_leader", "1 while this replica knows a leader.", raft => raft.Leader is null ? 0 : 1);
         Raft("is_leader", "1 on the leader.", raft => raft.Role == RaftRole.Leader ? 1 : 0);
         Raft("term", "The newest term that this replica has seen.", raft => raft.Term);
-        Raft("commit_index", "The last log entry that a majority has.", raft => raft.Commit);
+        Raft("commit_index", "Index of the last committed Raft log entry.", raft => raft.Commit);
         Raft("applied_index", "The last log entry that this replica has applied.", raft => raft.Applied);
-        Raft("voters", "Replicas that vote.", raft => raft.Members.Voters.Length);
-        Raft("voters_reachable", "Replicas that vote and that this node reaches, itself included.", raft =>
+        Raft("voters", "Voting metadata replicas.", raft => raft.Members.Voters.Length);
+        Raft("voters_reachable", "Voting metadata replicas that this node can reach, including itself.", raft =>
             raft.Members.Voters.Count(voter => voter.Node == node.Node || node.Topology.View.IsAlive(voter.Node)));
         GaugeOfSpace("size", "Size of the file system that holds the metadata.", space => space.TotalBytes);
         GaugeOfSpace("free", "Free space of the file system that holds the metadata.", space => space.FreeBytes);
@@ -115,12 +118,14 @@ internal sealed class NodeMetrics(ClusterNode node, ClusterNodeSettings settings
     private void ObserveCluster(Meter meter)
     {
         Cluster("cluster.buckets", null, "Buckets.", rows => rows.Counters.Buckets);
-        Cluster("cluster.versions", null, "Versions of objects, delete markers included.", rows => rows.Counters.Versions);
-        Cluster("cluster.logical", "By", "Bytes of all objects as clients wrote them.", rows => rows.Counters.Bytes);
-        Cluster("heal.backlog.objects", null, "Objects with missing or damaged shards that wait to be healed.", rows => rows.HealBacklog);
-        Cluster("garbage.backlog.rows", null, "Deleted data that waits to be removed from the disks.", rows => rows.GarbageBacklog);
-        Cluster("open_uploads", null, "Multipart uploads that were begun and neither completed nor aborted.", rows => rows.Counters.OpenUploads);
-        Cluster("at_risk.objects", null, "Objects that wait to be healed, and cannot lose another shard.", rows => rows.HealBacklog == 0 ? 0 : CountAtRisk(rows));
+        Cluster("cluster.versions", null, "Object versions, including delete markers.", rows => rows.Counters.Versions);
+        Cluster("cluster.logical", "By", "Logical size of all objects, before erasure coding.", rows => rows.Counters.Bytes);
+        Cluster("heal.backlog.objects", null, "Objects with missing or damaged shards that "
+            + "are waiting to be healed.", rows => rows.HealBacklog);
+        Cluster("garbage.backlog.rows", null, "Deleted data that is waiting to "
+            + "be removed from the disks.", rows => rows.GarbageBacklog);
+        Cluster("open_uploads", null, "Incomplete multipart uploads.", rows => rows.Counters.OpenUploads);
+        Cluster("at_risk.objects", null, "Objects that are waiting to be healed and cannot lose another shard.", rows => rows.HealBacklog == 0 ? 0 : CountAtRisk(rows));
         Gauge(meter, "predastore.move.remaining.rows", null, "Shards that still have to leave a draining disk.", () => RowsOfLeader() is not { } rows ? []
             : rows.Storages.Zip(rows.StorageUse, (disk, use) => Of("storage", disk.Id, disk.State == StorageState.StorageDraining ? use.DataRows : 0)));
 

@@ -37,13 +37,14 @@ internal sealed class NodeReadiness(
         if (IsReady)
             return "";
         if (clocks.RefusesClients)
-            return "its clock is more than 15 minutes away from the others, so it would refuse clients: set the clock";
+            return "its clock differs from the other nodes by more than 15 minutes, so it would reject clients: "
+                + "synchronize the clock";
         if (Replica is { Phase: not RaftPhase.Running, Reason.Length: > 0 } stopped)
             return stopped.Reason;
         if (Replica is { Phase: RaftPhase.Bootstrapping })
-            return $"a new cluster begins when all nodes with a [[db]] entry run{Unseen(settings.DbNodes)}";
+            return $"a new cluster is created once all nodes with a [[db]] entry are running{Unseen(settings.DbNodes)}";
         if (Replica is { Phase: RaftPhase.Recovering })
-            return "its metadata replica still reads its journal";
+            return "its metadata replica is still replaying its journal";
         if (Replica is { Leader: null, Outside: false } leaderless)
         {
             return $"the metadata group has no leader: {leaderless.Members.Quorum} of its {leaderless.Members.Voters.Length} replicas must run and reach each other"
@@ -51,17 +52,18 @@ internal sealed class NodeReadiness(
         }
 
         if (!keeper.IsUp)
-            return $"the other nodes have not let it in yet{Unseen(settings.Nodes.Keys)}";
+            return $"the other nodes have not admitted it to the cluster yet{Unseen(settings.Nodes.Keys)}";
         return objects.Cluster.Current is { } cluster && objects.UsableDisks(cluster) <= cluster.Geometry.M
             ? $"{objects.UsableDisks(cluster)} of {cluster.Ring.Members.Count} disks can be used, and a write needs {cluster.Geometry.M + 1}{Unseen(settings.Nodes.Keys)}"
-            : "it still opens its disks and its write session";
+            : "it is still opening its disks and its write session";
     }
 
     private string Unseen(IEnumerable<uint> nodes)
     {
         string[] unseen = [.. nodes.Where(node => node != settings.Node && !keeper.Topology.View.IsAlive(node)).Order()
             .Select(node => $"node {node} ({settings.Nodes[node]})")];
-        return unseen.Length == 0 ? "" : $"; it does not reach {string.Join(", ", unseen)}: start them, or look at their logs and at the network between";
+        return unseen.Length == 0 ? "" : $"; it cannot reach {string.Join(", ", unseen)}: "
+            + "start them, or check their logs and the network";
     }
 
     private bool HasSeenDisks() => _disksSeen.Seen

@@ -60,7 +60,7 @@ internal sealed class Registrar(
                         : null,
                 },
             },
-            $"the disk {folder} of storage id {identity.Number}",
+            $"disk {identity.Number} ({folder})",
             cancel).ConfigureAwait(false);
         if (empty && (result.Storage.FormerUuids.Count > 0 || result.Storage.State == StorageState.StorageHealing))
             Log.DiskReplaced(log, identity.Number, folder);

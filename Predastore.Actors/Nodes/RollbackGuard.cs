@@ -96,11 +96,11 @@ internal sealed partial class RollbackGuard(
 
     // Checkpoints and copies of the metadata begin at the same feature level.
     private string Refusal(string directory, DiskCheckpoint seen)
-        => $"the metadata is an older copy: the disk {directory} has seen later changes. Nothing was deleted. Put the newest "
-            + "metadata directory back"
+        => $"the metadata is an older copy: the disk {directory} records later changes. Nothing was deleted. "
+            + "Put the newest metadata directory back"
             + (seen.Origin == 0 ? ". " : $", or rebuild it with 's3d restore --from-disks {settings.RestoreOptions}'. ")
             + (seen.Origin == 0 || settings.System.Trust is null ? "" : $"{RecoveryAdvice.OneNodeOnly}. ")
-            + "To give up the later changes, start once with --accept-older-metadata";
+            + "To discard the later changes, start once with --accept-older-metadata";
 
     private Task<T> OnDiskAsync<T>(Func<T> call) => UsesDiskThreads ? DiskThread.Start(call) : Task.FromResult(call());
 

@@ -52,16 +52,19 @@ public sealed record UpgradeCheck(uint Level, uint Goal, IReadOnlyList<UpgradeNo
             if (byNode.GetValueOrDefault(node) is not { } report)
             {
                 return new UpgradeNode(node, "", 0, 0, configured.Contains(node)
-                    ? "does not answer: start it, or, if it is gone for good, take it out of the cluster and of the cluster file"
+                    ? "does not respond: start it, or, if it is permanently lost, "
+                        + "remove it from the cluster and from the cluster file"
                     : $"is not in the cluster file of node {asked}, and " + (members.Contains(node)
-                        ? "belongs to the cluster: use one cluster file on all nodes, or remove its metadata replica and its storage ids"
-                        : "was there a minute ago: use one cluster file on all nodes, or, if it is gone, try again in a minute"));
+                        ? "belongs to the cluster: use one cluster file on all nodes, "
+                            + "or remove its metadata replica and its disks"
+                        : "was online a minute ago: use one cluster file on all nodes, or, if it is gone, "
+                            + "try again in a minute"));
             }
 
             // A program that names no range knows level 1 only.
             (uint min, uint max) = (Math.Max(report.LevelMin, 1), Math.Max(report.LevelMax, 1));
             string hindrance = goal == level || FeatureLevels.Serve(min, max, goal) ? ""
-                : $"serves feature levels up to {max} only: install version {newest!.Version} on it";
+                : $"supports feature levels up to {max} only: install version {newest!.Version} on it";
             return new UpgradeNode(node, report.Version, min, max, hindrance);
         }
     }

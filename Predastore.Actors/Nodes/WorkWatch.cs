@@ -19,12 +19,13 @@ internal sealed class WorkWatch(NodeReports reports, Func<Metadata.QueryResult?>
 
     public void Observe(Meter meter)
     {
-        Gauge("predastore.redundancy.objects", null, "Objects that can lose so many more hosts; -1 if they cannot be read now.",
+        Gauge("predastore.redundancy.objects", null,
+            "Objects by the number of further host failures that they survive; -1 if they are unreadable now.",
             Levels);
-        Gauge("predastore.work.left", null, "Shards that are left to heal or to move, and objects that are left to rewrite.",
+        Gauge("predastore.work.left", null, "Shards left to heal or rebalance, and objects left to re-encode.",
             (cluster, nodes) => WorkLeft.Of(cluster, nodes).Select(work => Of("work", work.Kind, work.Left)));
         Gauge("predastore.work.remaining", "s",
-            "How long that work takes at the rate of the last minute. Missing while none gets done.",
+            "Estimated time to finish that work, at the rate of the last minute. Absent while there is no progress.",
             (cluster, nodes) => WorkLeft.Of(cluster, nodes).Where(work => work.Left == 0 || work.Takes is not null)
                 .Select(work => Of("work", work.Kind, work.Takes?.TotalSeconds ?? 0)));
 

@@ -91,7 +91,8 @@ internal sealed class InnerPiece : IPiece
         for (int at = 0; at < chunks.Length; at += ChunkLayout.SealedBytesMax, number++)
         {
             if (!cipher.TryOpen(number, number == last, chunks[at..Math.Min(chunks.Length, at + ChunkLayout.SealedBytesMax)]))
-                throw new StoreException(StoreFailure.Damaged, $"Chunk {number} of the object does not open with its inner key.");
+                throw new StoreException(StoreFailure.Damaged,
+                    $"Chunk {number} of the object cannot be decrypted with its SSE key.");
         }
     }
 }

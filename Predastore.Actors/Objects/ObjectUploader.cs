@@ -307,7 +307,7 @@ internal sealed class ObjectUploader(
             $"Only {taken} of {Plan.Geometry.Total} disks accepted the upload: {_lastError}")
         {
             Advice = HasFailures && !_failures.Contains(StoreFailure.Busy)
-                ? "Too few disks accepted the upload. Send it again; if that lasts, 's3d status' names the disks."
+                ? "Too few disks accepted the upload. Retry it; if the error persists, 's3d status' shows the affected disks."
                 : null,
         };
 

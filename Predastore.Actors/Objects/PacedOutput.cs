@@ -67,7 +67,7 @@ internal sealed class PacedOutput(PipeWriter output, TimeProvider time, Permits?
         _flush = null;
         Interlocked.Exchange(ref _large, null)?.Dispose();
         if (flushed.IsCompleted || flushed.IsCanceled)
-            throw new OperationCanceledException("The client went away.");
+            throw new OperationCanceledException("The client disconnected.");
     }
 
     /// <summary>Waits until the output is used no more, whatever became of it.</summary>

@@ -92,7 +92,8 @@ internal sealed class PieceList : IDisposable
         (_context, _version, _next, _end, _pieceBytesMax) = (context, version, offset, offset + length, pieceBytesMax);
         VersionRow row = version.Version;
         if (row.InnerSeal is not null)
-            _innerKey = innerKey ?? throw new InvalidOperationException("The version has an inner seal, so its key comes first.");
+            _innerKey = innerKey ?? throw new InvalidOperationException(
+                "The version is encrypted with SSE-C or SSE-KMS, so its key must be provided first.");
         if (row.DataCase == VersionRow.DataOneofCase.UploadId)
         {
             foreach (Part part in version.Parts)

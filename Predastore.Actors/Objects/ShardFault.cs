@@ -21,6 +21,6 @@ internal sealed record ShardFault(DataRow Row, int Shard, uint StorageId, long F
     public override string ToString()
     {
         string what = Fragment < 0 ? (Damaged ? "its extent is damaged" : "missing") : $"fragment {Fragment} is damaged ({Fault})";
-        return $"shard {Shard} of {Convert.ToHexStringLower(Row.ObjectHash.Span)} on storage {StorageId}: {what}";
+        return $"shard {Shard} of {Convert.ToHexStringLower(Row.ObjectHash.Span)} on disk {StorageId}: {what}";
     }
 }

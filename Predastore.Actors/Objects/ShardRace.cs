@@ -12,7 +12,7 @@ namespace Predastore.Actors.Objects;
 internal sealed class ShardRace(
     DataReader reader, IReadOnlyDictionary<int, IndexRange> wanted, IReadOnlyDictionary<int, IndexRange> first, TimeSpan hedgeAfter, TimeProvider time)
 {
-    private const string DiskAway = "A disk that holds this object is away. Send the request again when it is back.";
+    private const string DiskAway = "A disk that holds this object is offline. Retry when it is back.";
 
     private static readonly TimeSpan LateMax = TimeSpan.FromSeconds(2);
 

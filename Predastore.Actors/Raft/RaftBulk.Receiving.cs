@@ -47,7 +47,7 @@ public sealed partial class RaftBulk
         try
         {
             if (!await _group.AdmitsAsync(message, MessageTimeout, cancel).ConfigureAwait(false))
-                throw new ShardException(ShardError.Refused, "the sender's folder is a copy or an old backup");
+                throw new ShardException(ShardError.Refused, "the sender's directory is a copy or an old backup");
 
             if (message.Resumable is { Asks: true })
             {
@@ -67,7 +67,7 @@ public sealed partial class RaftBulk
         }
         catch (TimeoutException error)
         {
-            throw new ShardException(ShardError.Unavailable, "the replica does not answer", error);
+            throw new ShardException(ShardError.Unavailable, "the replica does not respond", error);
         }
         finally
         {

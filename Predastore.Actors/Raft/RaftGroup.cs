@@ -94,7 +94,7 @@ public sealed class RaftGroup(TimeProvider? time = null) : IRaftGroup
         catch (TimeoutException)
         {
             Metrics?.Proposed(ProposeOutcome.Unknown, timeout);
-            return ProposeResult.Unknown($"no answer within {timeout.TotalSeconds:0.#} s");
+            return ProposeResult.Unknown($"no response within {timeout.TotalSeconds:0.#} s");
         }
     }
 
@@ -131,7 +131,7 @@ public sealed class RaftGroup(TimeProvider? time = null) : IRaftGroup
         }
         catch (TimeoutException)
         {
-            return ChangeResult.Unknown($"no answer within {timeout.TotalSeconds:0.#} s");
+            return ChangeResult.Unknown($"no response within {timeout.TotalSeconds:0.#} s");
         }
     }
 

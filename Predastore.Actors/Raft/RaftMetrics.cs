@@ -18,11 +18,13 @@ internal sealed class RaftMetrics : IDisposable
         _commits = _meter.CreateHistogram(
             "predastore.raft.commit.duration", "s", "Time from a proposal on this node until this node has applied it.", null, DurationBounds.Disks);
         _syncs = _meter.CreateHistogram(
-            "predastore.raft.sync.duration", "s", "Time until an entry of the Raft log is safe on this node's disk.", null, DurationBounds.Disks);
+            "predastore.raft.sync.duration", "s", "Time until an entry of the Raft log is "
+                + "durable on this node's disk.", null, DurationBounds.Disks);
         _meter.CreateObservableCounter(
             "predastore.raft.proposals.failed", () => Volatile.Read(ref _failures), null, "Proposals of this node that were not applied in time.");
         _meter.CreateObservableCounter(
-            "predastore.raft.leader.changes", () => Volatile.Read(ref _leaderChanges), null, "How often this replica has seen another leader than before.");
+            "predastore.raft.leader.changes", () => Volatile.Read(ref _leaderChanges), null,
+            "Leader changes that this replica has seen.");
     }
 
     /// <summary>The phases of the newest entries, for traces.</summary>

@@ -70,7 +70,7 @@ internal sealed partial class ReplicaLoop
         }
 
         if (_reported.Count < RaftNode.MembersMax && _reported.Add(start))
-            _log.Error("Ignoring replica {0}: its folder is a copy or an old backup (boot count {1} is out of date)",
+            _log.Error("Ignoring replica {0}: its directory is a copy or an old backup (boot count {1} is out of date)",
                 from, start.Boots);
         return true;
     }

@@ -48,7 +48,8 @@ internal sealed partial class ReplicaLoop
             ReplicaId heir = _node.HandOver();
             if (heir != ReplicaId.None)
             {
-                _log.Warning("Handing leadership to replica {1}: a journal write takes {0:0} ms on this node's disk, and the others are faster",
+                _log.Warning("Transferring leadership to replica {1}: "
+                    + "a journal write takes {0:0} ms on this node's disk, and the others are faster",
                     (_writing / _writes).TotalMilliseconds, heir);
             }
         }
@@ -103,7 +104,7 @@ internal sealed partial class ReplicaLoop
         if (_node.Role != RaftRole.Leader
             || _reach.Better(_settings.Self, members, now) is not { Heir.Node: > 0 } better || !MayHandOver() || !_node.Transfer(better.Heir))
             return;
-        _log.Warning("Handing leadership to replica {2}: it reaches a majority in {1:0.0} ms, this node needs {0:0} ms",
+        _log.Warning("Transferring leadership to replica {2}: it reaches a majority in {1:0.0} ms, this node needs {0:0} ms",
             better.Own.TotalMilliseconds, better.Theirs.TotalMilliseconds, better.Heir);
     }
 }

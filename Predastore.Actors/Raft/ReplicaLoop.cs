@@ -145,7 +145,7 @@ internal sealed partial class ReplicaLoop
         string why = string.Join("; ", failures.Distinct());
         if (log.Membership.Voters is [var only] && only == _settings.Self)
             throw new StateLostException($"The metadata is damaged, and cannot be repaired without loss: {why}");
-        string advice = $"If no replica has a sound state, stop all nodes and {_settings.Advice.Restore}";
+        string advice = $"If no replica has an intact state, stop all nodes and {_settings.Advice.Restore}";
         _whyStateless = $"its state was lost and is fetched from the leader; it serves no reads until then. {advice}";
         _log.Warning("Replica {0} fetches the state from the leader and serves no reads until then: {1}. {2}",
             _settings.Self, why, advice);

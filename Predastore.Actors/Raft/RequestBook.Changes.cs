@@ -43,7 +43,7 @@ internal sealed partial class RequestBook
         if (request.ToChange() is { } change)
             Carry(change, answer);
         else
-            answer.TrySetResult(ChangeResult.Refused("the leader runs a version that does not know this change"));
+            answer.TrySetResult(ChangeResult.Refused("the leader runs a version that does not support this change"));
     }
 
     /// <summary>How a forwarded change ended.</summary>

@@ -239,13 +239,13 @@ internal sealed partial class RequestBook(
         {
             _forwards.Dequeue();
             if (_forwardedProposals.Remove(oldest.Id, out RaftRequests.Propose? proposal))
-                proposal.Answer.TrySetResult(ProposeResult.Unknown("the leader did not answer"));
+                proposal.Answer.TrySetResult(ProposeResult.Unknown("the leader did not respond"));
             if (_forwardedReads.Remove(oldest.Id, out TaskCompletionSource<ulong>? read))
-                read.TrySetException(Refused("the leader did not answer"));
+                read.TrySetException(Refused("the leader did not respond"));
             if (_forwardedChanges.Remove(oldest.Id, out TaskCompletionSource<ChangeResult>? change))
-                change.TrySetResult(ChangeResult.Unknown("the leader did not answer"));
+                change.TrySetResult(ChangeResult.Unknown("the leader did not respond"));
             if (_readsAsked.Remove(oldest.Id, out ReadOrigin origin))
-                origin.Local?.TrySetException(Refused("no majority of the replicas answered"));
+                origin.Local?.TrySetException(Refused("no majority of the replicas responded"));
         }
 
         foreach (ulong index in _proposed.Keys.TakeWhile(index => index <= applied()).ToArray())

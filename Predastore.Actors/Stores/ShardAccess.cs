@@ -167,12 +167,12 @@ public sealed class ShardAccess(
     private async ValueTask<T> AskAsync<T>(uint storageId, Func<Peer, ValueTask<T>> ask, CancellationToken cancel)
     {
         if (!topology.TryNodeOf(storageId, out uint node) || !peers.TryGetValue(node, out Peer? peer))
-            throw new ShardException(ShardError.WrongStorage, $"no known node has storage {storageId}");
+            throw new ShardException(ShardError.WrongStorage, $"no known node has disk {storageId}");
 
         // Callers avoid a suspect node if they have a choice. A caller that names its storage id may have none, so try it.
         bool alive = topology.View.IsAlive(node);
         if (!alive && !_contact.MayTry(node))
-            throw new ShardException(ShardError.Unavailable, $"node {node}, which has storage {storageId}, is down");
+            throw new ShardException(ShardError.Unavailable, $"node {node}, which has disk {storageId}, is down");
         try
         {
             T answer = await ask(peer).ConfigureAwait(false);
@@ -203,11 +203,11 @@ public sealed class ShardAccess(
                 return new ShardException(ShardError.Busy, error.Message, error);
             case IOException when topology.TryNodeOf(storageId, out uint node):
                 topology.SuspectNode(node);
-                return new ShardException(ShardError.Unavailable, $"storage {storageId}: {error.Message}", error);
+                return new ShardException(ShardError.Unavailable, $"disk {storageId}: {error.Message}", error);
             case OperationCanceledException when cancel.IsCancellationRequested:
                 return error;
             default:
-                return new ShardException(ShardError.Failed, $"storage {storageId}: {error.Message}", error);
+                return new ShardException(ShardError.Failed, $"disk {storageId}: {error.Message}", error);
         }
     }
 
@@ -222,10 +222,10 @@ public sealed class ShardAccess(
     }
 
     private static ShardException Missing(uint storageId, ShardKey shard)
-        => new(ShardError.NotFound, $"storage {storageId} does not have shard {shard.ShardIndex} of {shard.ObjectHash}");
+        => new(ShardError.NotFound, $"disk {storageId} does not have shard {shard.ShardIndex} of {shard.ObjectHash}");
 
     private static ShardException Short(uint storageId, ShardKey shard)
-        => new(ShardError.Mismatch, $"shard {shard.ShardIndex} of {shard.ObjectHash} on storage {storageId} is too short");
+        => new(ShardError.Mismatch, $"shard {shard.ShardIndex} of {shard.ObjectHash} on disk {storageId} is too short");
 
     private sealed class LocalRange(ShardAccess owner, GetShardRequest request, IShardSource source) : IShardRange
     {

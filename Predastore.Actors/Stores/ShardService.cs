@@ -152,12 +152,13 @@ public sealed class ShardService(TimeProvider? time = null) : IShardService
 
     private StoreHandle Find(uint storageId) => _stores.TryGetValue(storageId, out StoreHandle? store)
         ? store
-        : throw new ShardException(ShardError.WrongStorage, $"storage {storageId} is not in service on this node");
+        : throw new ShardException(ShardError.WrongStorage, $"disk {storageId} is not in service on this node");
 
     private async Task<T> AskAsync<T>(StoreHandle store, object message, Task<T> answer, CancellationToken cancel)
     {
         if (store.Actor is not { } actor)
-            throw new ShardException(ShardError.Unavailable, $"the node of storage {store.StorageId} is reconnecting to the cluster");
+            throw new ShardException(ShardError.Unavailable,
+                $"the node of disk {store.StorageId} is reconnecting to the cluster");
         actor.Tell(message);
         try
         {
@@ -165,7 +166,7 @@ public sealed class ShardService(TimeProvider? time = null) : IShardService
         }
         catch (TimeoutException error)
         {
-            throw new ShardException(ShardError.Unavailable, $"storage {store.StorageId} does not answer", error);
+            throw new ShardException(ShardError.Unavailable, $"disk {store.StorageId} does not respond", error);
         }
         catch (SegmentStoreException error)
         {

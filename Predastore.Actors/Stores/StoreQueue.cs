@@ -53,7 +53,7 @@ internal sealed class StoreQueue(uint storageId, StoreWrites store, RunAside asi
     /// <summary>Fails the requests that have not begun.</summary>
     public void Stop()
     {
-        var gone = new ShardException(ShardError.Unavailable, $"storage {storageId} is closing");
+        var gone = new ShardException(ShardError.Unavailable, $"disk {storageId} is closing");
         foreach (StoreMessages.Commit commit in _commits)
             commit.Answer.TrySetException(gone);
         foreach (StoreMessages.Delete delete in _next.Concat(_deletes))
@@ -149,5 +149,5 @@ internal sealed class StoreQueue(uint storageId, StoreWrites store, RunAside asi
         }
     }
 
-    private ShardException Busy() => new(ShardError.Busy, $"storage {storageId} already has {WaitingMax} requests waiting");
+    private ShardException Busy() => new(ShardError.Busy, $"disk {storageId} already has {WaitingMax} requests waiting");
 }

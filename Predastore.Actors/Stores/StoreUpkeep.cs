@@ -64,9 +64,9 @@ internal sealed class StoreUpkeep(
         {
             _space = space;
             if (space == SpaceState.Normal)
-                log.Info("Storage {0} has enough free space again", storageId);
+                log.Info("Disk {0} has enough free space again", storageId);
             else
-                log.Warning(space == SpaceState.Full ? "Storage {0} is full" : "Storage {0} is low on space", storageId);
+                log.Warning(space == SpaceState.Full ? "Disk {0} is full" : "Disk {0} is low on space", storageId);
         }
 
         if (store.Failure is { } failure)
@@ -120,7 +120,7 @@ internal sealed class StoreUpkeep(
         }
         catch (Exception error)
         {
-            log.Error(error, "Compaction of storage {0} failed", storageId);
+            log.Error(error, "Compaction of disk {0} failed", storageId);
             return null;
         }
     }
@@ -132,11 +132,11 @@ internal sealed class StoreUpkeep(
         {
             _noRoom = step.NoRoom;
             if (_noRoom)
-                log.Warning("Storage {0} has too little free space for compaction; delete objects or add disks", storageId);
+                log.Warning("Disk {0} has too little free space for compaction; delete objects or add disks", storageId);
         }
 
         foreach (ShardRow damaged in done?.Damaged ?? [])
-            log.Warning("Cannot compact shard {0} of {1} on storage {2}, because it is damaged", damaged.Key.ShardIndex, damaged.Key.ObjectHash, storageId);
+            log.Warning("Cannot compact shard {0} of {1} on disk {2}, because it is damaged", damaged.Key.ShardIndex, damaged.Key.ObjectHash, storageId);
         if (done is not { More: true, NoRoom: false })
             return;
         TimeSpan pause = CompactionPace.PauseAfter(took, _space);

@@ -208,9 +208,9 @@ internal sealed partial class TopologyActor : UntypedActor, IWithTimers
         foreach (UniqueAddress lost in _lost.Look(Now, _cluster.SelfUniqueAddress, sights))
         {
             if (lost.Equals(_cluster.SelfUniqueAddress))
-                _log.Warning("This node cannot reach a majority of the members; it leaves the cluster and joins again");
+                _log.Warning("This node cannot reach a majority of the members; it leaves the cluster and rejoins");
             else
-                _log.Warning("Removing {0} from the cluster, because it does not answer any node", lost.Address);
+                _log.Warning("Removing {0} from the cluster, because it does not respond to any node", lost.Address);
             _cluster.Down(lost.Address);
         }
 
@@ -242,12 +242,13 @@ internal sealed partial class TopologyActor : UntypedActor, IWithTimers
             _cutOff[who] = Now;
             if (quarantined)
             {
-                _log.Warning("This node has quarantined node {0}, which still answers others; this node leaves the cluster and joins again", who.Node);
+                _log.Warning("This node has quarantined node {0}, which still responds to others; "
+                    + "this node leaves the cluster and rejoins", who.Node);
                 _cluster.Down(_cluster.SelfAddress);
                 return;
             }
 
-            _log.Warning("Node {0} answers other nodes but not this one; reopening the connections to it", who.Node);
+            _log.Warning("Node {0} responds to other nodes but not to this one; reopening the connections to it", who.Node);
             if (((ExtendedActorSystem)Context.System).Provider is IRemoteActorRefProvider remote)
                 _ = remote.Transport.ManagementCommand(new EndLinks(who.Node), CancellationToken.None);
         }
@@ -273,7 +274,8 @@ internal sealed partial class TopologyActor : UntypedActor, IWithTimers
     {
         if (!_islands.MustYield(Me, UpMembers(), probe)) return;
         _log.Warning(
-            "Node {0} runs another cluster of this cluster file; this node leaves its own and joins that one", probe.Sender.Node);
+            "Node {0} formed a separate cluster from the same cluster file; "
+                + "this node leaves its own and joins that one", probe.Sender.Node);
         _ = CoordinatedShutdown.Get(Context.System).Run(CoordinatedShutdown.ClusterDowningReason.Instance);
     }
 
@@ -330,7 +332,7 @@ internal sealed partial class TopologyActor : UntypedActor, IWithTimers
         if (seen == Seen.Up)
             _log.Info("Node {0} is up", node);
         else if (seen == Seen.Unreachable)
-            _log.Warning("Node {0} does not answer", node);
+            _log.Warning("Node {0} does not respond", node);
         else
             _log.Warning("Node {0} has left the cluster", node);
     }

@@ -36,10 +36,10 @@ public sealed record BackupTable(string Repository, TimeSpan Every, TimeSpan At)
     {
         if (backup is null)
             return null;
-        string place = backup.RequiredString("repository", "add a folder, or repository = \"s3://BUCKET/PREFIX\"");
+        string place = backup.RequiredString("repository", "add a directory, or repository = \"s3://BUCKET/PREFIX\"");
         bool isBucket = place.StartsWith("s3://", StringComparison.Ordinal);
         if (isBucket ? !IsBucketAndPrefix(place) : place.Contains("://", StringComparison.Ordinal))
-            throw backup.Error("repository", "repository must be a folder, or like s3://backups/predastore");
+            throw backup.Error("repository", "repository must be a directory, or a URL like s3://backups/predastore");
         var table = new BackupTable(isBucket ? place : Beside(place)!, EveryOf(backup), AtOf(backup))
         {
             Endpoint = backup.OptionalString("endpoint"),
@@ -53,7 +53,7 @@ public sealed record BackupTable(string Repository, TimeSpan Every, TimeSpan At)
         if (isBucket)
             CheckStore(backup, table);
         else if (Array.Find(BucketKeys, backup.Has) is { } key)
-            throw backup.Error(key, $"{key} has no effect on a folder; remove it, or begin repository with s3://");
+            throw backup.Error(key, $"{key} has no effect on a directory; remove it, or begin repository with s3://");
         return table;
 
         string? Beside(string? path)
@@ -72,20 +72,21 @@ public sealed record BackupTable(string Repository, TimeSpan Every, TimeSpan At)
         if (Array.Find(["endpoint", "access_key_id", "secret_file"], key => !backup.Has(key)) is { } missing)
             throw backup.Missing(missing, "a repository in a bucket needs endpoint, access_key_id and secret_file");
         if (!Urls.TryParse(table.Endpoint!, out Uri? url) || url is not { Scheme: "https" or "http", Query: "", UserInfo: "" })
-            throw backup.Error("endpoint", "endpoint is not the address of a store; write it like \"https://s3.example.com\"");
+            throw backup.Error("endpoint", "endpoint is not a valid URL; write it like \"https://s3.example.com\"");
         if (url.Scheme == "http" && !HostAddress.IsLoopback(url.Host))
             throw backup.Error("endpoint", "endpoint uses plain HTTP, which is allowed only on loopback; use https or a tunnel");
         if (url.Scheme == "http" && table.Ca is not null)
             throw backup.Error("ca", "ca has no effect without TLS; begin endpoint with https://");
         if (table.Region?.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '-' or '_' or '.') == false)
-            throw backup.Error("region", "region is not the name of a region; write it like \"eu-west-1\"");
+            throw backup.Error("region", "region is not a valid region name; write it like \"eu-west-1\"");
     }
 
     private static TimeSpan EveryOf(TomlSection backup)
         => (backup.OptionalString("every") ?? "1d") is [.. var digits, var unit and ('m' or 'h' or 'd')]
             && ushort.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out ushort count)
             && count * TimeSpan.FromMinutes(unit switch { 'm' => 1, 'h' => 60, _ => 1440 }) is { TotalDays: > 0 and <= 31 } every
-            ? every : throw backup.Error("every", "every must be a time from 1m to 31d; write it like \"30m\", \"6h\" or \"1d\"");
+            ? every : throw backup.Error("every", "every must be a duration from 1m to 31d; "
+                + "write it like \"30m\", \"6h\" or \"1d\"");
 
     private static TimeSpan AtOf(TomlSection backup)
         => TimeSpan.TryParseExact(

@@ -67,14 +67,14 @@ public sealed record ClusterFile
     public HostPort ControlOf(uint node) =>
         DbOf(node) is { } db ? db.Address
         : StoragesOf(node) is [var first, ..] && Cluster.Port is int port ? new HostPort(first.Address.Host, port)
-        : throw new ArgumentOutOfRangeException(nameof(node), node, "the cluster file does not have this node");
+        : throw new ArgumentOutOfRangeException(nameof(node), node, "the cluster file does not list this node");
 
     /// <summary>Where the data plane of a node is dialled: the address of its disks, else the <c>data_port</c> of its <c>[[db]]</c> entry.</summary>
     /// <exception cref="ArgumentOutOfRangeException">The file names no such node.</exception>
     public HostPort DataOf(uint node) =>
         StoragesOf(node) is [var first, ..] ? first.Address
         : DbOf(node) is { DataPort: int port } db ? new HostPort(db.Address.Host, port)
-        : throw new ArgumentOutOfRangeException(nameof(node), node, "the cluster file does not have this node");
+        : throw new ArgumentOutOfRangeException(nameof(node), node, "the cluster file does not list this node");
 
     /// <summary>The host a node is known by: its control-plane host.</summary>
     public string HostOf(uint node) => ControlOf(node).Host;
@@ -101,9 +101,11 @@ public sealed record ClusterFile
             var info = new FileInfo(path);
             // A file in a folder that this user may not enter looks like none. Asking for its attributes tells them apart.
             if (!info.Exists && IsDenied(path))
-                throw new UnauthorizedAccessException($"permission denied for user {Environment.UserName}; give that user its folder");
+                throw new UnauthorizedAccessException(
+                    $"permission denied for user {Environment.UserName}; give that user access to its directory");
             if (!info.Exists)
-                throw new StartupException($"the cluster file {path} does not exist; name one with --config (examples are in config/)");
+                throw new StartupException(
+                    $"the cluster file {path} does not exist; specify one with --config (examples are in config/)");
             if (info.Length > FileBytesMax)
                 throw new StartupException($"the cluster file {path} has {info.Length} bytes; the limit is {FileBytesMax}");
             text = TextFile.Read(path);

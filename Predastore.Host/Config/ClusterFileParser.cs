@@ -15,7 +15,8 @@ internal static class ClusterFileParser
     public static ClusterFile Parse(string text, string source)
     {
         if (string.IsNullOrWhiteSpace(text))
-            throw new ClusterFileException(source, 1, "the file is empty; copy the cluster file again, or begin with one of config/");
+            throw new ClusterFileException(source, 1,
+                "the file is empty; copy the cluster file again, or start from an example in config/");
         var root = new TomlSection(TomlTree.Parse(text, source), "", source);
         CheckVersion(root);
         string region = root.RequiredString("region", "add region = \"ap-southeast-2\" or the region your clients sign for");
@@ -70,12 +71,12 @@ internal static class ClusterFileParser
     {
         var root = new TomlSection(TomlTree.Parse(text, source), "", source);
         if (root.Has("rs") || root.Has("db") || root.Has("storage"))
-            throw root.Error("rs", "this is the file of a cluster; run it with 's3d --config', without the word server");
+            throw root.Error("rs", "this file configures a cluster; run it with 's3d --config', without the word server");
         TomlSection? s3 = root.OptionalTable("s3"), metrics = root.OptionalTable("metrics");
         TomlSection? vault = root.OptionalTable("vault"), nats = root.OptionalTable("nats"), backup = root.OptionalTable("backup");
         root.Done();
         if (Array.Find(["bind", "port", "plain_port", "console_port"], key => s3?.Has(key) == true) is { } address)
-            throw s3!.Error(address, $"'s3d server' takes no {address} from the file; use --address and --console-address");
+            throw s3!.Error(address, $"'s3d server' does not read {address} from the file; use --address and --console-address");
         return store with
         {
             Source = source, S3 = ReadS3(s3, root.Line), Metrics = ReadMetrics(metrics), Vault = ReadVault(vault), Nats = NatsTable.Read(nats),
@@ -120,7 +121,7 @@ internal static class ClusterFileParser
 
     private static StorageEntry ReadStorage(TomlSection storage)
     {
-        uint id = ReadId(storage, "id", "it names this disk for ever");
+        uint id = ReadId(storage, "id", "it is the permanent ID of this disk");
         uint node = storage.Has("node") ? ReadId(storage, "node", "") : id;
         HostPort address = ReadAddress(storage);
         string path = ReadPath(storage);
@@ -178,7 +179,8 @@ internal static class ClusterFileParser
             throw s3.Error("console_port", $"console_port is {console}, and S3 uses that port; the console needs a port of its own");
         IReadOnlyList<string> domains = ReadDomains(s3, "domains", "s3.example.com"), websites = ReadDomains(s3, "website_domains", "web.example.com");
         if (domains.Intersect(websites).FirstOrDefault() is { } both)
-            throw s3.Error("website_domains", $"\"{both}\" is in domains as well; a website needs a domain of its own, like \"web.example.com\"");
+            throw s3.Error("website_domains",
+                $"\"{both}\" is also in domains; website hosting needs its own domain, like \"web.example.com\"");
         int? grace = s3.OptionalInt("stop_grace_seconds", 0, NodeOptions.StopGraceSecondsMax);
         bool strictRegion = s3.OptionalBool("strict_region", false);
         bool keysOverHttp = s3.OptionalBool("customer_keys_over_http", false);
@@ -190,12 +192,13 @@ internal static class ClusterFileParser
         int? slowMs = s3.OptionalInt("slow_request_ms", 0, (int)TimeSpan.MillisecondsPerDay);
         string? cert = s3.OptionalString("cert"), key = s3.OptionalString("key");
         if (cert is null != key is null)
-            throw s3.Error(cert is null ? "key" : "cert", "a certificate for clients needs both cert and key; add the other one");
+            throw s3.Error(cert is null ? "key" : "cert", "the S3 certificate needs both cert and key; add the other one");
         Uri? url = s3.OptionalString("public_url") is { } text ? WebAddresses.Endpoint(text, why => s3.Error("public_url", why)) : null;
         IReadOnlyList<string> origins = WebAddresses.Origins(s3.OptionalStrings("cors_origins"), why => s3.Error("cors_origins", why));
         bool anyRegion = s3.OptionalBool("any_bucket_region", false);
         if (anyRegion && strictRegion)
-            throw s3.Error("any_bucket_region", "strict_region would refuse the requests to buckets of other regions; remove one of both");
+            throw s3.Error("any_bucket_region",
+                "strict_region would reject requests to buckets in other regions; remove one of the two settings");
         s3.Done();
         return new S3Table(bind, port, plain, domains, s3.Line)
         {
@@ -269,7 +272,7 @@ internal static class ClusterFileParser
         int port = metrics.OptionalInt("port", 1, PortMax) ?? MetricsAddress.DefaultPort;
         string? token = metrics.OptionalString("token");
         if (token is not null && !token.All(c => c is > ' ' and <= '~'))
-            throw metrics.Error("token", "token must have only letters, digits and signs of ASCII, and no spaces, because it is sent in a header");
+            throw metrics.Error("token", "token must be printable ASCII without spaces, because it is sent in a header");
         int buckets = metrics.OptionalInt("buckets", 0, 1000) ?? 0;
         metrics.Done();
         return new MetricsTable(bind, port, token, metrics.Line) { Buckets = buckets };
@@ -290,7 +293,7 @@ internal static class ClusterFileParser
         string token = vault.RequiredString("token_file", "add the file with the token, relative to the cluster file");
         string? ca = vault.OptionalString("ca"), space = vault.OptionalString("namespace");
         if (space is not null && !space.All(c => c is > ' ' and <= '~'))
-            throw vault.Error("namespace", "namespace must have only letters, digits and signs of ASCII, and no spaces, because it is sent in a header");
+            throw vault.Error("namespace", "namespace must be printable ASCII without spaces, because it is sent in a header");
         vault.Done();
         return new VaultTable(address, mount, token, ca, space);
     }
@@ -302,7 +305,8 @@ internal static class ClusterFileParser
     {
         string host = section.RequiredString("host", "add the address where other nodes reach it");
         if (HostAddress.IsWildcard(host))
-            throw section.Error("host", $"host \"{host}\" is a wildcard, and other nodes cannot dial it; give the node's own address here and the wildcard as [cluster] bind");
+            throw section.Error("host", $"host \"{host}\" is a wildcard, and other nodes cannot connect to it; "
+                + "set host to the node's own address, and put the wildcard in [cluster] bind");
         if (!HostAddress.IsValid(host))
             throw section.Error("host", $"host \"{host}\" is neither an IP address nor a DNS name; leave out scheme and port");
         return new HostPort(host.ToLowerInvariant(), section.RequiredInt("port", 1, PortMax, "add port = ..."));
@@ -310,9 +314,10 @@ internal static class ClusterFileParser
 
     private static string ReadPath(TomlSection section, string key = "path")
     {
-        string path = section.RequiredString(key, "add the folder for its data, absolute or relative to the node's folder");
+        string path = section.RequiredString(key, "add its data directory, absolute or relative to the node's directory");
         if (!Path.IsPathRooted(path) && path.Split('/').Contains(".."))
-            throw section.Error(key, $"{key} \"{path}\" leaves the node's folder; write it without '..' or as an absolute path");
+            throw section.Error(key,
+                $"{key} \"{path}\" is outside the node's directory; write it without '..' or as an absolute path");
         return path;
     }
 

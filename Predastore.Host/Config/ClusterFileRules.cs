@@ -46,7 +46,7 @@ internal static class ClusterFileRules
         foreach (TEntry entry in entries.OrderBy(line))
             if (!seen.TryAdd(key(entry), line(entry)))
                 throw new ClusterFileException(
-                    file.Source, line(entry), $"{what(key(entry))} is already on line {seen[key(entry)]}; give each its own");
+                    file.Source, line(entry), $"{what(key(entry))} is already on line {seen[key(entry)]}; each must be unique");
     }
 
     private static void CheckGeometry(ClusterFile file)
@@ -79,7 +79,8 @@ internal static class ClusterFileRules
                 continue;
             if (db.DataPort is not int data)
                 throw new ClusterFileException(
-                    file.Source, db.Line, $"node {db.Node} has no [[storage]] entry, so its [[db]] entry needs data_port; add data_port = 9991 there");
+                    file.Source, db.Line, $"node {db.Node} has no [[storage]] entry, so its [[db]] entry needs data_port; "
+                        + "add data_port = 9991 to it");
             Claim(file, owners, new HostPort(db.Address.Host, data), $"data_port of [[db]] id {db.Node}", db.Line);
         }
 
@@ -90,13 +91,15 @@ internal static class ClusterFileRules
                 if (other.Address != first.Address)
                     throw new ClusterFileException(
                         file.Source, other.Line,
-                        $"storage ids {first.Id} and {other.Id} of node {node.Key} have different addresses, but one listener serves all disks of a node; give both {first.Address}");
+                        $"disks {first.Id} and {other.Id} of node {node.Key} have different addresses, "
+                            + $"but one listener serves all disks of a node; give both {first.Address}");
             Claim(file, owners, first.Address, $"[[storage]] id {first.Id}", first.Line);
             if (file.DbOf(node.Key) is not null)
                 continue;
             if (file.Cluster.Port is not int port)
                 throw new ClusterFileException(
-                    file.Source, first.Line, $"node {node.Key} has no [[db]] entry, so it needs [cluster] port; add port = 6660 there");
+                    file.Source, first.Line,
+                    $"node {node.Key} has no [[db]] entry, so it needs [cluster] port; add port = 6660 to [cluster]");
             Claim(file, owners, new HostPort(first.Address.Host, port), $"node {node.Key} ([cluster] port)", first.Line);
         }
         if (file.PlainReadsPort is int reads)
@@ -116,7 +119,8 @@ internal static class ClusterFileRules
     {
         if (!owners.TryAdd(address, (owner, line)))
             throw new ClusterFileException(
-                file.Source, line, $"{owner} has the same address as {owners[address].Owner} on line {owners[address].Line}, {address}; give each its own");
+                file.Source, line, $"{owner} has the same address as {owners[address].Owner} on line {owners[address].Line}, "
+                    + $"{address}; give each its own address");
     }
 
     private static void CheckPaths(ClusterFile file)
@@ -135,7 +139,8 @@ internal static class ClusterFileRules
             if (folder.StartsWith(before, StringComparison.Ordinal))
                 throw new ClusterFileException(
                     file.Source, Math.Max(line, beforeLine),
-                    $"the path of {owner} is {(folder == before ? "the same as" : "inside")} that of {beforeOwner}; give each its own folder");
+                    $"the path of {owner} is {(folder == before ? "the same as" : "inside")} that of {beforeOwner}; "
+                        + "give each its own directory");
         }
     }
 
@@ -161,12 +166,14 @@ internal static class ClusterFileRules
                 if (auth.CanonicalId != account.First().CanonicalId || auth.DisplayName != account.First().DisplayName)
                     throw new ClusterFileException(
                         file.Source, auth.Line,
-                        $"account {auth.AccountId} has another display_name or canonical_id on line {account.First().Line}; an account has one of each");
+                        $"account {auth.AccountId} has a different display_name or canonical_id on line {account.First().Line}; "
+                            + "an account has one of each");
         foreach (IGrouping<string, AuthEntry> canonical in file.Auths.GroupBy(auth => auth.CanonicalId))
             foreach (AuthEntry auth in canonical)
                 if (auth.AccountId != canonical.First().AccountId)
                     throw new ClusterFileException(
-                        file.Source, auth.Line, $"canonical_id is that of account {canonical.First().AccountId}; each account needs its own");
+                        file.Source, auth.Line,
+                        $"canonical_id is already used by account {canonical.First().AccountId}; each account needs its own");
     }
 
     private static void CheckBuckets(ClusterFile file)
@@ -195,5 +202,6 @@ internal static class ClusterFileRules
 
     /// <summary>Also said where a flag, and not the file, makes the node reachable.</summary>
     public static string KnownCredentialsProblem(string host) =>
-        $"these are the well-known example credentials, and {host} is not a loopback address; put your own access key and secret there";
+        $"these are the well-known example credentials, and {host} is not a loopback address; "
+            + "replace them with your own access key and secret key";
 }

@@ -45,14 +45,15 @@ internal sealed record ClusterLayout(int Data, int Parity, int Replicas)
         string disks = Parity == 1 ? "one disk" : $"{Parity} disks";
         if (hosts == 2 && Replicas > 2 && Parity >= (Data + Parity + 1) / 2)
         {
-            return "Objects can be read while one host is down. To store objects above 4 KiB meanwhile, "
-                + $"each host needs {Parity + 1} disks.{size}";
+            return "Objects can be read while one host is down. "
+                + $"To store objects above 4 KiB during the outage, each host needs {Parity + 1} disks.{size}";
         }
 
         return hosts == 1
             ? $"Objects and metadata survive the loss of {disks} or of the system disk, but not of the host.{size} "
                 + "Run 's3d admin backup' regularly."
-            : $"Objects survive the loss of {disks}, but requests fail while a host is down. With three hosts or more the cluster goes on.{size}"
-                + (Replicas == 2 ? " A small third machine without disks is enough for reads: name it with --voter." : "");
+            : $"Objects survive the loss of {disks}, but requests fail while a host is down. "
+                + $"With three hosts or more the cluster stays available.{size}"
+                + (Replicas == 2 ? " A small third machine without disks is enough for reads: add it with --witness." : "");
     }
 }

@@ -51,7 +51,7 @@ public sealed record NatsTable(IReadOnlyList<Uri> Servers, string KeyId, string 
         Uri[] servers = [.. url.Split(',', StringSplitOptions.TrimEntries).Select(Server)];
         if (servers.DistinctBy(server => server.Scheme).Count() > 1)
             throw nats.Error("url", "url has brokers with and without TLS; begin all with tls:// or all with nats://");
-        string key = nats.RequiredString("access_key_id", "add the key of the user as whom the requests are carried out");
+        string key = nats.RequiredString("access_key_id", "add the access key of the user that the requests run as");
         var table = new NatsTable(servers, key, Subject("prefix", "s3"), Subject("queue", "predastore"))
         {
             User = nats.OptionalString("user"),
@@ -66,9 +66,10 @@ public sealed record NatsTable(IReadOnlyList<Uri> Servers, string KeyId, string 
         return table switch
         {
             { CredsFile: not null } when (table.NKeyFile ?? table.SecretFile ?? table.User) is not null
-                => throw nats.Error("creds_file", "creds_file is a whole login; remove nkey_file, secret_file and user"),
+                => throw nats.Error("creds_file",
+                    "creds_file contains complete credentials; remove nkey_file, secret_file and user"),
             { NKeyFile: not null } when (table.SecretFile ?? table.User) is not null
-                => throw nats.Error("nkey_file", "nkey_file is a whole login; remove secret_file and user"),
+                => throw nats.Error("nkey_file", "nkey_file contains complete credentials; remove secret_file and user"),
             { ClientCert: not null, ClientKey: null } => throw nats.Missing("client_key", "add the private key of client_cert"),
             { ClientCert: null, ClientKey: not null } => throw nats.Missing("client_cert", "add the certificate of client_key"),
             { ClientCert: not null, UsesTls: false }
@@ -81,7 +82,7 @@ public sealed record NatsTable(IReadOnlyList<Uri> Servers, string KeyId, string 
         Uri Server(string text) => Urls.TryParse(text, out Uri? server)
             && server is { Scheme: "nats" or "tls", Host.Length: > 0, UserInfo: "", PathAndQuery: "" or "/" }
             ? server
-            : throw nats.Error("url", "url must be like nats://HOST:4222 or tls://HOST:4222; a password goes into secret_file");
+            : throw nats.Error("url", "url must be like nats://HOST:4222 or tls://HOST:4222; put a password in secret_file");
 
         string Subject(string name, string otherwise) => (nats.OptionalString(name) ?? otherwise) is var text
             && text.Split('.')

@@ -23,12 +23,14 @@ public static class NodeOptionsResolver
         if (flags.Node is uint only)
         {
             if (!nodes.Contains(only))
-                throw new StartupException($"{file.Source} does not have node {only}; --node must be one of {string.Join(", ", nodes)}");
+                throw new StartupException(
+                    $"{file.Source} does not list node {only}; --node must be one of {string.Join(", ", nodes)}");
             nodes = [only];
         }
         uint[] disks = [.. nodes.SelectMany(file.StoragesOf).Select(entry => entry.Id)];
         if (flags.NewDisks.Except(disks).FirstOrDefault() is not 0 and var unknown)
-            throw new StartupException($"--new-disk {unknown} is not a storage id of this node; it has {string.Join(", ", disks)}");
+            throw new StartupException(
+                $"--new-disk {unknown} is not a disk of this node; its disks are {string.Join(", ", disks)}");
         bool allInProcess = flags.Node is null;
         if (allInProcess)
             RefuseOneAddressForMany(file, flags, nodes);
@@ -42,12 +44,14 @@ public static class NodeOptionsResolver
                 MetricsAddress.Find(file, node, flags.Metrics, environment), file.Metrics?.Token, MetricsOptions.HasCollector(environment)),
         })];
         if (resolved.Select(node => node.Metrics.Listen).OfType<HostPort>().GroupBy(address => address).FirstOrDefault(same => same.Count() > 1) is { } shared)
-            throw new StartupException($"all nodes run in this process, and {shared.Count()} of them would show their metrics on {shared.Key}; name only a port, or add --node N");
+            throw new StartupException($"all nodes run in this process, and {shared.Count()} of them would serve their metrics "
+                + $"on {shared.Key}; specify only a port, or add --node N");
 
         // Two writers of one file would overwrite each other's lines.
         if (resolved.SelectMany(node => new[] { node.AccessLog, node.AuditLog }).Where(log => log is not (null or AccessLog.StandardOutput))
             .GroupBy(log => log).FirstOrDefault(same => same.Count() > 1) is { } twice)
-            throw new StartupException($"{twice.Count()} logs would go to {twice.Key}; give each log of each node its own file, where {NodePlaceholder} stands for the node number");
+            throw new StartupException($"{twice.Count()} logs would be written to {twice.Key}; "
+                + $"give each log of each node its own file, where {NodePlaceholder} stands for the node number");
         return resolved;
     }
 
@@ -139,7 +143,7 @@ public static class NodeOptionsResolver
             return Path.GetFullPath(given);
         bool needed = file.Dbs.Any(db => !Path.IsPathRooted(db.Path)) || file.Storages.Any(s => !Path.IsPathRooted(s.Path));
         return needed
-            ? throw new StartupException($"{file.Source} has relative paths; name the folder that they start from with --base-path DIR")
+            ? throw new StartupException($"{file.Source} has relative paths; specify their base directory with --base-path DIR")
             : Path.GetFullPath(".");
     }
 
@@ -154,7 +158,8 @@ public static class NodeOptionsResolver
         {
             string path = flag is not null ? Path.GetFullPath(flag)
                 : configured is not null ? BesideFile(file, configured)
-                : throw new StartupException($"no TLS {key} file; give {flagName} FILE or [tls] {key} (s3d certs makes development certificates)");
+                : throw new StartupException($"no TLS {key} file; specify {flagName} FILE or [tls] {key} (s3d certs creates "
+                    + "development certificates)");
             return path.Replace(NodePlaceholder, node.ToString(System.Globalization.CultureInfo.InvariantCulture), StringComparison.Ordinal);
         }
     }
@@ -163,7 +168,8 @@ public static class NodeOptionsResolver
     {
         IEnumerable<string> given = flags.EncryptionKeyFiles.Count > 0 ? flags.EncryptionKeyFiles
             : environment(KeyFileVariable) is { Length: > 0 } variable ? [variable]
-            : throw new StartupException($"no master key; give --encryption-key-file FILE or set {KeyFileVariable} (s3d keygen --out FILE makes one for a new store)");
+            : throw new StartupException($"no master key; specify --encryption-key-file FILE or set {KeyFileVariable} (s3d "
+                + "keygen --out FILE creates one for a new store)");
         return [.. given.Select(Path.GetFullPath)];
     }
 

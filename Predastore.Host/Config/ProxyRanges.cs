@@ -15,13 +15,13 @@ internal static class ProxyRanges
     {
         string[] parts = text.Split('/', 2);
         if (!TrustedProxies.TryParseAddress(parts[0], out IPAddress? address) || address.IsIPv4MappedToIPv6)
-            throw Wrong("is no IP address and no range; write it like \"10.0.0.5\" or \"10.0.1.0/24\"");
+            throw Wrong("is not an IP address or CIDR range; write it like \"10.0.0.5\" or \"10.0.1.0/24\"");
         int whole = 8 * address.GetAddressBytes().Length, bits = whole;
         if (parts.Length == 2
             && (!int.TryParse(parts[1], NumberStyles.None, CultureInfo.InvariantCulture, out bits) || bits > whole))
-            throw Wrong($"must have a number from 1 to {whole} after the slash");
+            throw Wrong($"must have a prefix length from 1 to {whole}");
         if (bits == 0)
-            throw Wrong("would let every client choose its address; name only the proxies");
+            throw Wrong("would let every client spoof its address; list only the proxies");
         var range = new IPNetwork(address, bits);
         return range.BaseAddress.Equals(address)
             ? range

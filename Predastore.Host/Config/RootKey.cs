@@ -47,7 +47,7 @@ internal sealed record RootKey(string Id, string Secret, string Source)
                 throw Wrong($"{idName} {IdRule}");
             return secret.Length is >= 8 and <= 128
                 ? new RootKey(id, secret, idName)
-                : throw Wrong($"{secretName} has {secret.Length} characters; give it 8 to 128");
+                : throw Wrong($"{secretName} has {secret.Length} characters; it must have 8 to 128");
         }
 
         return null;

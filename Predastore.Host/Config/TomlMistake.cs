@@ -33,7 +33,7 @@ internal static class TomlMistake
     {
         string trimmed = line.Trim();
         if (trimmed.StartsWith("```", StringComparison.Ordinal) || trimmed.StartsWith("~~~", StringComparison.Ordinal))
-            return "this line is the code fence of a Markdown text and no part of the cluster file; delete it, and the one at the end";
+            return "this line is a Markdown code fence and not part of the cluster file; delete it, and the one at the end";
         if (trimmed.StartsWith("<<<<<<<", StringComparison.Ordinal) || trimmed.StartsWith("=======", StringComparison.Ordinal)
             || trimmed.StartsWith(">>>>>>>", StringComparison.Ordinal))
             return "this line marks a merge conflict; choose one of the two versions";
@@ -54,7 +54,8 @@ internal static class TomlMistake
         if (value[0] is '"' or '\'')
         {
             return !Closes(value) ? $"the text of '{key}' has no closing quote; add it"
-                : value[0] == '"' && value.Contains('\\') ? $"a backslash in the text of '{key}' begins an escape; put the text into single quotes"
+                : value[0] == '"' && value.Contains('\\') ? $"a backslash in the text of '{key}' begins an escape sequence; "
+                    + "put the text into single quotes"
                 : $"something follows the closing quote of '{key}'; delete it, or begin it with '#'";
         }
 
@@ -94,7 +95,8 @@ internal static class TomlMistake
                     : TypographicQuotes.Contains(c) ? $"there is a typographic quote ({number}){after}; type a straight one: \""
                     : Rune.IsWhiteSpace(rune) || Rune.GetUnicodeCategory(rune) is UnicodeCategory.Format or UnicodeCategory.Control
                         ? $"there is an invisible character ({number}){after}; delete it or type an ordinary space"
-                    : $"there is a character that only texts in quotes may have ({number}){after}; put the text into quotes, or type the ASCII character";
+                    : $"there is a character that is allowed only in quoted strings ({number}){after}; "
+                        + "put the text into quotes, or type the ASCII character";
             }
         }
 

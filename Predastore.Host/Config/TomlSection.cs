@@ -110,7 +110,8 @@ internal sealed class TomlSection(TomlTableNode node, string name, string file)
         foreach ((string key, TomlValue value) in node.Keys)
             if (!_asked.Contains(key))
                 throw new ClusterFileException(
-                    file, value.Line, $"unknown key {Named(key)}; known here: {string.Join(", ", _asked.Order(StringComparer.Ordinal))}");
+                    file, value.Line,
+                    $"unknown key {Named(key)}; valid keys: {string.Join(", ", _asked.Order(StringComparer.Ordinal))}");
     }
 
     public ClusterFileException Missing(string key, string hint) => new(file, node.Line, $"{Named(key)} is missing; {hint}");

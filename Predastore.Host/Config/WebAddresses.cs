@@ -10,7 +10,7 @@ internal static class WebAddresses
         => Urls.TryParse(text, out Uri? url)
             && url is { Scheme: "http" or "https", PathAndQuery: "/", UserInfo: "", Fragment: "" }
             ? url
-            : throw wrong($"\"{text}\" is not the address of a server; write it like https://s3.example.com, without a path");
+            : throw wrong($"\"{text}\" is not a server URL; write it like https://s3.example.com, without a path");
 
     /// <summary>Origins of web pages. Each may have one star.</summary>
     public static IReadOnlyList<string> Origins(IReadOnlyList<string> origins, Func<string, Exception> wrong)

@@ -75,7 +75,7 @@ internal sealed class AmqpSink(IConnection connection, IChannel channel, Socket 
         }
 
         if (published is null || await Task.WhenAny(published, blocked).WaitAsync(cancel) != published)
-            throw new TargetBusyException($"the broker takes no messages until its alarm ends: {await blocked}");
+            throw new TargetBusyException($"the broker blocks publishing until its resource alarm clears: {await blocked}");
         _published.TryRemove(message.Id, out _);
         await published;
     }

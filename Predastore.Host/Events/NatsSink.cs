@@ -60,7 +60,7 @@ internal sealed class NatsSink(NatsConnection connection, string subject, Task<s
         Task published = PublishAsync(message, cancel);
         if (await Task.WhenAny(published, refusal) != published)
         {
-            throw new IOException($"the server says: {await refusal}; "
+            throw new IOException($"the server reports: {await refusal}; "
                 + $"the user must be allowed to publish to {subject}, and to subscribe to _INBOX.>");
         }
 
@@ -75,11 +75,13 @@ internal sealed class NatsSink(NatsConnection connection, string subject, Task<s
         {
             PubAckResponse answer = await _streams.PublishAsync(subject, message.Body, opts: new NatsJSPubOpts { MsgId = message.Id }, cancellationToken: cancel);
             if (answer.Error is not null || string.IsNullOrEmpty(answer.Stream))
-                throw new IOException($"JetStream did not store the event: {answer.Error?.Description ?? "the answer is not that of a stream"}");
+                throw new IOException("JetStream did not store the event: "
+                    + $"{answer.Error?.Description ?? "the response does not come from a stream"}");
         }
         catch (Exception error) when (error is NatsJSPublishNoResponseException or NatsNoRespondersException)
         {
-            throw new IOException($"no stream of JetStream answered for the subject {subject}; check that a stream has this subject");
+            throw new IOException(
+                $"no JetStream stream responded for the subject {subject}; check that a stream has this subject");
         }
     }
 }

@@ -53,7 +53,7 @@ internal sealed class WebhookSink : IEventSink
 
         using HttpResponseMessage answer = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancel);
         if (!answer.IsSuccessStatusCode)
-            throw new IOException($"the webhook answered {(int)answer.StatusCode} {answer.ReasonPhrase}");
+            throw new IOException($"the webhook returned {(int)answer.StatusCode} {answer.ReasonPhrase}");
     }
 
     public ValueTask DisposeAsync()

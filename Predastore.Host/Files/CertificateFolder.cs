@@ -51,7 +51,8 @@ internal sealed class CertificateFolder(string folder)
                 string? why = HasNode(node) ? WhyAnew(node, hosts, time) : null;
                 if (HasNode(node) && (why is null || !File.Exists(CaKeyFile)))
                 {
-                    notes.Add(new CertificateNote(CertFile($"{node}"), Made: false, why is null ? null : $"{why}; no new one can be made without {CaKeyFile}"));
+                    notes.Add(new CertificateNote(CertFile($"{node}"), Made: false, why is null ? null : $"{why}; a new one "
+                        + $"cannot be issued without {CaKeyFile}"));
                     continue;
                 }
 
@@ -100,11 +101,11 @@ internal sealed class CertificateFolder(string folder)
             EndWithLineFeed(path);
             List<string> causes = [];
             if (NodeCertificate.Missing(found[0], hosts) is { Count: > 0 } missing)
-                causes.Add($"it was not for {string.Join(", ", missing)}");
+                causes.Add($"it did not cover {string.Join(", ", missing)}");
             if (NodeCertificate.Outdated(found[0], node, hosts) is { Count: > 0 } outdated)
-                causes.Add($"it was for {string.Join(", ", outdated)}, which the cluster file does not have");
+                causes.Add($"it covered {string.Join(", ", outdated)}, which the cluster file does not list");
             if (found[0].NotAfter.ToUniversalTime() - time.GetUtcNow().UtcDateTime < NodeCertificate.EndsSoon)
-                causes.Add($"its last day is {NodeCertificate.Day(found[0].NotAfter)}");
+                causes.Add($"it expires on {NodeCertificate.Day(found[0].NotAfter)}");
             return causes.Count == 0 ? null : string.Join("; ", causes);
         }
         finally
@@ -132,7 +133,8 @@ internal sealed class CertificateFolder(string folder)
     private DevelopmentCa Import(uint node, TimeProvider time)
     {
         if (!File.Exists(CaKeyFile))
-            throw new StartupException($"cannot make a certificate for node {node}, because {CaKeyFile} is missing; put it back or empty {folder}");
+            throw new StartupException(
+                $"cannot issue a certificate for node {node}, because {CaKeyFile} is missing; put it back or empty {folder}");
         try
         {
             return DevelopmentCa.Import(PemText.Read(CaFile), PemText.Read(CaKeyFile), time);
@@ -154,7 +156,8 @@ internal sealed class CertificateFolder(string folder)
         }
         catch (InvalidDataException e)
         {
-            throw new StartupException($"{CertFile($"{node}")} is not usable: {e.Message}; delete it and its key, and s3d makes new ones");
+            throw new StartupException(
+                $"{CertFile($"{node}")} is not usable: {e.Message}; delete it and its key, and s3d issues new ones");
         }
     }
 
@@ -166,7 +169,7 @@ internal sealed class CertificateFolder(string folder)
         }
         catch (InvalidDataException e)
         {
-            throw new StartupException($"{e.Message}; delete it and its key to have new ones made");
+            throw new StartupException($"{e.Message}; delete it and its key to have new ones issued");
         }
     }
 }

@@ -48,13 +48,15 @@ internal sealed partial class CertificateWatch
         }
     }
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "The node has taken its new certificate, which ends on {Ends:yyyy-MM-dd}; open connections go on with the old one")]
+    [LoggerMessage(Level = LogLevel.Information, Message =
+        "The node loaded its new certificate, which expires on {Ends:yyyy-MM-dd}; open connections keep the old one")]
     private static partial void LogRenewed(ILogger log, DateTime ends);
 
     [LoggerMessage(Level = LogLevel.Information,
-        Message = "The node has taken the authorities of {File}, and keeps its certificate")]
+        Message = "The node reloaded the CA certificates in {File}; its own certificate is unchanged")]
     private static partial void LogNewAuthorities(ILogger log, string file);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "The certificate files have changed, and the node cannot use them: {Reason}. It goes on with its old certificate, which ends on {Ends:yyyy-MM-dd}")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "The certificate files changed, but the node cannot use them: {Reason}. "
+        + "It keeps its old certificate, which expires on {Ends:yyyy-MM-dd}")]
     private static partial void LogRefused(ILogger log, string reason, DateTime ends);
 }

@@ -50,7 +50,7 @@ internal sealed partial class CurrentFile
         {
             ClusterFile file = ClusterFile.Load(_options.Cluster.Source);
             if (!file.Nodes.Contains(_node.Node))
-                throw new StartupException($"{file.Source} does not have node {_node.Node} any more");
+                throw new StartupException($"{file.Source} no longer lists node {_node.Node}");
             ClusterFile before = _now;
             _node.Take(AddressesOf(file));
             _now = file;
@@ -73,12 +73,15 @@ internal sealed partial class CurrentFile
             || !ClusterFileKeys.Accounts(before).AsSpan().SequenceEqual(ClusterFileKeys.Accounts(now));
     }
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "The node has read the cluster file again, and knows these nodes now: {Nodes}. Its own settings stay as they were when it started")]
+    [LoggerMessage(Level = LogLevel.Information, Message =
+        "The node reloaded the cluster file, which now lists these nodes: {Nodes}. Its own settings change only at a restart")]
     private static partial void LogRead(ILogger log, string nodes);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "The cluster file has other accounts, or another address or other disks for node {Node}: restart the node to use them")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "The cluster file has different accounts, "
+        + "or a different address or disks for node {Node}: restart the node to apply them")]
     private static partial void LogNeedsStart(ILogger log, uint node);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "The cluster file has changed, and the node cannot use it: {Reason}. It goes on with what it knows, but could not start again: correct the file")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "The cluster file changed, but the node cannot use it: {Reason}. "
+        + "The node keeps its current configuration, but would fail to restart: correct the file")]
     private static partial void LogRefused(ILogger log, string reason);
 }

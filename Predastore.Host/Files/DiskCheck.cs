@@ -21,7 +21,7 @@ internal static class DiskCheck
             [.. options.Storages.Select(storage => DiskThread.Start(() => WhyNot(options, storage, checkRoom)))];
         await Task.WhenAny(Task.WhenAll(looks).WaitAsync(DiskThread.AnswerMax));
         if (looks.Length > 0 && looks.All(look => look is { IsCompletedSuccessfully: true, Result: not null }))
-            throw new StartupException($"node {options.Node} has none of its disks. {await looks[0]}");
+            throw new StartupException($"node {options.Node} cannot find any of its disks. {await looks[0]}");
         return options with
         {
             Storages = [.. options.Storages.Where((_, i) => looks[i] is { IsCompletedSuccessfully: true, Result: null })],
@@ -52,7 +52,7 @@ internal static class DiskCheck
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
-            return $"cannot write to {storage.Folder}: {error.Message}; correct the path or the permissions of the folder";
+            return $"cannot write to {storage.Folder}: {error.Message}; correct the path or the permissions of the directory";
         }
     }
 }

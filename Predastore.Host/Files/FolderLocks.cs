@@ -47,7 +47,8 @@ internal sealed class FolderLocks : IDisposable
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {
-                throw new StartupException($"cannot write to {folder}: {e.Message}; correct the path or the permissions of the folder");
+                throw new StartupException(
+                    $"cannot write to {folder}: {e.Message}; correct the path or the permissions of the directory");
             }
         }
     }
@@ -95,7 +96,7 @@ internal sealed class FolderLocks : IDisposable
     }
 
     private static StartupException Taken(uint node, string folder, string file) => new(
-        $"{folder} of node {node} is in use by {WhoHas(file)}; stop that process first, or give this node its own folders");
+        $"{folder} of node {node} is in use by {WhoHas(file)}; stop that process first, or give this node its own directories");
 
     // The system tells who has a file open; another user's processes, and those of other containers, stay unnamed.
     private static string WhoHas(string file)

@@ -14,7 +14,7 @@ internal static class NodeFiles
     {
         foreach ((string file, string flag) in new[] { (tls.CaFile, "--tls-ca"), (tls.CertFile, "--tls-cert"), (tls.KeyFile, "--tls-key") })
             if (!File.Exists(file))
-                throw new StartupException($"{flag} {file} does not exist; correct it or make certificates with s3d certs");
+                throw new StartupException($"{flag} {file} does not exist; correct it or create certificates with s3d certs");
         try
         {
             ClusterTrust trust = ClusterTrust.LoadFiles(tls.CaFile, tls.CertFile, tls.KeyFile);
@@ -22,7 +22,8 @@ internal static class NodeFiles
                 return trust;
             uint other = trust.Node;
             trust.Dispose();
-            throw new StartupException($"the certificate {tls.CertFile} is that of node {other}, and this is node {node}; give its own");
+            throw new StartupException(
+                $"the certificate {tls.CertFile} belongs to node {other}, but this is node {node}; use this node's certificate");
         }
         catch (InvalidDataException e)
         {
@@ -30,14 +31,16 @@ internal static class NodeFiles
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new StartupException($"TLS files of node {node} cannot be read: {e.Message}; correct their owner and rights");
+            throw new StartupException(
+                $"TLS files of node {node} cannot be read: {e.Message}; correct their owner and permissions");
         }
     }
 
     /// <summary>A warning for each key file that is accepted only because its file system has no modes.</summary>
     public static IEnumerable<string> WarningsOf(NodeOptions node)
         => node.MasterKeyFiles.Append(node.Tls?.KeyFile).OfType<string>().Where(UnixModes.AreIgnoredFor).Select(file =>
-            $"other users can read the key {file}, because its file system has no Unix modes; keep it on another file system");
+            $"other users can read the key {file}, because its file system has no Unix permissions; "
+                + "keep it on another file system");
 
     /// <summary>Reads the master keys, and returns their ids.</summary>
     /// <exception cref="StartupException">A file is missing, open to others or no key.</exception>

@@ -75,7 +75,8 @@ internal static class Preflight
                 }
                 catch (Exception e) when (e is SocketException || (e is OperationCanceledException && !cancel.IsCancellationRequested))
                 {
-                    return $"the name {peer.Host} of node {peer.Node} has no address, so this node does not reach it; correct it in {file.Source}, or enter it in DNS or /etc/hosts";
+                    return $"the hostname {peer.Host} of node {peer.Node} does not resolve, so this node cannot reach it; "
+                        + $"correct it in {file.Source}, or add it to DNS or /etc/hosts";
                 }
             }));
         return [.. found.OfType<string>()];
@@ -128,7 +129,8 @@ internal static class Preflight
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new StartupException($"cannot write to {options.NodeFolder}: {e.Message}; correct --base-path or the permissions of the folder");
+            throw new StartupException(
+                $"cannot write to {options.NodeFolder}: {e.Message}; correct --base-path or the permissions of the directory");
         }
     }
 
@@ -167,14 +169,15 @@ internal static class Preflight
             throw new StartupException(e.SocketErrorCode switch
             {
                 SocketError.AddressAlreadyInUse =>
-                    $"port {address} ({what}) is in use; stop the process that has it, or choose another with {portKey}",
+                    $"port {address} ({what}) is in use; stop the process that uses it, or choose another with {portKey}",
                 SocketError.AccessDenied =>
                     $"port {address} ({what}) needs permissions that this process does not have; choose a port above 1023 with {portKey}",
                 SocketError.AddressNotAvailable =>
                     $"{address.Host} ({what}) is not an address of this machine; correct {hostKey}"
                     + (OperatingSystem.IsMacOS() && HostAddress.IsLoopback(address.Host) ? $", or run: sudo ifconfig lo0 alias {address.Host}" : ""),
                 SocketError.HostNotFound or SocketError.TryAgain or SocketError.NoData or SocketError.NoRecovery =>
-                    $"the name {address.Host} ({what}) has no address: {e.Message}; correct it in the cluster file, or enter it in DNS or /etc/hosts",
+                    $"the hostname {address.Host} ({what}) does not resolve: {e.Message}; "
+                        + "correct it in the cluster file, or add it to DNS or /etc/hosts",
                 _ => $"cannot listen on {address} ({what}): {e.Message}",
             });
         }

@@ -37,8 +37,7 @@ internal sealed partial class PublicCertificate
         TimeSpan life = Ends - _context.TargetCertificate.NotBefore.ToUniversalTime();
         if (Ends - now < (life / 6 < EndsSoon ? life / 6 : EndsSoon))
         {
-            yield return $"its certificate for clients {(Ends < now ? "ended" : "ends")} on {Ends:yyyy-MM-dd}: "
-                + $"replace {_files.Cert}";
+            yield return $"its S3 certificate {(Ends < now ? "expired" : "expires")} on {Ends:yyyy-MM-dd}: replace {_files.Cert}";
         }
     }
 
@@ -76,16 +75,17 @@ internal sealed partial class PublicCertificate
         }
         catch (Exception error) when (error is InvalidDataException or IOException or UnauthorizedAccessException)
         {
-            throw new StartupException($"the certificate for clients cannot be used: {error.Message.TrimEnd('.')}");
+            throw new StartupException($"the S3 certificate cannot be used: {error.Message.TrimEnd('.')}");
         }
     }
 
     [LoggerMessage(Level = LogLevel.Information,
-        Message = "New connections of clients get the new certificate, which ends on {Ends:yyyy-MM-dd}")]
+        Message = "New client connections use the new certificate, which expires on {Ends:yyyy-MM-dd}")]
     private static partial void LogRenewed(ILogger log, DateTimeOffset ends);
 
     [LoggerMessage(
         Level = LogLevel.Warning,
-        Message = "The files have changed, but {Reason}. The node goes on with the old one, which ends on {Ends:yyyy-MM-dd}")]
+        Message = "The certificate files changed, but {Reason}. "
+            + "The node keeps the old certificate, which expires on {Ends:yyyy-MM-dd}")]
     private static partial void LogRefused(ILogger log, string reason, DateTimeOffset ends);
 }

@@ -37,6 +37,6 @@ internal sealed partial class ExportFailures(ILogger log) : EventListener
 
     [LoggerMessage(Level = LogLevel.Warning,
         Message = "Cannot send to the OpenTelemetry collector: {Reason}. Check OTEL_EXPORTER_OTLP_ENDPOINT. "
-        + "The node speaks gRPC unless OTEL_EXPORTER_OTLP_PROTOCOL is http/protobuf")]
+        + "The node uses gRPC unless OTEL_EXPORTER_OTLP_PROTOCOL is http/protobuf")]
     private static partial void LogFails(ILogger log, string reason);
 }

@@ -21,18 +21,24 @@ internal sealed class LeaderMetrics : IDisposable
     public LeaderMetrics(NodeMeters meters, ILeaderRows rows, int bucketsMax, TimeProvider time)
     {
         (_meter, _rows, _bucketsMax, _time) = (meters.Create("Leader"), rows, bucketsMax, time);
-        _meter.CreateObservableGauge("predastore.events.pending", () => OfTargets(state => state.Outbox.WaitingCount), null, "Events that wait for a target.");
-        _meter.CreateObservableGauge("predastore.events.oldest_age", () => OfTargets(AgeOf), "s", "Age of the oldest event that waits; 0 if none does.");
+        _meter.CreateObservableGauge("predastore.events.pending", () => OfTargets(state => state.Outbox.WaitingCount), null,
+            "Events queued for a target.");
+        _meter.CreateObservableGauge("predastore.events.oldest_age", () => OfTargets(AgeOf), "s",
+            "Age of the oldest queued event; 0 if there is none.");
         _meter.CreateObservableCounter("predastore.events.sent", () => OfTargets(state => state.Outbox.Sent), null, "Events that were sent to a target.");
-        _meter.CreateObservableCounter("predastore.events.failed", () => OfTargets(state => state.Outbox.Failed), null, "Attempts to send events that failed.");
-        _meter.CreateObservableCounter("predastore.events.dropped", () => OfTargets(state => state.Outbox.Dropped), null, "Events that were given up.");
-        _meter.CreateObservableGauge("predastore.cluster.objects", Objects, null, "Versions of objects, without delete markers.");
+        _meter.CreateObservableCounter("predastore.events.failed", () => OfTargets(state => state.Outbox.Failed), null,
+            "Failed attempts to send events.");
+        _meter.CreateObservableCounter("predastore.events.dropped", () => OfTargets(state => state.Outbox.Dropped), null,
+            "Events that were dropped.");
+        _meter.CreateObservableGauge("predastore.cluster.objects", Objects, null, "Object versions, excluding delete markers.");
         MigrationMetrics.AddTo(_meter, rows.Ask);
         new ReplicationMetrics(rows.Ask, time).AddTo(_meter);
         if (bucketsMax == 0)
             return;
-        _meter.CreateObservableGauge("predastore.bucket.objects", () => OfBuckets(row => row.Used.Objects), null, "Versions in a bucket, without delete markers.");
-        _meter.CreateObservableGauge("predastore.bucket", () => OfBuckets(row => BytesOf(row)), "By", "Bytes of the versions and open uploads of a bucket.");
+        _meter.CreateObservableGauge("predastore.bucket.objects", () => OfBuckets(row => row.Used.Objects), null,
+            "Object versions in a bucket, excluding delete markers.");
+        _meter.CreateObservableGauge("predastore.bucket", () => OfBuckets(row => BytesOf(row)), "By",
+            "Bytes of the object versions and incomplete multipart uploads in a bucket.");
         _meter.CreateObservableGauge("predastore.bucket.quota", () => OfBuckets(row => row.Quota is { Bytes: > 0 } quota ? quota.Bytes : null), "By", "Quota of a bucket.");
     }
 

@@ -10,11 +10,12 @@ internal static class MigrationMetrics
     /// <param name="ask">Answers null unless this node leads.</param>
     public static void AddTo(Meter meter, Func<Query, QueryResult?> ask)
     {
-        Add("buckets", null, "Buckets that are being moved in.", _ => 1);
-        Add("remaining_versions", null, "Versions whose bytes are still in the old store.", move => move.RemoteVersions);
-        Add("remaining", "By", "Bytes that are still in the old store.", move => move.RemoteBytes);
-        Add("failing_versions", null, "Versions whose last try failed.", move => move.Failing);
-        Add("blocked_buckets", null, "Buckets whose old store cannot be used now.", move => move.Error.Length > 0 ? 1 : 0);
+        Add("buckets", null, "Buckets that are being migrated.", _ => 1);
+        Add("remaining_versions", null, "Versions whose data has not been copied from "
+            + "the migration source yet.", move => move.RemoteVersions);
+        Add("remaining", "By", "Bytes that have not been copied from the migration source yet.", move => move.RemoteBytes);
+        Add("failing_versions", null, "Versions whose last copy attempt failed.", move => move.Failing);
+        Add("blocked_buckets", null, "Buckets whose migration source is unavailable.", move => move.Error.Length > 0 ? 1 : 0);
 
         void Add(string name, string? unit, string description, Func<MigrationRow, long> value)
             => meter.CreateObservableGauge($"predastore.moving_in.{name}", () => Measure(ask, value), unit, description);

@@ -17,7 +17,8 @@ internal sealed class ProcessMetrics : IDisposable
         _meter.CreateObservableGauge(
             "predastore.process.open_files", CountOpen, null, "Files and sockets that the process has open. Only on Linux.");
         _meter.CreateObservableGauge(
-            "predastore.process.open_files.limit", ReadLimit, null, "How many files and sockets the process may open. Only on Linux.");
+            "predastore.process.open_files.limit", ReadLimit, null,
+            "Limit on the open files and sockets of the process. Only on Linux.");
     }
 
     public void Dispose() => _meter.Dispose();

@@ -23,24 +23,26 @@ internal sealed class ReplicationMetrics(Func<Query, QueryResult?> ask, TimeProv
     {
         Gauge("buckets", null, "Buckets that are replicated to a remote.", sum => sum.Buckets);
         Gauge("paused_buckets", null, "Buckets whose replication is paused.", sum => sum.Paused);
-        Gauge("blocked_buckets", null, "Buckets that can send nothing now.", sum => sum.Blocked);
-        Gauge("lag", "s", "Age of the oldest change that has not arrived.", sum => sum.LagSeconds);
-        Gauge("pending_versions", null, "Versions that have not arrived.", sum => sum.Waiting);
-        Gauge("pending", "By", "Bytes that have not arrived.", sum => sum.WaitingBytes);
-        Gauge("failing_versions", null, "Versions whose last try failed.", sum => sum.Failed);
-        Gauge("mended_versions", null, "Versions that the last comparison has sent again.", sum => sum.Compared?.Mended ?? 0);
-        Gauge("differences", null, "Differences that the last comparison has left.", sum => sum.Compared?.Left ?? 0);
+        Gauge("blocked_buckets", null, "Buckets whose replication is blocked.", sum => sum.Blocked);
+        Gauge("lag", "s", "Replication lag: age of the oldest change that has not been replicated.", sum => sum.LagSeconds);
+        Gauge("pending_versions", null, "Versions in the replication backlog.", sum => sum.Waiting);
+        Gauge("pending", "By", "Bytes in the replication backlog.", sum => sum.WaitingBytes);
+        Gauge("failing_versions", null, "Versions whose last replication attempt failed.", sum => sum.Failed);
+        Gauge("mended_versions", null, "Versions that the last verification sent again.", sum => sum.Compared?.Mended ?? 0);
+        Gauge("differences", null, "Differences that the last verification could not repair.", sum => sum.Compared?.Left ?? 0);
         meter.CreateObservableCounter(
             "predastore.replication.sent_versions", () => OfRemotes(sum => sum.Sent), null, "Versions that were sent.");
         meter.CreateObservableCounter(
             "predastore.replication.sent", () => OfRemotes(sum => sum.SentBytes), "By", "Bytes that were sent.");
         meter.CreateObservableGauge(
             "predastore.replication.incoming_lag", () => OfKeys(key => key.Lag), "s",
-            "Age of the time before which everything of a source is here.");
+            "Age of the recovery point: every earlier change of the source has been received.");
         meter.CreateObservableGauge(
-            "predastore.replication.incoming_silence", () => OfKeys(key => key.Silence), "s", "Time since a source was heard.");
+            "predastore.replication.incoming_silence", () => OfKeys(key => key.Silence), "s",
+            "Time since the last contact from a replication source.");
         meter.CreateObservableGauge("predastore.site.role", Roles, null, "1 for the role of this site.");
-        meter.CreateObservableGauge("predastore.site.era", Era, null, "It grows with each change of the primary site.");
+        meter.CreateObservableGauge("predastore.site.era", Era, null,
+            "Site epoch. It increases with each switchover or failover.");
 
         void Gauge(string name, string? unit, string description, Func<OutgoingReplication, double> value)
             => meter.CreateObservableGauge($"predastore.replication.{name}", () => OfRemotes(value), unit, description);

@@ -27,6 +27,6 @@ internal static class RunningMigrations
     /// <summary>One line of the status for each old store that cannot be used.</summary>
     public static IEnumerable<string> Warnings(Func<Query, QueryResult?> ask) => ByRemote(ask)
         .Where(moves => moves.Value.Exists(move => move.Error.Length > 0))
-        .Select(moves => $"The old store {moves.Key} cannot be used, so its move waits, and requests that need it get 503: "
-            + $"run 's3d admin move status --remote {moves.Key}'.");
+        .Select(moves => $"The migration source {moves.Key} is unavailable, so its migration is stalled and requests that need "
+            + $"it get 503: run 's3d admin migrate status --remote {moves.Key}'.");
 }

@@ -78,6 +78,6 @@ internal sealed partial class SlowRequests : IDisposable
     [LoggerMessage(Level = LogLevel.Warning, Message = "Slow request {Request}: {Phases}")]
     private static partial void LogSlow(ILogger log, string request, string phases);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "Too many requests were slow, so {Count} of them have no line in this log")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Too many requests were slow, so {Count} of them were not logged")]
     private static partial void LogLeftOut(ILogger log, int count);
 }

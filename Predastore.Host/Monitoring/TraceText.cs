@@ -12,7 +12,7 @@ internal static class TraceText
 
     public static string Of(TraceSpan span, uint gate)
     {
-        string disk = span.Storage == 0 ? "" : $" storage {span.Storage}", node = span.Node == gate ? "" : $" on node {span.Node}";
+        string disk = span.Storage == 0 ? "" : $" on disk {span.Storage}", node = span.Node == gate ? "" : $" on node {span.Node}";
         return FormattableString.Invariant($"{span.Name}{disk}{node} {span.BusyMs:0.0} ms{(span.Count > 1 ? $" ({span.Count} times)" : "")}");
     }
 }

@@ -28,7 +28,7 @@ internal sealed partial class NatsDoor(NatsTable table, InnerDoor door, Uri endp
     private static readonly TimeSpan Look = TimeSpan.FromSeconds(1), Patience = TimeSpan.FromSeconds(10);
 
     private static readonly NatsAnswer Busy = NatsAnswer.Refusal(
-        503, "SlowDown", "This node has too many requests, and did not carry this one out. Send it again in a second.");
+        503, "SlowDown", "This node is overloaded and did not execute the request. Retry in a second.");
 
     // Clients can cause these lines.
     private readonly LineBudget _lines = new(TimeProvider.System, LinesInMinuteMax);
@@ -86,7 +86,7 @@ internal sealed partial class NatsDoor(NatsTable table, InnerDoor door, Uri endp
                 await Task.Delay(Look, cancel);
                 if (connection.ConnectionState != NatsConnectionState.Open)
                     throw new IOException(
-                        refusal is null ? "the connection to the broker is lost" : $"the broker says: {refusal}");
+                        refusal is null ? "the connection to the broker is lost" : $"the broker reports: {refusal}");
                 if (Interlocked.Exchange(ref refusal, null) is { } said && MayLog())
                     LogSaid(log, SafeText.Line(said));
                 if (serving.Find(task => task.IsCompleted) is { } ended)
@@ -138,7 +138,7 @@ internal sealed partial class NatsDoor(NatsTable table, InnerDoor door, Uri endp
             byte[] bytes = Bytes(answer);
             if (bytes.Length > PayloadMax(connection))
                 bytes = Bytes(
-                    NatsAnswer.Refusal(413, "EntityTooLarge", "The answer does not fit into max_payload of the broker."));
+                    NatsAnswer.Refusal(413, "EntityTooLarge", "The response exceeds the broker's max_payload."));
             using var sending = new CancellationTokenSource(Patience);
             if (message.ReplyTo is { Length: > 0 })
                 await message.ReplyAsync(bytes, cancellationToken: sending.Token);
@@ -172,14 +172,14 @@ internal sealed partial class NatsDoor(NatsTable table, InnerDoor door, Uri endp
         catch (Exception error) when (error is StoreException or IOException or OperationCanceledException)
         {
             return NatsAnswer.Refusal(
-                503, "ServiceUnavailable", $"The request did not end, and may have been carried out: {error.Message}");
+                503, "ServiceUnavailable", $"The request did not complete, but may have taken effect: {error.Message}");
         }
         catch (Exception error)
         {
             if (MayLog())
                 LogFailed(log, subject, error);
             return NatsAnswer.Refusal(
-                500, "InternalError", "The request failed, and may have been carried out. See the node's log.");
+                500, "InternalError", "The request failed, but may have taken effect. See the node's log.");
         }
     }
 
@@ -206,19 +206,19 @@ internal sealed partial class NatsDoor(NatsTable table, InnerDoor door, Uri endp
         SubPendingChannelFullMode = BoundedChannelFullMode.Wait,
     };
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "The NATS broker says: {Said}. The node stays connected. "
-        + "Its user needs the permissions to subscribe to {Prefix}.* and to publish to the reply subjects of the clients")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "The NATS broker reports: {Said}. The node stays connected. "
+        + "Its user needs permission to subscribe to {Prefix}.* and to publish to the reply subjects of the clients")]
     private static partial void LogDenied(ILogger log, string said, string prefix);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "The NATS broker says: {Said}")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "The NATS broker reports: {Said}")]
     private static partial void LogSaid(ILogger log, string said);
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "A request from NATS to {Subject} failed")]
     private static partial void LogFailed(ILogger log, string subject, Exception error);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "{Count} more warnings about NATS were left out of the log")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "{Count} more warnings about NATS were suppressed")]
     private static partial void LogLeftOut(ILogger log, int count);
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "This node answers requests from NATS on the subjects {Prefix}.*")]
+    [LoggerMessage(Level = LogLevel.Information, Message = "This node serves NATS requests on the subjects {Prefix}.*")]
     private static partial void LogConnected(ILogger log, string prefix);
 }

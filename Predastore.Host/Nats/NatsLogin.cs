@@ -62,8 +62,8 @@ internal static class NatsLogin
         if (hasJwt != jwt is not null)
         {
             throw new InvalidDataException(hasJwt
-                ? "the file has no user JWT; a seed alone goes into nkey_file"
-                : "the file has a JWT; name it in creds_file");
+                ? "the file has no user JWT; put a bare seed in nkey_file"
+                : "the file has a JWT; specify it as creds_file");
         }
 
         string seed = Array.Find(lines, line => line.StartsWith("SU", StringComparison.Ordinal))

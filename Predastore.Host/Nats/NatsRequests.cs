@@ -30,7 +30,7 @@ internal static class NatsRequests
             if (document.RootElement.EnumerateObject().Select(member => member.Name).Except(members)
                 .FirstOrDefault() is { } other)
                 throw new FormatException(
-                    $"{subject} has no member \"{SafeText.Line(other)}\". It has: {string.Join(", ", members)}.");
+                    $"{subject} has no field \"{SafeText.Line(other)}\". Valid fields: {string.Join(", ", members)}.");
             request = document.Deserialize(NatsJson.Default.NatsRequest)!;
         }
         catch (Exception error) when (error is JsonException or InvalidOperationException)
@@ -41,15 +41,15 @@ internal static class NatsRequests
 
         // An empty key would make a request about an object one about its bucket.
         if (members.Contains("key") && request.Key is not { Length: > 0 })
-            throw new FormatException($"{subject} needs the member key.");
+            throw new FormatException($"{subject} requires the field key.");
         if (members.Contains("bucket") && !ResourceName.IsValidBucket(request.Bucket ?? ""))
             throw new FormatException(
-                $"{subject} needs the member bucket, with 3 to 63 lower-case letters, digits, '-' and '.'.");
+                $"{subject} requires the field bucket, with 3 to 63 lower-case letters, digits, '-' and '.'.");
         if (request.Limit is < 1 or > NatsOperations.PageMax)
             throw new FormatException($"limit must be 1 to {NatsOperations.PageMax}.");
         return request.Metadata?.Any(pair => pair.Value is null || !IsName(pair.Key)) == true
             ? throw new FormatException(
-                "The names in metadata have only letters, digits, '-', '_' and '.', and its values are strings.")
+                "Metadata names may contain only letters, digits, '-', '_' and '.', and metadata values must be strings.")
             : request;
     }
 

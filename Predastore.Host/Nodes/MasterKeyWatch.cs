@@ -55,12 +55,15 @@ internal sealed partial class MasterKeyWatch
         }
     }
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "The node has read its key files again, and has these master keys now: {Keys}")]
+    [LoggerMessage(Level = LogLevel.Information, Message =
+        "The node reloaded its key files and now has these master keys: {Keys}")]
     private static partial void LogRenewed(ILogger log, string keys);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "The master key files have changed, and the node cannot use them: {Reason}. It goes on with the keys that it has, but could not start again: correct the files")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "The master key files changed, but the node cannot use them: {Reason}. "
+        + "The node keeps its current keys, but would fail to restart: correct the files")]
     private static partial void LogRefused(ILogger log, string reason);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "The master key file {File} is gone. The node goes on with the keys that it has. Put the same file back before the next start; s3d server takes it from its other folders")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "The master key file {File} is missing. The node keeps its current keys. "
+        + "Restore the same file before the next start; s3d server restores it from its other directories")]
     private static partial void LogGone(ILogger log, string file);
 }

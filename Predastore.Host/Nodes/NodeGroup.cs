@@ -47,7 +47,7 @@ internal static class NodeGroup
                 return ExitCode.Ok;
             }
             IRunningNode failed = running.First(node => node.Completion == first);
-            string reason = first.Exception?.GetBaseException().Message ?? "it stopped by itself";
+            string reason = first.Exception?.GetBaseException().Message ?? "it stopped unexpectedly";
             cause = $"s3d: node {failed.Options.Node} failed: {reason.ReplaceLineEndings(" ")}";
             return ExitCode.Failed;
         }
@@ -108,7 +108,7 @@ internal static class NodeGroup
         }
         catch (TimeoutException)
         {
-            context.Error.WriteLine($"s3d: the nodes did not stop within {limit.TotalSeconds:0} s; ending the process");
+            context.Error.WriteLine($"s3d: the nodes did not stop within {limit.TotalSeconds:0} s; exiting");
         }
     }
 

@@ -310,7 +310,8 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
     [LoggerMessage(Level = LogLevel.Information, Message = "This node is stopping; it still serves requests for {Seconds} s, so that load balancers can choose other nodes")]
     private static partial void LogGrace(ILogger log, double seconds);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "This node stops after {Seconds} s although requests are still running; it closes {Connections} connections of clients and aborts {Shards} shards of other nodes")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "This node is stopping after {Seconds} s with requests still in progress; "
+        + "it closes {Connections} client connections and aborts {Shards} shard transfers of other nodes")]
     private static partial void LogCut(ILogger log, double seconds, int connections, int shards);
 
     private static async Task<IPEndPoint> ListenAsync(Config.HostPort address, CancellationToken cancel) =>

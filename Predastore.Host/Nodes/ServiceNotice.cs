@@ -30,7 +30,7 @@ internal sealed class ServiceNotice(CommandContext context)
         catch (SocketException e)
         {
             // A node that works must not end because nobody listens.
-            context.Error.WriteLine($"s3d: warning: systemd does not hear this process: {e.Message}");
+            context.Error.WriteLine($"s3d: warning: cannot notify systemd: {e.Message}");
         }
     }
 }

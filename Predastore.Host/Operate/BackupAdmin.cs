@@ -55,11 +55,11 @@ internal sealed class BackupAdmin(BackupTable? schedule, ClusterNode node)
     private BackupKey KeyOf(BackupKeyRequest asked)
     {
         if (asked.Salt.Length != RowsKey.SaltBytes)
-            throw new AdminException(AdminFault.Invalid, $"The salt must have {RowsKey.SaltBytes} bytes.");
+            throw new AdminException(AdminFault.Invalid, $"The salt must be {RowsKey.SaltBytes} bytes.");
         return RowsKey.Derive(node.Masters.Keys, asked.MasterKey, asked.Salt.Span) is { } key
             ? new BackupKey(key.MasterKey, key.Bytes)
-            : throw new AdminException(AdminFault.Refused, $"The snapshot needs the master key {asked.MasterKey}, "
-                + $"which node {node.Node} does not have. Start that node with its file as a further --encryption-key-file.");
+            : throw new AdminException(AdminFault.Refused, $"The snapshot needs the master key {asked.MasterKey}, which node "
+                + $"{node.Node} does not have. Start that node with that key's file as an additional --encryption-key-file.");
     }
 
     private Task<BackupSchedule> StatusAsync(CancellationToken cancel)
@@ -80,7 +80,8 @@ internal sealed class BackupAdmin(BackupTable? schedule, ClusterNode node)
     {
         if (node.Store.FeatureLevel < Feature.JobCursors)
             throw new AdminException(
-                AdminFault.Refused, "Scheduled backups need the end of the upgrade. Run 's3d admin upgrade finish' first.");
+                AdminFault.Refused,
+                "Scheduled backups are not available until the upgrade is finished. Run 's3d admin upgrade finish' first.");
         await change(node.Store, cancel);
         return await StatusAsync(cancel);
     }
@@ -92,11 +93,11 @@ internal sealed class BackupAdmin(BackupTable? schedule, ClusterNode node)
             var item = new BackupItem(DataRow.Parser.ParseFrom(piece.Row.Span), BucketRow.Parser.ParseFrom(piece.Bucket.Span));
             return piece.Piece >= 0 && piece.Piece < item.Pieces
                 && item.Row.Placement.Count == item.Row.DataShards + item.Row.ParityShards
-                ? item : throw new AdminException(AdminFault.Invalid, $"The row has no piece {piece.Piece}.");
+                ? item : throw new AdminException(AdminFault.Invalid, $"The metadata record has no piece {piece.Piece}.");
         }
         catch (Exception error) when (error is InvalidProtocolBufferException or ArgumentException)
         {
-            throw new AdminException(AdminFault.Invalid, "The rows are not those of a snapshot.");
+            throw new AdminException(AdminFault.Invalid, "The metadata records do not come from a snapshot.");
         }
     }
 }

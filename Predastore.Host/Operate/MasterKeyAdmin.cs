@@ -21,31 +21,39 @@ internal sealed class MasterKeyAdmin(ClusterNode node)
     private async Task<MasterKeyList> ListAsync(CancellationToken cancel)
     {
         (MasterKeyList keys, _) = await ReadAsync(cancel);
-        return keys with { Message = keys.Message.Length > 0 ? keys.Message : "All nodes that answer have the one master key of the cluster: there is nothing to do." };
+        return keys with { Message = keys.Message.Length > 0 ? keys.Message : "The cluster has one master key, "
+            + "and all reachable nodes have it: there is nothing to do." };
     }
 
     private async Task<MasterKeyList> UseAsync(string key, CancellationToken cancel)
     {
         if (!ulong.TryParse(key, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out ulong id) || key.Length != 16)
-            throw new AdminException(AdminFault.Invalid, $"'{key}' is no id of a master key: it has 16 hex digits, and 's3d admin master-key list' shows it.");
+            throw new AdminException(AdminFault.Invalid,
+                $"'{key}' is not a master key ID: an ID has 16 hex digits. 's3d admin master-key list' shows the IDs.");
         UpgradeCheck cluster = await node.Levels.CheckUpgradeAsync(cancel);
         if (cluster.Level < Feature.MasterKeys)
-            throw new AdminException(AdminFault.Refused, $"Older nodes know only one master key. {UpgradeAdmin.Show(cluster).Message}");
+            throw new AdminException(AdminFault.Refused,
+                $"Older nodes support only one master key. {UpgradeAdmin.Show(cluster).Message}");
         (MasterKeyList keys, HashSet<uint> answering) = await ReadAsync(cancel);
         MasterKeyStatus next = keys.Keys.FirstOrDefault(known => known.Id == MasterKey.NameOf(id))
-            ?? throw new AdminException(AdminFault.NotFound, $"No node has master key {key}: add it to the key file of every node. A running node reads the file again within 20 seconds.");
+            ?? throw new AdminException(AdminFault.NotFound, $"No node has master key {key}: "
+                + "add it to the key file of every node. Running nodes reload the file within 20 seconds.");
         if (next.State == MasterKeyStates.Current)
             return keys;
         string[] hindrances =
         [
-            .. next.MissingOn.Select(number => $"node {number} does not have it: give it the same key file as the others, which it reads within 20 seconds"),
-            .. cluster.Nodes.Where(other => !answering.Contains(other.Node)).Select(other => $"node {other.Node} does not answer: start it, or, if it is gone for good, take it out of the cluster and of the cluster file"),
+            .. next.MissingOn.Select(number => $"node {number} does not have it: copy the key file of the other nodes to it; "
+                + "it reloads the file within 20 seconds"),
+            .. cluster.Nodes.Where(other => !answering.Contains(other.Node)).Select(other =>
+                $"node {other.Node} does not respond: "
+                + "start it, or, if it is permanently lost, remove it from the cluster and from the cluster file"),
         ];
         if (hindrances.Length > 0)
             throw new AdminException(AdminFault.Refused, $"Master key {key} cannot be used yet: {string.Join("; ", hindrances)}.");
         await node.Masters.UseAsync(node.Masters.Keys.All.First(own => own.Id == id), cancel);
         (keys, _) = await ReadAsync(cancel);
-        return keys with { Message = $"The cluster uses master key {key} now, and wraps its secrets under it. 's3d status' shows how many are left, and when the old key can go." };
+        return keys with { Message = $"The cluster now uses master key {key} and is rewrapping its secrets. "
+            + "'s3d status' shows how many are left, and when the old key can be removed." };
     }
 
     private async Task<(MasterKeyList Keys, HashSet<uint> Answering)> ReadAsync(CancellationToken cancel)

@@ -54,8 +54,9 @@ internal sealed class MemberAdmin(CurrentFile current, ClusterNode node)
         int left = ring.Storages.Count(storage => storage.InRing) - inRing.Length;
         if (inRing.Length > 0 && left < ring.Shards)
         {
-            throw new AdminException(AdminFault.Refused, $"An object has {ring.Shards} shards, and without node {target.Node} there would be {left} disks for them: add a node "
-                + "first, or replace this one. Nothing was changed.");
+            throw new AdminException(AdminFault.Refused,
+                $"An object has {ring.Shards} shards, and without node {target.Node} only {left} disks would remain: "
+                + "add a node first, or replace this one. Nothing was changed.");
         }
 
         // This may be refused, so it comes before the disks are drained.
@@ -67,8 +68,8 @@ internal sealed class MemberAdmin(CurrentFile current, ClusterNode node)
         long shards = disks.Sum(disk => disk.DataRows);
         if (shards > 0)
         {
-            return new NodeChange(false, $"Node {target.Node} is not empty yet: {shards} shards still move to other disks, as 's3d status' shows. "
-                + "Leave the node running, and run the same command again to go on.");
+            return new NodeChange(false, $"Node {target.Node} is not empty yet: {shards} shards are still being moved to other "
+                + "disks, as 's3d status' shows. Leave the node running, and run the same command again to continue.");
         }
 
         try
@@ -78,10 +79,12 @@ internal sealed class MemberAdmin(CurrentFile current, ClusterNode node)
         catch (StorageChangeException early) when (early.Refused)
         {
             // Gates need some seconds to learn the new ring, and a disk with few shards is empty sooner.
-            return new NodeChange(false, $"Node {target.Node} is still needed: {early.Message.TrimEnd('.')}. Leave it running, and run the same command again to go on.");
+            return new NodeChange(false, $"Node {target.Node} is still needed: {early.Message.TrimEnd('.')}. "
+                + "Leave it running, and run the same command again to continue.");
         }
 
-        return new NodeChange(true, $"Node {target.Node} is no longer needed: stop it, take it out of the cluster file, and give the file to all other nodes.");
+        return new NodeChange(true, $"Node {target.Node} is no longer needed: "
+            + "stop it, remove it from the cluster file, and copy the file to all other nodes.");
     }
 
     private async Task<NodeChange> AddOnceAsync(NodeTarget target, CancellationToken cancel)
@@ -92,18 +95,21 @@ internal sealed class MemberAdmin(CurrentFile current, ClusterNode node)
         {
             ReplicaChange change = await _replicas.ReplaceAsync(new ReplicaTarget(target.Node), cancel);
             if (!change.Done)
-                return new NodeChange(false, $"Node {target.Node} is not finished yet: {change.Message}. Run the same command again to go on.");
+                return new NodeChange(false,
+                    $"Node {target.Node} is not finished yet: {change.Message}. Run the same command again to continue.");
         }
 
         uint[] disks = [.. file.StoragesOf(target.Node).Select(storage => storage.Id).Order()];
         StorageEntry[] listed = [.. (await _ring.ListAsync(cancel)).Storages.Where(storage => disks.Contains(storage.Id))];
         if (listed.FirstOrDefault(storage => storage.State == DiskStates.Unregistered) is { } closed)
-            return new NodeChange(false, $"Node {target.Node} is not finished yet: it still opens storage {closed.Id}. Run the same command again to go on.");
+            return new NodeChange(false, $"Node {target.Node} is not finished yet: it is still opening disk {closed.Id}. "
+                + "Run the same command again to continue.");
         if (listed.Any(storage => !storage.InRing || storage.HostInFile is not null))
             await _ring.AddAsync(new StorageIds { Ids = disks }, cancel);
-        string votes = file.DbOf(target.Node) is null ? "" : " Its metadata replica votes.";
-        string stores = disks.Length == 0 ? "" : $" New objects also go to its disks ({string.Join(", ", disks)}), and the cluster moves shards to them or rebuilds them there. "
-            + "That is finished when 's3d status' shows no disk that is healing, and 's3d admin census' finds nothing missing.";
+        string votes = file.DbOf(target.Node) is null ? "" : " Its metadata replica is a voter.";
+        string stores = disks.Length == 0 ? "" : $" New objects are also stored on its disks ({string.Join(", ", disks)}), "
+            + "and the cluster rebalances or rebuilds shards onto them. "
+            + "This is finished when 's3d status' shows no healing disk and 's3d admin fsck' finds nothing missing.";
         return new NodeChange(true, $"Node {target.Node} is part of the cluster.{votes}{stores}");
     }
 
@@ -116,8 +122,9 @@ internal sealed class MemberAdmin(CurrentFile current, ClusterNode node)
     {
         if (!file.Nodes.Contains(number))
         {
-            throw new AdminException(AdminFault.NotFound, $"The cluster file of node {node.Node} does not have node {number}: add its [[db]] or [[storage]] entries, "
-                + "and give the file to every node. Running nodes read it again within 20 seconds.");
+            throw new AdminException(AdminFault.NotFound,
+                $"The cluster file of node {node.Node} does not list node {number}: add its [[db]] or [[storage]] entries, "
+                + "and copy the file to every node. Running nodes reload it within 20 seconds.");
         }
 
         IReadOnlyDictionary<uint, NodeReport> reports = await node.Reports.AllAsync(cancel);
@@ -125,14 +132,16 @@ internal sealed class MemberAdmin(CurrentFile current, ClusterNode node)
         uint[] others = [.. reports.Values.Where(report => !report.FileDigest.Span.SequenceEqual(digest)).Select(report => report.Node).Order()];
         if (others.Length > 0)
         {
-            throw new AdminException(AdminFault.Refused, $"The cluster file of node {string.Join(" and ", others)} differs from that of node {node.Node}: give every node the same "
-                + "file. Running nodes read it again within 20 seconds.");
+            throw new AdminException(AdminFault.Refused,
+                $"The cluster file of node {string.Join(" and ", others)} differs from that of node {node.Node}: "
+                + "copy the same file to every node. Running nodes reload it within 20 seconds.");
         }
 
         if (!reports.ContainsKey(number))
         {
-            throw new AdminException(AdminFault.Refused, $"Node {number} does not answer at {file.ControlOf(number)}: start it there, and repeat this command. "
-                + "If it takes the place of a lost server, start it with --new-replica.");
+            throw new AdminException(AdminFault.Refused,
+                $"Node {number} does not respond at {file.ControlOf(number)}: start it, and repeat this command. "
+                + "If it replaces a lost server, start it with --new-replica.");
         }
     }
 }

@@ -67,9 +67,9 @@ internal sealed class RecoveryAdmin(IObjectStore store, TimeProvider time, param
         {
             throw new AdminException(
                 AdminFault.Refused,
-                "Nothing was resumed, because these buckets have an unfinished migration, which deletes what its source "
-                + $"no longer has: {string.Join(", ", status.PausedMigrations.Take(NamesMax))}. If the source was emptied, "
-                + "keep the objects with 's3d admin move cancel'. If it is still complete, add --migrations.");
+                "Nothing was resumed, because these buckets have an unfinished migration, which deletes what its source no "
+                + $"longer has: {string.Join(", ", status.PausedMigrations.Take(NamesMax))}. If the source was emptied, "
+                + "keep the objects with 's3d admin migrate cancel'. If it is still complete, add --migrations.");
         }
 
         // The hold ends last, so that a command that was interrupted can be repeated.

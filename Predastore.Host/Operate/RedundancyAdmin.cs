@@ -37,8 +37,8 @@ internal sealed class RedundancyAdmin(ClusterNode node)
         {
             throw new AdminException(
                 AdminFault.Invalid,
-                $"{change.Data}+{change.Parity} is no code: it needs at least 1 data shard, 0 or more parity shards, "
-                + $"and at most {ShardsMax} in all.");
+                $"{change.Data}+{change.Parity} is not a valid erasure coding scheme: "
+                + $"it needs at least 1 data shard, 0 or more parity shards, and at most {ShardsMax} shards in total.");
         }
 
         await node.Maintenance.Storages.SetCodeAsync(new Geometry(change.Data, change.Parity), change.AcceptFewer, cancel);
@@ -49,15 +49,14 @@ internal sealed class RedundancyAdmin(ClusterNode node)
     {
         if (change.Seconds > TimeSpan.SecondsPerDay)
             throw new AdminException(
-                AdminFault.Invalid, "A maintenance lasts at most a day. Run the command again to extend it.");
+                AdminFault.Invalid, "Maintenance mode lasts at most one day. Run the command again to extend it.");
         DateTimeOffset? until = change.Seconds == 0 ? null : TimeProvider.System.GetUtcNow().AddSeconds(change.Seconds);
         await node.Maintenance.Storages.SetMaintenanceAsync(change.Node, until, cancel);
         return new NodeChange(true, until is null
-            ? $"Node {change.Node} is out of maintenance now."
+            ? $"Node {change.Node} has left maintenance mode."
             : string.Create(
                 CultureInfo.InvariantCulture,
-                $"Node {change.Node} is in maintenance until {until:yyyy-MM-dd HH:mm} UTC. Its absence moves no shard "
-                + $"until then. "
-                + $"Ask its /_/health/stoppable before you stop it."));
+                $"Node {change.Node} is in maintenance mode until {until:yyyy-MM-dd HH:mm} UTC. Until then, "
+                + $"its shards are not rebuilt while it is offline. Check its /_/health/stoppable before you stop it."));
     }
 }

@@ -19,7 +19,8 @@ internal sealed partial class ReplicaAdmin
     {
         Replica waiting = Find(await ListAsync(cancel), target,
             replica => replica.Member == ReplicaMembers.None && replica.Incarnation.Length > 0,
-            $"no replica that waits to be added; start the node with an empty metadata folder and --new-replica, and repeat this command");
+            "no replica waiting to be added; "
+                + "start the node with an empty metadata directory and --new-replica, and repeat this command");
         await StepAsync(MembershipStep.AddLearner, waiting, false, cancel);
         return new ReplicaChange(true, $"replica {waiting.Incarnation} of node {target.Node} is now a learner; promote it once it has caught up");
     }
@@ -46,11 +47,12 @@ internal sealed partial class ReplicaAdmin
         Replica[] own = [.. list.Replicas.Where(replica => replica.Node == target.Node)];
         Replica? old = own.FirstOrDefault(replica => replica.Member == ReplicaMembers.Voter);
         if (old is { Role: not ReplicaRoles.Unreachable })
-            throw Refused($"the replica of node {target.Node} works, so there is nothing to replace");
+            throw Refused($"the replica of node {target.Node} is healthy, so there is nothing to replace");
         Replica fresh = own.FirstOrDefault(replica => replica.Member == ReplicaMembers.Learner)
             ?? Find(list, target, replica => replica.Member == ReplicaMembers.None && replica.Role == ReplicaRoles.Waiting,
-                "no new replica yet. Start it with an empty metadata folder and --new-replica (on another machine if the old one is lost), and "
-                + $"repeat this command. If the node never comes back, run 's3d admin replica remove --node {target.Node} --fewer'");
+                "no new replica yet. Start it with an empty metadata directory and --new-replica (on another machine if the old "
+                + "one is lost), and repeat this command. If the node never comes back, "
+                + $"run 's3d admin replica remove --node {target.Node} --allow-reduced-redundancy'");
         if (fresh.Member == ReplicaMembers.None)
         {
             await StepAsync(MembershipStep.AddLearner, fresh, false, cancel);
@@ -60,16 +62,16 @@ internal sealed partial class ReplicaAdmin
         // Remove the old voter only when the new replica can replace it. Until then the group stays as it was.
         if (fresh.Behind is not { } behind || behind > RaftNode.CaughtUpEntries || fresh.Role != ReplicaRoles.Learner)
         {
-            string how = fresh.Role != ReplicaRoles.Learner ? "does not answer"
-                : $"lacks {fresh.Behind?.ToString("N0", CultureInfo.InvariantCulture) ?? "some"} entries";
+            string how = fresh.Role != ReplicaRoles.Learner ? "does not respond"
+                : $"is behind by {fresh.Behind?.ToString("N0", CultureInfo.InvariantCulture) ?? "some"} entries";
             return new ReplicaChange(false, $"replica {fresh.Incarnation} of node {target.Node} {how}");
         }
 
         if (old is not null)
             await StepAsync(MembershipStep.Remove, old, true, cancel);
         await StepAsync(MembershipStep.Promote, fresh, false, cancel);
-        return new ReplicaChange(true, $"replica {fresh.Incarnation} of node {target.Node} votes in the place of "
-            + (old is null ? "the one before it" : old.Incarnation));
+        return new ReplicaChange(true, $"replica {fresh.Incarnation} of node {target.Node} is now a voter, replacing "
+            + (old is null ? "the previous replica" : old.Incarnation));
     }
 
     private async Task StepAsync(MembershipStep step, Replica replica, bool acceptLess, CancellationToken cancel)
@@ -96,7 +98,8 @@ internal sealed partial class ReplicaAdmin
                 case ChangeOutcome.Later when !inDoubt:
                     throw Refused(await WithoutLeaderAsync(cancel) ?? $"{result.Reason}; try again later");
                 default:
-                    throw new AdminException(AdminFault.Unknown, $"{result.Reason}; look at 's3d admin replica list' before you repeat it");
+                    throw new AdminException(AdminFault.Unknown,
+                        $"{result.Reason}; check 's3d admin replica list' before you repeat it");
             }
         }
     }
@@ -112,7 +115,8 @@ internal sealed partial class ReplicaAdmin
         int answer = voters.Length - silent.Length;
         return answer >= list.Quorum
             ? "the metadata group is electing a leader; repeat this command in a few seconds"
-            : $"the metadata group has no leader: {list.Quorum} of {voters.Length} voters are needed, and {answer} answer; start node {string.Join(" or ", silent)}";
+            : $"the metadata group has no leader: {list.Quorum} of {voters.Length} voters are needed, and it reaches {answer}; "
+                + $"start node {string.Join(" or ", silent)}";
     }
 
     private static Replica Find(ReplicaList list, ReplicaTarget target, Func<Replica, bool> wanted, string none)
@@ -124,7 +128,8 @@ internal sealed partial class ReplicaAdmin
             [var one] => one,
             [] => throw new AdminException(AdminFault.NotFound, $"node {target.Node} has {none}"),
             _ => throw new AdminException(AdminFault.Invalid,
-                $"node {target.Node} has several replicas ({string.Join(", ", found.Select(replica => replica.Incarnation))}): name one with --replica"),
+                $"node {target.Node} has several replicas ({string.Join(", ", found.Select(replica => replica.Incarnation))}): "
+                    + "select one with --replica"),
         };
     }
 

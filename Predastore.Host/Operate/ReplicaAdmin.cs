@@ -32,7 +32,8 @@ internal sealed partial class ReplicaAdmin(CurrentFile current, ClusterNode node
             .OrderByDescending(report => report.Value.Term).Cast<KeyValuePair<uint, ReplicaReport>?>().FirstOrDefault();
         ReplicaReport best = leader?.Value
             ?? reports.Values.Where(report => report.Members?.Members.Count > 0).OrderByDescending(report => report.Commit).FirstOrDefault()
-            ?? throw new AdminException(AdminFault.Unavailable, $"No metadata replica answers node {node.Node}: start the nodes that have one ({string.Join(", ", file.Dbs.Select(db => db.Node))}).");
+            ?? throw new AdminException(AdminFault.Unavailable, $"Node {node.Node} cannot reach any metadata replica: "
+                + $"start the nodes that have one ({string.Join(", ", file.Dbs.Select(db => db.Node))}).");
         var members = Membership.From(best.Members);
         var matches = best.Matches.ToDictionary(match => ReplicaId.From(match.Replica), match => match.Index);
         IEnumerable<Replica> inGroup = members.All.OrderBy(member => member.Node).Select(
@@ -59,7 +60,7 @@ internal sealed partial class ReplicaAdmin(CurrentFile current, ClusterNode node
         ulong? match = matches.TryGetValue(id, out ulong known) ? known : null;
         string note = here ? report!.Reason
             : report is not null ? $"node {id.Node} runs replica {Hex(report.Incarnation)} instead"
-            : "the node does not answer";
+            : "the node does not respond";
         return new Replica(
             id.Node, Hex(id.Incarnation), members.IsVoter(id) ? ReplicaMembers.Voter : ReplicaMembers.Learner,
             here ? report!.Role : ReplicaRoles.Unreachable,
@@ -68,7 +69,7 @@ internal sealed partial class ReplicaAdmin(CurrentFile current, ClusterNode node
 
     private static Replica Outside(uint number, ReplicaReport? report) => report is null
         ? new Replica(number, "", ReplicaMembers.None, ReplicaRoles.Unreachable, null, null, null,
-            "the cluster file gives this node a replica, and it does not answer")
+            "the cluster file lists a replica on this node, but the node does not respond")
         : new Replica(number, Hex(report.Incarnation), ReplicaMembers.None, report.Role, null, null, report.Applied,
             report.Reason);
 

@@ -57,7 +57,7 @@ internal sealed class RingAdmin(CurrentFile current, ClusterNode node)
         AdminContract<StorageIds, StorageList> action, Func<StorageIds, CancellationToken, Task<StorageList>> run)
         => action.By((ids, cancel) => ids.Ids.Count > 0
             ? run(ids, cancel)
-            : throw new AdminException(AdminFault.Invalid, $"{action.Name} needs storage ids."));
+            : throw new AdminException(AdminFault.Invalid, $"{action.Name} requires disk IDs."));
 
     private async Task<StorageList> ReplaceAsync(StorageReplacement ids, CancellationToken cancel)
     {
@@ -76,7 +76,7 @@ internal sealed class RingAdmin(CurrentFile current, ClusterNode node)
         foreach (RingMember disk in ids.Ids.Distinct().Select(Member).ToArray())
         {
             if (await node.DiskChanges.RenewAsync(disk.Node, disk.StorageId, cancel) is { } why)
-                throw new AdminException(AdminFault.Refused, $"Storage {disk.StorageId} was not renewed: {why}.");
+                throw new AdminException(AdminFault.Refused, $"Disk {disk.StorageId} was not reinitialized: {why}.");
             await AdminAudit.WriteAsync(node.Store, $"renewed {disk.StorageId}", cancel);
         }
 
@@ -94,8 +94,8 @@ internal sealed class RingAdmin(CurrentFile current, ClusterNode node)
     {
         Config.StorageEntry entry = File.Storages.FirstOrDefault(storage => storage.Id == id)
             ?? throw new AdminException(AdminFault.NotFound,
-                $"Node {node.Node} does not have storage id {id}. 's3d admin storage list' shows the ids. "
-                + "A new one must stand in the cluster file of every node.");
+                $"Node {node.Node} does not know disk {id}. 's3d admin disk list' shows the disk IDs. "
+                + "A new disk must be listed in the cluster file of every node.");
         return new RingMember
         {
             StorageId = id, Node = entry.Node, Host = File.HostOf(entry.Node), Zone = entry.Zone ?? "", Weight = (uint)entry.Weight,

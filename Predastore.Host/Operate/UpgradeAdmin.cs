@@ -8,8 +8,8 @@ namespace Predastore.Host.Operate;
 /// <summary>Feature levels for the operator, who decides when an upgrade is final.</summary>
 internal sealed class UpgradeAdmin(ClusterNode node)
 {
-    private const string RepairAdvice = " Now run 's3d admin public-access repair'. It finds access that migrations, imports and "
-        + "replication of older versions left open.";
+    private const string RepairAdvice = " Now run 's3d admin public-access repair'. "
+        + "It finds unintended public access left by migrations, imports and replication in older versions.";
 
     public IEnumerable<AdminAction> Actions() =>
     [
@@ -30,8 +30,8 @@ internal sealed class UpgradeAdmin(ClusterNode node)
         UpgradeCheck after = await node.Levels.CheckUpgradeAsync(cancel);
         return Show(after) with
         {
-            Message = $"The upgrade is finished: the cluster has feature level {after.Level} now. "
-                + "No node can go back to a version that does not serve it."
+            Message = $"The upgrade is finished: the cluster is now at feature level {after.Level}. "
+                + "No node can be downgraded to a version that does not support this level."
                 + (before.Level < Feature.StoreAcls ? RepairAdvice : ""),
         };
     }
@@ -42,10 +42,12 @@ internal sealed class UpgradeAdmin(ClusterNode node)
         Level = check.Level,
         NextLevel = check.Goal,
         CanFinish = check.IsReady,
-        Message = check.IsDone ? $"The cluster has feature level {check.Level}, and no node serves a higher one: there is nothing to finish."
-            : check.IsReady ? $"All nodes serve feature level {check.Goal}: run 's3d admin upgrade finish' to put it in force. Until then any node can go "
-                + "back to its version before; afterwards none can."
-            : $"Feature level {check.Goal} cannot be put in force yet: {Hindrances(check)}. Until it is, any node can go back to its version before.",
+        Message = check.IsDone ? $"The cluster is at feature level {check.Level}, and no node supports a higher one: "
+            + "there is nothing to finish."
+            : check.IsReady ? $"All nodes support feature level {check.Goal}: run 's3d admin upgrade finish' to activate it. "
+                + "Until then any node can be rolled back to its previous version; afterwards none can."
+            : $"Feature level {check.Goal} cannot be activated yet: {Hindrances(check)}. "
+                + "Until then any node can be rolled back to its previous version.",
         Nodes = [.. check.Nodes.Select(Show)],
     };
 

@@ -34,9 +34,9 @@ internal sealed record ClusterGrowth
         string[] voters = Voter is null || known.Contains(Voter) ? [] : [Voter];
         _ = ClusterPlan.ReadHosts([.. known.Distinct(), .. fresh, .. voters]);
         if (file.Storages.Any(disk => file.HostOf(disk.Node) == Voter))
-            throw Wrong($"--voter {Voter} is a host with disks; name a third machine");
+            throw Wrong($"--witness {Voter} is a host with disks; specify a third machine");
         if (Disks.Count > 0 && Hosts.Count == 0)
-            throw Wrong("--disk names the folders of new hosts; name these with --host");
+            throw Wrong("--disk specifies the directories of new hosts; specify those hosts with --host");
 
         (string Path, int Weight)[] disks = Disks.Count > 0 ? [.. Disks.Select(path => (path, 1))] : DisksOfLast(file);
         ClusterLayout layout = LayoutFor([.. DiskCounts(file), .. fresh.Select(_ => Math.Max(1, disks.Length))]);
@@ -44,7 +44,8 @@ internal sealed record ClusterGrowth
         int replicas = fresh.Length == 0 ? 0 : Math.Max(0, layout.Replicas - file.Dbs.Count);
         if (voters.Length > 0 && (file.Dbs.Count + replicas) % 2 == 1)
             throw Wrong(
-                $"--voter helps only an even number of metadata replicas, and the cluster has {file.Dbs.Count + replicas}");
+                "--witness is useful only with an even number of metadata replicas, "
+                    + $"and the cluster has {file.Dbs.Count + replicas}");
 
         uint node = Earlier.Append(file).Max(one => one.Nodes[^1]), id = Earlier.Append(file).Max(one => one.Storages[^1].Id);
         bool isLocal = HostAddress.IsLoopback(known[0]);

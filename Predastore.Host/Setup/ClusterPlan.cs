@@ -43,11 +43,12 @@ internal sealed record ClusterPlan
     {
         string[] hosts = [.. Words(given, ' ', ',').Select(host => host.ToLowerInvariant())];
         if (hosts.Length == 0)
-            throw Wrong("no host is given; name each host with --host");
+            throw Wrong("no host is given; specify each host with --host");
         foreach (string host in hosts)
         {
             if (HostAddress.IsWildcard(host))
-                throw Wrong($"host {host} means all addresses of a machine, and other hosts cannot dial it; give the host's own name or address");
+                throw Wrong($"host {host} is a wildcard address, and other hosts cannot connect to it; "
+                    + "specify the host's own name or address");
             if (!HostAddress.IsValid(host))
                 throw Wrong($"host {host} is neither a host name nor an IP address; leave out scheme, port and brackets");
         }
@@ -55,7 +56,8 @@ internal sealed record ClusterPlan
         if (hosts.GroupBy(host => host).FirstOrDefault(group => group.Count() > 1) is { Key: var twice })
             throw Wrong($"host {twice} is given twice; a host runs one node, which can have several disks (--disk)");
         if (hosts.FirstOrDefault(HostAddress.IsLoopback) is { } local && hosts.FirstOrDefault(host => !HostAddress.IsLoopback(host)) is { } remote)
-            throw Wrong($"host {local} can only be reached from its own machine, and {remote} is another one; give the name or address that the others use");
+            throw Wrong($"host {local} can only be reached from its own machine, but {remote} is another machine; "
+                + "specify the name or address that the others use");
         return hosts;
     }
 
@@ -76,7 +78,8 @@ internal sealed record ClusterPlan
         for (int i = 0; i < disks.Length; i++)
             for (int j = 0; j < disks.Length; j++)
                 if (i != j && (disks[i] + "/").StartsWith(disks[j].TrimEnd('/') + "/", StringComparison.Ordinal))
-                    throw Wrong(disks[i] == disks[j] ? $"disk {disks[i]} is given twice" : $"disk {disks[i]} is inside {disks[j]}; give each disk a folder of its own");
+                    throw Wrong(disks[i] == disks[j] ? $"disk {disks[i]} is given twice" : $"disk {disks[i]} is inside "
+                        + $"{disks[j]}; give each disk a directory of its own");
         return disks;
     }
 
@@ -85,7 +88,7 @@ internal sealed record ClusterPlan
     public static (int Data, int Parity) ReadShards(string given) =>
         given.Split('+') is [var data, var parity] && int.TryParse(data, out int k) && int.TryParse(parity, out int m) && k > 0 && m >= 0
             ? (k, m)
-            : throw Wrong($"--shards {given} is not a layout; write data and parity shards like 4+2");
+            : throw Wrong($"--shards {given} is not an erasure coding scheme; write data and parity shards like 4+2");
 
     private static IEnumerable<string> Words(IEnumerable<string> given, params char[] separators) =>
         given.SelectMany(text => text.Split(separators, StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries));

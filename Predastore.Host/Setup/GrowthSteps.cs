@@ -16,7 +16,7 @@ internal sealed record GrowthSteps(ClusterFile Before, ClusterFile After, IReadO
     {
         if (Changed.Count == 0)
         {
-            output.WriteLine("The folders of all hosts are current; nothing is changed.");
+            output.WriteLine("The directories of all hosts are up to date; nothing was changed.");
             return;
         }
 
@@ -25,15 +25,15 @@ internal sealed record GrowthSteps(ClusterFile Before, ClusterFile After, IReadO
         bool grows = fresh.Length > 0 || hasNewCode || Server is not null;
         if (grows)
             Describe(output);
-        output.WriteLine("Give these hosts their files. A running node reads them within 20 seconds.\n");
+        output.WriteLine("Copy the new files to these hosts. Running nodes reload them within 20 seconds.\n");
         foreach (string host in Changed.Select(After.HostOf))
             output.WriteLine($"  {NextSteps.CopyTo(folder, host)} && ssh root@{host} 'chown -R predastore: /etc/predastore'");
         if (!grows)
             return;
 
         output.WriteLine(Server is null
-            ? "\nThen start the new nodes, on hosts that have the package predastore:\n"
-            : "\nThen stop 's3d server', and start the nodes, on hosts that have the package predastore:\n");
+            ? "\nThen start the new nodes, on hosts that have the predastore package installed:\n"
+            : "\nThen stop 's3d server', and start the nodes, on hosts that have the predastore package installed:\n");
         if (Server is not null)
         {
             string owns = string.Join(' ', Server.Disks.Select(Path.GetDirectoryName));
@@ -51,28 +51,31 @@ internal sealed record GrowthSteps(ClusterFile Before, ClusterFile After, IReadO
         output.WriteLine(
             $"""
 
-            Then give them votes and data{(hasNewCode ? ", and rewrite all objects with the new code" : "")}:
+            Then add them to the metadata group and the ring{(hasNewCode ? ", and re-encode all objects with the new scheme" : "")}:
 
               {ThisProgram.Name} grow finish --config {folder.ConfigFile}{(hasNewCode ? CodeFlags() : "")}
             """);
     }
 
     private string CodeFlags() => $" --shards {After.Rs.Data}+{After.Rs.Parity}"
-        + (After.Rs.Parity < Before.Rs.Parity ? $" --fewer    # objects had {Before.Rs.Parity} parity shards so far" : "");
+        + (After.Rs.Parity < Before.Rs.Parity ? " --allow-reduced-redundancy    # objects currently have "
+        + $"{Before.Rs.Parity} parity shards" : "");
 
     private void Describe(TextWriter output)
     {
         int[] disks = [.. After.Storages.CountBy(disk => disk.Node).Select(host => host.Value)];
         var layout = new ClusterLayout(After.Rs.Data, After.Rs.Parity, After.Dbs.Count);
         output.WriteLine(
-            $"Hosts with disks: {disks.Length}. Hosts with metadata: {layout.Replicas}. Shards: {layout.Data}+{layout.Parity}.");
+            $"Hosts with disks: {disks.Length}. Hosts with metadata: {layout.Replicas}. Erasure coding: "
+                + $"{layout.Data}+{layout.Parity}.");
         output.WriteLine($"{layout.Explain(disks.Length, disks.Min())}\n");
         if (Server is not null)
         {
             output.WriteLine(
                 $"S3 is on port {After.S3.Port} with HTTPS"
                 + (Server.PlainPort is int port ? $", and on port {port} with plain HTTP. " : ". ")
-                + "The new folder holds the master key and the key of the CA: keep a copy of it apart from the hosts.\n");
+                + "The new directory holds the master key and the CA's private key: "
+                + "keep a copy of it somewhere other than the hosts.\n");
         }
     }
 }

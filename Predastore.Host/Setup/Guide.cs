@@ -21,7 +21,7 @@ internal static class Guide
             Access key   {auth.AccessKeyId}
             Secret key   {auth.SecretAccessKey}
             Region       {file.Region}
-            Data folder  {dataFolder}
+            Data dir     {dataFolder}
             Console      {(file.S3.ConsolePort is int console ? $"https://{endpoints[0].Host}:{console}/ (sign in with the access key)" : "off")}
             Metrics      {(pages.Length > 0 ? pages : "off")}
 
@@ -31,7 +31,7 @@ internal static class Guide
               export AWS_ACCESS_KEY_ID={auth.AccessKeyId} AWS_SECRET_ACCESS_KEY={auth.SecretAccessKey}
 
             Go programs on the older AWS SDK stop with LoadCustomCABundleError where AWS_CA_BUNDLE is set.
-            Run "unset AWS_CA_BUNDLE" for them and name the CA in their own way, like: rclone --ca-cert {caFile}
+            Run "unset AWS_CA_BUNDLE" for them and pass the CA with their own option, like: rclone --ca-cert {caFile}
 
               aws s3 mb s3://demo
               aws s3 cp {caFile} s3://demo/hello.pem

@@ -35,7 +35,7 @@ internal sealed class HostFolders(ClusterFolder cluster, CertificateFolder certi
     {
         if (file.Nodes.GroupBy(file.HostOf).FirstOrDefault(same => same.Count() > 1) is { } shared)
             throw new StartupException(
-                $"host {shared.Key} has several nodes, and its folder can hold one; copy its files by hand");
+                $"host {shared.Key} has several nodes, and its directory can hold only one; copy its files by hand");
         NodeFiles.CheckMasterKeys([cluster.KeyFile]);
         foreach (string copy in cluster.HostFiles(Path.GetFileName(cluster.KeyFile)))
         {
@@ -43,7 +43,8 @@ internal sealed class HostFolders(ClusterFolder cluster, CertificateFolder certi
                 && KeysIn(copy).Except(KeysIn(cluster.KeyFile)).Any())
             {
                 throw new StartupException(
-                    $"{copy} has a newer master key than {cluster.KeyFile}; copy it there, or move it aside if it is wrong");
+                    $"{copy} has a newer master key than {cluster.KeyFile}; "
+                        + "copy it over that file, or move it aside if it is wrong");
             }
         }
 

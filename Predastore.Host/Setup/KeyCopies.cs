@@ -36,9 +36,8 @@ internal static class KeyCopies
             string[] outdated = [.. copies.Where(copy => !copy.Ids.Contains(key.Id)).Select(copy => copy.File)];
             if (outdated.Length > 0)
             {
-                yield return $"The {key.State} master key {key.Id} is missing in {string.Join(", ", outdated)}, "
-                    + "and a restore or a new host needs it: copy the key file of a host there. "
-                    + "Keep the old key for older backups.";
+                yield return $"The {key.State} master key {key.Id} is missing in {string.Join(", ", outdated)}, and a restore or "
+                    + "a new host needs it: replace that copy with the key file of a host. Keep the old key for older backups.";
             }
         }
     }

@@ -15,7 +15,7 @@ internal static class NextSteps
             {Count(plan.Hosts.Count, "host")} with {plan.DisksPerHost} {several}{(plan.Hosts.Count > 1 ? " each" : "")}: {file.Rs.Data} data and {Count(file.Rs.Parity, "parity shard")} (--shards {file.Rs.Data}+{file.Rs.Parity}), metadata on {Count(file.Dbs.Count, "host")}.
             {(plan.Layout with { Replicas = file.Dbs.Count }).Explain(plan.Hosts.Count, plan.DisksPerHost)}
 
-            {folder} holds the master key, without which nobody can read the data, and the key of the CA. Keep a copy of it apart from the hosts.
+            {folder} holds the master key, without which nobody can read the data, and the CA's private key. Keep a copy of it somewhere other than the hosts.
 
             """);
         if (plan.IsLocal)
@@ -31,7 +31,7 @@ internal static class NextSteps
               . {made.ClientFile}
               aws s3 mb s3://demo
 
-            To watch it, give the files in {made.MonitoringPath} to Prometheus and Grafana:
+            To monitor it, load the files in {made.MonitoringPath} into Prometheus and Grafana:
 
               prometheus --config.file={made.MonitoringPath}/prometheus.yml
             """);
@@ -55,7 +55,8 @@ internal static class NextSteps
 
     private static void WriteRemote(TextWriter output, ClusterPlan plan, ClusterFile file, string folder)
     {
-        output.WriteLine("Install the package predastore on each host, then give each one its files and start it:\n");
+        output.WriteLine(
+            "Install the predastore package on each host, then copy each host's files to it and start the service:\n");
         string start = $"chown -R predastore: /etc/predastore && {Start(plan.Disks)}";
         var made = new ClusterFolder(folder);
         foreach (string voter in file.Nodes.Select(file.HostOf).Except(plan.Hosts))

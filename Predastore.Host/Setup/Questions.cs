@@ -16,7 +16,8 @@ internal sealed class Questions(TextReader answers, TextWriter output)
         {
             await output.WriteAsync($"{question}: ".AsMemory(), cancel);
             await output.FlushAsync(cancel);
-            string answer = await answers.ReadLineAsync(cancel) ?? throw new StartupException($"the input ended before this was answered; give {flag} on the command line", ExitCode.Usage);
+            string answer = await answers.ReadLineAsync(cancel) ?? throw new StartupException("the input ended before this "
+                + $"question was answered; pass {flag} on the command line", ExitCode.Usage);
             try
             {
                 return read(answer);
@@ -32,7 +33,7 @@ internal sealed class Questions(TextReader answers, TextWriter output)
     public async Task ConfirmAsync(string risk, bool isGiven, CancellationToken cancel)
     {
         output.WriteLine(risk);
-        if (!isGiven && await AskAsync("Type 'yes' to go on", "--yes", text => text.Trim(), cancel) != "yes")
+        if (!isGiven && await AskAsync("Type 'yes' to continue", "--yes", text => text.Trim(), cancel) != "yes")
             throw new StartupException("nothing was changed", ExitCode.Refused);
     }
 }

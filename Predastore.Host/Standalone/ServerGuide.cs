@@ -39,13 +39,13 @@ internal static class ServerGuide
     private static string Safety(NodeOptions node) => node.Cluster switch
     {
         { IsAlone: false } => "three nodes of the built-in cluster",
-        { Rs.Parity: 0 } => "one copy, so a lost disk loses it",
+        { Rs.Parity: 0 } => "no redundancy, so losing the disk loses the data",
         { Rs.Parity: var parity } => $"objects and metadata survive the loss of {(parity == 1 ? "one disk" : $"{parity} disks")}",
     };
 
     private static string Secrecy(NodeOptions node, IReadOnlyList<string> folders)
         => node.MasterKeyFiles.Any(
             file => folders.Any(folder => file.StartsWith(folder.TrimEnd('/') + "/", StringComparison.Ordinal)))
-            ? "it lies beside the data, so whoever steals a disk can read it; --encryption-key-file names another place"
-            : "a stolen disk shows names but no content; keep a copy, because nothing opens the data without it";
+            ? "stored with the data, so a stolen disk can be decrypted; use --encryption-key-file to keep it elsewhere"
+            : "a stolen disk reveals names but no content; keep a copy, because the data cannot be decrypted without it";
 }

@@ -77,7 +77,7 @@ internal sealed record ServerSettings
                 : null,
         };
         string[] guessable = settings.Root is { IsWellKnown: true } root
-            ? [$"the password of {root.Id} is well known, so everybody who reaches port {s3.Port} can manage this store"]
+            ? [$"the password of {root.Id} is well known, so anyone who can reach port {s3.Port} can manage this store"]
             : [];
         return settings with { Warnings = [.. guessable, .. variables.Unused()] };
     }
@@ -101,7 +101,7 @@ internal sealed record ServerSettings
     private static CertificateFiles? CertificateOf(ServerFlags flags, ServerVariables variables)
     {
         if (flags.TlsCert is null != flags.TlsKey is null || flags.TlsCert is "" || flags.TlsKey is "")
-            throw new StartupException("give both --tls-cert FILE and --tls-key FILE", ExitCode.Usage);
+            throw new StartupException("specify both --tls-cert FILE and --tls-key FILE", ExitCode.Usage);
         if (flags is { TlsCert: { } cert, TlsKey: { } key })
             return new CertificateFiles(Path.GetFullPath(cert), Path.GetFullPath(key));
         if (Pick("--certs-dir", flags.CertsFolder, variables.Find("S3D_CERTS_DIR")) is not { } given)
@@ -111,7 +111,8 @@ internal sealed record ServerSettings
             .Select(names => new CertificateFiles(Path.Combine(folder, names.Cert), Path.Combine(folder, names.Key)))
             .FirstOrDefault(files => File.Exists(files.Cert))
             ?? throw given.Wrong(
-                $"{folder} has neither public.crt nor tls.crt; put the certificate there, or leave it out for HTTP");
+                $"{folder} has neither public.crt nor tls.crt; "
+                    + "put the certificate there, or omit the option to serve plain HTTP");
     }
 
     private static string[] KeyFilesOf(ServerFlags flags, ServerVariables variables)
@@ -120,14 +121,14 @@ internal sealed record ServerSettings
         IEnumerable<string> files = flags.Node.EncryptionKeyFiles.Count > 0 ? flags.Node.EncryptionKeyFiles
             : named is not null && (named != KeyOfImage || File.Exists(named)) ? [named]
             : [];
-        return files.Contains("") ? throw new StartupException("--encryption-key-file is empty; name a file", ExitCode.Usage)
+        return files.Contains("") ? throw new StartupException("--encryption-key-file is empty; specify a file", ExitCode.Usage)
             : [.. files.Select(Path.GetFullPath)];
     }
 
     // A start never opens what an administrator has closed.
     private static bool IgnoresAcls(Given? given) => given is null or { Text: "ignore" }
         ? given is not null
-        : throw given.Wrong("write ignore, or leave it out; 's3d admin public-access set --acls honour' switches it off");
+        : throw given.Wrong("set it to ignore, or leave it unset; 's3d admin public-access set --acls honour' switches it off");
 
     private static string? RegionOf(Given? given) => given is null || ResourceName.IsValidRegion(given.Text)
         ? given?.Text

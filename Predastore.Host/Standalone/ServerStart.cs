@@ -38,9 +38,9 @@ internal sealed record ServerStart(
         {
             IEnumerable<string> keyFlags = settings.MasterKeyFiles.SelectMany(key => new[] { "--encryption-key-file", key });
             string target = string.Join(' ', settings.Folders.Concat(keyFlags).Select(RecoveryAdvice.Quote));
-            throw new StartupException("these folders have objects, but none has the metadata; mount and name the other "
-                + $"folders, or run 's3d restore --from-disks --server {target}'. "
-                + "To use a backup instead, run 's3d restore --from BACKUP --server' with these folders");
+            throw new StartupException("these directories contain objects, but none has the metadata; "
+                + $"mount and specify the other directories, or run 's3d restore --from-disks --server {target}'. "
+                + "To use a backup instead, run 's3d restore --from BACKUP --server' with these directories");
         }
 
         StoreNote note = found.Note ?? StoreNote.For(found.Disks.Count, settings.Region);
@@ -67,9 +67,10 @@ internal sealed record ServerStart(
             warnings.AddRange(spares.RepairKeys());
             spread.Gather();
             string[] masters = keys.Masters(settings.MasterKeyFiles, isNew: found.Note is null);
-            warnings.AddRange(spread.Leftovers.Select(file => $"{file} opens the data for whoever steals that disk; delete it"));
+            warnings.AddRange(spread.Leftovers.Select(file =>
+                $"{file} lets anyone who steals that disk decrypt the data; delete it"));
             if (settings.Root is null && found.Note is not null && !keys.HasRoot)
-                warnings.Add($"{RootKey.User} is not set any more, so a new root key takes the place of the old one");
+                warnings.Add($"{RootKey.User} is no longer set, so a new root key replaces the old one");
             RootKey root = settings.Root ?? keys.Root();
             if (!File.Exists(found.NoteFile))
                 note.Write(found.NoteFile);
@@ -96,7 +97,7 @@ internal sealed record ServerStart(
     {
         if (settings is not { Flags.SettingsFile: null, MasterKeyFiles.Count: 0 })
             throw new StartupException(
-                $"{folder} has its own cluster.toml and master.key; change these, and name no others", ExitCode.Usage);
+                $"{folder} has its own cluster.toml and master.key; edit those files, and do not specify others", ExitCode.Usage);
         var local = LocalCluster.Prepare(folder, context.Time);
         ClusterFile file = ClusterFile.Load(local.ConfigFile);
         AuthEntry kept = file.Auths.First(auth => auth.IsAdmin);
@@ -155,7 +156,8 @@ internal sealed record ServerStart(
     private static async Task CheckAsync(NodeOptions node, CancellationToken cancel)
     {
         if (node.Metrics.Listen is { Port: var port } && (port == node.Door.Address.Port || port == node.Console?.Port))
-            throw new StartupException($"--metrics: port {port} is taken; give metrics their own", ExitCode.Usage);
+            throw new StartupException($"--metrics: port {port} is already in use; "
+                + "choose another port for metrics", ExitCode.Usage);
         await Preflight.CheckDoorsAsync(node, ofServer: true, cancel);
 
         // A log with a relative path lies in the node's folder, which a new store does not have yet.
@@ -163,7 +165,7 @@ internal sealed record ServerStart(
         {
             if (folder is { Length: > 0 } && !Directory.Exists(folder)
                 && !node.Db!.Folder.StartsWith(folder, StringComparison.Ordinal))
-                throw new StartupException($"the folder {folder} of a log is missing; make it, or name another file");
+                throw new StartupException($"the log directory {folder} does not exist; create it, or specify another file");
         }
     }
 }

@@ -25,10 +25,10 @@ internal sealed class ServerVariables(Func<string, string?> environment, IEnumer
     [
         ("MINIO_NOTIFY_", "add event targets with 's3d admin events set'"),
         ("MINIO_IDENTITY_OPENID_", "add the provider with 's3d admin provider add --console'"),
-        ("MINIO_IDENTITY_LDAP_", "this store has no LDAP"),
+        ("MINIO_IDENTITY_LDAP_", "LDAP is not supported"),
         ("MINIO_KMS_", "objects are always encrypted, and 's3d admin encryption-key add' adds keys for SSE-KMS"),
         ("MINIO_PROMETHEUS_", "--metrics opens a port for Prometheus"),
-        ("MINIO_STORAGE_CLASS_", "the number of folders decides on parity"),
+        ("MINIO_STORAGE_CLASS_", "the number of directories determines the parity"),
     ];
 
     // The store never looks for updates. Kubernetes sets the others for a service that is called minio.
@@ -50,6 +50,6 @@ internal sealed class ServerVariables(Func<string, string?> environment, IEnumer
         .Where(name => !Harmless.Any(prefix => name.StartsWith(prefix, StringComparison.Ordinal)))
         .Order(StringComparer.Ordinal)
         .GroupBy(name => Array.Find(Advices, known => name.StartsWith(known.Prefix, StringComparison.Ordinal)).Advice)
-        .Select(group => $"{string.Join(", ", group)} {(group.Count() > 1 ? "have" : "has")} no effect here"
+        .Select(group => $"{string.Join(", ", group)} {(group.Count() > 1 ? "have" : "has")} no effect in Predastore"
             + (group.Key is null ? "" : $"; {group.Key}"));
 }

@@ -28,7 +28,7 @@ internal static partial class ServerWords
         string[] folders = [.. words.SelectMany(Expand).Take(FoldersMax + 1).Select(Folder)];
         if (folders.Length is 0 or > FoldersMax)
             throw Wrong(
-                folders.Length == 0 ? "name a folder for the data: s3d server DIR" : $"name at most {FoldersMax} folders");
+                folders.Length == 0 ? "specify a data directory: s3d server DIR" : $"specify at most {FoldersMax} directories");
         return Setup.ClusterPlan.ReadDisks(folders);
     }
 
@@ -46,7 +46,7 @@ internal static partial class ServerWords
             "download" => AnonymousPolicy.Of(parts[0], downloads: true, uploads: false),
             "upload" => AnonymousPolicy.Of(parts[0], downloads: false, uploads: true),
             "public" => AnonymousPolicy.Of(parts[0], downloads: true, uploads: true),
-            var other => throw given.Wrong($"\"{other}\" is no kind of access; write download, upload, public or none"),
+            var other => throw given.Wrong($"\"{other}\" is not an access level; write download, upload, public or none"),
         });
     }
 
@@ -56,7 +56,8 @@ internal static partial class ServerWords
             return [word];
         (string first, string last) = (range.Groups[1].Value, range.Groups[2].Value);
         int from = int.Parse(first, CultureInfo.InvariantCulture), to = int.Parse(last, CultureInfo.InvariantCulture);
-        return from > to ? throw Wrong($"{word} counts down; put the lower number first") : Enumerable.Range(from, to - from + 1)
+        return from > to ? throw Wrong($"{word} is a descending range; "
+            + "put the lower number first") : Enumerable.Range(from, to - from + 1)
             .Select(number => number.ToString(CultureInfo.InvariantCulture).PadLeft(first[0] == '0' ? first.Length : 0, '0'))
             .SelectMany(number => Expand(word[..range.Index] + number + word[(range.Index + range.Length)..]));
     }
@@ -64,10 +65,11 @@ internal static partial class ServerWords
     private static string Folder(string word) => word switch
     {
         _ when string.IsNullOrWhiteSpace(word) || word.Any(char.IsControl)
-            => throw Wrong("the name of a folder is empty, or has a control character"),
+            => throw Wrong("a directory name is empty or contains a control character"),
         ['-', ..] => throw Wrong($"'s3d server' has no flag {word} (s3d server --help lists the flags)"),
         _ when word.Contains("://", StringComparison.Ordinal)
-            => throw Wrong($"{word} names another machine, and 's3d server' runs on one; 's3d setup' makes a cluster of several"),
+            => throw Wrong(
+                $"{word} refers to another machine, but 's3d server' runs on a single one; use 's3d setup' to create a cluster"),
         _ => Path.GetFullPath(word),
     };
 

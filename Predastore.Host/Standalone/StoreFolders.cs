@@ -88,8 +88,8 @@ internal sealed partial record StoreFolders(string Home, IReadOnlyList<string> D
             .ThenByDescending(one => one.Note == StoreNote.For(owns.Length, one.Note!.Region)).First().Note;
         string? other = Array.Find(found, one => one.Cluster is null ? one.Note != best : one.Cluster != first.Cluster).Own;
         return other is not null
-            ? throw new StartupException($"{Parent(Array.Find(found, one => one.Note == best).Own)} and {Parent(other)} "
-                + "are two stores; give each its own 's3d server'")
+            ? throw new StartupException($"{Parent(Array.Find(found, one => one.Note == best).Own)} and {Parent(other)} belong "
+                + "to different stores; run each with its own 's3d server'")
             : best;
     }
 
@@ -99,19 +99,18 @@ internal sealed partial record StoreFolders(string Home, IReadOnlyList<string> D
         if (disks.Length != note.Disks)
         {
             throw new StartupException(
-                $"this store was made on {Count(note.Disks)}, and the command names {Count(disks.Length)}; "
-                + "name the same ones again" + (note.Disks > 1 ? ", with an empty folder for a lost disk" : ""));
+                $"this store was created on {Count(note.Disks)}, but the command specifies {Count(disks.Length)}; specify the same directories" + (note.Disks > 1 ? ", with an empty directory for a lost disk" : ""));
         }
 
         if (Array.FindIndex(
             ids, id => id > note.Disks || (id is not null && ids.Count(same => same == id) > 1)) is >= 0 and int wrong)
             throw new StartupException(
-                $"{Parent(Parent(disks[wrong]))} is a copy, or a disk of another store; name the right folder");
+                $"{Parent(Parent(disks[wrong]))} is a copy, or a disk of another store; specify the correct directory");
         var empty = new Queue<string>(disks.Where((_, at) => ids[at] is null));
         return [.. Enumerable.Range(1, note.Disks)
             .Select(id => Array.IndexOf(ids, (uint)id) is >= 0 and int at ? disks[at] : empty.Dequeue())];
 
-        static string Count(int folders) => folders == 1 ? "one folder" : $"{folders} folders";
+        static string Count(int folders) => folders == 1 ? "one directory" : $"{folders} directories";
     }
 
     // The node itself reports a disk that it cannot read, and goes on without it.
@@ -137,7 +136,7 @@ internal sealed partial record StoreFolders(string Home, IReadOnlyList<string> D
     private static void RequireUsable(string folder)
     {
         if (File.Exists(folder))
-            throw new StartupException($"{folder} is a file; name a folder for the data");
+            throw new StartupException($"{folder} is a file; specify a data directory");
         if (!Directory.Exists(folder))
             return;
         try
@@ -156,21 +155,22 @@ internal sealed partial record StoreFolders(string Home, IReadOnlyList<string> D
 
     /// <summary>The error for a folder of another user.</summary>
     public static StartupException NoRights(string folder) => new(
-        $"user {UserId()} may not use {folder}; run 'chown -R {UserId()} {folder}' as root, "
-        + "or run s3d as the owner of the folder (in a container: the image with the tag 'root')");
+        $"user {UserId()} has no permission to use {folder}; run 'chown -R {UserId()} {folder}' as root, "
+        + "or run s3d as the owner of the directory (in a container: the image with the tag 'root')");
 
     private static void RequireUnused(string folder, string[] entries)
     {
         if (entries.Contains(".minio.sys"))
         {
             throw new StartupException(
-                $"{folder} has the data of MinIO, which s3d cannot read and has not touched; start s3d on an empty folder, "
-                + "and move in from the running MinIO with 's3d admin move' (docs/moving-from-minio.md)");
+                $"{folder} contains MinIO data, which s3d cannot read and has not touched; start s3d on an empty directory, "
+                + "and migrate from the running MinIO with 's3d admin migrate' (docs/moving-from-minio.md)");
         }
 
         if (Array.Find(entries, name => !StrayFiles.IsStray(name)) is { } foreign)
             throw new StartupException(
-                $"{folder} has {foreign}, which is not of this store, so nothing was changed; name an empty folder");
+                $"{folder} contains {foreign}, which does not belong to this store, so nothing was changed; "
+                    + "specify an empty directory");
     }
 
     private static bool IsEmptyFolder(string path)

@@ -17,7 +17,8 @@ internal static class StoreHandover
             throw Wrong($"{only} has the built-in cluster, which runs on one machine only; copy its objects to a new cluster");
         StoreFolders found = StoreFolders.Look(settings.Folders);
         if (found is not { Note: { } note, LacksMetadata: false } || !found.Disks.Any(Directory.Exists))
-            throw Wrong($"{string.Join(' ', settings.Folders)} has no store; name the folders that 's3d server' runs on");
+            throw Wrong(
+                $"{string.Join(' ', settings.Folders)} contains no store; specify the directories that 's3d server' runs on");
 
         var keys = new StoreKeys(found.Home);
         string[] masters = keys.Existing(settings.MasterKeyFiles);

@@ -42,8 +42,8 @@ internal sealed class StoreKeys(string home)
     /// <exception cref="StartupException">The key is missing.</exception>
     public string[] Existing(IReadOnlyList<string> named) => Array.Find(FilesOf(named), file => !Path.Exists(file)) is { } missing
         ? throw new StartupException(
-            $"the master key {missing} is missing, and only it opens the data; "
-            + "put it back, or name it with --encryption-key-file")
+            $"the master key {missing} is missing, and the data cannot be decrypted without it; "
+            + "put it back, or specify it with --encryption-key-file")
         : FilesOf(named);
 
     /// <summary>The root key that the store has made. It makes one now if it has none.</summary>
@@ -59,7 +59,8 @@ internal sealed class StoreKeys(string home)
 
         return ParseRoot(File.ReadAllBytes(RootFile)) is { } key
             ? key with { Source = RootFile }
-            : throw new StartupException($"{RootFile} has no key; delete it in each folder, and the store makes a new one");
+            : throw new StartupException($"{RootFile} has no key; delete it in each directory, "
+                + "and the store generates a new one");
     }
 
     /// <summary>The key in the bytes of a <c>root.key</c>; null if they hold no valid one.</summary>

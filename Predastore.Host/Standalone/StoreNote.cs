@@ -31,7 +31,7 @@ internal sealed record StoreNote(int Disks, int Data, int Parity, string Region)
     public static StoreNote Parse(string text, string path) => TryParse(text) ?? throw new StartupException(
         text.Split(' ') is [Magic, not Format and var format, ..] && Number(format) > 0
             ? $"a newer version of s3d has written {path}; install that version"
-            : $"{path} is damaged, and no directory has a sound copy; write the line "
+            : $"{path} is damaged, and no directory has an intact copy; write the line "
                 + $"'{Magic} {Format} DISKS DATA PARITY REGION' into it, "
                 + $"such as '{Magic} {Format} 1 1 0 us-east-1' for one directory");
 

@@ -17,7 +17,8 @@ internal static class FileWarnings
         foreach (string line in lines.Take(LinesMax))
             yield return line;
         if (lines.Length > LinesMax)
-            yield return $"{lines.Length - LinesMax} more keys of the cluster files differ: give every node the same file.";
+            yield return $"{lines.Length - LinesMax} more settings differ between the cluster files: "
+                + "copy the same file to every node.";
         if (Accounts(inputs.Reports) is { } accounts)
             yield return accounts;
     }
@@ -38,11 +39,11 @@ internal static class FileWarnings
                 continue;
             string values = string.Join(", and ", said.Select(group => group.Value is { } value
                 ? $"is {(value.Length == 0 ? "empty" : value)} in the cluster file of {Nodes(group.Nodes)}"
-                : $"is missing in that of {Nodes(group.Nodes)}"));
+                : $"is missing from the cluster file of {Nodes(group.Nodes)}"));
             if (inForce.TryGetValue(key, out FileDifference? found))
                 yield return $"{key} {values}. The cluster runs with {found.InForce}: {found.Remedy}.";
             else if (said.Length > 1)
-                yield return $"{key} {values}. Each node uses its own file: give every node the same one.";
+                yield return $"{key} {values}. Each node uses its own file: copy the same file to every node.";
         }
     }
 
@@ -67,8 +68,9 @@ internal static class FileWarnings
         }
 
         return groups.Count < 2 ? null
-            : $"The accounts ([[auth]]) differ between the cluster files of {string.Join(" and ", groups.Select(group => Nodes(group.Nodes)))}, "
-                + "so a key may work at some nodes only: give every node the same file and restart it.";
+            : "The accounts ([[auth]]) differ between the cluster files of "
+                + $"{string.Join(" and ", groups.Select(group => Nodes(group.Nodes)))}, "
+                + "so an access key may work on some nodes only: copy the same file to every node and restart the nodes.";
     }
 
     private static string Nodes(IReadOnlyCollection<uint> nodes) => (nodes.Count == 1 ? "node " : "nodes ") + string.Join(", ", nodes);

@@ -59,15 +59,19 @@ internal static class MasterKeysOf
             switch (key.State)
             {
                 case MasterKeyStates.Current or MasterKeyStates.Former when missing.Length > 0:
-                    yield return $"Master key {key.Id} is missing on {missing}, and is needed there: give all nodes the same key file.";
+                    yield return $"Master key {key.Id} is required, but is missing on {missing}: "
+                        + "copy the same key file to all nodes.";
                     break;
                 case MasterKeyStates.New:
-                    yield return missing.Length > 0 ? $"Master key {key.Id} is new, and is still missing on {missing}: give all nodes the same key file."
-                        : $"Master key {key.Id} is new, and all nodes that answer have it: 's3d admin master-key use --key {key.Id}' puts it in force.";
+                    yield return missing.Length > 0 ? $"Master key {key.Id} is new, and is still missing on {missing}: "
+                        + "copy the same key file to all nodes."
+                        : $"Master key {key.Id} is new, and all reachable nodes have it: "
+                            + $"activate it with 's3d admin master-key rotate --key {key.Id}'.";
                     break;
                 case MasterKeyStates.Retired:
-                    yield return $"Master key {key.Id} is not needed any more: take it out of the key files. Temporary credentials from before the change may end with it; "
-                        + $"the last ones end on {key.SessionsEnd:yyyy-MM-dd} at {key.SessionsEnd:HH:mm} UTC.";
+                    yield return $"Master key {key.Id} is no longer needed: remove it from the key files. "
+                        + "That may invalidate temporary credentials issued before the rotation; "
+                        + $"the last of them expire on {key.SessionsEnd:yyyy-MM-dd} at {key.SessionsEnd:HH:mm} UTC.";
                     break;
             }
         }
@@ -78,8 +82,8 @@ internal static class MasterKeysOf
         if (!isWrapping)
             yield break;
         yield return (work is null ? "Secrets are" : $"{work.Left.ToString("N0", CultureInfo.InvariantCulture)} secrets are")
-            + $" still to be wrapped under the new master key. Until then all nodes need {string.Join(" and ", former)} as well.";
+            + $" still to be rewrapped with the new master key. Until then, all nodes also need {string.Join(" and ", former)}.";
         if (work is { Trouble.Length: > 0 })
-            yield return $"This does not go on, because {work.Trouble}";
+            yield return $"Key rotation is stalled, because {work.Trouble}";
     }
 }

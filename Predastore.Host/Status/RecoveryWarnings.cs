@@ -11,15 +11,15 @@ internal static class RecoveryWarnings
     {
         if (rows?.Holds is { PausesJobs: true, Jobs: var paused })
         {
-            yield return $"Background jobs that delete data or contact other systems are paused, because {paused}. "
-                + "Deleted objects free no space. Review 's3d admin recovery status', then run 's3d admin recovery resume'.";
+            yield return $"Background jobs that delete data or contact other systems are paused, because {paused}. Deleting "
+                + "objects does not free space. Review 's3d admin recovery status', then run 's3d admin recovery resume'.";
         }
 
         if (rows?.Holds is { KeepsUnknownShards: true, Shards: var kept })
         {
-            yield return $"Shards that the metadata does not know are kept, because {kept}. They may belong to newer objects: "
-                + "'s3d admin census' counts them as orphans. If this is the right metadata, "
-                + "run 's3d admin recovery release-shards'.";
+            yield return $"Shards that no metadata record refers to are kept, because {kept}. They may belong to newer objects: "
+                + "'s3d admin fsck' counts them as orphans. "
+                + "If this is the right metadata, run 's3d admin recovery release-shards'.";
         }
 
         if (OfClock(rows?.Counters?.Clock, now) is { } clock)
@@ -33,10 +33,10 @@ internal static class RecoveryWarnings
         if (record is null || !record.HasJumped(nowMs))
             return null;
         string effect = record.IsAhead(nowMs)
-            ? "Nothing expires, and no retention period ends"
-            : "New versions and their default retention count from the recorded time";
+            ? "Lifecycle expiration is suspended, and retention periods do not expire"
+            : "New versions and their default retention use the last recorded time";
         return $"The clock has jumped: it shows {now.UtcDateTime:yyyy-MM-dd HH:mm} UTC, and the last recorded time is "
             + $"{DateTimeOffset.FromUnixTimeMilliseconds(record.LastMs):yyyy-MM-dd HH:mm} UTC. {effect}. "
-            + "Correct the clock, or run 's3d admin recovery accept-clock' if it is right.";
+            + "Correct the clock, or run 's3d admin recovery accept-clock' if it is correct.";
     }
 }

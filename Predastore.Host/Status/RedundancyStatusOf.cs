@@ -49,31 +49,28 @@ internal static class RedundancyStatusOf
         else if (hosts > 1 && Redundancy.HostsSpared(cluster.Ring, cluster.Geometry) == 0)
         {
             (int data, int parity, _) = ClusterLayout.For(hosts, disksPerHost: 1);
-            yield return $"With the code {cluster.Geometry.K}+{cluster.Geometry.M}, one lost host would take objects "
-                + "away, although the "
-                + $"cluster has {hosts}: run 's3d admin code set --data {data} --parity {parity}'.";
+            yield return $"The cluster has {hosts} hosts, but erasure coding scheme {cluster.Geometry.K}+{cluster.Geometry.M} "
+                + $"cannot survive the loss of one: run 's3d admin erasure set --data {data} --parity {parity}'.";
         }
         else if (hosts > 1 && cluster is { Shapes: null, FeatureLevel: >= Feature.Shapes }
             && inputs.Rows!.Cluster.FormerCodes.Count > 0)
         {
-            yield return "The cluster still counts how many objects have an earlier code. Those may not survive the loss "
-                + "of a host.";
+            yield return "The cluster is still counting the objects that use an earlier erasure coding scheme. "
+                + "Those objects may not survive the loss of a host.";
         }
         else if (
             hosts > 1 && cluster.Shapes?.Where(rows => rows.Shape.HostsSpared < 1).Sum(rows => rows.Rows) is > 0 and long weak)
         {
-            yield return $"One lost host may take {RedundancyLines.Count(weak, "object")} away, until the cluster has "
-                + "healed, moved or "
-                + "rewritten them: keep all hosts running.";
+            yield return $"Losing one host may make {RedundancyLines.Count(weak, "object")} unavailable until healing, "
+                + "rebalancing or re-encoding finishes: keep all hosts running.";
         }
 
         foreach (uint node in cluster.Storages.Values.Select(disk => disk.Node).Distinct().Order())
         {
             if (MaintenanceUntil(node, inputs) is { } until)
             {
-                yield return $"Node {node} is in maintenance until {until:yyyy-MM-dd HH:mm} UTC, so its shards are not "
-                    + "rebuilt while it is "
-                    + $"away: 's3d admin node maintenance --node {node} --end' ends that.";
+                yield return $"Node {node} is in maintenance mode until {until:yyyy-MM-dd HH:mm} UTC, so its shards are not "
+                    + $"rebuilt while it is offline. To end maintenance, run 's3d admin node maintenance --node {node} --end'.";
             }
         }
     }

@@ -25,7 +25,8 @@ internal static class StatusWarnings
     ];
 
     public static IEnumerable<string> Uploads(ClusterStatus status) => status.Raft.Leader is not null && ClusterHealth.LacksDisksForUploads(status)
-        ? [$"Uploads of more than 4 KiB can fail, because they need {status.Ring.Parity + 1} disks that work: bring a disk back, or replace one."]
+        ? [$"Uploads of more than 4 KiB can fail, because they need {status.Ring.Parity + 1} working disks: "
+            + "bring a disk back online, or replace one."]
         : [];
 
     private static IEnumerable<string> Group(StatusInputs inputs)
@@ -35,9 +36,10 @@ internal static class StatusWarnings
         var members = inputs.Members;
         int answer = members.Voters.Count(inputs.Votes);
         yield return answer < members.Quorum && members.Voters.Length > 0
-            ? $"Nothing can be read or written: the metadata group needs {members.Quorum} of its {members.Voters.Length} voters, and {answer} answer. "
-                + $"Start the others: node {string.Join(", ", members.Voters.Where(voter => !inputs.Votes(voter)).Select(voter => voter.Node))}."
-            : "The metadata group does not answer: nothing can be read or written.";
+            ? $"Metadata quorum is lost, so nothing can be read or written: the metadata group needs {members.Quorum} of its "
+                + $"{members.Voters.Length} voters, and reaches {answer}. Start the others: "
+                + $"node {string.Join(", ", members.Voters.Where(voter => !inputs.Votes(voter)).Select(voter => voter.Node))}."
+            : "The metadata group does not respond: nothing can be read or written.";
     }
 
     // Parity promises that a disk may be lost. Without parity everything has one copy, and nobody expects more.
@@ -46,7 +48,7 @@ internal static class StatusWarnings
         if (inputs.Members.Voters.Length == 2)
         {
             yield return "The metadata has two voters, so all requests fail while either is down: "
-                + "add a third one on a small machine with 's3d grow --voter HOST'.";
+                + "add a witness on a small machine with 's3d grow --witness HOST'.";
         }
 
         if (inputs.Members.Voters is not [var only] || (inputs.LastSeen?.Geometry.M ?? file.Rs.Parity) == 0)
@@ -55,12 +57,12 @@ internal static class StatusWarnings
         if (replica.Copies < replica.CopiesWanted)
         {
             yield return $"The metadata of node {only.Node} has {replica.Copies} of {replica.CopiesWanted} copies: "
-                + "the node makes the others as soon as it has disks that work.";
+                + "the node creates the others as soon as it has working disks.";
         }
         else if (replica.Copies < 2)
         {
-            yield return $"The metadata has a single copy, on node {only.Node}, and if that is lost the store is down until it is restored: "
-                + "keep its folder on mirrored disks and run 's3d admin backup' regularly"
+            yield return $"The metadata has a single copy, on node {only.Node}, and losing it takes the store down until it is "
+                + "restored: keep its directory on mirrored disks and run 's3d admin backup' regularly"
                 + (file.IsAlone ? "." : ", or add metadata replicas on other hosts.");
         }
     }
@@ -70,7 +72,8 @@ internal static class StatusWarnings
         if (inputs.Rows?.Cluster is not { RestoredMs: > 0 } cluster || inputs.Now - DateTimeOffset.FromUnixTimeMilliseconds(cluster.RestoredMs) > RestoreShownFor)
             yield break;
         string lost = cluster.RestoredUntilMs == 0 ? "The newest changes may be" : $"Changes after {Moment(cluster.RestoredUntilMs)} are";
-        yield return $"The metadata was restored at {Moment(cluster.RestoredMs)}. {lost} missing. 's3d admin census' finds objects that lack shards.";
+        yield return $"The metadata was restored at {Moment(cluster.RestoredMs)}. {lost} missing. "
+            + "'s3d admin fsck' finds objects with missing shards.";
 
         static string Moment(long ms) => $"{DateTimeOffset.FromUnixTimeMilliseconds(ms):yyyy-MM-dd HH:mm:ss} UTC";
     }
@@ -78,7 +81,7 @@ internal static class StatusWarnings
     private static IEnumerable<string> Nodes(ClusterFile file, StatusInputs inputs)
     {
         foreach (uint silent in file.Nodes.Where(number => !inputs.Reports.ContainsKey(number)))
-            yield return $"Node {silent} does not answer.";
+            yield return $"Node {silent} does not respond.";
         foreach ((uint node, NodeReport report) in inputs.Reports.OrderBy(report => report.Key))
         {
             foreach (string warning in report.Warnings)
@@ -87,9 +90,11 @@ internal static class StatusWarnings
                 continue;
             var ends = DateTimeOffset.FromUnixTimeMilliseconds(report.CertificateEndsMs);
             if (ends < inputs.Now)
-                yield return $"The certificate of node {node} ended on {NodeCertificate.Day(ends.UtcDateTime)}, so other nodes and clients refuse it: replace its files.";
+                yield return $"The certificate of node {node} expired on {NodeCertificate.Day(ends.UtcDateTime)}, "
+                    + "so other nodes and clients reject it: renew the certificate.";
             else if (ends - inputs.Now < NodeCertificate.EndsSoon)
-                yield return $"The certificate of node {node} ends on {NodeCertificate.Day(ends.UtcDateTime)}: replace its files before.";
+                yield return $"The certificate of node {node} expires on {NodeCertificate.Day(ends.UtcDateTime)}: "
+                    + "renew it before then.";
         }
     }
 
@@ -102,7 +107,8 @@ internal static class StatusWarnings
         {
             var difference = TimeSpan.FromMilliseconds(ahead - right);
             if (difference.Duration() > ClockDifferenceMax)
-                yield return $"The clock of node {node} is {Length(difference.Duration())} {(difference > TimeSpan.Zero ? "ahead of" : "behind")} those of the other nodes: set it right.";
+                yield return $"The clock of node {node} is {Length(difference.Duration())} "
+                    + $"{(difference > TimeSpan.Zero ? "ahead of" : "behind")} the other nodes: synchronize it with NTP.";
         }
     }
 
@@ -113,9 +119,11 @@ internal static class StatusWarnings
             if (report.Replica.Reason.Length > 0)
                 yield return $"The metadata replica of node {number} is {report.Replica.Role}: {report.Replica.Reason}";
             if (report.Replica.Full)
-                yield return $"The disk of the metadata replica of node {number} has less than 5 % free space, so uploads are refused there: free some space.";
+                yield return $"The disk of the metadata replica of node {number} has less than 5 % free space, "
+                    + "so uploads are refused on that node: free some space.";
             if (report.Replica.Role is ReplicaRoles.Waiting or ReplicaRoles.Removed)
-                yield return $"The metadata replica of node {number} is not in the group: look at 's3d admin replica list'. After 's3d grow', run 's3d grow finish'.";
+                yield return $"The metadata replica of node {number} is not a member of the metadata group: "
+                    + "check 's3d admin replica list'. After 's3d grow', run 's3d grow finish'.";
         }
     }
 
@@ -124,12 +132,13 @@ internal static class StatusWarnings
         foreach (StorageReport disk in reports.Values.SelectMany(report => report.Storages).OrderBy(disk => disk.Id))
         {
             if (disk.Failure.Length > 0)
-                yield return $"Storage {disk.Id} has failed: {disk.Failure}";
+                yield return $"Disk {disk.Id} has failed: {disk.Failure}";
             else if (disk.FencedSegments > 0)
-                yield return $"Storage {disk.Id} has {disk.FencedSegments} segments that take no more writes, because a sync failed: check the disk.";
+                yield return $"Disk {disk.Id} has {disk.FencedSegments} segments that are read-only, because a sync failed: "
+                    + "check the disk.";
             else if (disk.Space != DiskStates.Normal)
-                yield return disk.Space == DiskStates.Full ? $"Storage {disk.Id} is full: free some space or add disks."
-                    : $"Storage {disk.Id} is low on space: add disks.";
+                yield return disk.Space == DiskStates.Full ? $"Disk {disk.Id} is full: free some space or add disks."
+                    : $"Disk {disk.Id} is low on space: add disks.";
         }
     }
 

@@ -25,7 +25,7 @@ public abstract record AdminContract(string Name, AdminEffect Effect, string Des
         catch (JsonException error)
         {
             throw new AdminException(
-                AdminFault.Invalid, $"The body does not fit this action: {error.Message.ReplaceLineEndings(" ")}");
+                AdminFault.Invalid, $"The body is not valid for this action: {error.Message.ReplaceLineEndings(" ")}");
         }
     }
 }

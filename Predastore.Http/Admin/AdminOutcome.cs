@@ -20,7 +20,7 @@ internal static class AdminOutcome
         StoreException or AdminException { Fault: AdminFault.Unavailable } when change is { MayHaveChanged: true }
             => Unknown(error),
         StoreException { Failure: StoreFailure.Damaged } => new AdminException(AdminFault.Refused, error.Message),
-        StoreException => new AdminException(AdminFault.Unavailable, $"The cluster cannot answer now: {error.Message}"),
+        StoreException => new AdminException(AdminFault.Unavailable, $"The cluster is unavailable: {error.Message}"),
         StorageChangeException ring => new AdminException(ring.Refused ? AdminFault.Refused : AdminFault.NotFound, error.Message),
         IamError { Status: 400 or 404 } iam => new AdminException((AdminFault)iam.Status, error.Message),
         IamError => new AdminException(AdminFault.Refused, error.Message),
@@ -30,6 +30,6 @@ internal static class AdminOutcome
 
     private static AdminException Unknown(Exception error) => new(
         AdminFault.Unknown,
-        $"{error.Message.TrimEnd('.')}. The cluster may have carried out the change or a part of it, "
-        + "so look at 's3d admin audit' before you repeat it.");
+        $"{error.Message.TrimEnd('.')}. "
+        + "The cluster may have applied all or part of the change, so check 's3d admin audit' before you repeat it.");
 }

@@ -42,6 +42,6 @@ internal sealed class AdminRows(Gate gate, uint level, string feature)
             ? await ask(cancel)
             : "Finish the upgrade with 's3d admin upgrade finish'.";
         throw new AdminException(
-            AdminFault.Refused, $"The cluster is being upgraded, and its older nodes know no {feature}. {advice}");
+            AdminFault.Refused, $"The cluster is being upgraded, and its older nodes do not support {feature}. {advice}");
     }
 }

@@ -27,7 +27,8 @@ public sealed partial class Authenticator
     {
         PayloadMode mode = PayloadHeader.Parse(payload ?? PayloadHeader.Unsigned, out byte[]? sha256);
         if (mode is PayloadMode.ChunkedSigned or PayloadMode.ChunkedSignedTrailer)
-            throw S3Error.InvalidRequest.Because("Signed chunks need a signature of version 4. Sign the request with version 4, or send the body as it is.");
+            throw S3Error.InvalidRequest.Because(
+                "Signed chunks require Signature Version 4. Sign the request with version 4, or send the body as it is.");
         return new AuthResult { Mode = how, IsVersion2 = true, Payload = mode, PayloadSha256 = sha256 };
     }
 

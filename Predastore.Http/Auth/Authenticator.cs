@@ -135,7 +135,8 @@ public sealed partial class Authenticator(FixedAccounts accounts, string region,
         throw known is null || missing.Length == 0
             ? refusal
             : new S3Exception(
-                refusal.Error with { Message = $"The signature covers headers that the request does not have: {Clip(missing)}. Send them as they were signed." },
+                refusal.Error with { Message = "The signature covers headers that are missing from the request: "
+                    + $"{Clip(missing)}. Send them as they were signed." },
                 refusal.Details);
     }
 

@@ -66,7 +66,7 @@ internal sealed class ConsoleDoor(RequestDelegate serve, Gate gate, ConsoleLinks
         if (path.StartsWith(ConsoleSignIn.Prefix, StringComparison.Ordinal))
             await _signIn.HandleAsync(http, path[ConsoleSignIn.Prefix.Length..]);
         else if (!HttpMethods.IsGet(http.Request.Method) && !isHead)
-            await WriteAsync(http, StatusCodes.Status403Forbidden, "text/plain; charset=utf-8", "The console takes signed requests only. Programs use the port of S3.\n"u8.ToArray(), isHead);
+            await WriteAsync(http, StatusCodes.Status403Forbidden, "text/plain; charset=utf-8", "The console accepts only signed requests. S3 clients must use the S3 port.\n"u8.ToArray(), isHead);
         else if (name == "settings.json")
             await WriteAsync(http, StatusCodes.Status200OK, "application/json", JsonSerializer.SerializeToUtf8Bytes(SettingsOf(http), ConsoleJson.Default.ConsoleSettings), isHead);
         else if (name == "ca.pem" && authority is not null)
@@ -74,7 +74,7 @@ internal sealed class ConsoleDoor(RequestDelegate serve, Gate gate, ConsoleLinks
         else if (Files.Value.TryGetValue(name, out (string Type, byte[] Bytes) file))
             await WriteAsync(http, StatusCodes.Status200OK, file.Type, file.Bytes, isHead);
         else
-            await WriteAsync(http, StatusCodes.Status404NotFound, "text/plain; charset=utf-8", "There is no such page. The console begins at /.\n"u8.ToArray(), isHead);
+            await WriteAsync(http, StatusCodes.Status404NotFound, "text/plain; charset=utf-8", "There is no such page. The console is at /.\n"u8.ToArray(), isHead);
     }
 
     // A cached object could be opened on this port without a signature, and would outlive the signing out.

@@ -47,7 +47,7 @@ internal sealed class ConsoleQuestions(Gate gate)
                 await new VisibleExposure(gate, caller, http).OfAsync(Read(body, json.ExposureQuestion), cancel),
                 json.ExposureAnswerArray),
             _ => throw S3Error.InvalidRequest.Because(
-                "There is no such question. There are: caller, refused, folders, policy, public, exposure."),
+                "There is no such console query. Valid queries: caller, refused, folders, policy, public, exposure."),
         });
 
         Task WriteAsync<T>(T answer, JsonTypeInfo<T> form) => http.Response.WriteAsJsonAsync(answer, form, cancellationToken: cancel);
@@ -58,7 +58,7 @@ internal sealed class ConsoleQuestions(Gate gate)
     public static async Task<byte[]> BodyAsync(HttpContext http, int bytesMax)
     {
         if (!HttpMethods.IsPost(http.Request.Method) || http.Request.ContentLength is not (> 0 and long length) || length > bytesMax)
-            throw S3Error.InvalidRequest.Because($"A question is a POST with 1 to {bytesMax} bytes of JSON.");
+            throw S3Error.InvalidRequest.Because($"A console query must be a POST with 1 to {bytesMax} bytes of JSON.");
         byte[] body = new byte[length];
         await http.Request.Body.ReadExactlyAsync(body, http.RequestAborted);
         return body;
@@ -67,7 +67,7 @@ internal sealed class ConsoleQuestions(Gate gate)
     private async Task<string[]> PublicAsync(PolicyPrincipal caller, IReadOnlyList<string> names, CancellationToken cancel)
     {
         if (names.Count > BucketsMax)
-            throw S3Error.InvalidRequest.Because($"A question names at most {BucketsMax} buckets.");
+            throw S3Error.InvalidRequest.Because($"A console query can list at most {BucketsMax} buckets.");
         BucketRow?[] rows = await Task.WhenAll(names.Select(name => FindAsync(name ?? "", cancel)));
         return [.. rows.OfType<BucketRow>().Where(row => row.Owner == caller.Account && IsPublic(row, gate.Rules.Of(row))).Select(row => row.Name)];
 
@@ -82,7 +82,8 @@ internal sealed class ConsoleQuestions(Gate gate)
     private async Task<string[]> RefusedAsync(PolicyPrincipal caller, bool isSecure, RightsQuestion asked, CancellationToken cancel)
     {
         if (asked.Actions.Count > ActionsMax || asked.Actions.Append(asked.Resource).Any(name => name is not { Length: > 0 and <= NameLengthMax }))
-            throw S3Error.InvalidRequest.Because($"A question has a resource and at most {ActionsMax} actions, each of 1 to {NameLengthMax} characters.");
+            throw S3Error.InvalidRequest.Because($"A console query must have a resource and at most {ActionsMax} actions, "
+                + $"each of 1 to {NameLengthMax} characters.");
         string bucket = asked.Resource.StartsWith(S3Arn.Prefix, StringComparison.Ordinal) ? asked.Resource[S3Arn.Prefix.Length..].Split('/')[0] : "";
         OwnRights rights = await RightsAsync(caller, isSecure, bucket, cancel);
         return [.. asked.Actions.Where(action => rights.IsRefused(action, asked.Resource, asked.IsPrefix))];
@@ -124,7 +125,7 @@ internal sealed class ConsoleQuestions(Gate gate)
         }
         catch (JsonException error)
         {
-            throw S3Error.InvalidRequest.Because($"The body does not fit this question: {error.Message}");
+            throw S3Error.InvalidRequest.Because($"The body is not valid for this query: {error.Message}");
         }
     }
 }

@@ -48,14 +48,14 @@ internal sealed class ConsoleSignIn(Gate gate, ILogger log)
                 : throw IamError.NoSuchEntity("This provider for the console");
             if (await _providers.DescribeAsync(
                 provider, http.RequestAborted) is not { SignIn: { } signIn, Tokens: { } tokens } published)
-                throw Failed(provider, "it names no authorization_endpoint and token_endpoint that begin with https");
+                throw Failed(provider, "it publishes no https authorization_endpoint and token_endpoint");
             string scope = "openid profile email" + (published.Scopes.Contains("groups") ? " groups" : "");
             await (step switch
             {
                 "begin" => http.Response.WriteAsJsonAsync(new SignInStart(signIn.AbsoluteUri, client, scope), json.SignInStart),
                 "finish" => http.Response.WriteAsJsonAsync(
                     await RolesAsync(http, provider, await ExchangeAsync(provider, client, tokens, asked)), json.SignInEnd),
-                _ => throw IamError.Invalid("There is no such step. There are: list, begin, finish."),
+                _ => throw IamError.Invalid("There is no such step. Valid steps: list, begin, finish."),
             });
         }
         catch (Exception error) when (IdentityDoor.Translate(error) is { } refusal)
@@ -88,7 +88,7 @@ internal sealed class ConsoleSignIn(Gate gate, ILogger log)
         try
         {
             if (Interlocked.Increment(ref _exchanges) > ExchangesMax)
-                throw new IamError("SlowDown", 503, "Too many people sign in at this moment. Try again.");
+                throw new IamError("SlowDown", 503, "Too many sign-ins are in progress. Try again.");
             using HttpClient http = ProviderDocuments.ClientOf(provider);
             using var form = new FormUrlEncodedContent(new Dictionary<string, string>
             {
@@ -103,8 +103,8 @@ internal sealed class ConsoleSignIn(Gate gate, ILogger log)
             return Text("id_token") ?? throw Failed(provider, Text("error") switch
             {
                 "invalid_client" or "unauthorized_client"
-                    => $"it wants a secret from the client {client}; make that a public client with PKCE",
-                var code => $"it gives no ID token, and says: {Text("error_description") ?? code ?? "nothing"}",
+                    => $"it requires a client secret for {client}; configure it as a public client with PKCE",
+                var code => $"it returned no ID token, and reported: {Text("error_description") ?? code ?? "nothing"}",
             });
 
             string? Text(string name) => said.TryGetProperty(name, out JsonElement value) ? value.GetString() : null;
@@ -114,7 +114,7 @@ internal sealed class ConsoleSignIn(Gate gate, ILogger log)
         {
             throw Failed(provider, error is HttpRequestException or TaskCanceledException
                 ? error.GetBaseException().Message
-                : "it answers no JSON");
+                : "its response is not JSON");
         }
         finally
         {

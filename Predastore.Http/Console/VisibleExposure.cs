@@ -19,7 +19,8 @@ internal sealed class VisibleExposure(Gate gate, PolicyPrincipal caller, HttpCon
     public async Task<ExposureAnswer[]> OfAsync(ExposureQuestion asked, CancellationToken cancel)
     {
         if (asked.Buckets.Count > (asked.Deep ? 1 : BucketsMax))
-            throw S3Error.InvalidRequest.Because($"A question names at most {BucketsMax} buckets, and a deep one only one.");
+            throw S3Error.InvalidRequest.Because(
+                $"A console query can list at most {BucketsMax} buckets, and a deep scan only one.");
         var scanner = new AclScanner(gate, asked.Deep ? VersionsOfOne : VersionsInList);
         List<ExposureAnswer> answers = [];
         foreach (string name in asked.Buckets.Where(name => ResourceName.IsValidBucket(name ?? "")))

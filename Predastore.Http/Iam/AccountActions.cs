@@ -36,7 +36,7 @@ internal static class AccountActions
         account.Id = RandomNumberGenerator.GetString("0123456789", IdDigits);
         (account.CanonicalId, account.Email) = (CanonicalIds.Of(account.Id), call["Email"] ?? "");
         if (call.Gate.Identities.FindAccount(account.Id) is not null || (account.Email.Length > 0 && call.Gate.Identities.FindGrantee(account.Email) is not null))
-            throw IamError.Exists($"An account with the address {account.Email}");
+            throw IamError.Exists($"An account with the email address {account.Email}");
         call.Put(account);
         return [new XElement("Account", Content(account))];
     }
@@ -86,7 +86,7 @@ internal static class AccountActions
         {
             "all" => PublicAccess.Blocked,
             "none" => default,
-            _ => throw IamError.Invalid("Public access is blocked for all buckets or for none: write all or none."),
+            _ => throw IamError.Invalid("Public access is blocked for all buckets or for none: specify all or none."),
         };
         IdentityRow settings = await SettingsAsync(call, id);
         settings.Documents[BucketSettings.PublicAccessBlock.Document] = ByteString.CopyFrom(RightsDocuments.BytesOf(blocked));
@@ -111,7 +111,7 @@ internal static class AccountActions
         (string id, string secret) = GivenKey(call);
         IdentityRow owner = await OwnerAsync(call);
         if ((await call.KeysOfAsync(owner.Id)).Count(other => other.Id != id) >= KeyActions.KeysMax)
-            throw IamError.Limit($"A user can have {KeyActions.KeysMax} access keys. Remove one first.");
+            throw IamError.Limit($"A user can have at most {KeyActions.KeysMax} access keys. Remove one first.");
         (IdentityRow key, _) = KeyActions.New(call, owner, id, secret);
         key.Inactive = call["Status"] == "Inactive";
         key.Description = call.Description();
@@ -146,7 +146,7 @@ internal static class AccountActions
     {
         bool isRoot = call["Root"] == "true";
         if (new[] { call["UserName"] is not null, call["RoleName"] is not null, isRoot }.Count(given => given) != 1)
-            throw IamError.Invalid("Say whose sessions end: those of one user, of one role, or of the root.");
+            throw IamError.Invalid("Specify whose sessions to revoke: those of one user, of one role, or of the account root.");
         if (!isRoot)
         {
             End(call, call["RoleName"] is { } role
@@ -157,7 +157,7 @@ internal static class AccountActions
 
         string root = Arns.Of(IdentityType.IdentityAccount, call.Account, "", call.Account);
         call.Require(root);
-        call.RequireLevel(Feature.SessionFacts, "Ending the sessions of a root");
+        call.RequireLevel(Feature.SessionFacts, "Revoking the sessions of an account root");
         await IamApi.ChangeAsync(call, "", async accounts =>
         {
             accounts.RequireNothing(root);

@@ -14,7 +14,7 @@ internal static class GivenUsers
     public static async Task<IdentityRow> FindOrAddAsync(IamCall call, string name)
     {
         if (await call.PeekAsync(IdentityType.IdentityUser, name) is { } known)
-            return known.Name == name ? known : throw IamError.Exists($"Names have no case here, and the user {known.Name}");
+            return known.Name == name ? known : throw IamError.Exists($"Names are case-insensitive, and the user {known.Name}");
         IdentityRow user = call.New(IdentityType.IdentityUser, "AIDA", name);
         user.Path = "/";
         call.Put(user);
@@ -31,12 +31,12 @@ internal static class GivenUsers
         {
             call.Put((await call.KeysOfAsync(user.Id)).Count < KeyActions.KeysMax
                 ? fresh
-                : throw IamError.Limit($"A user can have {KeyActions.KeysMax} access keys. Remove one first."));
+                : throw IamError.Limit($"A user can have at most {KeyActions.KeysMax} access keys. Remove one first."));
             return;
         }
 
         if (known.Owner != user.Id)
-            throw IamError.Exists($"Somebody else has the access key {id}, so it");
+            throw IamError.Exists($"Another identity has the access key {id}, so it");
         if (HasSecret(call, known, secret))
             return;
         known.Secret = fresh.Secret;

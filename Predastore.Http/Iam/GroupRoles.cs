@@ -24,7 +24,8 @@ internal static class GroupRoles
         await RoleActions.SetTrustAsync(call, role, trust);
         return await call.PeekAsync(IdentityType.IdentityRole, name) is not { } known ? role
             : known.Path == Path && PolicyTexts.AreSame(known.Document.Span, role.Document.Span) ? known
-            : throw new IamError("EntityAlreadyExists", 409, $"The role {name} is for somebody else. Name another with --role.");
+            : throw new IamError("EntityAlreadyExists", 409, $"The role {name} trusts another principal. "
+                + "Choose another role with --role.");
     }
 
     /// <summary>The role of a call.</summary>

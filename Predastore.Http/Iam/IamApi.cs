@@ -24,7 +24,7 @@ internal sealed class IamApi(Gate gate)
     public async Task<object?[]> RunAsync(IamCaller caller, string action, IReadOnlyDictionary<string, string> parameters, CancellationToken cancel)
     {
         if (!IamActions.All.TryGetValue(action, out IamAction? run))
-            throw new IamError("InvalidAction", 400, $"There is no action {action} here.");
+            throw new IamError("InvalidAction", 400, $"The action {action} is not supported.");
         return await RunAsync(caller, action, parameters, run, cancel);
     }
 
@@ -51,7 +51,7 @@ internal sealed class IamApi(Gate gate)
                 }
 
                 if (!call.IsDecided)
-                    throw new InvalidOperationException($"{action} asks for no right.");
+                    throw new InvalidOperationException($"{action} does not check any permission.");
                 if (!hasTurn && (call.IsTorn || call.Change is not null))
                 {
                     hasTurn = await turn.WaitAsync(TurnMax, cancel);
@@ -97,12 +97,14 @@ internal sealed class IamApi(Gate gate)
     {
         if (gate.Store.FeatureLevel >= Feature.Identities)
             return;
-        string why = gate.Hindrance is { } ask ? await ask(cancel) : "An administrator finishes the upgrade with 's3d admin upgrade finish'.";
-        throw new IamError("NotImplemented", 501, $"The cluster is being upgraded, and its older nodes know no users. {why}");
+        string why = gate.Hindrance is { } ask ? await ask(cancel) : "An administrator must finish the upgrade with "
+            + "'s3d admin upgrade finish'.";
+        throw new IamError("NotImplemented", 501,
+            $"The cluster is being upgraded, and its older nodes do not support IAM users. {why}");
     }
 
     private static IamError Crowded(string account)
-        => new("ConcurrentModification", 409, $"The account {account} is being changed by many at once. Send the request again.");
+        => new("ConcurrentModification", 409, $"The account {account} has too many concurrent changes. Retry the request.");
 
     private static async Task<bool> TryCommitAsync(IamCall call)
     {
@@ -111,7 +113,7 @@ internal sealed class IamApi(Gate gate)
         if (change.CalculateSize() is > ChangeBytesMax and int size)
         {
             throw IamError.Limit(
-                $"{call.Action} would write {size} bytes of identities and policies, and {ChangeBytesMax} are allowed. "
+                $"{call.Action} would write {size} bytes of identities and policies, and the limit is {ChangeBytesMax}. "
                 + "Delete policies or versions first, or change fewer identities at once.");
         }
 

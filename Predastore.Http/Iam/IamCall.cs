@@ -165,7 +165,8 @@ internal sealed class IamCall(Gate gate, IamCaller caller, string action, IReadO
     {
         Decision decision = Decide(request, target);
         if (decision.Policy == PrincipalBuilder.IamBar)
-            throw IamError.Denied("A session of GetSessionToken cannot call IAM. Sign with a lasting key, or assume a role.");
+            throw IamError.Denied(
+                "Credentials from GetSessionToken cannot call IAM. Sign with a long-term access key, or assume a role.");
         if (!decision.IsAllowed)
             throw IamError.NotAuthorized(request.Principal, request.Action, request.Resource);
     }
@@ -189,7 +190,7 @@ internal sealed class IamCall(Gate gate, IamCaller caller, string action, IReadO
         {
             throw new IamError(
                 "NotImplemented", 501,
-                $"{what} needs feature level {level}. An administrator finishes the upgrade with 's3d admin upgrade finish'.");
+                $"{what} needs feature level {level}. An administrator must finish the upgrade with 's3d admin upgrade finish'.");
         }
     }
 

@@ -41,7 +41,7 @@ internal static class IamText
                 throw IamError.InvalidInput(
                     $"The key of the tag {tag.Name} begins with aws:, which is reserved. Choose another key.");
             if (!keys.Add(tag.Name))
-                throw IamError.InvalidInput($"The tag {tag.Name} is given twice. The keys of tags have no case.");
+                throw IamError.InvalidInput($"The tag {tag.Name} is given twice. Tag keys are case-insensitive.");
         }
 
         return tags;

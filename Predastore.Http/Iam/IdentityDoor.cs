@@ -48,7 +48,8 @@ internal sealed partial class IdentityDoor(Gate gate, ILogger log)
             ns = isSts ? Sts : Iam;
             if (isSts && !StsActions.Names.Contains(action))
                 throw new IamError("InvalidAction", 400,
-                    $"STS has no action {action} here. It has {string.Join(", ", StsActions.Names.Order())}.");
+                    $"The STS action {action} is not supported. Supported actions: "
+                        + $"{string.Join(", ", StsActions.Names.Order())}.");
             AccessKey? key = StsActions.IsUnsigned(action) ? null : await AuthenticateAsync(http, target, body, isSts ? "sts" : "iam");
             RequestRecord.Of(http)?.Caller = key;
             IamCaller caller = CallerOf(http, key, id);
@@ -124,7 +125,7 @@ internal sealed partial class IdentityDoor(Gate gate, ILogger log)
         // The SDKs repeat a call after 500 to 504, and a second CreateAccessKey would leave a key that nobody has seen.
         StoreException { Failure: StoreFailure.Unknown } store
             => new IamError("OutcomeUnknown", 409, $"{store.Message} Check whether the change was made before you repeat it."),
-        StoreException store => new IamError("ServiceUnavailable", 503, $"The cluster cannot answer now: {store.Message}"),
+        StoreException store => new IamError("ServiceUnavailable", 503, $"The cluster is unavailable: {store.Message}"),
         _ => null,
     };
 

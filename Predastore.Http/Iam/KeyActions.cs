@@ -103,9 +103,9 @@ internal static class KeyActions
     public static string? FindBar(AccessKey maker, bool isForOwner) => maker switch
     {
         { Session.Kind: not IdentityType.IdentityRole }
-            => "A session of a user or root cannot make a lasting key. Sign with a lasting key.",
+            => "Temporary credentials of a user or root cannot create a long-term access key. Sign with a long-term access key.",
         { Principal.SessionPolicies: not null } when !isForOwner
-            => "The key or session that signed this call has a policy. It cannot make a key for somebody else.",
+            => "The key or session that signed this call is restricted by a policy. It cannot create a key for another identity.",
         _ => null,
     };
 

@@ -54,14 +54,15 @@ internal static class KeyReview
         string remove = $"s3d admin key remove --account {key.Account} --id {key.Id}";
         (string? why, string advice) = (hasAccount, key.Owner == key.Account && !key.Document.IsEmpty) switch
         {
-            (false, _) => ("Its account was removed, and it went on working.", $"It does not work any more. Remove it: {remove}"),
+            (false, _) => ("Its account was removed, but the key kept working.", $"It no longer works. Remove it: {remove}"),
             (_, true) => (
-                "It is a key of the root with a policy, and it had all rights of the account.",
-                $"Its policy holds now. Check the account's buckets, their policies and its keys. If in doubt: {remove}"),
+                "It is a root key restricted by a policy, but it had all permissions of the account.",
+                $"Its policy is now enforced. Check the account's buckets, their policies and its keys. If in doubt: {remove}"),
             _ => (
                 rows.SelectMany(PoliciesOf).Select(policy => FindGap(policy.Name, policy.Text))
                     .FirstOrDefault(gap => gap is not null),
-                "The statement holds now. Look in the audit and the access logs for what it should have stopped."),
+                "The statement is now enforced. "
+                    + "Check the audit log and the access logs for requests that it should have denied."),
         };
         return why is null ? null :
         [
@@ -88,7 +89,7 @@ internal static class KeyReview
             if (Array.Find(statement.Conditions, condition => WasLax(condition, denies)) is { } lax)
                 return $"The condition key {lax.Key} had no value in {statement} of {name}.";
             if (denies && DeniesSomeDeletions(statement))
-                return $"DeleteObjects passed over {statement} of {name} in buckets without a policy.";
+                return $"DeleteObjects ignored {statement} of {name} in buckets without a policy.";
         }
 
         return null;

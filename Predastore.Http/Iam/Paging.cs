@@ -61,6 +61,6 @@ internal static class Paging
         byte[] bytes = new byte[marker.Length];
         return Convert.TryFromBase64String(marker, bytes, out int length)
             ? Encoding.UTF8.GetString(bytes, 0, length)
-            : throw IamError.Invalid("Marker is none that an answer had.");
+            : throw IamError.Invalid("Marker is not a value from a previous response.");
     }
 }

@@ -50,8 +50,8 @@ internal static class PolicyActions
             if (SizeOf(policy) is > VersionsBytesMax and int size)
             {
                 throw IamError.Limit(
-                    $"The versions of {policy.Name} would have {size} bytes, and {VersionsBytesMax} are allowed. "
-                    + "Delete a version first, or leave out the white space.");
+                    $"The versions of {policy.Name} would have {size} bytes, and the limit is {VersionsBytesMax}. "
+                    + "Delete a version first, or remove whitespace.");
             }
 
             if (call["SetAsDefault"] == "true")
@@ -94,7 +94,8 @@ internal static class PolicyActions
     public static async Task<IdentityRow> OwnAsync(IamCall call)
     {
         IdentityRow policy = await NamedAsync(call);
-        return policy.Account == call.Account ? policy : throw IamError.Denied($"The policy {policy.Id} is built in. Nobody can change it.");
+        return policy.Account == call.Account ? policy : throw IamError.Denied(
+            $"The policy {policy.Id} is built in and cannot be changed.");
     }
 
     /// <summary>The text of a policy that is to be saved.</summary>

@@ -95,7 +95,8 @@ internal static class ProviderActions
     private static async Task<object?[]> CreateAsync(IamCall call)
     {
         if (!Urls.TryParse(call.Needed("Url"), out Uri? url) || (url.Scheme != "https" && !(url.Scheme == "http" && url.IsLoopback)) || url.Query.Length > 0)
-            throw IamError.Invalid("Url must be the issuer's address, like https://login.example.org/realms/staff. Plain HTTP is allowed on loopback only.");
+            throw IamError.Invalid("Url must be the issuer URL, like https://login.example.org/realms/staff. "
+                + "Plain HTTP is allowed on loopback only.");
         if (url.UserInfo.Length + url.Fragment.Length > 0 || url.AbsoluteUri.Length > NameCharactersMax)
             throw IamError.Invalid($"Url must have at most {NameCharactersMax} characters, and no user, password or fragment.");
         string name = url.GetComponents(UriComponents.Host | UriComponents.Port, UriFormat.Unescaped) + url.AbsolutePath.TrimEnd('/');
@@ -103,7 +104,8 @@ internal static class ProviderActions
 
         // Nodes fetch the provider's keys: whoever names an address makes them connect to it.
         if (call.Gate.Identities.File.FindAccount(call.Account) is not { IsAdmin: true })
-            throw IamError.Denied("Only an account of the cluster file that manages the cluster may add providers, because nodes connect to them.");
+            throw IamError.Denied(
+                "Only an administrator account from the cluster file may add providers, because nodes connect to them.");
         await Named.RequireFreeAsync(call, IdentityType.IdentityProvider, name);
         if ((await call.ReferringAsync(IdentityType.IdentityProvider, "")).Count >= ProvidersMax)
             throw IamError.Limit($"Cannot exceed quota for OpenIdConnectProvidersPerAccount: {ProvidersMax}");
@@ -117,7 +119,8 @@ internal static class ProviderActions
         provider.Tags.AddRange(call.Tags());
         if (call["Console"] is not null)
         {
-            string client = provider.Audiences.FirstOrDefault() ?? throw IamError.Invalid("The console needs a client id. Give one with --client-id.");
+            string client = provider.Audiences.FirstOrDefault() ?? throw IamError.Invalid(
+                "The console needs a client id. Specify one with --client-id.");
             provider.Tags.Add(new Pair { Name = ConsoleTag, Value = client });
         }
 
@@ -144,7 +147,8 @@ internal static class ProviderActions
         if (call.Gate.Store.FeatureLevel < Feature.ProviderCa)
         {
             throw new IamError("NotImplemented", 501,
-                "The older nodes of this cluster know no CA of a provider. Run 's3d admin upgrade finish' first.");
+                "The older nodes of this cluster do not support a custom CA for an identity provider. "
+                    + "Run 's3d admin upgrade finish' first.");
         }
 
         try

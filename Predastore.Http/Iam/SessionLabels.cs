@@ -81,7 +81,7 @@ internal sealed record SessionLabels(IReadOnlyList<SessionTag> Tags, string? Sou
     {
         if (transitive.Find(key => !tags.Exists(tag => AreSame(tag.Name, key))) is { } unknown)
             throw Wrong(
-                $"The transitive tag key {unknown} is the key of none of the session's tags. Add the tag, or leave the key out.");
+                $"The transitive tag key {unknown} is not among the session's tags. Add the tag, or leave the key out.");
         if (source is not null && (source.Length < 2 || !IamCall.IsName(source, SourceMax)))
             throw IamError.Invalid($"SourceIdentity must have 2 to {SourceMax} letters, digits or characters of _+=,.@-");
         return new([.. tags.Select(tag => new SessionTag(tag.Name, tag.Value, transitive.Exists(key => AreSame(key, tag.Name))))],

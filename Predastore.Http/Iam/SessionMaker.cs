@@ -34,14 +34,14 @@ internal static class SessionMaker
     {
         PolicyPrincipal caller = call.Caller.Principal;
         if (caller.SessionPolicies is not null)
-            call.RequireLevel(Feature.SessionFacts, "A session from a key or session that has a policy");
+            call.RequireLevel(Feature.SessionFacts, "A session created by a key or session that is restricted by a policy");
 
         // The policy of a key is not copied: whoever reads the session reads its key.
         Session? maker = call.Caller.Key?.Session;
         SessionBound[] bounds = [.. maker?.AllBounds() ?? []];
         if (bounds.Length >= BoundsMax)
             throw IamError.Invalid(
-                $"A chain of sessions can have {BoundsMax} policies. Ask for this session with a lasting key.");
+                $"A chain of sessions can have at most {BoundsMax} policies. Request this session with a long-term access key.");
         (IdentityType kind, string id) = KindOf(caller);
         return New(call, caller.Account, kind, id, caller.UserName ?? "root", seconds) with
         {
@@ -62,7 +62,7 @@ internal static class SessionMaker
 
         return session.Token.Length <= TokenCharactersMax ? session : throw new IamError(
             "PackedPolicyTooLarge", 400,
-            $"The token would have {session.Token.Length} characters, and {TokenCharactersMax} are allowed. "
+            $"The token would have {session.Token.Length} characters, and the limit is {TokenCharactersMax}. "
             + "Send fewer tags or policies.");
     }
 

@@ -138,7 +138,7 @@ internal static class ShortActions
         if (owner.Kind == IdentityType.IdentityAccount)
             call.Require(Arns.Of(owner));
         if ((await call.KeysOfAsync(owner.Id)).Count >= KeyActions.KeysMax)
-            throw IamError.Limit($"A user can have {KeyActions.KeysMax} access keys. Remove one first.");
+            throw IamError.Limit($"A user can have at most {KeyActions.KeysMax} access keys. Remove one first.");
         (string? id, string? given) = call["AccessKeyId"] is null ? default((string?, string?)) : AccountActions.GivenKey(call);
         if (id is not null && (await call.FindAsync(IdentityType.IdentityKey, [id])).Count > 0)
             throw IamError.Exists($"The access key {id}");
@@ -228,7 +228,7 @@ internal static class ShortActions
     {
         string[] names = place.Split('/', 2);
         if (!Protocol.ResourceName.IsValidBucket(names[0]))
-            throw IamError.Invalid($"{place} is no bucket, and no BUCKET/PREFIX.");
+            throw IamError.Invalid($"{place} is neither a bucket name nor BUCKET/PREFIX.");
         string prefix = names.ElementAtOrDefault(1) ?? "";
         ILookup<bool, string> ofBucket = actions.ToLookup(action => S3Actions.Find(action)!.Resource == S3ResourceType.Bucket);
         yield return new { Effect = "Allow", Action = ofBucket[false], Resource = S3Arn.Object(names[0], prefix + "*") };

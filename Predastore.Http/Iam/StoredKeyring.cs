@@ -44,13 +44,15 @@ internal sealed class StoredKeyring(Gate gate) : IKeyring
     {
         IdentityRow row = await FindAsync(name, cancel) ?? throw NotFound(name);
         return Use(row, secret => InnerKey.TryUnwrap(wrapped.Span, secret, PurposeOf(context)))
-            ?? throw new StoreException(StoreFailure.Damaged, $"An inner key does not open with the key {name} of the keyring.");
+            ?? throw new StoreException(StoreFailure.Damaged, "The object's data key cannot be "
+                + $"decrypted with the KMS key {name}.");
     }
 
     private static string PurposeOf(ReadOnlyMemory<byte> context) => Purpose + Convert.ToHexStringLower(SHA256.HashData(context.Span));
 
     private static S3Exception NotFound(string name)
-        => S3Error.KmsNotFound.Because($"Key '{name}' does not exist. An administrator adds it with 's3d admin encryption-key add'.");
+        => S3Error.KmsNotFound.Because(
+            $"Key '{name}' does not exist. An administrator can add it with 's3d admin encryption-key add'.");
 
     private T Use<T>(IdentityRow row, Func<byte[], T> use)
     {

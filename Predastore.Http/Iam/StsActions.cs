@@ -40,7 +40,8 @@ internal sealed class StsActions(WebIdentities providers)
         IamApi api, IamCaller caller, string action, IReadOnlyDictionary<string, string> form, CancellationToken cancel)
     {
         if (Array.Find(Unchecked, form.ContainsKey) is { } lacking)
-            throw IamError.Invalid($"This store has no MFA and no trusted contexts, so it cannot check {lacking}. Leave it out.");
+            throw IamError.Invalid(
+                $"Predastore does not support MFA or trusted contexts, so it cannot check {lacking}. Leave it out.");
         if (action == WithWebIdentity)
         {
             string account = Arns.TryParse(form.GetValueOrDefault("RoleArn", ""), out _, out string named, out _) ? named : "";
@@ -75,7 +76,7 @@ internal sealed class StsActions(WebIdentities providers)
         if (Array.Exists(SignsOfRole, sign => arn.Contains(sign, StringComparison.OrdinalIgnoreCase)))
             throw NoRole();
         if (call.Caller.Principal.Kind == PrincipalKind.RoleSession)
-            throw IamError.Denied("A session of a role cannot make a session without a role.");
+            throw IamError.Denied("A role session cannot create a session without a role.");
         return [await CredentialsAsync(call, await BoundAsync(call, OfCaller(call, SecondsDefault)))];
     }
 
@@ -106,7 +107,7 @@ internal sealed class StsActions(WebIdentities providers)
         return labels.IsEmpty
             ? SessionMaker.OfCaller(call, seconds)
             : throw IamError.Invalid(
-                "Only a session of a role can have Tags and a SourceIdentity. Leave them out, or assume a role.");
+                "Only a role session can have Tags and a SourceIdentity. Leave them out, or assume a role.");
     }
 
     private static async Task<object?[]> AssumeAsync(
@@ -192,7 +193,8 @@ internal sealed class StsActions(WebIdentities providers)
     private static bool IsRole(string arn)
         => Arns.TryParse(arn, out IdentityType kind, out _, out _) && kind == IdentityType.IdentityRole;
 
-    private static IamError NoRole() => IamError.Invalid("RoleArn names no role. Write it as arn:aws:iam::ACCOUNT:role/NAME.");
+    private static IamError NoRole() => IamError.Invalid(
+        "RoleArn is not a role ARN. Write it as arn:aws:iam::ACCOUNT:role/NAME.");
 
     private sealed class Facts(IamCall call, IdentityRow? role, SessionLabels labels, int seconds) : IRequestKeys
     {

@@ -34,7 +34,7 @@ internal static class UserActions
         if (call.Caller.Principal.UserName is { } own && call.Caller.Principal.Account == call.Account)
             return await call.FindAsync(IdentityType.IdentityUser, own);
         if (call.Caller.Principal.Kind != PrincipalKind.Root)
-            throw IamError.Invalid("A session of a role is no user. Name the user in UserName.");
+            throw IamError.Invalid("A role session is not a user. Specify the user in UserName.");
 
         // The root of an account is no row.
         var root = new IdentityRow

@@ -21,7 +21,7 @@ internal static class BuiltInPolicies
         Make("AdministratorAccess", "Everything in the account.", "*"),
         Make("AmazonS3FullAccess", "Everything in all buckets of the account.", "s3:*"),
         Make("AmazonS3ReadOnlyAccess", "List and read all buckets of the account.", "s3:Get*", "s3:List*"),
-        Make("AmazonSNSReadOnlyAccess", "Nothing here: programs for AWS attach it.", "sns:Get*", "sns:List*"),
+        Make("AmazonSNSReadOnlyAccess", "No effect in Predastore; tools written for AWS attach it.", "sns:Get*", "sns:List*"),
         Make("IAMFullAccess", "Everything about users, groups, roles and policies.", "iam:*"),
         Make("IAMReadOnlyAccess", "See users, groups, roles and policies.", "iam:Get*", "iam:List*"),
     ];

@@ -14,7 +14,7 @@ public sealed class IamError(string code, int status, string message) : Exceptio
 
     public static IamError NoSuchEntity(string what) => new("NoSuchEntity", 404, $"{what} does not exist.");
 
-    public static IamError Exists(string what) => new("EntityAlreadyExists", 409, $"{what} exists already.");
+    public static IamError Exists(string what) => new("EntityAlreadyExists", 409, $"{what} already exists.");
 
     public static IamError DeleteConflict(string message) => new("DeleteConflict", 409, message);
 

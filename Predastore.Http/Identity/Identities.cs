@@ -102,7 +102,7 @@ public sealed class Identities(FixedAccounts file, IObjectStore store, MasterKey
             if (!_waiting.TryGetValue(id, out answer))
             {
                 if (_waiting.Count >= WaitingMax)
-                    throw S3Error.SlowDown.Because("Too many requests with unknown access keys. Send the request again in a second.");
+                    throw S3Error.SlowDown.Because("Too many requests with unknown access keys. Retry in a second.");
                 answer = new TaskCompletionSource<AccessKey?>(TaskCreationOptions.RunContinuationsAsynchronously);
                 _waiting.Add(id, answer);
             }

@@ -49,7 +49,7 @@ internal sealed class WebIdentities(IObjectStore store, TimeProvider time, ILogg
         TokenClaims claims = Read(() => new TokenClaims(provider.Name, token));
         return claims.Clients.Any(client => provider.Audiences.Any(id => id.TrimEnd('/') == client.TrimEnd('/')))
             ? new WebIdentity(Arns.Of(provider), token.Subject ?? "", claims.Audience, claims)
-            : throw Invalid("its audience is none of the provider's client ids, neither in aud nor in azp");
+            : throw Invalid("its audience matches none of the provider's client ids, neither in aud nor in azp");
     }
 
     /// <summary>What a provider publishes.</summary>
@@ -67,7 +67,7 @@ internal sealed class WebIdentities(IObjectStore store, TimeProvider time, ILogg
         }
         catch (Exception error) when (error is ArgumentException or FormatException or JsonException or InvalidOperationException)
         {
-            throw Invalid("it is no JSON web token");
+            throw Invalid("it is not a JSON Web Token");
         }
     }
 
@@ -75,7 +75,7 @@ internal sealed class WebIdentities(IObjectStore store, TimeProvider time, ILogg
     {
         SecurityTokenExpiredException => new IamError("ExpiredTokenException", 400, "The web identity token has expired."),
         SecurityTokenNotYetValidException => Invalid("it is not valid yet; compare the clocks of the provider and the nodes"),
-        SecurityTokenNoExpirationException => Invalid("it has no claim exp, so it would never expire"),
+        SecurityTokenNoExpirationException => Invalid("it has no exp claim, so it would never expire"),
         SecurityTokenInvalidIssuerException => Invalid($"its issuer is not exactly {provider.Url}"),
         SecurityTokenInvalidSignatureException => Invalid($"it was not signed by a key that {provider.Url} publishes"),
         _ => Invalid("its signature, issuer or time is wrong"),

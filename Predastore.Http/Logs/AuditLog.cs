@@ -55,7 +55,7 @@ public sealed partial class AuditLog : IAsyncDisposable
         }
         catch (Exception error) when (error is OperationCanceledException or ChannelClosedException)
         {
-            Divert(lines, "it did not take the line in time");
+            Divert(lines, "the write timed out");
         }
     }
 
@@ -94,7 +94,7 @@ public sealed partial class AuditLog : IAsyncDisposable
             LogDiverted(_log, _path, why, line);
     }
 
-    [LoggerMessage(1, LogLevel.Error, "Cannot write the audit log {Path} ({Why}), so its line is here: {Line}")]
+    [LoggerMessage(1, LogLevel.Error, "Cannot write the audit log {Path} ({Why}), so the entry is logged here instead: {Line}")]
     private static partial void LogDiverted(ILogger log, string path, string why, string line);
 
     private sealed record Waiting(AccessLine[] Lines, TaskCompletionSource Written);

@@ -245,7 +245,8 @@ internal sealed partial class BucketLogs : IAsyncDisposable
     [LoggerMessage(1, LogLevel.Warning, "Cannot write the access log of bucket {From} to bucket {To}, so its lines are lost: {Why}")]
     private static partial void LogLost(ILogger log, string from, string to, string why);
 
-    [LoggerMessage(2, LogLevel.Warning, "Too many lines of access logs wait to be written to buckets, so new ones are lost. The first is of bucket {Bucket}")]
+    [LoggerMessage(2, LogLevel.Warning,
+        "The queue of access log lines for buckets is full, so new lines are dropped. The first one was for bucket {Bucket}")]
     private static partial void LogFull(ILogger log, string bucket);
 }
 

@@ -24,7 +24,7 @@ internal sealed class LogDelivery(Gate gate)
         (BucketRow source, LogTarget settings) = batch.Source;
         if (gate.Store.FeatureLevel >= Feature.Sites
             && await gate.Store.QueryAsync(new Query { GetSite = new GetSite() }, cancel) is { Site.Row.Role: > SiteRole.SiteDraining })
-            throw S3Error.AccessDenied.Because("This site is a standby, and writes no logs into buckets.");
+            throw S3Error.AccessDenied.Because("This site is a standby, and does not write logs to buckets.");
 
         BucketRow target = await FindAsync(source, settings, cancel);
         BucketRules targetRules = gate.Rules.Of(target);

@@ -61,7 +61,8 @@ internal static class MinioArchive
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
-            throw Error(path, Directory.Exists(path) ? "it is a folder; pack it with 'zip -r FILE.zip FOLDER', or give the file that mc wrote" : $"it cannot be read: {error.Message}");
+            throw Error(path, Directory.Exists(path) ? "it is a directory; pack it with 'zip -r FILE.zip DIRECTORY', "
+                + "or specify the file that mc wrote" : $"it cannot be read: {error.Message}");
         }
     }
 
@@ -69,7 +70,8 @@ internal static class MinioArchive
     public static IReadOnlyList<ArchiveFile> Read(string path, Stream content, ArchiveKind kind)
     {
         if (content.Length > BytesMax)
-            throw Error(path, $"it has {content.Length:N0} bytes, and {BytesMax:N0} are allowed; check that it is the file that mc wrote");
+            throw Error(path,
+                $"it has {content.Length:N0} bytes, and the limit is {BytesMax:N0}; check that it is the file that mc wrote");
         try
         {
             using var archive = new ZipArchive(content, ZipArchiveMode.Read, leaveOpen: true);
@@ -77,14 +79,16 @@ internal static class MinioArchive
         }
         catch (InvalidDataException error)
         {
-            throw Error(path, Explain(content) ?? $"it is no whole zip archive ({error.Message.TrimEnd('.')}); export it again, or copy it again");
+            throw Error(path, Explain(content) ?? $"it is not a complete zip archive ({error.Message.TrimEnd('.')}); "
+                + "export it again, or copy it again");
         }
     }
 
     private static List<ArchiveFile> Read(string path, ZipArchive archive, ArchiveKind kind)
     {
         if (archive.Entries.Count > EntriesMax)
-            throw Error(path, $"it has {archive.Entries.Count:N0} files, and {EntriesMax:N0} are allowed; check that it is the file that mc wrote");
+            throw Error(path, $"it has {archive.Entries.Count:N0} files, and the limit is {EntriesMax:N0}; "
+                + "check that it is the file that mc wrote");
         var files = new List<ArchiveFile>();
         long left = BytesMax;
         foreach (ZipArchiveEntry entry in archive.Entries)
@@ -109,10 +113,10 @@ internal static class MinioArchive
     {
         ArchiveKind other = kind == ArchiveKind.Iam ? ArchiveKind.Buckets : ArchiveKind.Iam;
         if (archive.Entries.Any(entry => other.Has(PartsOf(entry))))
-            return $"it is what '{other.Command}' writes; give it with {other.Flag}";
+            return $"it is the output of '{other.Command}'; pass it with {other.Flag}";
         if (archive.Entries.FirstOrDefault(entry => entry.Name.EndsWith(".zip", StringComparison.OrdinalIgnoreCase)) is { } inner)
-            return $"it holds another archive, {inner.FullName}; unpack it, and give that one";
-        return $"it holds none of {string.Join(", ", kind.Names)}; give the file that '{kind.Command}' writes";
+            return $"it contains another archive, {inner.FullName}; unpack it, and specify the inner archive";
+        return $"it contains none of {string.Join(", ", kind.Names)}; specify the file that '{kind.Command}' writes";
     }
 
     private static byte[] Read(string path, ZipArchiveEntry entry, long bytesMax)
@@ -125,7 +129,8 @@ internal static class MinioArchive
             for (int read; (read = from.Read(buffer)) > 0;)
             {
                 if (content.Length + read > bytesMax)
-                    throw Error(path, $"{entry.FullName} is too large: {FileBytesMax:N0} bytes a file and {BytesMax:N0} in all are allowed unpacked; check that it is the file that mc wrote");
+                    throw Error(path, $"{entry.FullName} is too large: the unpacked limits are {FileBytesMax:N0} bytes per file "
+                        + $"and {BytesMax:N0} in total; check that it is the file that mc wrote");
                 content.Write(buffer, 0, read);
             }
         }
@@ -149,6 +154,6 @@ internal static class MinioArchive
         if (read == 0)
             return "it is empty; export it again";
         string? other = Array.Find(Others, other => start.AsSpan(0, read).StartsWith(other.Start)).What;
-        return other is null ? null : $"it is {other} and no zip archive; give the file that mc wrote";
+        return other is null ? null : $"it is {other}, not a zip archive; give the file that mc wrote";
     }
 }

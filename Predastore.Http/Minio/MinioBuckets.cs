@@ -23,9 +23,11 @@ internal static class MinioBuckets
         foreach (IGrouping<string, ArchiveFile> bucket in files.GroupBy(file => file.Folder).OrderBy(group => group.Key, StringComparer.Ordinal))
         {
             if (bucket.Key.Length == 0)
-                throw new MinioArchiveException($"{archive}: {bucket.First().Path} lies in no folder, and the folder names the bucket. Pack the folder of the bucket, not its content.");
+                throw new MinioArchiveException($"{archive}: {bucket.First().Path} is not in a directory, "
+                    + "and the directory name is the bucket name. Pack the directory of the bucket, not its content.");
             if (bucket.GroupBy(file => file.Name).FirstOrDefault(group => group.Count() > 1) is { } twice)
-                throw new MinioArchiveException($"{archive}: it has {string.Join(" and ", twice.Select(file => file.Path))} for one bucket. Pack one export alone.");
+                throw new MinioArchiveException($"{archive}: it has {string.Join(" and ", twice.Select(file => file.Path))} for "
+                    + "one bucket. Pack only one export.");
             var settings = new Dictionary<string, string>();
             string? policy = null;
             long quota = 0;
@@ -54,8 +56,8 @@ internal static class MinioBuckets
             import.Lose("bucket", bucket, $"Its policy: {loss}");
         if (hasVersions && conversion.LosesVersions)
         {
-            import.Lose("bucket", bucket, "Its policy: anonymous requests reach only current objects here. To publish versions, "
-                + "add s3:GetObjectVersion or s3:ListBucketVersions with 's3d admin bucket-policy set'");
+            import.Lose("bucket", bucket, "Its policy: anonymous requests can access only current versions in Predastore. "
+                + "To publish versions, add s3:GetObjectVersion or s3:ListBucketVersions with 's3d admin bucket-policy set'");
         }
 
         return text;
@@ -70,14 +72,16 @@ internal static class MinioBuckets
             string text = TextFile.Decode(file.Bytes);
             XmlNode document = XmlNode.ParseLoose(Encoding.UTF8.GetBytes(text), root);
             if (document["ExcludedPrefixes"] is not null || document.TextOf("ExcludeFolders") == "true")
-                import.Lose("bucket", bucket, "Some keys are excluded from versioning. Here all have versions");
+                import.Lose("bucket", bucket,
+                    "Some keys are excluded from versioning. In Predastore, versioning applies to all keys");
             if (file.Name == "lifecycle.xml")
                 return MinioLifecycle.Convert(text, loss => import.Lose("bucket", bucket, loss));
             return document.Children.Count > 0 ? text : null;
         }
         catch (Exception error) when (error is S3Exception or TextFileException or System.Xml.XmlException)
         {
-            throw new MinioArchiveException($"{archive}: {file.Path} is not the XML that MinIO writes, with {root} as its root. Export it again, or mend the file and pack it again.");
+            throw new MinioArchiveException($"{archive}: {file.Path} is not the XML that MinIO writes, with {root} as its root. "
+                + "Export it again, or fix the file and pack it again.");
         }
     }
 

@@ -66,7 +66,8 @@ internal sealed partial class MinioJson : JsonSerializerContext
             // The message of the reader repeats the place, and may quote a secret.
             string where = error.LineNumber is { } line ? $", line {line + 1}, byte {error.BytePositionInLine + 1}" : "";
             string what = error.Path is { Length: > 1 } path ? $" at {path}" : "";
-            throw new MinioArchiveException($"{archive}: {file.Path}{where}: this is not the JSON that MinIO writes{what}. Export it again, or mend the file and pack it again.");
+            throw new MinioArchiveException($"{archive}: {file.Path}{where}: this is not the JSON that MinIO writes{what}. "
+                + "Export it again, or fix the file and pack it again.");
         }
     }
 }

@@ -31,7 +31,8 @@ internal sealed class MinioIdentities
         foreach (ArchiveFile file in files)
         {
             if (!_files.TryAdd(file.Name, file))
-                throw new MinioArchiveException($"{archive}: it has two files {file.Name}, {_files[file.Name].Path} and {file.Path}. Pack one export alone.");
+                throw new MinioArchiveException(
+                    $"{archive}: it has two files {file.Name}, {_files[file.Name].Path} and {file.Path}. Pack only one export.");
         }
 
         _policies = Read("policies.json", MinioJson.Default.DictionaryStringJsonElement);
@@ -59,7 +60,8 @@ internal sealed class MinioIdentities
         foreach (string name in _groups.Keys.Order(StringComparer.Ordinal))
         {
             if (_groups[name].Status is Disabled)
-                _import.Lose("group", name, "It is disabled, and groups here cannot be. Instead the keys of its members are inactive");
+                _import.Lose("group", name,
+                    "It is disabled, and Predastore cannot disable groups. The keys of its members are deactivated instead");
             _import.Add(new ImportedGroup { Name = _groupNames[name], Policies = PoliciesOf("group", name, ofGroups.GetValueOrDefault(name)?.Policy) });
         }
 
@@ -96,11 +98,11 @@ internal sealed class MinioIdentities
         if (!isOfRoot && !_users.ContainsKey(parent))
             _import.Lose("key", id, $"It belongs to {parent}, {Explain(parent, account)}");
         else if (expires <= _now)
-            _import.Lose("key", id, $"It ended at {expires:yyyy-MM-dd HH:mm:ss'Z'}");
+            _import.Lose("key", id, $"It expired at {expires:yyyy-MM-dd HH:mm:ss'Z'}");
         else if (account.SecretKey is not { } secret)
             _import.Lose("key", id, "It has no secret key in the archive");
         else if (account.SessionPolicy is null && account.Claims?.GetValueOrDefault("sa-policy") is { ValueKind: JsonValueKind.String } policy && policy.GetString() == "embedded-policy")
-            _import.Lose("key", id, "It may do less than its user, and the archive does not say what");
+            _import.Lose("key", id, "It has fewer permissions than its user, and the archive does not say which");
         else
             _import.Add(new ImportedKey
             {
@@ -126,7 +128,7 @@ internal sealed class MinioIdentities
         foreach (string loss in conversion.Losses.Concat(conversion.Remarks))
             _import.Lose(kind, name, loss);
         if (text is null && kind == "policy")
-            _import.Lose(kind, name, "No statement is left of it");
+            _import.Lose(kind, name, "None of its statements carries over");
         return text;
     }
 
@@ -135,17 +137,21 @@ internal sealed class MinioIdentities
         => _users[user].Status is Disabled or "off" || _groupsOf[user].Any(group => _groups[group].Status is Disabled);
 
     private static string Explain(string parent, MinioServiceAccount account)
-        => parent.Contains('=', StringComparison.Ordinal) ? "a user of LDAP: this store has no LDAP. Make a user and a new key"
-            : parent.Length == OpenIdNameLength || account.Claims?.ContainsKey("iss") == true ? "a user of OpenID Connect: such users get sessions of roles here. Make a user and a new key"
-            : $"who is not in the archive. If this is the root user of MinIO, add --root-user {parent}, and the key may do everything in the account";
+        => parent.Contains('=', StringComparison.Ordinal) ? "an LDAP user: Predastore does not support LDAP. "
+            + "Create a user and a new key"
+            : parent.Length == OpenIdNameLength || account.Claims?.ContainsKey("iss") == true ? "an OpenID Connect user: in "
+                + "Predastore such users get role sessions. Create a user and a new key"
+            : "who is not in the archive. "
+                + $"If this is the root user of MinIO, add --root-user {parent}, which gives the key full access to the account";
 
     private void TellMappings(string kind, IEnumerable<string> names)
     {
         foreach (string name in names.Order(StringComparer.Ordinal))
         {
             _import.Lose(kind, name, name.Contains('=', StringComparison.Ordinal)
-                ? "Policies are mapped to this name of LDAP, and this store has no LDAP"
-                : "Policies are mapped to this name, which is no user or group of the archive. If it comes from OpenID Connect, give a role the policies");
+                ? "Policies are mapped to this LDAP name, and Predastore does not support LDAP"
+                : "Policies are mapped to this name, which is not a user or group in the archive. "
+                    + "If it comes from OpenID Connect, attach the policies to a role");
         }
     }
 

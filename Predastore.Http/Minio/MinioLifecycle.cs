@@ -44,25 +44,26 @@ internal static class MinioLifecycle
         if (Child(rule, "Expiration") is { } expiration)
         {
             if (Take(expiration, "ExpiredObjectAllVersions").Any(all => all.Value == "true"))
-                lose("also deletes older versions. Here it deletes the current one: add a rule for noncurrent versions");
+                lose("also deletes older versions. In Predastore it deletes only the current version: "
+                    + "add a rule for noncurrent versions");
             if (!expiration.HasElements)
                 expiration.Remove();
         }
 
         if (Take(rule, "DelMarkerExpiration").Length > 0)
-            lose("deletes delete markers by their age. Here they go when no version is left: "
+            lose("deletes delete markers by their age. In Predastore they are removed when no version is left: "
                 + "add a rule with ExpiredObjectDeleteMarker");
 
         // Whatever it is called, MinIO's class is the name of another store.
         XElement[] transitions = [.. Take(rule, "Transition"), .. Take(rule, "NoncurrentVersionTransition")];
         foreach (string? tier in transitions.Select(transition => Child(transition, "StorageClass")?.Value).Distinct())
-            lose($"moves objects to the tier {tier}. This store has no tiers, so they stay where they are");
+            lose($"moves objects to the tier {tier}. Predastore has no tiering, so they stay where they are");
         if (Child(rule, "NoncurrentVersionExpiration") is { } older
             && Child(older, "NewerNoncurrentVersions") is { } count && Child(older, "NoncurrentDays") is null)
         {
             older.AddFirst(new XElement(older.Name.Namespace + "NoncurrentDays", 1));
             lose($"keeps {count.Value} older versions and deletes the others at once. "
-                + "Here they go a day after they were replaced, or later");
+                + "In Predastore they are deleted at least a day after they become noncurrent");
         }
 
         if (rule.Elements().All(part => part.Name.LocalName is "ID" or "Status" or "Filter" or "Prefix"))

@@ -31,7 +31,8 @@ internal sealed class MinioNames
 
             _here.Add(name, here);
             if (here != name)
-                import.Lose(kind, name, $"Only its name: it is {here} here. Names have at most {max} letters, digits and _+=,.@-, and no two may differ only in case");
+                import.Lose(kind, name, $"Only its name: it is imported as {here}. "
+                    + $"Names have at most {max} letters, digits and _+=,.@-, and no two may differ only in case");
         }
     }
 

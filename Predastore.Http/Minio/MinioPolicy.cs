@@ -48,7 +48,7 @@ internal sealed class MinioPolicy(string? bucket = null)
     public string? Convert(JsonElement policy)
     {
         if (policy.ValueKind != JsonValueKind.Object || JsonObject.Create(policy) is not { } document || document["Statement"] is not (null or JsonArray))
-            return Refuse("It is no policy", denies: true);
+            return Refuse("It is not a policy", denies: true);
         var statements = new JsonArray();
         var texts = new HashSet<string>();
         foreach ((int at, JsonNode? statement) in (document["Statement"] as JsonArray ?? []).Index())
@@ -56,7 +56,8 @@ internal sealed class MinioPolicy(string? bucket = null)
             int before = _losses.Count;
             try
             {
-                foreach (JsonObject converted in Convert(statement as JsonObject ?? throw new FormatException("It is no statement")))
+                foreach (JsonObject converted in Convert(statement as JsonObject ?? throw new FormatException(
+                    "It is not a statement")))
                 {
                     if (texts.Add(converted.ToJsonString()))
                         statements.Add(converted);
@@ -78,7 +79,8 @@ internal sealed class MinioPolicy(string? bucket = null)
         string text = Document(statements);
         if (Problem(text) is { } problem)
             return Refuse(problem, statements.Any(statement => TextOf(statement!["Effect"]) == "Deny"));
-        _losses.AddRange(Parse(text).Statements.SelectMany(IdleConditions.Find).Select(idle => $"No effect here: {idle.Text}"));
+        _losses.AddRange(Parse(text).Statements.SelectMany(IdleConditions.Find).Select(idle =>
+            $"No effect in Predastore: {idle.Text}"));
         return text;
     }
 
@@ -90,7 +92,8 @@ internal sealed class MinioPolicy(string? bucket = null)
     private string? Refuse(string reason, bool denies)
     {
         bool deniesAll = denies && bucket is null;
-        _losses.Add($"{reason}. {(deniesAll ? "The policy denies everything until it gets a new text" : "The policy is left out")}");
+        _losses.Add($"{reason}. "
+            + $"{(deniesAll ? "The policy denies everything until its document is replaced" : "The policy is left out")}");
         return deniesAll ? Nothing : null;
     }
 
@@ -120,7 +123,8 @@ internal sealed class MinioPolicy(string? bucket = null)
         bool allows = TextOf(from["Effect"]) is "Allow" or "Deny" ? TextOf(from["Effect"]) == "Allow" : throw new FormatException("Its effect is neither Allow nor Deny");
         if (bucket is not null && !IsForEverybody(from["Principal"]))
         {
-            _losses.Add("MinIO ignores principals other than \"*\", so it did nothing there. Name users of this store with 's3d admin bucket-policy set'");
+            _losses.Add("MinIO ignores principals other than \"*\", so it had no effect in MinIO. "
+                + "Grant access to users of this store with 's3d admin bucket-policy set'");
             return [];
         }
 
@@ -129,9 +133,10 @@ internal sealed class MinioPolicy(string? bucket = null)
             TextsOf(from["NotAction"] ?? from["Action"]), TextsOf(from["NotResource"] ?? from["Resource"]))
         { IsOfBucket = bucket is not null, OnlyNarrows = OnlyNarrows };
         if (named.Foreign is { Count: > 0 } foreign)
-            _losses.Add($"No effect here: {string.Join(", ", foreign)}. Keys of the cluster file manage the cluster");
+            _losses.Add($"No effect in Predastore: {string.Join(", ", foreign)}. "
+                + "Only access keys from the cluster file can manage the cluster");
         if (named.Unknown is { Count: > 0 } unknown)
-            _losses.Add($"No effect here: {string.Join(", ", unknown)}");
+            _losses.Add($"No effect in Predastore: {string.Join(", ", unknown)}");
 
         if (named.Actions.Count == 0 || ConditionOf(from["Condition"], allows) is not { } condition
             || (bucket is not null && !LimitToAnonymous(named, condition)))
@@ -170,7 +175,7 @@ internal sealed class MinioPolicy(string? bucket = null)
         if (!named.ListsPermitted)
         {
             _remarks.AddRange(new MinioActions(named.Actions).ForbiddenOnlyHere(isDeny: !named.Allows)
-                .Select(action => $"Stricter here: it also refuses the requests for {action}, which MinIO let through"));
+                .Select(action => $"Stricter in Predastore: it also denies the requests for {action}, which MinIO allowed"));
         }
         else if (bucket is not null && named.Allows)
         {
@@ -208,15 +213,15 @@ internal sealed class MinioPolicy(string? bucket = null)
             equal.Remove(key);
             if (TextsOf(values).Contains("Anonymous"))
                 continue;
-            _losses.Add("MinIO applies a bucket policy only to unsigned requests, so it did nothing there");
+            _losses.Add("MinIO applies a bucket policy only to unsigned requests, so it had no effect in MinIO");
             return false;
         }
 
         equal[TypeKey] = named.Allows ? "Anonymous" : ListOf(["Anonymous", Policy.PublicType]);
         if (!named.Allows)
         {
-            _losses.Add("In MinIO it denies only unsigned requests. Here it also limits what the policy gives to signed ones, "
-                + $"but not their own permissions. Without its condition {TypeKey} it denies all");
+            _losses.Add("In MinIO it denies only unsigned requests. In Predastore it also limits what the policy grants to "
+                + $"signed requests, but not their own permissions. Without its condition {TypeKey} it denies all requests");
         }
 
         return true;
@@ -241,7 +246,8 @@ internal sealed class MinioPolicy(string? bucket = null)
                     continue;
                 }
 
-                _losses.Add($"There is no condition key {key} here. {(allows ? "The statement is left out" : "It denies without this condition, so it denies more")}");
+                _losses.Add($"Predastore does not support the condition key {key}. "
+                    + $"{(allows ? "The statement is left out" : "It denies without this condition, so it denies more")}");
                 if (allows)
                     return null;
             }
@@ -266,8 +272,9 @@ internal sealed class MinioPolicy(string? bucket = null)
     private static List<string> TextsOf(JsonNode? node) => node switch
     {
         null => [],
-        JsonArray list => [.. list.Select(item => TextOf(item) ?? throw new FormatException("It has something else where strings belong"))],
-        _ => [TextOf(node) ?? throw new FormatException("It has something else where strings belong")],
+        JsonArray list => [.. list.Select(item => TextOf(item) ?? throw new FormatException(
+            "It has a non-string value where strings are expected"))],
+        _ => [TextOf(node) ?? throw new FormatException("It has a non-string value where strings are expected")],
     };
 
     // MinIO exports the values of Null and of numeric conditions without quotes.
@@ -275,7 +282,7 @@ internal sealed class MinioPolicy(string? bucket = null)
         => (node is JsonArray list ? list.AsEnumerable() : node is null ? [] : [node])
         .Select(value => value?.GetValueKind() is JsonValueKind.True or JsonValueKind.False or JsonValueKind.Number
             ? value.ToJsonString()
-            : TextOf(value) ?? throw new FormatException("A value of its condition is no string, number or boolean"));
+            : TextOf(value) ?? throw new FormatException("A value of its condition is not a string, number or boolean"));
 
     private static JsonArray ListOf(IEnumerable<string> texts) => [.. texts.Select(text => JsonValue.Create(text))];
 }

@@ -23,7 +23,7 @@ public static class MinioRepair
         if (AnonymousPolicy.OfOldDefault(bucket, stored) is { } editable)
             return new(editable, "Version 0.3.0 wrote it for a default bucket, in another form than 'mc anonymous set'.", true);
         if (AnonymousPolicy.AfterOldEdit(stored) is var closed && closed != stored)
-            return new(closed, "'mc anonymous set' has closed it only in part: everybody still reaches the versions.", true);
+            return new(closed, "'mc anonymous set' closed it only partly: anyone can still access the versions.", true);
         if (TranslationOf(stored, isOfBucket: true) is not { } statements)
             return null;
         AnonymousPolicy.RemoveAddedVersions(statements);

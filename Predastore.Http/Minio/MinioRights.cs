@@ -28,7 +28,7 @@ internal sealed record MinioRights(bool Allows, bool HasNotActions, bool HasNotR
     public MinioRights Convert()
     {
         if (Allows && HasNotResources && (HasNotActions || Actions.Contains("*")))
-            throw new FormatException("It allows everything but some resources, and here that would be users and roles too");
+            throw new FormatException("It allows all resources except some, which in Predastore would include users and roles");
 
         // Statements about the administration of MinIO name no resource.
         IReadOnlyList<string> resources = Resources.Count > 0 ? Resources : ["*"];
@@ -59,7 +59,8 @@ internal sealed record MinioRights(bool Allows, bool HasNotActions, bool HasNotR
 
             int star = resource.IndexOf('*', StringComparison.Ordinal);
             return star >= 0 ? resource.Insert(star, "*/")
-                : throw new FormatException($"{resource} fits other buckets here than in MinIO. Add {resource}/*, or name them");
+                : throw new FormatException($"{resource} matches different buckets in Predastore than in MinIO. "
+                    + $"Add {resource}/*, or list the buckets");
         }
     }
 
@@ -94,7 +95,8 @@ internal sealed record MinioRights(bool Allows, bool HasNotActions, bool HasNotR
         // A star stands for slashes as well: *-logs is a bucket, and also each object whose key ends so.
         string[] ambiguous = [.. buckets.Where(arn => arn.Contains('?', StringComparison.Ordinal) || arn.IndexOf('*', StringComparison.Ordinal) is >= 0 and int star && star < arn.Length - 1)];
         if (HasNotResources && ambiguous.Length > 0)
-            throw new FormatException($"NotResource with {ambiguous[0]}/* cannot be said here. Write another pattern, or none");
+            throw new FormatException(
+                $"NotResource with {ambiguous[0]}/* cannot be expressed in Predastore. Write another pattern, or none");
         MinioRights whole = this with { Resources = [.. Resources, .. buckets.Except(ambiguous)] };
         return ambiguous.Length == 0 ? [whole] : [whole, new MinioRights(Allows, HasNotActions: false, HasNotResources: false, actions, ambiguous)];
     }

@@ -15,7 +15,8 @@ internal static class BucketLogging
         BucketRow bucket = await request.BucketAsync();
         if (!Access.Owns(request, bucket.Owner))
         {
-            request.Denials.Write(request.RequestId, $"Only the account that owns {bucket.Name} may say where its access log goes.");
+            request.Denials.Write(request.RequestId,
+                $"Only the account that owns {bucket.Name} may configure its access logging.");
             throw new S3Exception(S3Error.AccessDenied);
         }
 
@@ -44,6 +45,6 @@ internal static class BucketLogging
         if (LogRights.GrantsOf(request.Gate.Identities, settings, target.Owner) is not null && rules.HasNoLists)
             throw S3Error.AccessControlListNotSupported.Because($"TargetGrants are access control lists, and {target.Name} does not allow them.");
         if (LogRights.Hindrance(bucket, Owners.Of(request, bucket.Owner), target, rules, settings.Prefix) is { } hindrance)
-            throw S3Error.AccessDenied.Because($"{target.Name} does not take the log: {hindrance}.");
+            throw S3Error.AccessDenied.Because($"{target.Name} cannot be the logging target: {hindrance}.");
     }
 }

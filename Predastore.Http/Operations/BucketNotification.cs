@@ -17,7 +17,7 @@ internal static class BucketNotification
             ? NotificationDocument.Read(document, WantsMinioForm) : throw new S3Exception(S3Error.MissingRequestBody);
         if (request.Store.FeatureLevel < Feature.Links
             && wanted.Rules.Any(rule => EventNames.Covers(rule, EventNames.ReplicationFailed)))
-            throw Upgrading.Refusal("know no events of replication");
+            throw Upgrading.Refusal("do not support replication events");
         if (wanted.Rules.Count > 0 || bucket.Notifications is not null)
         {
             BucketSettings.Notification.RequireLevel(request.Store.FeatureLevel);

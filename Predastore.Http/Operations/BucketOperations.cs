@@ -31,7 +31,7 @@ internal static class DeleteBucket
         if (isForced && result.Code == ResultCode.ResultBucketNotEmpty)
         {
             throw S3Error.BucketNotEmpty.Because(
-                $"The bucket is not empty, and {RequestHeaders.ForceDelete} does not empty a bucket here. "
+                $"The bucket is not empty, and {RequestHeaders.ForceDelete} does not empty a bucket in Predastore. "
                 + "Delete all its versions first, as 'mc rb --force' does.");
         }
 

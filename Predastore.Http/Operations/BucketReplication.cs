@@ -69,8 +69,8 @@ internal static class BucketReplication
 
         if (rule is { Enabled: true, DemandsDeletes: true } && !remote.Deletes)
         {
-            throw Refusal(name, target, "No administrator has allowed deletions for ever to go there. Set DeleteReplication to "
-                + "Disabled, or ask one to run 's3d admin remote set --deletes'.");
+            throw Refusal(name, target, "Replication of permanent deletions is not allowed for this remote. "
+                + "Set DeleteReplication to Disabled, or ask an administrator to run 's3d admin remote set --deletes'.");
         }
     }
 
@@ -106,7 +106,8 @@ internal static class BucketReplication
         }
         catch (OperationCanceledException) when (!request.Cancel.IsCancellationRequested)
         {
-            return ReplicationError.Of(ReplicationFaultKind.Unreachable, $"The remote gave no answer in {TestTimeout.TotalSeconds} seconds.");
+            return ReplicationError.Of(ReplicationFaultKind.Unreachable,
+                $"The remote did not respond within {TestTimeout.TotalSeconds} seconds.");
         }
     }
 

@@ -111,7 +111,7 @@ internal static class CompleteMultipartUpload
         List<CompletePart> parts = [.. root.All("Part").Select(part => Part(request, part))];
         return parts.Count is > 0 and <= Multipart.PartsMax
             ? parts
-            : throw S3Error.MalformedXml.Because($"CompleteMultipartUpload must have 1 to {Multipart.PartsMax} elements Part.");
+            : throw S3Error.MalformedXml.Because($"CompleteMultipartUpload must have 1 to {Multipart.PartsMax} Part elements.");
     }
 
     private static CompletePart Part(S3Request request, XmlNode node)

@@ -87,8 +87,9 @@ internal static class CreateBucket
         string? location = root.TextOf("LocationConstraint") is { Length: > 0 } named ? named : null;
         bool isFree = request.Gate.AnyBucketRegion && ResourceName.IsValidRegion(location ?? "");
         if (location is not null && !isFree && location != request.Gate.Region && (location, request.Gate.Region) != ("EU", "eu-west-1"))
-            throw S3Error.IllegalLocationConstraint.Because($"The {location} location constraint is incompatible for the region specific endpoint this request was sent to. "
-                + $"Name {request.Gate.Region}, or no region.");
+            throw S3Error.IllegalLocationConstraint.Because(
+                $"The {location} location constraint is incompatible for the region specific endpoint this request was sent to. "
+                + $"Specify {request.Gate.Region}, or no region.");
         return (root["Tags"] is { } tags ? Tagging.Read(tags, Tagging.BucketTagsMax) : [], location);
     }
 
@@ -104,10 +105,10 @@ internal static class CreateBucket
     private static void RequireSame(S3Request request, BucketRow bucket, WantedAccess access, List<Pair> tags, ObjectOwnership ownership)
     {
         if (ownership != ObjectOwnership.None && request.Gate.Rules.Of(bucket).Ownership != ownership)
-            throw S3Error.BucketAlreadyExists.Because("You own the bucket, and it has another object ownership.");
+            throw S3Error.BucketAlreadyExists.Because("You own the bucket, and it has a different object ownership.");
         if (bucket.Acl != access.Canned || !Equals(bucket.Grants, access.Grants))
-            throw S3Error.BucketAlreadyExists.Because("You own the bucket, and it has another access control list.");
+            throw S3Error.BucketAlreadyExists.Because("You own the bucket, and it has a different access control list.");
         if (tags.Count > 0 && !bucket.Tags.ToHashSet().SetEquals(tags))
-            throw S3Error.BucketAlreadyExists.Because("You own the bucket, and it has other tags.");
+            throw S3Error.BucketAlreadyExists.Because("You own the bucket, and it has different tags.");
     }
 }

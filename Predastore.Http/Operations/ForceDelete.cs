@@ -24,7 +24,7 @@ internal static class ForceDelete
     public static async Task RunAsync(S3Request request)
     {
         if (request.Auth.IsVersion2)
-            throw Refusal("is not covered by a signature of version 2. Sign the request with version 4.");
+            throw Refusal("is not covered by Signature Version 2. Sign the request with version 4.");
         if (request.VersionId.Length > 0 || DeleteObject.Conditions(request) is not null)
             throw Refusal("deletes all versions, so it takes no version id and no condition. Leave one of the two out.");
         BucketRow bucket = await request.FindBucketAsync(request.Bucket);
@@ -53,7 +53,7 @@ internal static class ForceDelete
         if (await VersionsAsync(request, request.Cancel).AnyAsync(request.Cancel))
         {
             throw S3Error.ConditionalRequestConflict.Because(
-                $"{items.Count} versions were deleted, but new ones were written meanwhile. Send the request again.");
+                $"{items.Count} versions were deleted, but new ones were written meanwhile. Retry the request.");
         }
 
         await request.Empty(StatusCodes.Status204NoContent);

@@ -30,7 +30,7 @@ internal static class ListenBucket
         TimeSpan ping = PingOf(request);
         if (request.Gate.Listeners is not { } listeners || request.Store.FeatureLevel < Feature.Listening)
             throw S3Error.NotImplemented.Because(
-                "Older nodes cannot tell of events. An administrator runs 's3d admin upgrade finish'.");
+                "Older nodes do not support event listeners. An administrator must run 's3d admin upgrade finish'.");
         using var end = CancellationTokenSource.CreateLinkedTokenSource(request.Cancel, request.Gate.Closing);
         try
         {
@@ -107,8 +107,8 @@ internal static class ListenBucket
                 asked.StartsWith("s3:", StringComparison.Ordinal) && Known.Any(name => EventNames.Covers(asked[3..], name))
                 ? asked[3..]
                 : throw S3Error.InvalidArgument.With(
-                    "ArgumentName", "events", $"There is no event \"{SafeText.Line(asked)}\" here. "
-                    + "Ask for s3:ObjectCreated:*, s3:ObjectRemoved:* or s3:ObjectAccessed:*."));
+                    "ArgumentName", "events", $"The event \"{SafeText.Line(asked)}\" is not supported. "
+                    + "Use s3:ObjectCreated:*, s3:ObjectRemoved:* or s3:ObjectAccessed:*."));
         }
 
         return rule;

@@ -52,8 +52,8 @@ internal static class ResourceTags
             if (request.Store.FeatureLevel < Feature.BucketGeneration)
             {
                 throw S3Error.NotImplemented.Because(
-                    "The cluster is being upgraded, and its older nodes cannot change single tags. Use PutBucketTagging, or let an "
-                    + "administrator finish the upgrade with 's3d admin upgrade finish'.");
+                    "The cluster is being upgraded, and its older nodes cannot change single tags. "
+                    + "Use PutBucketTagging, or ask an administrator to finish the upgrade with 's3d admin upgrade finish'.");
             }
 
             var update = new UpdateBucket
@@ -71,14 +71,14 @@ internal static class ResourceTags
             return;
         }
 
-        throw S3Error.SlowDown.Because("Other requests keep changing the bucket. Nothing was changed. Send the request again.");
+        throw S3Error.SlowDown.Because("The bucket has too many concurrent changes. Nothing was changed. Retry the request.");
     }
 
     private static async Task<BucketRow> FindAsync(S3Request request, Written? written)
     {
         // Such a signature does not cover the keys in the query.
         if (request.Auth.IsVersion2)
-            throw S3Error.InvalidRequest.Because("Calls of S3 Control need a signature of version 4.");
+            throw S3Error.InvalidRequest.Because("S3 Control requests require Signature Version 4.");
         BucketRow bucket = await request.FindBucketAsync(request.Bucket);
         Access.Require(request, bucket, written: written);
         return request.Header(ControlCalls.AccountHeader) == bucket.Owner

@@ -57,17 +57,19 @@ public readonly record struct Decision(
     /// <summary>The answer as a sentence for administrators. Clients are told no more than "Access Denied".</summary>
     public string Explain(AccessRequest request)
     {
-        string who = request.Principal.Arn.Length > 0 ? request.Principal.Arn : "An unsigned request";
+        string who = request.Principal.Arn.Length > 0 ? request.Principal.Arn : "An anonymous request";
         string what = $"{request.Action} on {request.Resource}{(request.IsPrefix ? "*" : "")}";
         return Reason switch
         {
-            DecisionReason.ExplicitDeny => $"{who} may not do {what}: {Statement} of {Policy?.Name} denies it.",
+            DecisionReason.ExplicitDeny => $"{who} may not perform {what}: {Statement} of {Policy?.Name} denies it.",
             DecisionReason.PublicPolicyRestricted =>
-                $"{who} may not do {what}: {Statement} of {Policy?.Name} allows it, but the policy is public and RestrictPublicBuckets is on.",
-            DecisionReason.NotAllowed => $"{who} may not do {what}: no statement of {string.Join(", and none of ", MissingNames(request.Principal))} allows it.",
-            DecisionReason.Acl => $"{who} may do {what}: an access control list allows it.",
-            DecisionReason.Owner => $"{who} may do {what}: the account owns it.",
-            _ => $"{who} may do {what}: {Statement} of {Policy?.Name} allows it.",
+                $"{who} may not perform {what}: "
+                    + $"{Statement} of {Policy?.Name} allows it, but the policy is public and RestrictPublicBuckets is on.",
+            DecisionReason.NotAllowed => $"{who} may not perform {what}: "
+                + $"no statement of {string.Join(", and none of ", MissingNames(request.Principal))} allows it.",
+            DecisionReason.Acl => $"{who} may perform {what}: an access control list allows it.",
+            DecisionReason.Owner => $"{who} may perform {what}: the account owns it.",
+            _ => $"{who} may perform {what}: {Statement} of {Policy?.Name} allows it.",
         };
     }
 

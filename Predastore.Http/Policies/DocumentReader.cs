@@ -48,7 +48,7 @@ internal sealed class DocumentReader(PolicyText text)
             _ => [statements],
         };
         if (list.Count == 0)
-            throw text.Error(statements.Offset, "Statement is empty; a policy needs one statement at least");
+            throw text.Error(statements.Offset, "Statement is empty; a policy needs at least one statement");
         PolicyStatement[] read = [.. list.Select(StatementOf)];
         var sids = new HashSet<string>(StringComparer.Ordinal);
         foreach (PolicyStatement statement in read)
@@ -96,7 +96,8 @@ internal sealed class DocumentReader(PolicyText text)
     {
         PatternList? resources = PatternsOf(statement, members, "Resource", _variables);
         if (text.Kind == PolicyKind.Trust)
-            return resources is null ? null : throw text.Error(resources.Offset, $"A trust policy has no {resources.Element}: it is about its role; remove it");
+            return resources is null ? null : throw text.Error(resources.Offset,
+                $"A trust policy has no {resources.Element}: it applies to its role; remove it");
         return resources ?? throw text.Error(statement.Offset, "The statement has no Resource; add one, such as \"Resource\": \"arn:aws:s3:::BUCKET/*\"");
     }
 
@@ -140,9 +141,11 @@ internal sealed class DocumentReader(PolicyText text)
         }
 
         if (text.Kind == PolicyKind.Identity)
-            throw text.Error(value.Offset, $"A policy of an identity has no {element}: it is about whom it is attached to; remove it");
+            throw text.Error(value.Offset,
+                $"An identity-based policy has no {element}: it applies to the identity that it is attached to; remove it");
         if (not && effect == PolicyEffect.Allow)
-            throw text.Error(value.Offset, "NotPrincipal with Allow would let in everybody else, unsigned requests too; name in Principal who may");
+            throw text.Error(value.Offset, "NotPrincipal with Allow would grant access to everyone else, "
+                + "including anonymous requests; list the allowed principals in Principal");
         if (not && text.Kind == PolicyKind.Trust)
             throw text.Error(value.Offset, "A trust policy cannot have NotPrincipal; name in Principal who may assume the role");
 
@@ -163,7 +166,7 @@ internal sealed class DocumentReader(PolicyText text)
             }
 
             if (names.Count == 0)
-                throw text.Error(value.Offset, $"{element} is empty; name somebody, or \"*\" for everybody");
+                throw text.Error(value.Offset, $"{element} is empty; specify a principal, or \"*\" for everybody");
         }
 
         return new PrincipalList(not, [.. names], value.Offset);
@@ -202,7 +205,8 @@ internal sealed class DocumentReader(PolicyText text)
         {
             null => "use one such as StringEquals, StringLike, NumericLessThan, DateGreaterThan, Bool, IpAddress, ArnLike or Null",
             "Null" => "Null has no prefix and no IfExists",
-            _ => $"did you mean {near}? Upper and lower case count, IfExists comes last, and ForAllValues: or ForAnyValue: first",
+            _ => $"did you mean {near}? Operators are case-sensitive, IfExists comes last, and ForAllValues: or ForAnyValue: "
+                + "first",
         });
     }
 
@@ -213,7 +217,7 @@ internal sealed class DocumentReader(PolicyText text)
     {
         IReadOnlyList<PlacedJson> items = value.Type == JsonTokenType.StartArray ? value.Items : [value];
         if (items.Count == 0)
-            throw text.Error(value.Offset, $"{element} is empty; give it a value at least");
+            throw text.Error(value.Offset, $"{element} is empty; give it at least one value");
         foreach (PlacedJson item in items)
         {
             if (item.Type != JsonTokenType.String && !(scalars && item.Type is JsonTokenType.Number or JsonTokenType.True or JsonTokenType.False))

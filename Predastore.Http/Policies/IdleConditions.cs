@@ -13,7 +13,8 @@ internal static class IdleConditions
         {
             if (Cause(statement, condition.Key) is not { } cause)
                 continue;
-            string effect = condition.Condition.HoldsWithoutValue ? "the condition always holds" : "the statement never applies";
+            string effect = condition.Condition.HoldsWithoutValue ? "the condition is "
+                + "always true" : "the statement never applies";
             yield return (condition.Offset,
                 $"The condition key {condition.Key} in {statement} never has a value, because {cause}. So {effect}");
         }
@@ -21,7 +22,7 @@ internal static class IdleConditions
 
     private static string? Cause(PolicyStatement statement, ConditionKey key)
     {
-        const string Unknown = "this store does not have it";
+        const string Unknown = "Predastore does not support it";
         string service = key.Name[..Math.Max(0, key.Name.LastIndexOf(':'))];
         if (service is "iam" or "sts")
             return IamConditionKeys.CanHaveValue(key) ? null : Unknown;

@@ -103,7 +103,8 @@ internal sealed class PatternText
                 return at;
         }
 
-        throw new FormatException($"The variable \"{text[start..]}\" has no end; write ${{KEY}}, or ${{$}} for a dollar sign");
+        throw new FormatException(
+            $"The variable \"{text[start..]}\" has no closing brace; write ${{KEY}}, or ${{$}} for a dollar sign");
     }
 
     /// <summary>True if the text fits. Never if a variable has no value; without a request none has one.</summary>
@@ -150,7 +151,8 @@ internal sealed class PatternText
         {
             string value = text[(comma + 1)..].Trim();
             if (value.Length < 2 || value[0] != '\'' || value[^1] != '\'')
-                throw new FormatException($"The default of the variable \"${{{text}}}\" must stand in single quotes: ${{{name}, 'VALUE'}}");
+                throw new FormatException(
+                    $"The default of the variable \"${{{text}}}\" must be in single quotes: ${{{name}, 'VALUE'}}");
             otherwise = value[1..^1];
         }
 

@@ -77,7 +77,7 @@ internal sealed class PlacedJson
                 {
                     var name = new PlacedJson(JsonTokenType.String, (int)reader.TokenStartIndex, StringOf(ref reader, text));
                     if (!names.Add(name.Text))
-                        throw text.Error(name.Offset, $"\"{name.Text}\" stands here for the second time; put all its values into one");
+                        throw text.Error(name.Offset, $"\"{name.Text}\" appears twice; merge its values into one element");
                     reader.Read();
                     members.Add((name, Read(ref reader, text)));
                 }

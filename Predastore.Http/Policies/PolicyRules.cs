@@ -74,12 +74,15 @@ public static class PolicyRules
                 string? reason = types switch
                 {
                     [] => $"there is no such action on a bucket or its objects{(Nearest(item.Text) is { } near ? $"; did you mean {near}?" : "")}",
-                    [S3ResourceType.Bucket] when !isBucket => "it is done to the bucket, and Resource names only objects; add the ARN without \"/*\"",
-                    [S3ResourceType.Object] when !isObject => "it is done to objects, and Resource names only buckets; add the ARN with \"/*\"",
+                    [S3ResourceType.Bucket] when !isBucket =>
+                        "it applies to the bucket, and Resource names only objects; add the ARN without \"/*\"",
+                    [S3ResourceType.Object] when !isObject =>
+                        "it applies to objects, and Resource names only buckets; add the ARN with \"/*\"",
                     _ => null,
                 };
                 if (reason is not null)
-                    remarks.Add(new PolicyRemark(document.Text.PlaceOf(item.Offset), $"{item.Text} does nothing in {statement}: {reason}"));
+                    remarks.Add(new PolicyRemark(document.Text.PlaceOf(item.Offset),
+                        $"{item.Text} has no effect in {statement}: {reason}"));
             }
         }
 
@@ -99,7 +102,8 @@ public static class PolicyRules
                 if (!item.Text.StartsWith("sts:", StringComparison.OrdinalIgnoreCase))
                 {
                     throw document.Text.Error(
-                        item.Offset, $"A trust policy is only about assuming its role: \"{item.Text}\" must be an action of STS, such as sts:AssumeRole");
+                        item.Offset, "A trust policy only controls who may assume its role: "
+                            + $"\"{item.Text}\" must be an STS action, such as sts:AssumeRole");
                 }
             }
         }
@@ -127,7 +131,7 @@ public static class PolicyRules
         bool isBucket = item.Pattern.CanFit(S3Arn.Bucket(bucket), isWhole: true);
         bool isObject = item.Pattern.CanFit(S3Arn.Object(bucket, ""), isWhole: false);
         if (!isBucket && !isObject)
-            throw document.Text.Error(item.Offset, $"\"{item.Text}\" is nothing of this bucket; {right}");
+            throw document.Text.Error(item.Offset, $"\"{item.Text}\" is outside this bucket; {right}");
         if (isBucket)
             yield return S3ResourceType.Bucket;
         if (isObject)
@@ -161,8 +165,8 @@ public static class PolicyRules
         if (!statement.Actions.Not && !statement.Resources!.Not && known.RemoveAll(action => !types.Contains(action.Resource)) > 0 && known.Count == 0)
         {
             throw document.Text.Error(item.Offset, isBucket
-                ? $"{name} is done to the bucket, and Resource names only objects; add the ARN without \"/*\""
-                : $"{name} is done to objects, and Resource names only the bucket; add the ARN with \"/*\"");
+                ? $"{name} applies to the bucket, and Resource names only objects; add the ARN without \"/*\""
+                : $"{name} applies to objects, and Resource names only the bucket; add the ARN with \"/*\"");
         }
 
         return known.Aggregate(S3KeyGroups.None, (keys, action) => keys | action.Keys);

@@ -25,9 +25,10 @@ internal sealed class PolicyText
             bytes = bytes[mark.Length..];
         Kind = kind;
         if (bytes.Length > RawSizeMax)
-            throw TooLarge($"The policy has {bytes.Length:N0} bytes; {RawSizeMax:N0} are allowed with white space");
+            throw TooLarge($"The policy has {bytes.Length:N0} bytes; the limit is {RawSizeMax:N0} including whitespace");
         if (SizeOf(bytes) is > SizeMax and int size)
-            throw TooLarge($"The policy has {size:N0} bytes without white space; {SizeMax:N0} are allowed. Use wildcards, or fewer statements");
+            throw TooLarge($"The policy has {size:N0} bytes without whitespace; the limit is {SizeMax:N0}. "
+                + "Use wildcards, or fewer statements");
         _bytes = bytes.ToArray();
         if (FirstInvalid(bytes) is { } at)
             throw Error(at, "The policy must be JSON in UTF-8; save the file in that encoding");

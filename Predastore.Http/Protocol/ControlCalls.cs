@@ -36,6 +36,6 @@ public static class ControlCalls
         return PercentCoding.TryDecode(target.Path.AsSpan(TagsPath.Length), plusIsSpace: false, out string arn)
             && arn.StartsWith(BucketArn, StringComparison.Ordinal) && arn.Length > BucketArn.Length && !arn.Contains('/')
             ? new ResourceName(arn[BucketArn.Length..], "", VirtualHost: false)
-            : throw S3Error.InvalidUri.Because($"Only buckets have tags here. Name one as {BucketArn}BUCKET.");
+            : throw S3Error.InvalidUri.Because($"Only buckets can be tagged. Specify one as {BucketArn}BUCKET.");
     }
 }

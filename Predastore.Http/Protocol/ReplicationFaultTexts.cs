@@ -9,24 +9,29 @@ internal static class ReplicationFaultTexts
     public static string Advice(ReplicationFaultKind fault) => fault switch
     {
         ReplicationFaultKind.Unreachable
-            => "The other store does not answer. Try again later, or ask an administrator to check the remote.",
-        ReplicationFaultKind.Denied => "The other store refuses the key of the remote for this bucket, or for deletions and overwrites "
-            + "in it. Ask an administrator for a key that allows them.",
-        ReplicationFaultKind.NoBucket => "The other store has no such bucket. Make it there first.",
-        ReplicationFaultKind.BucketState => "The bucket there differs from this one in versioning or Object Lock, or is being moved in. "
-            + "Give both buckets the same versioning and Object Lock.",
-        ReplicationFaultKind.TwoWay => "Replication goes one way, and these copies would come back. Choose a bucket that does not "
-            + "replicate to this one.",
-        ReplicationFaultKind.NotAllowed => "No administrator has allowed this account to replicate there. Ask one to run "
-            + "'s3d admin remote set --allow'.",
-        ReplicationFaultKind.Quota => "The bucket there has reached its quota. Ask the administrator of that store to raise it.",
-        ReplicationFaultKind.Locked => "A retention has not ended yet by the clock of the other store. Wait until it has.",
-        ReplicationFaultKind.Clock => "The clocks of the two stores differ too much. Ask an administrator to set them.",
+            => "The replication target does not respond. Try again later, or ask an administrator to check the remote.",
+        ReplicationFaultKind.Denied => "The replication target rejects the remote's key for this bucket, "
+            + "or for deletions and overwrites in it. Ask an administrator for a key that allows them.",
+        ReplicationFaultKind.NoBucket => "The destination bucket does not exist. Create it on the replication target first.",
+        ReplicationFaultKind.BucketState => "The destination bucket differs from this one in versioning or Object Lock, "
+            + "or is being migrated. Give both buckets the same versioning and Object Lock settings.",
+        ReplicationFaultKind.TwoWay =>
+            "Replication is one-way, and this rule would create a loop. Choose a bucket that does not replicate to this one.",
+        ReplicationFaultKind.NotAllowed => "This account is not allowed to replicate to this remote. "
+            + "Ask an administrator to run 's3d admin remote set --allow'.",
+        ReplicationFaultKind.Quota =>
+            "The destination bucket has reached its quota. Ask the administrator of the replication target to raise it.",
+        ReplicationFaultKind.Locked =>
+            "A retention period has not expired yet according to the clock of the replication target. Wait until it expires.",
+        ReplicationFaultKind.Clock => "The clocks of the two stores differ too much. Ask an administrator to synchronize them.",
         ReplicationFaultKind.Key => "A KMS key is missing or disabled in one of the stores. Ask an administrator to add or enable it.",
-        ReplicationFaultKind.Unreadable => "This store cannot read the object. Ask an administrator to look at 's3d status'.",
-        ReplicationFaultKind.Unsupported => "The other store cannot hold what this bucket has. Choose another destination.",
-        ReplicationFaultKind.Conflict => "The bucket there has another version with the same id. Choose an empty bucket.",
-        ReplicationFaultKind.Role => "The other store is a standby, and takes copies only from its primary. Choose another remote.",
-        _ => "The other store refuses it. Ask an administrator to look at the log.",
+        ReplicationFaultKind.Unreadable => "This store cannot read the object. Ask an administrator to check 's3d status'.",
+        ReplicationFaultKind.Unsupported =>
+            "The replication target cannot store the objects of this bucket. Choose another destination.",
+        ReplicationFaultKind.Conflict =>
+            "The destination bucket has a different version with the same id. Choose an empty bucket.",
+        ReplicationFaultKind.Role =>
+            "The replication target is a standby, and accepts replicas only from its primary. Choose another remote.",
+        _ => "The replication target rejected the request. Ask an administrator to check the log.",
     };
 }

@@ -81,8 +81,9 @@ public sealed record S3Error(string Code, int Status, string Message)
     public static readonly S3Error SignatureDoesNotMatch = new("SignatureDoesNotMatch", 403, "The request signature we calculated does not match the signature you provided. Check your secret access key and compare what you signed with StringToSign.");
 
     /// <summary>For all that passes by itself: SDKs wait longest before they repeat this one.</summary>
-    public static readonly S3Error SlowDown = new("SlowDown", 503, "The cluster cannot answer right now. Send the request again in a second, and fewer at once.");
-    public static readonly S3Error QuotaExceeded = new("QuotaExceeded", 403, "The write does not fit the quota.");
+    public static readonly S3Error SlowDown = new("SlowDown", 503,
+        "The cluster is temporarily unavailable. Retry in a second, and reduce your request rate.");
+    public static readonly S3Error QuotaExceeded = new("QuotaExceeded", 403, "The write would exceed the quota.");
     public static readonly S3Error StorageFull = new(
         "InsufficientStorage", 507,
         "Disks that this write needs are full, even if others have space. Delete objects, or add disks.");

@@ -6,5 +6,5 @@ internal static class Upgrading
     /// <param name="fault">What older nodes would do.</param>
     public static S3Exception Refusal(string fault) => S3Error.NotImplemented.Because(
         $"The cluster is being upgraded, and its older nodes {fault}. Nothing was changed. "
-        + "An administrator finishes the upgrade with 's3d admin upgrade finish'.");
+        + "An administrator must finish the upgrade with 's3d admin upgrade finish'.");
 }

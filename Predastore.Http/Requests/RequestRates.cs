@@ -58,7 +58,8 @@ public sealed class RequestRates(Identities identities, Func<int> nodes, TimePro
         if (!rate.TryBegin(limits, Math.Max(1, nodes())))
         {
             record?.IsLimited = true;
-            throw S3Error.SlowDown.Because($"The {kind.ToString().ToLowerInvariant()} {name} is over its limit. Send the request again in a second, and fewer at once.");
+            throw S3Error.SlowDown.Because($"The {kind.ToString().ToLowerInvariant()} {name} has exceeded its rate limit. "
+                + "Retry in a second, and reduce your request rate.");
         }
 
         record?.Limit(rate);

@@ -16,21 +16,23 @@ internal static class RequestHeaders
     public const string ForceDelete = "x-minio-force-delete";
     public const string ForceCreate = "x-minio-force-create";
 
-    private const string NoArchives = "This store does not look into archives. Upload and download whole objects.";
-    private const string NoReplica = "This store takes no replicas from MinIO. Migrate the bucket with 's3d admin move'.";
+    private const string NoArchives = "Predastore does not extract archives. Upload and download whole objects.";
+    private const string NoReplica =
+        "Predastore does not accept replicas from MinIO. Migrate the bucket with 's3d admin migrate'.";
     private const string NoCondition = "This operation does not check that condition.";
 
     private static readonly Func<S3Operation, bool> Everywhere = _ => true;
 
-    private static readonly Row Unknown = new("", Everywhere, "It is an extension of MinIO. Send the request without it.");
+    private static readonly Row Unknown = new("", Everywhere, "It is a MinIO extension. Send the request without it.");
 
     private static readonly FrozenDictionary<string, Row> Table = new Row[]
     {
-        new(ForceDelete, Except(DeleteObject, DeleteBucket), "Only DeleteObject and DeleteBucket take it.", IsFalse),
-        new(ForceCreate, Except(CreateBucket), "Only CreateBucket takes it.", IsFalse),
+        new(ForceDelete, Except(DeleteObject, DeleteBucket), "Only DeleteObject and DeleteBucket accept it.", IsFalse),
+        new(ForceCreate, Except(CreateBucket), "Only CreateBucket accepts it.", IsFalse),
         new("x-minio-extract", Everywhere, NoArchives, IsFalse),
         new("x-amz-meta-snowball-auto-extract", On(PutObject), NoArchives, value => !IsTrue(value)),
-        new("x-minio-source-mtime", Everywhere, "An object has the time of its upload. Put another time into its metadata."),
+        new("x-minio-source-mtime", Everywhere,
+            "An object's modification time is the time of its upload. Store other timestamps in user metadata."),
         new("x-minio-source-etag", Everywhere, "The store computes the ETag of an object."),
         new("x-minio-source-deletemarker", Everywhere, NoReplica, IsFalse),
         new("x-minio-source-replication-request", Everywhere, NoReplica),

@@ -71,7 +71,7 @@ public static class Routes
             scope = RouteScope.Control;
 
         if (scope == RouteScope.Service && target.Has(Events))
-            throw S3Error.NotImplemented.Because("A client can listen to one bucket, and not to all. Name the bucket.");
+            throw S3Error.NotImplemented.Because("A client can listen to only one bucket at a time. Specify the bucket.");
         // Browsers ask before a request about its whole address, whatever the query makes of it.
         string subresource = method == "OPTIONS" ? "" : Subresource(scope, method, target);
         if (Table.TryGetValue((scope, method, subresource), out Route[]? routes))

@@ -80,7 +80,7 @@ public sealed class InnerDoor
         await _serve(http);
         await http.Response.CompleteAsync();
         return exchange.IsAborted
-            ? throw new IOException("The answer broke off. A change may have been made.")
+            ? throw new IOException("The response was interrupted. A change may have been made.")
             : new InnerAnswer(exchange.StatusCode, exchange.Headers, answer.ToArray());
     }
 

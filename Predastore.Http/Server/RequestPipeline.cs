@@ -189,7 +189,7 @@ internal sealed class RequestPipeline
         while (!_options.Health.IsReady)
         {
             if (Stopwatch.GetElapsedTime(started) >= (_options.Health.IsStarting ? _options.Limits.StartWait : _options.Limits.ReadyWait))
-                throw S3Error.SlowDown.Because("This node is starting, or has no connection to a leader. Send the request again in a second.");
+                throw S3Error.SlowDown.Because("This node is starting, or has no connection to a leader. Retry in a second.");
             using Phase? phase = RequestTrace.Begin("wait ready");
             await Task.Delay(S3Limits.ReadyInterval, aborted);
         }

@@ -18,6 +18,7 @@ internal static class RuntimeFloor
     public static void Check(Version version, string description)
     {
         if (version < Oldest || description.Contains('-'))
-            throw new NotSupportedException($"{description} has known security holes in its web server; install .NET {Oldest} or newer");
+            throw new NotSupportedException(
+                $"{description} has known vulnerabilities in its web server; install .NET {Oldest} or newer");
     }
 }

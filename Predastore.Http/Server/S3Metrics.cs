@@ -24,21 +24,26 @@ internal sealed class S3Metrics : IDisposable
     public S3Metrics(NodeMeters meters, AccessLog? log, BucketLogs buckets)
     {
         _meter = meters.Create("S3");
-        _requests = _meter.CreateCounter<long>("predastore.s3.requests", null, "Requests that have ended, by operation and HTTP status.");
-        _errors = _meter.CreateCounter<long>("predastore.s3.errors", null, "Error answers, by operation and S3 error code.");
+        _requests = _meter.CreateCounter<long>("predastore.s3.requests", null,
+            "Completed requests, by operation and HTTP status.");
+        _errors = _meter.CreateCounter<long>("predastore.s3.errors", null, "Error responses, by operation and S3 error code.");
         _received = _meter.CreateCounter<long>("predastore.s3.received", "By", "Bytes of request bodies.");
-        _sent = _meter.CreateCounter<long>("predastore.s3.sent", "By", "Bytes of answers without their headers.");
+        _sent = _meter.CreateCounter<long>("predastore.s3.sent", "By", "Bytes of response bodies.");
         _rejected = _meter.CreateCounter<long>(
-            "predastore.s3.rejected", null, "Requests refused for a wrong key or signature, a wrong clock, for a limit, or because the node is not ready.");
-        _active = _meter.CreateUpDownCounter<long>("predastore.s3.active_requests", null, "Requests that are being served.");
+            "predastore.s3.rejected", null, "Requests rejected for an invalid key or signature, clock skew or a rate limit, "
+                + "or because the node is not ready.");
+        _active = _meter.CreateUpDownCounter<long>("predastore.s3.active_requests", null, "Requests in progress.");
         _durations = _meter.CreateHistogram(
-            "predastore.s3.request.duration", "s", "Time from the headers of a request to the end of its answer.", null, DurationBounds.Requests);
+            "predastore.s3.request.duration", "s", "Time from the request headers "
+                + "to the end of the response.", null, DurationBounds.Requests);
         _firstBytes = _meter.CreateHistogram(
-            "predastore.s3.time_to_first_byte", "s", "Time from the headers of a request to the first byte of its answer's body.", null, DurationBounds.Requests);
+            "predastore.s3.time_to_first_byte", "s", "Time from the request headers to the first "
+                + "byte of the response body.", null, DurationBounds.Requests);
         _meter.CreateObservableCounter(
             "predastore.access_log.dropped", () => log?.Dropped ?? 0, null, "Lines of the access log that could not be written.");
         _meter.CreateObservableCounter(
-            "predastore.bucket_logs.dropped", () => buckets.Dropped, null, "Lines of access logs of buckets that could not be written to their target buckets.");
+            "predastore.bucket_logs.dropped", () => buckets.Dropped, null,
+            "Bucket access log lines that could not be written to their target buckets.");
     }
 
     /// <summary>Counts a request that is being served.</summary>

@@ -27,8 +27,8 @@ internal static class LifecycleChange
         if (kept.Length + rules.CalculateSize() is > StoredBytesMax and int bytes)
         {
             throw S3Error.EntityTooLarge.Because(
-                $"The lifecycle rules of a bucket may take {StoredBytesMax} bytes, and these take {bytes}. IDs, prefixes and "
-                + "tags count twice. Use fewer rules, shorter IDs, or less white space.");
+                $"The lifecycle rules of a bucket may take {StoredBytesMax} bytes, and these take {bytes}. "
+                + "IDs, prefixes and tags count twice. Use fewer rules, shorter IDs, or less whitespace.");
         }
 
         change.Update.PutDocuments[LifecycleOf.ClientDocument] = ByteString.CopyFrom(kept);

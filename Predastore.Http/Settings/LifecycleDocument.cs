@@ -39,7 +39,7 @@ internal static class LifecycleDocument
         var rules = new LifecycleRules();
         rules.Rules.AddRange(root.All("Rule").Select((rule, index) => ReadRule(rule, index)));
         if (rules.Rules.Count is 0 or > RulesMax)
-            throw S3Error.MalformedXml.Because($"LifecycleConfiguration must have 1 to {RulesMax} elements Rule.");
+            throw S3Error.MalformedXml.Because($"LifecycleConfiguration must have 1 to {RulesMax} Rule elements.");
         string[] ids = [.. rules.Rules.Select(rule => rule.Id).Where(id => id.Length > 0)];
         if (ids.Distinct().Count() != ids.Length)
             throw S3Error.InvalidArgument.Because("Rule ID must be unique. Found same ID for more than one rule");

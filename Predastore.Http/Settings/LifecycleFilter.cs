@@ -23,7 +23,7 @@ internal static class LifecycleFilter
         string[] prefixes = [.. All("Prefix").Select(prefix => prefix.Text).Distinct()];
         if (StoredRules.NarrowestOf(prefixes) is not { } narrowest || (prefixes.Length > 1 && prefixes.Contains("")))
             throw S3Error.MalformedXml.Because(
-                "The Filter has one Prefix beside And and another in it. Keep only the one in And.");
+                "The Filter has one Prefix outside And and another inside it. Keep only the one in And.");
         rule.Prefix = narrowest;
 
         rule.Tags.AddRange(All("Tag").Select(ReadTag));
@@ -44,7 +44,8 @@ internal static class LifecycleFilter
             [] => null,
             [XmlNode one] when ulong.TryParse(one.Text, NumberStyles.None, CultureInfo.InvariantCulture, out ulong size) => size,
             [_] => throw S3Error.InvalidArgument.Because($"{name} must be a number of bytes."),
-            _ => throw S3Error.MalformedXml.Because($"The Filter has {name} beside And and in it. Keep only the one in And."),
+            _ => throw S3Error.MalformedXml.Because(
+                $"The Filter has {name} both outside and inside And. Keep only the one in And."),
         };
     }
 

@@ -40,7 +40,7 @@ internal static class NotificationDocument
     {
         XmlNode root = XmlNode.Parse(document, Shape);
         if (root.Children.Count > RulesMax)
-            throw S3Error.InvalidArgument.Because($"A bucket has at most {RulesMax} configurations of notifications.");
+            throw S3Error.InvalidArgument.Because($"A bucket has at most {RulesMax} notification configurations.");
         var read = new Notifications();
         foreach (NotificationRule rule in root.Children.Select(node => ReadRule(node, wantsMinioForm)))
         {
@@ -90,7 +90,7 @@ internal static class NotificationDocument
             "QueueConfiguration" => "Queue",
             "TopicConfiguration" => "Topic",
             "CloudFunctionConfiguration" => "CloudFunction",
-            _ => throw S3Error.NotImplemented.Because("There is no EventBridge here. Name a target in a QueueConfiguration."),
+            _ => throw S3Error.NotImplemented.Because("EventBridge is not supported. Specify a target in a QueueConfiguration."),
         };
         string arn = node.TextOf(element)?.Trim() ?? throw S3Error.MalformedXml.Because($"{node.Name} needs {element}, the ARN of a target.");
         bool minioForm = arn.StartsWith(TargetNames.MinioPrefix, StringComparison.Ordinal) && wantsMinioForm?.Invoke(arn) == true;
@@ -118,15 +118,16 @@ internal static class NotificationDocument
         if (pattern.StartsWith("ObjectAccessed:", StringComparison.Ordinal))
         {
             throw S3Error.InvalidArgument.Because(
-                $"The event {text} is not supported, because reads make no events here. "
-                + "Leave it out: for 'mc event add', give --event put,delete.");
+                $"The event {text} is not supported, because reads do not produce notifications. Leave it out: "
+                + "for 'mc event add', use --event put,delete.");
         }
 
         return EventNames.All.Any(name => EventNames.Covers(pattern, name)
             || (minioForm && EventNames.Covers(pattern, EventNames.OfMinio(name))))
             ? pattern
             : throw S3Error.InvalidArgument.Because(
-                $"The event {text} is not supported for notifications. These are, also with * after the last colon: {string.Join(", ", EventNames.All.Select(name => EventPrefix + name))}.");
+                $"The event {text} is not supported for notifications. Supported events, which may also have * after the last "
+                    + $"colon: {string.Join(", ", EventNames.All.Select(name => EventPrefix + name))}.");
     }
 
     private static void ReadFilter(NotificationRule rule, XmlNode filter)

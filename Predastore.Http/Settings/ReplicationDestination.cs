@@ -50,8 +50,8 @@ internal sealed record ReplicationDestination(string Remote, string Bucket)
         if (!string.IsNullOrWhiteSpace(node.TextOf("Account")))
         {
             throw S3Error.NotImplemented.Because(
-                "The Account of a Destination cannot be checked. Leave it out: the key of the remote decides which "
-                + "buckets take copies.");
+                "The Account of a Destination cannot be checked. Leave it out: "
+                + "the key of the remote decides which buckets accept replicas.");
         }
 
         if (node["AccessControlTranslation"] is { } translation && translation.TextOf("Owner")?.Trim() != "Destination")
@@ -60,8 +60,8 @@ internal sealed record ReplicationDestination(string Remote, string Bucket)
         if (ReplicationRule.IsEnabled(node["ReplicationTime"]) == true || hasThreshold)
         {
             throw S3Error.NotImplemented.Because(
-                "This store promises no time for a copy. Leave out ReplicationTime, and the EventThreshold of Metrics. "
-                + "'s3d admin replication status' and the metrics say up to which time everything has arrived.");
+                "Replication Time Control is not supported. Leave out ReplicationTime, and the EventThreshold of Metrics. "
+                + "'s3d admin replication status' and the metrics show the replication lag.");
         }
     }
 }

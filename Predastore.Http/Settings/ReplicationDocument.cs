@@ -14,8 +14,9 @@ internal sealed record ReplicationDocument(string? Role, IReadOnlyList<Replicati
     public const string Name = "replication";
 
     /// <summary>What to do about the rules of another store.</summary>
-    public const string StaysBehind = "Replication names servers and keys of the old store, so it does not carry over. Add the "
-        + "other store with 's3d admin remote set', and set the rules of the bucket again. See docs/replication.md.";
+    public const string StaysBehind = "The replication configuration refers to servers and keys of the source, "
+        + "so it does not carry over. Register the target with 's3d admin remote set', and set the rules of the bucket again. "
+        + "See docs/replication.md.";
 
     private const int RulesMax = 1000;
     private const int DestinationsMax = 28;
@@ -34,7 +35,7 @@ internal sealed record ReplicationDocument(string? Role, IReadOnlyList<Replicati
         if (nodes.Length is 0 or > RulesMax)
         {
             throw S3Error.MalformedXml.Because(
-                $"The document needs 1 to {RulesMax} rules. To end all replication, send DeleteBucketReplication.");
+                $"The document needs 1 to {RulesMax} rules. To stop all replication, send DeleteBucketReplication.");
         }
 
         List<ReplicationRule> rules = [];
@@ -112,7 +113,7 @@ internal sealed record ReplicationDocument(string? Role, IReadOnlyList<Replicati
             if (earlier.FindIndex(rule.Rivals) is >= 0 and int rival)
             {
                 throw S3Error.InvalidRequest.Because(
-                    $"An object can fit it and rule {rival + 1}, and both go to {rule.Destination}. "
+                    $"An object can match both this rule and rule {rival + 1}, and both replicate to {rule.Destination}. "
                     + "Give each a Priority of its own.");
             }
 

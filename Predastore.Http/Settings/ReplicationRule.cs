@@ -101,7 +101,8 @@ internal sealed record ReplicationRule(XmlNode Node, ReplicationDestination Dest
         {
             [] => "",
             [string one] => one,
-            _ => throw S3Error.MalformedXml.Because("Its Filter has a Prefix beside And and one in it. Keep the one in And."),
+            _ => throw S3Error.MalformedXml.Because(
+                "Its Filter has a Prefix outside And and one inside it. Keep the one in And."),
         };
         if (Encoding.UTF8.GetByteCount(link.Prefix) > ResourceName.KeyBytesMax)
             throw S3Error.InvalidArgument.Because($"A Prefix has at most {ResourceName.KeyBytesMax} bytes, as a key has.");
@@ -116,14 +117,14 @@ internal sealed record ReplicationRule(XmlNode Node, ReplicationDestination Dest
         if (IsEnabled(criteria?["ReplicaModifications"]) == true)
         {
             throw S3Error.NotImplemented.Because(
-                "Replication goes one way, so changes of the copies do not come back. Set ReplicaModifications to Disabled.");
+                "Replication is one-way, so changes to replicas are not replicated back. Set ReplicaModifications to Disabled.");
         }
 
         if (IsEnabled(criteria?["SseKmsEncryptedObjects"]) == false)
         {
             throw S3Error.NotImplemented.Because(
-                "Objects with SSE-KMS are always copied. Set SseKmsEncryptedObjects to Enabled, or leave it out. "
-                + "To keep objects here, give the rule a prefix or tags that they do not have.");
+                "Objects with SSE-KMS are always replicated. Set SseKmsEncryptedObjects to Enabled, or leave it out. "
+                + "To exclude objects, give the rule a prefix or tags that they do not have.");
         }
     }
 }

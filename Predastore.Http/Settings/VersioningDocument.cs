@@ -13,8 +13,9 @@ internal static class VersioningDocument
 
     // An SDK for Java writes MFADelete.
     public static readonly XmlShape Shape = One("VersioningConfiguration", "Status", "MfaDelete", "MFADelete",
-        Foreign("ExcludedPrefixes", "All keys of a bucket have versions. Put the others into a bucket without versioning."),
-        Foreign("ExcludeFolders", "All keys of a bucket have versions. Leave it out."));
+        Foreign("ExcludedPrefixes",
+            "Versioning applies to all keys of a bucket. Put the excluded keys into an unversioned bucket."),
+        Foreign("ExcludeFolders", "Versioning applies to all keys of a bucket. Leave it out."));
 
     /// <exception cref="S3Exception">MalformedXML, IllegalVersioningConfigurationException, NotImplemented.</exception>
     public static void Change(SettingChange change)

@@ -37,8 +37,8 @@ internal static class WebsiteDocument
         if (featureLevel < Feature.RedirectPaths && hosts.Any(host => host.Contains('/')))
         {
             throw S3Error.NotImplemented.Because(
-                "The cluster is being upgraded, and its older nodes know no HostName with a path. "
-                + "An administrator finishes the upgrade with 's3d admin upgrade finish'.");
+                "The cluster is being upgraded, and its older nodes do not support a HostName with a path. "
+                + "An administrator must finish the upgrade with 's3d admin upgrade finish'.");
         }
     }
 

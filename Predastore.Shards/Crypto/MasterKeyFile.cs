@@ -27,7 +27,8 @@ public static class MasterKeyFile
         try
         {
             if (Directory.Exists(path))
-                throw new MasterKeyException($"Master key {path} is a directory: name a file of {MasterKey.SizeBytes} raw bytes.");
+                throw new MasterKeyException(
+                    $"Master key {path} is a directory: specify a file of {MasterKey.SizeBytes} raw bytes.");
             if (!File.Exists(path))
                 throw new MasterKeyException($"Master key file {path} does not exist: create it with 's3d keygen' on one node and "
                     + "copy it to the others.");
@@ -36,7 +37,7 @@ public static class MasterKeyFile
 
             using SafeFileHandle file = File.OpenHandle(path);
             if (!KeyFileRights.IsPrivate(file, out string mode) && !UnixModes.AreIgnoredFor(path))
-                throw new MasterKeyException($"Master key file {path} is open to group or others (mode {mode}): "
+                throw new MasterKeyException($"Master key file {path} is accessible to group or others (mode {mode}): "
                     + $"run 'chmod 600 {path}', and replace the key if others may have read it.");
             int length = CheckLength(path, RandomAccess.GetLength(file), keysMax);
             using SecretBytes bytes = new(length);
@@ -91,13 +92,13 @@ public static class MasterKeyFile
         => length > 0 && length % MasterKey.SizeBytes == 0 && length <= keysMax * MasterKey.SizeBytes ? (int)length : throw WrongLength(path, length);
 
     private static MasterKeyException WrongLength(string path, long length)
-        => new($"Master key file {path} has {length} bytes: it must be a regular file of exactly "
-            + $"{MasterKey.SizeBytes} raw bytes, not hex or base64 text{Hint(path, length)}; 's3d keygen' makes one.");
+        => new($"Master key file {path} has {length} bytes: it must be a regular file of exactly {MasterKey.SizeBytes} raw "
+            + $"bytes, not hex or base64 text{Hint(path, length)}; 's3d keygen' creates one.");
 
     // Whoever has the right key in the wrong form must not be led to make a new one.
     private static string Hint(string path, long length) => length switch
     {
-        MasterKey.SizeBytes + 1 => ". An editor may have added a line end: copy the file again, without opening it",
+        MasterKey.SizeBytes + 1 => ". An editor may have added a newline: copy the file again, without opening it",
         64 or 65 or 66 => $". If it is the key in hex, write the raw bytes: xxd -r -p {path} > NEWFILE",
         44 or 45 or 46 => $". If it is the key in base64, write the raw bytes: base64 -d {path} > NEWFILE",
         _ => "",

@@ -24,10 +24,10 @@ public sealed class MasterKeys : IDisposable
     public MasterKeys(params IReadOnlyList<MasterKey> keys)
     {
         if (keys.Count == 0)
-            throw new MasterKeyException("No master key: give --encryption-key-file FILE or set ENCRYPTION_KEY_FILE.");
-        if (keys.Count > KeysMax) throw new MasterKeyException($"{keys.Count} master keys: give at most {KeysMax}.");
+            throw new MasterKeyException("No master key: specify --encryption-key-file FILE or set ENCRYPTION_KEY_FILE.");
+        if (keys.Count > KeysMax) throw new MasterKeyException($"{keys.Count} master keys: specify at most {KeysMax}.");
         if (keys.DistinctBy(k => k.Id).Count() != keys.Count)
-            throw new MasterKeyException("The same master key is given twice: give each key once.");
+            throw new MasterKeyException("The same master key is given twice: specify each key once.");
         _held = new HeldKeys([.. keys], keys[0]);
     }
 
@@ -184,8 +184,8 @@ public sealed class MasterKeys : IDisposable
             return secret.Span[..wrap.Unwrap(blob, secret.Span)].ToArray();
         }
         throw new KeyUnwrapException(KeyUnwrapFailure.UnknownKey,
-            $"A {what} is wrapped under key {MasterKey.NameOf(id)}, which this node does not have: give its key file as a second "
-            + "--encryption-key-file.");
+            $"A {what} is wrapped under key {MasterKey.NameOf(id)}, which this node does not have: "
+            + "pass its key file as a second --encryption-key-file.");
     }
 
     private sealed record HeldKeys(MasterKey[] Keys, MasterKey Current);

@@ -99,7 +99,7 @@ public static class IdentityFile
         {
             throw new IdentityException(IdentityFault.ForeignCluster,
                 $"{dataPath} belongs to cluster {found.ClusterId}, but this node belongs to {clusterId}: "
-                + "give this node its own path. If the path is right, mount or restore the metadata folders of its cluster");
+                + "give this node its own path. If the path is right, mount or restore the metadata directories of its cluster");
         }
         if (found.Kind != kind)
         {
@@ -209,7 +209,7 @@ public static class IdentityFile
         }
     }
 
-    private static string Describe(IdentityKind kind) => kind == IdentityKind.Replica ? "metadata replica" : "storage disk";
+    private static string Describe(IdentityKind kind) => kind == IdentityKind.Replica ? "metadata replica" : "data disk";
 
     private static IdentityException Damaged(string path, string why) => new(IdentityFault.Damaged,
         $"{path} is damaged ({why}): keep the directory, which may hold the only copy of its data, and see docs/recovery.md");

@@ -20,7 +20,7 @@ public sealed class DiskMetrics : IDisposable
             "predastore.disk.io.duration", "s", "Time of one read, write or sync of a segment file.", null, DurationBounds.Disks);
         _meter.CreateObservableCounter(
             "predastore.disk.errors", () => _storages.Values.SelectMany(storage => storage.Errors()), null,
-            "Failed reads, writes and syncs (io), refusals for want of space (full), and shards that are not what was written (checksum).");
+            "Failed reads, writes and syncs (io), writes rejected for lack of space (full), and corrupted shards (checksum).");
     }
 
     /// <summary>The instruments of one storage id, which may also be a disk of another node.</summary>

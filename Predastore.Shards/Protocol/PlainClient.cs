@@ -66,7 +66,7 @@ public sealed class PlainClient(ShardClient client, TimeProvider time, Action<ui
         {
             socket.Dispose();
             cancel.ThrowIfCancellationRequested();
-            string why = error is SocketException ? error.Message : "no answer";
+            string why = error is SocketException ? error.Message : "no response";
             GiveUp(peer.Node, $"its port {offer.Port} cannot be reached ({why})");
             return null;
         }

@@ -30,7 +30,8 @@ public static class IndexPlace
 
         // Do not create this folder. Its file system may not be mounted, and a rebuild of the index takes hours.
         if (wanted is not null && !disk.Exists(wanted))
-            throw new IOException($"{wanted}, the index_path of {folder}, does not exist: mount its disk, or create the folder");
+            throw new IOException(
+                $"{wanted}, the index_path of {folder}, does not exist: mount its disk, or create the directory");
         string target = wanted is null ? inner
             : now == noted && Path.GetDirectoryName(now) == Path.TrimEndingDirectorySeparator(wanted) ? now!
             : Path.Combine(wanted, $"{Prefix}{Guid.NewGuid():N}");

@@ -75,7 +75,7 @@ internal sealed class Segment
     public void ThrowIfFenced()
     {
         if (_fence is { } cause)
-            throw new SegmentFencedException($"segment {Number:x8} takes no more writes: {cause}");
+            throw new SegmentFencedException($"segment {Number:x8} accepts no more writes: {cause}");
     }
 
     /// <summary>Begins a use of the file; false once it is retired.</summary>

@@ -23,7 +23,8 @@ public sealed partial class SegmentStore
         {
             CheckSpace();
             if (_reservations.Count >= _options.ReservationsMax)
-                throw new StoreBusyException($"too many shards ({_reservations.Count}) are being written to storage {_options.StorageId}");
+                throw new StoreBusyException(
+                    $"too many shards ({_reservations.Count}) are being written to disk {_options.StorageId}");
             var writer = new ExtentWriter(this, _nextReservation++, request, _options.MayReplayTail());
             var slot = Allocate(StepOf(writer));
             slot.Segment.Reservations++;

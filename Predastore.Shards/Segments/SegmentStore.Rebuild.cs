@@ -87,7 +87,8 @@ public sealed partial class SegmentStore
         if (ReadHeader(segment.File) is not { } header)
             return false;
         if (header != new SegmentHeader(options.ClusterId, options.StorageId, options.DiskUuid, segment.Number))
-            throw new SegmentStoreException($"{segment.Path} belongs to another cluster, disk or storage id: move it out of this folder");
+            throw new SegmentStoreException(
+                $"{segment.Path} belongs to another cluster, disk or disk ID: move it out of this directory");
         return true;
     }
 

@@ -33,7 +33,7 @@ public sealed partial class SegmentStore
         catch (Exception e) when (e is InvalidDataException or KvException { Failure: KvFailure.Damaged })
         {
             index.Dispose();
-            throw new IndexLostException($"the index of storage {options.StorageId} is damaged: {e.Message}", e);
+            throw new IndexLostException($"the index of disk {options.StorageId} is damaged: {e.Message}", e);
         }
         catch
         {
@@ -74,7 +74,7 @@ public sealed partial class SegmentStore
         }
         catch (KvException e) when (e.Failure == KvFailure.Damaged)
         {
-            throw new IndexLostException($"the index of storage {options.StorageId} is damaged: {e.Message}", e);
+            throw new IndexLostException($"the index of disk {options.StorageId} is damaged: {e.Message}", e);
         }
         try
         {
@@ -84,7 +84,7 @@ public sealed partial class SegmentStore
         catch (KvException e) when (e.Failure == KvFailure.Damaged)
         {
             index.Dispose();
-            throw new IndexLostException($"the index of storage {options.StorageId} is damaged: {e.Message}", e);
+            throw new IndexLostException($"the index of disk {options.StorageId} is damaged: {e.Message}", e);
         }
         catch
         {
@@ -101,14 +101,16 @@ public sealed partial class SegmentStore
         {
             // Without this row the index is new, or a rebuild was interrupted. If the store trusted it, it would delete every segment.
             if (segmentsExist)
-                throw new IndexLostException($"storage {options.StorageId} has segments but its index is missing or incomplete");
+                throw new IndexLostException($"disk {options.StorageId} has segments but its index is missing or incomplete");
             index.Write(new KvBatch().Put(StoreKey, expected), sync: true);
             return;
         }
         if (found.Length < sizeof(uint) || BinaryPrimitives.ReadUInt32BigEndian(found) != IndexRow.Schema)
-            throw new SegmentStoreException($"the index of storage {options.StorageId} has a schema that this version of s3d does not know: install a newer version");
+            throw new SegmentStoreException($"the index of disk {options.StorageId} has a schema that this version of s3d does "
+                + "not know: install a newer version");
         if (!found.AsSpan().SequenceEqual(expected))
-            throw new SegmentStoreException($"the index in {options.Directory} belongs to another cluster, disk or storage id: correct the path");
+            throw new SegmentStoreException(
+                $"the index in {options.Directory} belongs to another cluster, disk or disk ID: correct the path");
     }
 
     private static byte[] StoreRow(SegmentStoreOptions options)
@@ -217,8 +219,8 @@ public sealed partial class SegmentStore
         else if (header != new SegmentHeader(_options.ClusterId, _options.StorageId, _options.DiskUuid, number))
         {
             throw new SegmentStoreException(
-                $"{path} belongs to cluster {header.ClusterId}, storage {header.StorageId}, disk {header.DiskUuid}, segment "
-                + $"{header.Number:x8}: move it back to its own folder");
+                $"{path} belongs to cluster {header.ClusterId}, disk {header.StorageId} (UUID {header.DiskUuid}), "
+                + $"segment {header.Number:x8}: move it back to its own directory");
         }
         // The rest is space that was reserved ahead, and extents that nobody committed. It is never used again.
         if (mayCut && file.Length > end)

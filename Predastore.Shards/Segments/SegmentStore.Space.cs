@@ -35,7 +35,7 @@ public sealed partial class SegmentStore
         // Asks again at the next reservation, so that writes resume as soon as something was freed.
         lock (_lock)
             _checksLeft = 0;
-        return new StoreFullException($"storage {_options.StorageId} is full: {e.Message}", e);
+        return new StoreFullException($"disk {_options.StorageId} is full: {e.Message}", e);
     }
 
     private void CheckSpace()
@@ -45,8 +45,8 @@ public sealed partial class SegmentStore
         if (_space == SpaceState.Full)
         {
             throw new StoreFullException(
-                $"storage {_options.StorageId} has {_lastSpace.FreeBytes} of {_lastSpace.TotalBytes} bytes free, "
-                + $"less than {_options.FullSpacePercent} %: delete objects or add storage");
+                $"disk {_options.StorageId} has {_lastSpace.FreeBytes} of {_lastSpace.TotalBytes} bytes free, "
+                + $"less than {_options.FullSpacePercent} %: delete objects or add disks");
         }
     }
 }

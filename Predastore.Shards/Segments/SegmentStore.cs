@@ -138,7 +138,7 @@ public sealed partial class SegmentStore : IDisposable
         ObjectDisposedException.ThrowIf(Volatile.Read(ref _disposed) != 0, this);
         if (_failure is { } cause)
         {
-            throw new StoreFailedException($"storage {_options.StorageId} takes no writes until it is reopened: {cause}")
+            throw new StoreFailedException($"disk {_options.StorageId} accepts no writes until it is reopened: {cause}")
             {
                 NoSpace = _failedForSpace && _vanished is null,
             };
@@ -150,7 +150,7 @@ public sealed partial class SegmentStore : IDisposable
         if (_failure is null)
             _failedForSpace = e is DiskFullException or KvException { Failure: KvFailure.NoSpace };
         _failure ??= $"{what}: {e.Message}";
-        return new StoreFailedException($"storage {_options.StorageId}, {what}: {e.Message}", e);
+        return new StoreFailedException($"disk {_options.StorageId}, {what}: {e.Message}", e);
     }
 
     private string SegmentPath(uint number) => Path.Combine(_segmentsPath, $"{number:x8}{SegmentExtension}");

@@ -18,7 +18,8 @@ public static class CertificateFault
         if ((all & (X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.UntrustedRoot)) != 0)
             causes.Add(OtherAuthority(cert, chain.ChainPolicy.CustomTrustStore));
         if ((all & X509ChainStatusFlags.NotSignatureValid) != 0)
-            causes.Add($"its signature is not that of '{NameOf(cert.IssuerName)}': the CA was made anew under its old name, or the file is damaged");
+            causes.Add($"its signature does not match '{NameOf(cert.IssuerName)}': "
+                + "the CA was recreated under its old name, or the file is damaged");
         for (int i = 0; i < chain.ChainElements.Count; i++)
             if (Dates(chain.ChainElements[i].Certificate, i == 0, now) is { } dates) causes.Add(dates);
         if (causes.Count == 0)
@@ -42,8 +43,10 @@ public static class CertificateFault
         string issuer = NameOf(cert.IssuerName);
         string[] names = [.. trusted.Select(root => NameOf(root.SubjectName)).Distinct()];
         return names.Length == 0 ? $"it was signed by '{issuer}', which this system does not trust"
-            : names.Contains(issuer) ? $"it was signed by another CA that is also called '{issuer}'; all nodes need certificates of one CA"
-            : $"it was signed by '{issuer}', and the trusted CA is '{string.Join("', '", names)}'; all nodes need certificates of one CA";
+            : names.Contains(issuer) ? $"it was signed by another CA that is also called '{issuer}'; "
+                + "all nodes need certificates from the same CA"
+            : $"it was signed by '{issuer}', and the trusted CA is '{string.Join("', '", names)}'; "
+                + "all nodes need certificates from the same CA";
     }
 
     private static string? Dates(X509Certificate2 cert, bool isLeaf, DateTimeOffset now)
@@ -51,7 +54,7 @@ public static class CertificateFault
         string what = isLeaf ? "it" : $"its CA '{NameOf(cert.SubjectName)}'";
         return cert.NotAfter.ToUniversalTime() < now.UtcDateTime ? $"{what} expired on {Day(cert.NotAfter)}; replace it and restart its node"
             : cert.NotBefore.ToUniversalTime() > now.UtcDateTime
-                ? $"{what} is valid from {Day(cert.NotBefore)} on, and the clock here says {Day(now.UtcDateTime)}"
+                ? $"{what} is valid from {Day(cert.NotBefore)} on, but the local clock says {Day(now.UtcDateTime)}"
             : null;
     }
 

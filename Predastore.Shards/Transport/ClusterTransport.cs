@@ -128,7 +128,7 @@ public sealed class ClusterTransport : ITransport
         }
         // A busy peer says nothing about the protocol.
         if (quic.Exception?.InnerException is TransportException { Busy: true }) return stream;
-        string reason = quic.Exception?.InnerException?.Message ?? $"no answer over QUIC within {QuicGrace.TotalSeconds:0.#} s";
+        string reason = quic.Exception?.InnerException?.Message ?? $"no response over QUIC within {QuicGrace.TotalSeconds:0.#} s";
         if (route.FallBack()) _fellBack?.Invoke(peer, reason);
         return stream;
     }

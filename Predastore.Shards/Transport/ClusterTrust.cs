@@ -71,7 +71,8 @@ public sealed class ClusterTrust : IDisposable
     /// <exception cref="InvalidDataException">They are those of another node.</exception>
     public void Renew(ClusterTrust newer)
     {
-        if (newer.Node != Node) throw new InvalidDataException($"the new certificate is that of node {newer.Node}, and this is node {Node}");
+        if (newer.Node != Node) throw new InvalidDataException(
+            $"the new certificate belongs to node {newer.Node}, but this is node {Node}");
 
         // Handshakes under way still use the old ones, so they are left to the garbage collector.
         _files = newer._files;
@@ -99,7 +100,8 @@ public sealed class ClusterTrust : IDisposable
         chain.RemoveAt(0);
         if (!NodeName.TryRead(own, out uint node))
             throw new InvalidDataException(
-                $"{texts.CertName} must have exactly one subject alternative name of the form '{NodeName.Of(1)}', which says whose it is");
+                $"{texts.CertName} must have exactly one subject alternative name of the form '{NodeName.Of(1)}', "
+                    + "which identifies its node");
         return new ClusterTrust(roots, own, chain, node, time ?? TimeProvider.System);
     }
 
@@ -144,7 +146,8 @@ public sealed class ClusterTrust : IDisposable
         using var chain = new X509Chain { ChainPolicy = NewPolicy() };
         if (presented is not null) chain.ChainPolicy.ExtraStore.AddRange(presented);
         bool built = chain.Build(cert);
-        reason = built ? "" : $"the certificate of node {bound} is not valid here: {CertificateFault.Explain(cert, chain, _time.GetUtcNow())}";
+        reason = built ? "" : $"the certificate of node {bound} is not accepted by this node: "
+            + $"{CertificateFault.Explain(cert, chain, _time.GetUtcNow())}";
         foreach (X509ChainElement element in chain.ChainElements) element.Certificate.Dispose();
         if (!built) return false;
         node = bound;

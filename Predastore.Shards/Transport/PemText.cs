@@ -53,8 +53,10 @@ public static class PemText
 
         if (found.Count > 0) return found;
         throw new InvalidDataException(
-            pem.Contains("PRIVATE KEY-----", StringComparison.Ordinal) ? $"{what} is a private key and no certificate; the two files may be swapped"
-            : pem.Contains("-----BEGIN CERTIFICATE-----", StringComparison.Ordinal) ? $"{what} has a certificate that is cut short; copy the file again"
+            pem.Contains("PRIVATE KEY-----", StringComparison.Ordinal) ? $"{what} is a private key, not a certificate; "
+                + "the two files may be swapped"
+            : pem.Contains("-----BEGIN CERTIFICATE-----", StringComparison.Ordinal) ? $"{what} has a certificate that is "
+                + "truncated; copy the file again"
             : $"{what} has no certificate");
     }
 
@@ -65,14 +67,16 @@ public static class PemText
         if (!keyPem.Contains("PRIVATE KEY-----", StringComparison.Ordinal))
             throw new InvalidDataException($"{keyName} has no private key{(keyPem.Contains("CERTIFICATE-----", StringComparison.Ordinal) ? " but a certificate; the two files may be swapped" : "")}");
         if (keyPem.Contains("ENCRYPTED", StringComparison.Ordinal))
-            throw new InvalidDataException($"{keyName} is protected with a password, which nobody could type at a start; write it without one: openssl pkey -in FILE -out NEWFILE");
+            throw new InvalidDataException($"{keyName} is protected with a password, which s3d cannot prompt for at startup; "
+                + "write it without one: openssl pkey -in FILE -out NEWFILE");
         try
         {
             return X509Certificate2.CreateFromPem(certPem, keyPem);
         }
         catch (Exception e) when (e is CryptographicException or ArgumentException)
         {
-            throw new InvalidDataException($"{keyName} cannot be read or does not belong to {certName}; give the key that was made with this certificate", e);
+            throw new InvalidDataException($"{keyName} cannot be read or does not belong to {certName}; "
+                + "specify the key that matches this certificate", e);
         }
     }
 
@@ -82,6 +86,6 @@ public static class PemText
         [0x30, 0x80 or 0x81 or 0x82, ..] => "is a binary (DER or PKCS#12) file; convert it to PEM, for example with: openssl x509 -inform der -in FILE -out NEWFILE",
         _ when text.Contains("BEGIN ", StringComparison.Ordinal) =>
             "has other dashes in its first line than the five hyphens of '-----BEGIN'; copy the file again and not from a formatted text",
-        _ => "is no PEM file: it has no line '-----BEGIN ...-----'",
+        _ => "is not a PEM file: it has no line '-----BEGIN ...-----'",
     };
 }

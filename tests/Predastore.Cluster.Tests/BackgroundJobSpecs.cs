@@ -26,7 +26,7 @@ public sealed class BackgroundJobSpecs(ITestOutputHelper output)
             await S3Cluster.WaitUntilAsync(() => Task.FromResult(TryCreate(obstacle)), Limit, "a moment between two counts");
 
             await S3Cluster.WaitUntilAsync(WarnsAsync, Limit, "a warning of the job");
-            Assert.True(cluster.Files.HasLogged(1, $"The {Job} failed"));
+            Assert.True(cluster.Files.HasLogged(1, $"The background job '{Job}' failed"));
             Assert.Matches($"predastore_job_failing{{.*{Job}.*}} 1", await MetricsAsync());
 
             Directory.Delete(obstacle);
@@ -42,7 +42,8 @@ public sealed class BackgroundJobSpecs(ITestOutputHelper output)
 
         async Task<bool> WarnsAsync()
             => (await cluster.StatusAsync())
-                .Warnings.Any(warning => warning.StartsWith($"Node 1: the {Job} fails", StringComparison.Ordinal));
+                .Warnings.Any(warning => warning.StartsWith("Node 1: the "
+                    + $"background job '{Job}' is failing", StringComparison.Ordinal));
 
         Task<string> MetricsAsync()
             => cluster.Http()

@@ -68,8 +68,8 @@ public sealed class DamageSpecs(DamageSpecs.Fixture fixture) : IClassFixture<Dam
         {
             // A read that was hedged has not met it: then another one does, unless a scrub came first.
             await LoggedAsync(
-                [$"A read found a bad shard: {shard} on storage 1: ", $"Scrub found a problem: {shard} on storage 1: "], name, () => ReadsAsync(key, content, name));
-            await LoggedAsync([$"Healed {shard} on storage 1"], name, () => Task.CompletedTask);
+                [$"A read found a bad shard: {shard} on disk 1: ", $"Scrub found a problem: {shard} on disk 1: "], name, () => ReadsAsync(key, content, name));
+            await LoggedAsync([$"Healed {shard} on disk 1"], name, () => Task.CompletedTask);
         }
 
         // With node 3 dead every object needs the shard that was rebuilt.

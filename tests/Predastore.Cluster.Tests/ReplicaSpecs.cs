@@ -29,7 +29,7 @@ public sealed class ReplicaSpecs(ReplicaSpecs.Fixture fixture) : IClassFixture<R
         // The command names the way that the rest of this test takes.
         CommandResult early = await AdminAsync("replace", "--node", "1", "--timeout", "60");
         Assert.Equal(6, early.ExitCode);
-        Assert.Contains("Start it with an empty metadata folder and --new-replica", early.Error);
+        Assert.Contains("Start it with an empty metadata directory and --new-replica", early.Error);
 
         // A disk that is not mounted looks the same: whoever knows better has to say so.
         CommandResult refused = await S3dProcess.RunAsync(Cluster.Files.NodeArgs(1, Cluster.Shape));

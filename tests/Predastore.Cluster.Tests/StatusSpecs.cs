@@ -28,7 +28,8 @@ public sealed class StatusSpecs(ITestOutputHelper output) : ClusterSpecs(output)
 
         Assert.Contains(
             "[rs] data is 2 in the cluster file of nodes 1, 2, and is 1 in the cluster file of node 3. The cluster runs with 2: "
-                + "correct the file, or change the code with 's3d admin code set' or 's3d grow finish --shards'.",
+                + "correct the file, or change the erasure coding scheme with 's3d admin erasure set' or "
+                + "'s3d grow finish --shards'.",
             status.Warnings);
         Assert.Contains(status.Warnings, warning => warning.StartsWith(
             "The accounts ([[auth]]) differ between the cluster files of nodes 1, 2 and node 3", StringComparison.Ordinal));
@@ -60,10 +61,12 @@ public sealed class StatusSpecs(ITestOutputHelper output) : ClusterSpecs(output)
         ClusterStatus two = await ReachAsync(ClusterHealth.Down);
         Assert.Equal((3, 1), (two.Raft.Voters, two.Raft.VotersReachable));
         Assert.Equal((whole.ClusterId, whole.Ring), (two.ClusterId, two.Ring));
-        Assert.Contains(two.Warnings, warning => warning.Contains("needs 2 of its 3 voters, and 1 answer", StringComparison.Ordinal));
+        Assert.Contains(two.Warnings, warning => warning.Contains("needs 2 of "
+            + "its 3 voters, and reaches 1", StringComparison.Ordinal));
         CommandResult refused = await AdminAsync("replica", "remove", "--node", "3");
         Assert.Equal(6, refused.ExitCode);
-        Assert.Contains("the metadata group has no leader: 2 of 3 voters are needed, and 1 answer; start node 2 or 3", refused.Error);
+        Assert.Contains("the metadata group has no leader: 2 of 3 voters are needed, and it reaches 1; "
+            + "start node 2 or 3", refused.Error);
     });
 
     // The view of membership follows a kill after seconds.

@@ -100,11 +100,11 @@ public class NodeOptionsResolverSpecs
     [Fact]
     public void What_contradicts_should_be_refused_in_one_line()
     {
-        AssertRefused("does not have node 4; --node must be one of 1, 2, 3", () => Resolve(Three, Complete with { Node = 4 }));
+        AssertRefused("does not list node 4; --node must be one of 1, 2, 3", () => Resolve(Three, Complete with { Node = 4 }));
         AssertRefused("--base-path", () => Resolve(Three, Complete with { BasePath = null }));
         AssertRefused("--tls-cert", () => Resolve(Three, Complete with { TlsCert = null }));
         AssertRefused("--host applies to one node", () => Resolve(Three, Complete with { Node = null, Host = "127.0.0.1" }));
-        AssertRefused("--new-disk 3 is not a storage id of this node; it has 2", () => Resolve(Three, Complete with { NewDisks = [2, 3] }));
+        AssertRefused("--new-disk 3 is not a disk of this node; its disks are 2", () => Resolve(Three, Complete with { NewDisks = [2, 3] }));
         AssertRefused("--port 0", () => Resolve(Three, Complete with { Port = 0 }));
         AssertRefused("--host a b", () => Resolve(Three, Complete with { Host = "a b" }));
         AssertRefused("add --node N", () => Resolve(ClusterFile.Parse(Sample.EveryKey, "/e/a.toml"), Complete with { Node = null }));

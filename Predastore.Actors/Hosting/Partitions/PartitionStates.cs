@@ -21,7 +21,7 @@ internal sealed class PartitionStates(TimeProvider time)
             {
                 Phase = _keepers.Values.Any(keeper => keeper.IsRunning) ? JobState.Running : JobState.Idle,
                 IsFailing = _keepers.Values.Any(keeper => keeper.Failures >= FailuresMin),
-                Round = new JobRound(default) { Progress = new($"keeps {_keepers.Count} of {PartitionProtocol.Partitions}") },
+                Round = new JobRound(default) { Progress = new($"owns {_keepers.Count} of {PartitionProtocol.Partitions}") },
             };
         }
     }

@@ -47,7 +47,7 @@ public sealed class ReplicaRemains : IDisposable
 
         NewestMs = journals.Max(one => one.TimeMsAt(Last.Index));
         if (journals.Select(one => one.Last).MaxBy(Order) is var known && Order(known).CompareTo(Order(Last)) > 0)
-            _losses.Add($"The changes after entry {Last.Index} are lost; the journal went on to entry {known.Index}.");
+            _losses.Add($"The changes after entry {Last.Index} are lost; the journal continued to entry {known.Index}.");
     }
 
     /// <summary>The cluster.</summary>
@@ -93,7 +93,8 @@ public sealed class ReplicaRemains : IDisposable
             foreach (string path in paths)
                 directories.Add(new DirectoryRemains(disk, databases, path));
             if (directories.Select(directory => directory.Identity?.ClusterId).OfType<Guid>().Distinct().Count() > 1)
-                throw new ArgumentException("the folders belong to different clusters; name those of one cluster");
+                throw new ArgumentException(
+                    "the directories belong to different clusters; specify the directories of one cluster");
             string scratch = Path.Combine(paths[0], "salvaged");
             databases.Delete(scratch);
             return new ReplicaRemains(databases, directories, scratch);
@@ -125,8 +126,8 @@ public sealed class ReplicaRemains : IDisposable
     private static ClusterRow RequireCluster(IKvView view)
         => new MetadataReader(view) is var rows && rows.Cluster() is { } cluster && rows.Ring(cluster.Epoch) is not null
             ? cluster
-            : throw new InvalidDataException("the records of the cluster itself cannot be read. Name the directories of other "
-                + "replicas too, or use --from-disks or a backup");
+            : throw new InvalidDataException("the records of the cluster itself cannot be read. "
+                + "Specify the directories of other replicas too, or use --from-disks or a backup");
 
     private void Salvage(
         IOrderedKvFactory databases, string scratch, StateRemains state, StateRemains[] others, JournalRemains journal)
@@ -148,8 +149,8 @@ public sealed class ReplicaRemains : IDisposable
 
         if (state.IsRebuilt)
         {
-            _losses.Add("The state was put together from the table files that are sound. If one was missing or damaged, "
-                + "any record may be lost or outdated, and deleted objects may be listed again.");
+            _losses.Add("The state was reassembled from the intact table files. "
+                + "If one was missing or damaged, any record may be lost or outdated, and deleted objects may be listed again.");
         }
 
         if (_losses.Count > 0)

@@ -39,7 +39,7 @@ public static class ReplicaSeed
     public static ReplicaIdentity Make(IDisk disk, IOrderedKvFactory databases, string path, uint node, ISnapshotSource source, long nowMs, long untilMs = 0)
     {
         if (disk.Exists(path) && disk.List(path).Any(name => name != MountPointEntry))
-            throw new IOException($"{path} is not empty: move what is in it elsewhere first");
+            throw new IOException($"{path} is not empty: move its contents elsewhere first");
         ReplicaFolder folder = ReplicaFolder.Open(disk, databases, path, node);
         string root = ReplicaFolder.StateOf(path), name = Receive(disk, databases, root, source);
         (Guid cluster, LogPosition begin) = BeginAnew(databases, Path.Combine(root, name), source.Position, nowMs, untilMs);
@@ -78,7 +78,8 @@ public static class ReplicaSeed
         using (IKvView view = database.View())
         {
             var rows = new MetadataWriter(view);
-            ClusterRow cluster = rows.Cluster() ?? throw new InvalidDataException("the snapshot has no cluster: it was taken before there was one");
+            ClusterRow cluster = rows.Cluster() ?? throw new InvalidDataException(
+                "the snapshot was taken before the cluster was created");
             id = new Guid(cluster.ClusterId.Span, bigEndian: true);
 
             StampClock.Renew(rows.Counters());

@@ -129,7 +129,7 @@ public sealed class MetadataMachine : IStateMachine
             CommittedEntry entry = entries[i];
             batch[i] = new MetadataEntry(entry.Position.Index, entry.Position.Term, entry.IsCommand ? entry.Command : default);
             if (entry.IsCommand && entry.Command.IsEmpty)
-                throw new UnknownCommandException($"log entry {entry.Position.Index} is a command of no bytes");
+                throw new UnknownCommandException($"log entry {entry.Position.Index} is an empty command");
         }
 
         StateLease lease = Current();

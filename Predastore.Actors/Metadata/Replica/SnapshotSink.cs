@@ -68,12 +68,13 @@ internal sealed class SnapshotSink : ISnapshotSink
         using (IKvView view = _database.View())
         {
             uint version = SchemaVersions.Of(view) ?? throw new InvalidDataException("the snapshot has no schema version");
-            if (version != _schema) throw new InvalidDataException($"the snapshot's rows have schema {version}, its header says {_schema}");
+            if (version != _schema) throw new InvalidDataException(
+                $"the snapshot's records have schema {version}, its header says {_schema}");
             applied = new MetadataReader(view).Applied();
         }
 
         if (applied != (_position.Index, _position.Term))
-            throw new InvalidDataException($"the snapshot stands at {applied}, not at {_position}");
+            throw new InvalidDataException($"the snapshot is at {applied}, not at {_position}");
         _database.Flush();
         Close(complete: true);
         return _name;
@@ -119,7 +120,7 @@ internal sealed class SnapshotSink : ISnapshotSink
             default:
                 bool same = BinaryPrimitives.ReadUInt64BigEndian(part[4..]) == _rows && part[12..].SequenceEqual(_hash.GetHashAndReset());
                 if (!same && !Planted.Has(PlantedBug.SnapshotNotVerified))
-                    throw new InvalidDataException("the rows of the snapshot differ from those that were sent");
+                    throw new InvalidDataException("the records of the snapshot differ from those that were sent");
                 Expect(Part.Done, 0);
                 break;
         }
@@ -140,7 +141,7 @@ internal sealed class SnapshotSink : ISnapshotSink
         _schema = BinaryPrimitives.ReadUInt32BigEndian(header[8..]);
         SchemaVersions.Require(_schema, "the snapshot");
         var at = new LogPosition(BinaryPrimitives.ReadUInt64BigEndian(header[12..]), BinaryPrimitives.ReadUInt64BigEndian(header[20..]));
-        if (at != _position) throw new InvalidDataException($"the snapshot stands at {at}, not at {_position}");
+        if (at != _position) throw new InvalidDataException($"the snapshot is at {at}, not at {_position}");
     }
 
     private void TakeRows(ReadOnlySpan<byte> payload)
@@ -150,14 +151,15 @@ internal sealed class SnapshotSink : ISnapshotSink
         var batch = new KvBatch();
         while (!payload.IsEmpty)
         {
-            if (payload.Length < 8) throw new InvalidDataException("a row of the snapshot is truncated");
+            if (payload.Length < 8) throw new InvalidDataException("a record of the snapshot is truncated");
             int keyLength = BinaryPrimitives.ReadInt32BigEndian(payload);
             int valueLength = BinaryPrimitives.ReadInt32BigEndian(payload[4..]);
             payload = payload[8..];
             if (keyLength < 0 || valueLength < 0 || (long)keyLength + valueLength > payload.Length)
-                throw new InvalidDataException("a row of the snapshot is truncated");
+                throw new InvalidDataException("a record of the snapshot is truncated");
             ReadOnlySpan<byte> key = payload[..keyLength];
-            if (_rows > 0 && key.SequenceCompareTo(_lastKey) <= 0) throw new InvalidDataException("the rows of the snapshot are out of order");
+            if (_rows > 0 && key.SequenceCompareTo(_lastKey) <= 0) throw new InvalidDataException(
+                "the records of the snapshot are out of order");
             batch.Put(key, payload.Slice(keyLength, valueLength));
             _lastKey = key.ToArray();
             _rows++;

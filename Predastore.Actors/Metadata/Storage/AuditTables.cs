@@ -35,7 +35,7 @@ internal sealed class AuditTables(IKvView view)
     }
 
     private AuditRow Row(byte[] key)
-        => AuditRow.Parser.ParseFrom(view.Get(key) ?? throw new InvalidDataException("a row of the audit is missing"));
+        => AuditRow.Parser.ParseFrom(view.Get(key) ?? throw new InvalidDataException("an audit log record is missing"));
 
     // Walks one ring backwards, from its newest row below a number.
     private sealed class Ring

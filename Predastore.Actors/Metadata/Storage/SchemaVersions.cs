@@ -27,7 +27,7 @@ internal static class SchemaVersions
     {
         if (version is >= FeatureLevels.Min && version <= max) return;
         throw new InvalidDataException(
-            $"{what} has schema {version}, and version {FeatureLevels.Version} of the program reads {FeatureLevels.Min} to {max}: "
+            $"{what} has schema {version}, but s3d version {FeatureLevels.Version} reads {FeatureLevels.Min} to {max}: "
             + FeatureLevels.Advice(""));
     }
 

@@ -127,7 +127,7 @@ public sealed class BootstrapActor : ReceiveActor, IWithTimers
             _refused = true;
             Timers.CancelAll();
             _log.Error(error, "Could not write the identity of the metadata replica");
-            _replica.Refuse($"cannot write to the folder of the metadata replica: {error.Message}");
+            _replica.Refuse($"cannot write to the directory of the metadata replica: {error.Message}");
             return;
         }
 

@@ -102,8 +102,9 @@ internal sealed class BootstrapState(
             return !lost || acceptLoss
                 ? new BootstrapDecision.Adopt(cluster.Key, Membership.Empty)
                 : new BootstrapDecision.Refuse(
-                    $"the metadata replica of node {self.Node} is empty ({folder}), but the node had one when cluster {cluster.Key} was created: mount its disk, or, if the "
-                    + $"disk is lost, start the node with --new-replica and run 's3d admin replica replace --node {self.Node}'");
+                    $"the metadata replica of node {self.Node} is empty ({folder}), but the node had a replica when cluster "
+                    + $"{cluster.Key} was created: mount its disk, or, if the disk is lost, "
+                    + $"start the node with --new-replica and run 's3d admin replica replace --node {self.Node}'");
         }
 
         bool all = _configured.All(node => node == self.Node || _heard.ContainsKey(node));
@@ -112,14 +113,14 @@ internal sealed class BootstrapState(
             return all
                 ? new BootstrapDecision.Refuse(usedDisk.Refusal(folder))
                 : new BootstrapDecision.Wait(
-                    $"node {self.Node} waits for a node that has the metadata. If none has, {usedDisk.Refusal(folder)}");
+                    $"node {self.Node} is waiting for a node that has the metadata. If none has, {usedDisk.Refusal(folder)}");
         }
 
         if (_heard.Values.FirstOrDefault(heard => heard.From.Incarnation == 0) is { } used)
         {
             return new BootstrapDecision.Wait(
-                $"the metadata folder is empty ({folder}): mount it, or restore it. The disks of node {used.From.Node} "
-                + "belong to a cluster, so no new one is created");
+                $"the metadata directory is empty ({folder}): mount it, or restore it. "
+                + $"The disks of node {used.From.Node} belong to a cluster, so no new one is created");
         }
 
         return all && _configured.Min == self.Node
@@ -139,8 +140,9 @@ internal sealed class BootstrapState(
         if (foreign is not null)
         {
             return new BootstrapDecision.Refuse(
-                $"the metadata replica of node {self.Node} ({folder}) belongs to cluster {cluster}, but nodes "
-                + $"{string.Join(' ', foreign.Select(heard => heard.From.Node))} belong to cluster {foreign.Key}: give this node the folder of that cluster");
+                $"the metadata replica of node {self.Node} ({folder}) belongs to cluster {cluster}, "
+                + $"but nodes {string.Join(' ', foreign.Select(heard => heard.From.Node))} belong to cluster {foreign.Key}: "
+                + "mount this node's metadata directory of that cluster");
         }
 
         return Unheard(cluster).Any() ? new BootstrapDecision.Wait() : new BootstrapDecision.Done();

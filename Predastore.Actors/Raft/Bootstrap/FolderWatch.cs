@@ -47,11 +47,12 @@ internal sealed class FolderWatch(IDisk disk, IOrderedKvFactory databases, strin
         if (replica.Refused.IsCompleted)
             return replica.Group.Status.Reason;
         string? gone = IdentityFile.WhyGone(disk, folder, found => found.Incarnation == identity.Id.Incarnation)
-            ?? (Exists(path) ? null : $"{path} is gone");
+            ?? (Exists(path) ? null : $"{path} is missing");
         string? why = gone is not null
-            ? $"the metadata folder has vanished while the node ran ({gone}): mount it, or restore it, and start the node again"
+            ? $"the metadata directory disappeared while the node was running ({gone}): "
+                + "mount it, or restore it, and start the node again"
             : IsAlone && replica.Group.Status.Members.All.Any(member => member.Node != identity.Id.Node)
-                ? "this store is part of a cluster now: start it with 's3d --config' and the files that 's3d grow' has made"
+                ? "this store is part of a cluster now: start it with 's3d --config' and the files that 's3d grow' generated"
                 : null;
         if (why is not null)
             replica.Refuse(why);

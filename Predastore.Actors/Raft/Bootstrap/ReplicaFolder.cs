@@ -195,8 +195,8 @@ public sealed class ReplicaFolder
         IdentityFile.TryRead(_disk, _path, found.ClusterId, IdentityKind.Replica, Node);
         if (!HasJournalOf(found.Incarnation))
         {
-            throw Lost($"{_path} has an identity, but its journal is missing or was emptied. The replica has forgotten its votes, so it must not vote "
-                + "again. Put the journal back if you have it");
+            throw Lost($"{_path} has an identity, but its journal is missing or was emptied. The replica has lost its record of "
+                + "past votes, so it must not vote again. Put the journal back if you have it");
         }
 
         BootstrapAnswer cluster = Read(ClusterName) ?? throw Lost($"{_path} lacks the file '{ClusterName}'");

@@ -75,7 +75,7 @@ public sealed partial class RaftNode
         if (Members.Voters.FirstOrDefault(voter => voter.Node == replica.Node) is { Node: > 0 } other)
             return (ChangeResult.Refused($"replica {other} of the same node still votes: replace it, or remove it first"), Members);
         if (!IsReachable(replica))
-            return (ChangeResult.Later($"replica {replica} does not answer the leader"), Members);
+            return (ChangeResult.Later($"replica {replica} does not respond the leader"), Members);
         ulong behind = Log.LastIndex - _progress[replica].Match;
         if (behind > CaughtUpEntries)
             return (ChangeResult.Later($"replica {replica} still lacks {behind} entries"), Members);
@@ -96,8 +96,9 @@ public sealed partial class RaftNode
         if (next.LossesMax < Members.LossesMax && !change.AcceptLess)
         {
             return (ChangeResult.Refused(
-                $"the group now survives the loss of {Members.LossesMax} of {Members.Voters.Length} voters, and would then survive only {next.LossesMax} of "
-                + $"{next.Voters.Length}: add a replica first, or accept this with --fewer"), Members);
+                $"the metadata group now survives the loss of {Members.LossesMax} of {Members.Voters.Length} voters, "
+                + $"and would then survive only {next.LossesMax} of {next.Voters.Length}: "
+                + "add a replica first, or accept this with --allow-reduced-redundancy"), Members);
         }
 
         if (Standstill(next) is { } refusal)
@@ -108,7 +109,7 @@ public sealed partial class RaftNode
         // Hand over first, and let the next leader remove this one. A leader that committed its own removal would leave the group without a leader
         // until an election.
         ReplicaId heir = HandOver();
-        return (ChangeResult.Later($"it is the leader and is handing over to {heir}: try again"), Members);
+        return (ChangeResult.Later($"it is the leader and is transferring leadership to {heir}: try again"), Members);
     }
 
     private ChangeResult? Standstill(Membership next)

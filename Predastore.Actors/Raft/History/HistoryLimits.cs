@@ -22,7 +22,7 @@ public sealed record HistoryLimits(long BytesMax, TimeSpan AgeMax)
         TimeSpan age = config.GetTimeSpan($"{Section}.age-max");
         return age > TimeSpan.Zero
             ? new HistoryLimits(config.SizeOf($"{Section}.bytes-max"), age)
-            : throw new ConfigurationException($"{Section}.age-max is not above 0: give a time such as 6h");
+            : throw new ConfigurationException($"{Section}.age-max must be greater than 0: specify a duration such as 6h");
     }
 
     /// <summary>The bytes that a history may have, if it has <paramref name="heldBytes"/> on this disk now.</summary>

@@ -22,21 +22,21 @@ internal static class CopyChoice
 
         if (Array.Find(found, place => !newest.Follows(place.Stamp)).Folder is { } other)
         {
-            throw Refuse($"the metadata in {folder} and that in {other} have each been changed while the other was away: "
-                + "decide which to keep, and take the disks of the other out, or move its metadata directories aside");
+            throw Refuse($"the metadata in {folder} and that in {other} have each been changed while the other was offline: "
+                + "decide which to keep, and remove the disks of the other, or move its metadata directories aside");
         }
 
         string missing = string.Join(", ", places.Select(place => place.Folder).Except(found.Select(place => place.Folder)));
         if (!found.Any(place => newest.Members.Contains(place.Stamp.Self)))
         {
-            throw Refuse($"no folder has a current copy of the metadata, and {missing} cannot be read: "
+            throw Refuse($"no directory has a current copy of the metadata, and {missing} cannot be read: "
                 + "mount the disks, or restore the metadata with 's3d restore --from-disks' or from a backup");
         }
 
         // The operator may have taken disks out of the cluster file.
         return found.Length + declaredLost >= Math.Min(newest.Needed, places.Count) ? newest : throw Refuse(
             $"too many disks are missing, and they may have newer metadata than {folder}: mount {missing}. "
-            + "If they are lost, start with --new-disk ID for each disk, and --new-replica for the node's own folder");
+            + "If they are lost, start with --new-disk ID for each disk, and --new-replica for the node's own directory");
     }
 
     private static IdentityException Refuse(string why) => new(IdentityFault.Damaged, why);

@@ -59,7 +59,7 @@ internal sealed class MirrorKeeper(MirrorSet set, MirrorDatabases databases, Tim
         bool isWhole = !hasCluster || !set.Members.Contains(place)
             || (Disk.Exists(place[IdentityFile.Name]) && Disk.Exists(RocksKvFactory.MarkOf(place[CopyFiles.Journal])));
         if (!isWhole || CopyStamp.Read(Disk, place.Folder)?.Self != place.Id)
-            throw new IOException($"{place.Folder} has vanished");
+            throw new IOException($"{place.Folder} has disappeared");
     }
 
     // A place gets a stamp before anything else changes in it, so that half a copy never counts as an old whole one.

@@ -53,7 +53,7 @@ internal sealed class MirrorPlace(string folder, string? disk) : IDisposable
         if (work.IsCompleted)
             return work.Exception?.InnerException;
         _abandoned = Task.WhenAll(_abandoned, work).ContinueWith(static ended => ended.Exception, TaskScheduler.Default);
-        return new IOException($"{folder} does not answer");
+        return new IOException($"{folder} does not respond");
     }
 
     public void Dispose() => _queue.End();

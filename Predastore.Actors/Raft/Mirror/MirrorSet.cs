@@ -167,7 +167,7 @@ internal sealed class MirrorSet : IDisposable
 
                 // The mount point of a disk that is gone must get no stamp.
                 if (!Disk.Exists(place[CopyStamp.FileName]) && !Disk.Exists(place[IdentityFile.Name]))
-                    throw new IOException($"{place.Folder} has vanished");
+                    throw new IOException($"{place.Folder} has disappeared");
             });
         }
     }
@@ -192,7 +192,7 @@ internal sealed class MirrorSet : IDisposable
     private Dictionary<MirrorPlace, Exception> Try(MirrorPlace[] places, Action<MirrorPlace> work)
     {
         Task[] tasks = [.. places.Select(place => place.IsStuck
-            ? Task.FromException(new IOException($"{place.Folder} does not answer"))
+            ? Task.FromException(new IOException($"{place.Folder} does not respond"))
             : place.Start(() => work(place)))];
         List<Task> members = [.. tasks.Where((_, at) => _members.Contains(places[at]))];
         while (members.Count > 0 && Task.WaitAny([.. members]) is var first && !members[first].IsCompletedSuccessfully)

@@ -47,7 +47,7 @@ internal sealed class MirroredJournal : IOrderedKv
         _copies[place].Write(batch, sync);
         // Open files go on taking writes after their folder is gone.
         if (sync && _set.Members.Count > 1 && !_set.Disk.Exists(RocksKvFactory.MarkOf(place[CopyFiles.Journal])))
-            throw new IOException($"{place.Folder} has vanished");
+            throw new IOException($"{place.Folder} has disappeared");
     });
 
     public void Flush() => _set.Each(place => _copies[place].Flush());

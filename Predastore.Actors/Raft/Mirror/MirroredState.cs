@@ -126,6 +126,6 @@ internal sealed class MirroredState(MirrorSet set, MirrorPlace place, string nam
     private void RequirePrimary()
     {
         if (set.Primary != place)
-            throw new KvException(KvFailure.Io, $"the copy of the metadata in {place.Folder} is not current any more");
+            throw new KvException(KvFailure.Io, $"the copy of the metadata in {place.Folder} is out of date");
     }
 }

@@ -61,7 +61,7 @@ internal sealed class TableCopy
     {
         // A folder that is made anew here would lie below the mount point of a disk that is gone.
         if (!_disk.Exists(_place[CopyStamp.FileName]))
-            throw new IOException($"{_place.Folder} has vanished");
+            throw new IOException($"{_place.Folder} has disappeared");
         _disk.CreateDurableDirectory(_target);
         IReadOnlyList<string> names = [];
         Dictionary<string, uint?> checksums = [];
@@ -69,7 +69,7 @@ internal sealed class TableCopy
         {
             names = _disk.List(_source);
             using RocksReader checkpoint = RocksReader.Open(_source, opensTables: false)
-                ?? throw new IOException($"{_source} has vanished");
+                ?? throw new IOException($"{_source} has disappeared");
             checksums = checkpoint.Tables();
             if (!checksums.Keys.ToHashSet().SetEquals(names.Where(IsTable)))
                 throw new KvException(KvFailure.Damaged, $"the manifest in {_source} does not name the tables in use");

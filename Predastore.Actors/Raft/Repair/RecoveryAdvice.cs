@@ -25,8 +25,8 @@ public sealed record RecoveryAdvice(uint Node)
             string sources = string.Join(' ', Directories().Select(Quote).DefaultIfEmpty("DIRECTORY"));
             return "run "
                 + (HasCopyOnDisks() ? $"'s3d restore --from-disks {target}' to rebuild it from the data disks, or " : "")
-                + $"'s3d restore --from {sources} {target} --replace-metadata' to save what is readable. "
-                + "To restore a backup instead, name it after --from";
+                + $"'s3d restore --from {sources} {target} --replace-metadata' to salvage what is readable. "
+                + "To restore a backup instead, specify it with --from";
         }
     }
 

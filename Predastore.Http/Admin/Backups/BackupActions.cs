@@ -7,39 +7,39 @@ public static class BackupActions
 {
     public static readonly AdminContract<NoArguments> Metadata = new(
         "backup/metadata", AdminEffect.Exports, NoArguments.Form,
-        "Answer with a snapshot of the metadata.");
+        "Return a snapshot of the metadata.");
 
     public static readonly AdminContract<BackupHold> Hold = new(
         "backup/hold", AdminEffect.Reads, BackupActionJson.Default.BackupHold,
-        "Keep deleted data on the disks while a backup runs. The answer is empty.");
+        "Keep deleted data on the disks while a backup runs. The response is empty.");
 
     public static readonly AdminContract<BackupPiece> Data = new(
         "backup/data", AdminEffect.Reads, BackupActionJson.Default.BackupPiece,
-        "Answer with the encrypted bytes of a piece of an object, or refuse one that is lost.");
+        "Return the encrypted bytes of one piece of an object, or an error if the piece is lost.");
 
     public static readonly AdminContract<BackupKeyRequest> Key = new(
         "backup/key", AdminEffect.Exports, BackupActionJson.Default.BackupKeyRequest,
-        "Answer with the key that seals the rows of a snapshot in a repository. It opens no object and no secret.");
+        "Return the key that encrypts the metadata records of a snapshot in a repository. It cannot decrypt objects or secrets.");
 
     public static readonly AdminContract<RestoreChunk> Restore = new(
         "backup/restore", AdminEffect.Converges, BackupActionJson.Default.RestoreChunk,
-        "Begin to take one version of a snapshot. The answer says what became of it, or asks for more bytes.");
+        "Start restoring one object version from a snapshot. The response reports the outcome, or asks for more data.");
 
     public static readonly AdminContract<RestoreChunk> RestoreData = new(
         "backup/restore-data", AdminEffect.Reads, BackupActionJson.Default.RestoreChunk,
-        "Give the next bytes to the `backup/restore` that runs on this node. The audit names only that action.");
+        "Send the next chunk of data to the `backup/restore` running on this node. The audit log records only that action.");
 
     public static readonly AdminContract<NoArguments, BackupSchedule> Status = new(
         "backup/status", AdminEffect.Reads, NoArguments.Form, BackupActionJson.Default.BackupSchedule,
-        "Show how the backups stand that the cluster makes by itself.");
+        "Show the status of scheduled backups.");
 
     public static readonly AdminContract<NoArguments, BackupSchedule> Resume = new(
         "backup/resume", AdminEffect.Converges, NoArguments.Form, BackupActionJson.Default.BackupSchedule,
-        "Let a restored cluster make its scheduled backups again.");
+        "Resume scheduled backups on a restored cluster.");
 
     public static readonly AdminContract<NoArguments, BackupSchedule> Accept = new(
         "backup/accept", AdminEffect.Converges, NoArguments.Form, BackupActionJson.Default.BackupSchedule,
-        "Let the schedule use a repository that is empty, is older, or was used by another copy of this store.");
+        "Allow scheduled backups to use a repository that is empty, outdated, or was used by another copy of this store.");
 }
 
 /// <summary>Names the key of the rows of a snapshot.</summary>

@@ -8,7 +8,8 @@ public static class CensusActions
 {
     public static readonly AdminContract<CensusStep, CensusResult> Count = new(
         "census", AdminEffect.Reads, CensusJson.Default.CensusStep, CensusJson.Default.CensusResult,
-        "Compare the data on all disks with the metadata, and list what is missing, wrong or left over.");
+        "Run a consistency check: compare the shards on all disks with the metadata, and list what is missing, "
+            + "mismatched or orphaned.");
 }
 
 /// <summary>What <c>census</c> takes.</summary>

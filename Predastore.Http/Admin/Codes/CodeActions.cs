@@ -7,12 +7,12 @@ public static class CodeActions
 {
     public static readonly AdminContract<NoArguments, CodeState> Show = new(
         "code/show", AdminEffect.Reads, NoArguments.Form, CodeJson.Default.CodeState,
-        "Show the erasure code of new objects, and how many objects still have another one.");
+        "Show the erasure coding scheme of new objects, and how many objects still use another one.");
 
     public static readonly AdminContract<CodeChange, CodeState> Set = new(
         "code/set", AdminEffect.Changes, CodeJson.Default.CodeChange, CodeJson.Default.CodeState,
-        "Give new objects another erasure code. The cluster rewrites the others in the background; their ids, ETags and "
-        + "times stay.");
+        "Change the erasure coding scheme. "
+        + "Existing objects are re-encoded in the background and keep their version IDs, ETags and timestamps.");
 }
 
 /// <summary>What <c>code/set</c> takes.</summary>

@@ -7,35 +7,35 @@ public static class EventActions
 {
     public static readonly AdminContract<NoArguments, TargetList> List = new(
         "events/list", AdminEffect.Reads, NoArguments.Form, EventJson.Default.TargetList,
-        "Show the targets, how many events wait, and why.");
+        "List the event targets, with the number of queued events and any delivery error.");
 
     public static readonly AdminContract<TargetChange, EventAnswer> Set = new(
         "events/set", AdminEffect.Changes, EventJson.Default.TargetChange, EventJson.Default.EventAnswer,
-        "Add a target, or replace all settings of one. Waiting events stay.");
+        "Add an event target, or replace all its settings. Queued events are kept.");
 
     public static readonly AdminContract<EventRequest, EventAnswer> Remove = new(
         "events/remove", AdminEffect.Changes, EventJson.Default.EventRequest, EventJson.Default.EventAnswer,
-        "Remove a target.");
+        "Remove an event target.");
 
     public static readonly AdminContract<EventRequest, EventAnswer> Test = new(
         "events/test", AdminEffect.Changes, EventJson.Default.EventRequest, EventJson.Default.EventAnswer,
-        "Send a test event, and say whether the target took it.");
+        "Send a test event, and report whether the target accepted it.");
 
     public static readonly AdminContract<EventRequest, WaitingEvents> Waiting = new(
         "events/waiting", AdminEffect.Reads, EventJson.Default.EventRequest, EventJson.Default.WaitingEvents,
-        "Show the oldest events that wait for a target.");
+        "Show the oldest queued events of a target.");
 
     public static readonly AdminContract<EventRequest, EventAnswer> Resend = new(
         "events/resend", AdminEffect.Changes, EventJson.Default.EventRequest, EventJson.Default.EventAnswer,
-        "Send the waiting events now, without the pause after a failure.");
+        "Send the queued events now, skipping the backoff after a failure.");
 
     public static readonly AdminContract<EventRequest, EventAnswer> Skip = new(
         "events/skip", AdminEffect.Changes, EventJson.Default.EventRequest, EventJson.Default.EventAnswer,
-        "Drop the oldest waiting events, if the target will never take them.");
+        "Drop the oldest queued events, if the target will never accept them.");
 
     public static readonly AdminContract<EventRequest, EventAnswer> Resume = new(
         "events/resume", AdminEffect.Changes, EventJson.Default.EventRequest, EventJson.Default.EventAnswer,
-        "Send events again after a restore has paused the targets: to the one that is named, or to all.");
+        "Resume event delivery after a restore, for one target or for all.");
 }
 
 /// <summary>A target of events, as an operator describes it. Answers leave its secrets out. A number that is 0 has its default.</summary>

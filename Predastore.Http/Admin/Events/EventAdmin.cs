@@ -52,18 +52,25 @@ public sealed class EventAdmin(Gate gate, SinkOpener open)
 
         // Its events would stop, and its rules would still say that they come.
         if (target.Accounts.Count > 0 && await FindUserAsync(target.Name, target.Accounts, cancel) is { } bucket)
-            throw new AdminException(AdminFault.Refused, $"The bucket {bucket.Name} of account {bucket.Owner} uses the target. Name that account too, or change the notifications of the bucket first.");
+            throw new AdminException(AdminFault.Refused,
+                $"The bucket {bucket.Name} of account {bucket.Owner} uses the target. "
+                + "Include that account, or change the notifications of the bucket first.");
         if (!asked.SkipTest && await TryAsync(cluster, target, caller, cancel) is { } error)
-            throw new AdminException(AdminFault.Refused, $"The target did not take a test event: {error}. Nothing was changed. Correct its settings, or store them untested with --skip-test.");
+            throw new AdminException(AdminFault.Refused,
+                $"The target did not accept a test event: {error}. Nothing was changed. "
+                + "Correct its settings, or save them untested with --skip-test.");
         await _rows.ChangeAsync(new Command { PutTarget = target }, "SetEventTarget", $"target {target.Name}", cancel);
-        return new EventAnswer($"The target {target.Name} {(asked.SkipTest ? "" : "took a test event and ")}is stored. Buckets call it {TargetNames.Arn(cluster.Region, target.Name)}");
+        return new EventAnswer($"The target {target.Name} {(asked.SkipTest ? "" : "accepted a test event and ")}is saved. "
+            + $"Its ARN is {TargetNames.Arn(cluster.Region, target.Name)}");
     }
 
     private async Task<EventAnswer> RemoveAsync(EventRequest asked, CancellationToken cancel)
     {
         string name = (await FindAsync(asked, cancel)).Outboxes[0].Target.Name;
         if (!asked.Force && await FindUserAsync(name, [], cancel) is { } bucket)
-            throw new AdminException(AdminFault.Refused, $"The bucket {bucket.Name} uses the target {name}. Change its notifications first, or use --force: its rules then make no events.");
+            throw new AdminException(AdminFault.Refused,
+                $"The bucket {bucket.Name} uses the target {name}. Change its notifications first, or use --force: "
+                + "its rules then produce no events.");
         await _rows.ChangeAsync(new Command { RemoveTarget = new RemoveTarget { Name = name, Force = asked.Force } }, "RemoveEventTarget", $"target {name}", cancel);
         return new EventAnswer($"The target {name} is removed.");
     }
@@ -72,8 +79,8 @@ public sealed class EventAdmin(Gate gate, SinkOpener open)
     {
         QueryResult found = await FindAsync(asked, cancel);
         return await TryAsync(found.Cluster, found.Outboxes[0].Target, caller, cancel) is { } error
-            ? throw new AdminException(AdminFault.Refused, $"The target {asked.Name} did not take a test event: {error}.")
-            : new EventAnswer($"The target {asked.Name} took a test event.");
+            ? throw new AdminException(AdminFault.Refused, $"The target {asked.Name} did not accept a test event: {error}.")
+            : new EventAnswer($"The target {asked.Name} accepted a test event.");
     }
 
     private async Task<EventAnswer> ResendAsync(EventRequest asked, CancellationToken cancel)
@@ -81,22 +88,25 @@ public sealed class EventAdmin(Gate gate, SinkOpener open)
         QueryResult found = await FindAsync(asked, cancel, asked.Since is { } since ? new ListEvents { DoneSinceMs = since.ToUnixTimeMilliseconds() } : null);
         OutboxRow outbox = found.Outboxes[0].Outbox;
         if (outbox.IsPaused)
-            throw new AdminException(AdminFault.Refused, $"The target {outbox.Target} is paused since a restore. Run 's3d admin events resume' first.");
+            throw new AdminException(AdminFault.Refused,
+                $"The target {outbox.Target} has been paused since a restore. Run 's3d admin events resume' first.");
         EventRow? first = asked.Since is null ? null : found.Events.FirstOrDefault();
         var move = new MoveOutbox { Target = outbox.Target, BackTo = first?.Number ?? 0 };
         await _rows.ChangeAsync(new Command { MoveOutbox = move }, "ResendEvents", $"target {outbox.Target}", cancel);
         string gap = asked.Since is not null && outbox.Kept > 1 && (first?.Number ?? outbox.Waiting) == outbox.Kept ? " Older events are no longer kept." : "";
-        return new EventAnswer($"Events that are sent now: {outbox.Next - (first?.Number ?? outbox.Waiting)}.{(first is null ? "" : $" The oldest is of {TimeOf(first.TimeMs):u}.")}{gap}");
+        return new EventAnswer("Events being sent now: "
+            + $"{outbox.Next - (first?.Number ?? outbox.Waiting)}.{(first is null ? "" : $" The oldest is from {TimeOf(first.TimeMs):u}.")}{gap}");
     }
 
     private async Task<EventAnswer> SkipAsync(EventRequest asked, CancellationToken cancel)
     {
         OutboxRow outbox = (await FindAsync(asked, cancel)).Outboxes[0].Outbox;
         if (asked.Through < outbox.Waiting)
-            throw new AdminException(AdminFault.Refused, $"Event {asked.Through} does not wait. 's3d admin events waiting' shows the numbers of those that do.");
+            throw new AdminException(AdminFault.Refused,
+                $"Event {asked.Through} is not queued. 's3d admin events waiting' shows the numbers of the queued events.");
         var move = new MoveOutbox { Target = outbox.Target, SkipThrough = asked.Through };
         await _rows.ChangeAsync(new Command { MoveOutbox = move }, "SkipEvents", $"target {outbox.Target}", cancel);
-        return new EventAnswer($"The waiting events up to number {asked.Through} are dropped.");
+        return new EventAnswer($"The queued events up to number {asked.Through} are dropped.");
     }
 
     /// <summary>Resumes all targets that a restore has paused.</summary>
@@ -108,7 +118,8 @@ public sealed class EventAdmin(Gate gate, SinkOpener open)
         TargetRow[] paused = [.. found.Outboxes.Where(state => state is { Outbox.IsPaused: true, Target: not null }).Select(state => state.Target)];
         foreach (TargetRow target in paused)
             await _rows.ChangeAsync(new Command { PutTarget = target }, "ResumeEvents", $"target {target.Name}", cancel);
-        return new EventAnswer(paused.Length == 0 ? "Nothing was paused." : $"These targets get their events again: {string.Join(", ", paused.Select(target => target.Name))}.");
+        return new EventAnswer(paused.Length == 0 ? "Nothing was paused." : "Delivery has resumed for these targets: "
+            + $"{string.Join(", ", paused.Select(target => target.Name))}.");
     }
 
     private static DateTimeOffset? TimeOf(long ms) => ms == 0 ? null : DateTimeOffset.FromUnixTimeMilliseconds(ms);

@@ -24,7 +24,9 @@ public sealed record TargetAddress(IReadOnlyList<Uri> Servers, bool UsesTls)
             throw malformed;
         string hosts = place.Split('/', '?')[0], path = place[hosts.Length..];
         if (hosts.Contains('@', StringComparison.Ordinal))
-            throw new AdminException(AdminFault.Invalid, "The address must not hold a user or a password, because it is stored and shown as it is. Give them as user and secret.");
+            throw new AdminException(AdminFault.Invalid,
+                "The address must not contain a user or password, because it is stored and displayed in plain text. "
+                + "Specify them as user and secret.");
         bool fits = kind switch
         {
             TargetKind.Webhook => !hosts.Contains(',', StringComparison.Ordinal),

@@ -24,14 +24,16 @@ public static class TargetRows
     /// <exception cref="AdminException">The target is not valid.</exception>
     public static TargetRow Read(EventTarget target, Shards.Crypto.MasterKeys masters)
     {
-        Require(TargetNames.IsValid(target.Name), $"The name of a target has 1 to {TargetNames.CharsMax} letters, digits, hyphens and underscores.");
+        Require(TargetNames.IsValid(target.Name),
+            $"A target name must have 1 to {TargetNames.CharsMax} letters, digits, hyphens and underscores.");
         TargetKind[] kinds = [.. Enum.GetValues<TargetKind>().Where(kind => NameOf(kind) == target.Kind)];
-        Require(kinds.Length == 1, "The kind of a target is webhook, nats, kafka or amqp.");
+        Require(kinds.Length == 1, "The target kind must be webhook, nats, kafka or amqp.");
         Require(target.MaxBytes is 0 or >= BytesMin, "The outbox must have room for at least 1 MiB.");
-        Require(target.MaxDays is >= 0 and <= DaysMax, $"Events can wait for 1 to {DaysMax} days.");
-        Require(target.Batch is >= 0 and <= BatchMax, $"A batch has 1 to {BatchMax} events.");
+        Require(target.MaxDays is >= 0 and <= DaysMax, $"Events can be queued for 1 to {DaysMax} days.");
+        Require(target.Batch is >= 0 and <= BatchMax, $"A batch must have 1 to {BatchMax} events.");
         IReadOnlyList<string> accounts = target.Accounts ?? [];
-        Require(accounts.Count <= AccountsMax && !accounts.Any(string.IsNullOrEmpty), $"A target names at most {AccountsMax} accounts, each by its id.");
+        Require(accounts.Count <= AccountsMax && !accounts.Any(string.IsNullOrEmpty),
+            $"A target can list at most {AccountsMax} accounts, each by its id.");
         string address = target.Address ?? "";
         bool usesTls = TargetAddress.Parse(kinds[0], address).UsesTls;
         var row = new TargetRow
@@ -42,10 +44,11 @@ public static class TargetRows
             BytesMax = (ulong)(target.MaxBytes == 0 ? BytesDefault : target.MaxBytes), DaysMax = (uint)(target.MaxDays == 0 ? DaysDefault : target.MaxDays),
             Batch = (uint)Math.Max(1, target.Batch),
         };
-        Require(usesTls || row.Ca.Length == 0, "A CA is given, but the address is not one for TLS.");
+        Require(usesTls || row.Ca.Length == 0, "A CA is given, but the address does not use TLS.");
         var secrets = new TargetSecrets { Secret = target.Secret ?? "", SigningKey = target.SigningKey ?? "", Query = address[row.Address.Length..] };
         CheckKind(row, secrets);
-        Require(secrets.CalculateSize() <= KeyWrap.SecretBytesMax, "The secret, the signing key and the query of the address can have about 1,000 bytes together.");
+        Require(secrets.CalculateSize() <= KeyWrap.SecretBytesMax,
+            "The secret, the signing key and the query of the address are limited to about 1,000 bytes in total.");
         if (secrets.CalculateSize() > 0)
             row.Secrets = ByteString.CopyFrom(masters.WrapSecret(secrets.ToByteArray()));
         return row;
@@ -59,22 +62,24 @@ public static class TargetRows
 
     private static void CheckKind(TargetRow row, TargetSecrets secrets)
     {
-        Require(row.Kind == TargetKind.Amqp || row.Exchange.Length == 0, "Only a target of the kind amqp has an exchange.");
+        Require(row.Kind == TargetKind.Amqp || row.Exchange.Length == 0, "Only an amqp target has an exchange.");
         Require(row.Kind == TargetKind.Webhook || (secrets.SigningKey.Length == 0 && row.Batch == 1), "Only a webhook has a signing key or a batch.");
-        Require(row.Mechanism.Length == 0 || row is { Kind: TargetKind.Kafka, User.Length: > 0 }, "Only a target of the kind kafka with a user has a mechanism.");
-        Require(row.Mechanism is "" or "plain" or "scram-sha-256" or "scram-sha-512", "The mechanism is plain, scram-sha-256 or scram-sha-512.");
+        Require(row.Mechanism.Length == 0 || row is { Kind: TargetKind.Kafka, User.Length: > 0 },
+            "Only a kafka target with a user has a SASL mechanism.");
+        Require(row.Mechanism is "" or "plain" or "scram-sha-256" or "scram-sha-512",
+            "The mechanism must be plain, scram-sha-256 or scram-sha-512.");
         Require(row.User.Length == 0 || secrets.Secret.Length > 0, "A user needs a secret, which is the password.");
         Require(!secrets.Secret.Any(char.IsControl), "The secret must be one line.");
         bool hasToken = row.User.Length == 0 && secrets.Secret.Length > 0;
         Require(!hasToken || row.Kind is TargetKind.Webhook or TargetKind.Nats, "The secret of this kind of target is a password, and needs a user.");
-        Require(!hasToken || Ascii.IsValid(secrets.Secret), "A token must have only characters of ASCII.");
+        Require(!hasToken || Ascii.IsValid(secrets.Secret), "A token must contain only ASCII characters.");
         (bool fits, string rule) = row.Kind switch
         {
             TargetKind.Webhook => (row.Topic.Length == 0, "A webhook has no topic."),
             TargetKind.Nats => (row.Topic.Split('.').All(word => word is not ("" or "*" or ">") && !word.Any(char.IsWhiteSpace)),
-                "The topic must be a subject of NATS without spaces and wildcards, such as s3.events."),
+                "The topic must be a NATS subject without spaces or wildcards, such as s3.events."),
             TargetKind.Kafka => (row.Topic.Length > 0 && row.Topic.All(one => char.IsAsciiLetterOrDigit(one) || one is '.' or '-' or '_'),
-                "The topic must be one of Kafka: letters, digits, dots, hyphens and underscores."),
+                "The topic must be a Kafka topic name: letters, digits, dots, hyphens and underscores."),
             _ => (row.Topic.Length > 0, "The topic must be a routing key. Without an exchange it is the name of a queue."),
         };
         Require(fits, rule);
@@ -83,14 +88,15 @@ public static class TargetRows
     // Only the certificates are stored, because the file may hold a private key too.
     private static string Authorities(string pem)
     {
-        Require(pem.Length <= CaCharsMax, $"The CA has more than {CaCharsMax} characters. Give only the authorities of the target.");
+        Require(pem.Length <= CaCharsMax,
+            $"The CA has more than {CaCharsMax} characters. Include only the CA certificates that the target needs.");
         try
         {
             return PemText.Certificates(pem, "the CA").ExportCertificatePems();
         }
         catch (Exception error) when (error is CryptographicException or InvalidDataException)
         {
-            throw new AdminException(AdminFault.Invalid, $"The CA must be certificates in PEM: {error.Message}");
+            throw new AdminException(AdminFault.Invalid, $"The CA must be PEM certificates: {error.Message}");
         }
     }
 

@@ -12,7 +12,7 @@ namespace Predastore.Http.Admin.Exposure;
 /// </summary>
 internal sealed class AccessRepair(Gate gate, AccessRepairRequest asked, IMinioOrigins minio)
 {
-    public const string ChangedMeanwhile = "It was changed at the same time. Run the command again.";
+    public const string ChangedMeanwhile = "It was changed concurrently. Run the command again.";
 
     private readonly AdminRows _rows = new(gate, Feature.Moves, "repair of public access");
     private readonly Dictionary<string, bool?> _remotes = [];
@@ -68,7 +68,7 @@ internal sealed class AccessRepair(Gate gate, AccessRepairRequest asked, IMinioO
         if (unknown.Count > 0)
         {
             throw new AdminException(
-                AdminFault.NotFound, $"No bucket was migrated from {unknown.First()}. 's3d admin move status' lists them.");
+                AdminFault.NotFound, $"No bucket was migrated from {unknown.First()}. 's3d admin migrate status' lists them.");
         }
     }
 
@@ -125,14 +125,15 @@ internal sealed class AccessRepair(Gate gate, AccessRepairRequest asked, IMinioO
         (string Remote, bool? IsMinio)? source = isNamed ? ("", true) : await SourceAsync(bucket, cancel);
         if (source is not { IsMinio: not false } from)
             return;
-        string origin = from.IsMinio is null ? $"It came from {from.Remote}, which may be a MinIO," : "It came from MinIO";
-        string open = scan is null ? "" : $" Public ACLs open {Exposures.Count(scan.Current + scan.Noncurrent, "version")}.";
+        string origin = from.IsMinio is null ? $"It came from {from.Remote}, which may be a MinIO server," : "It came from MinIO";
+        string open = scan is null ? "" : $" Public ACLs expose {Exposures.Count(scan.Current + scan.Noncurrent, "version")}.";
         var finding = new AccessFinding("public-acls", bucket.Name, bucket.Owner, AccessFinding.Unconfirmed,
             $"{origin} and does not ignore public ACLs.{open} The repair sets IgnorePublicAcls.");
         if (!isNamed && IntentOf(bucket, gate.Rules.Of(bucket)) is { } intent)
             finding = finding with { Advice = $"But {intent}. To close it, add --bucket {bucket.Name}." };
         else if (from.IsMinio is null)
-            finding = finding with { Advice = $"The remote cannot be asked. If it was a MinIO, add --remote {from.Remote}." };
+            finding = finding with { Advice =
+                $"The remote cannot be queried. If it was a MinIO server, add --remote {from.Remote}." };
         else
         {
             UpdateBucket update = PublicAclSettings.Change(bucket, ignores: true, gate.Store.FeatureLevel, isFromMinio: true);

@@ -48,7 +48,7 @@ internal sealed class AclScanner(Gate gate, long versionsMax)
         string? only, ScanCursor? after, Func<BucketRow, ObjectAclScan?, Task> finish, CancellationToken cancel)
     {
         if (after is { Bucket: null } or { Key: null } or { Version: null } or { SoFar.Examples: null })
-            throw new AdminException(AdminFault.Invalid, "Send the field next of the page before as after, unchanged.");
+            throw new AdminException(AdminFault.Invalid, "Set after to the unchanged value of next from the previous page.");
         (List<BucketRow> buckets, bool hasMore) = only is null
             ? await BucketsAsync(after, cancel)
             : ([await BucketAsync(gate, only, cancel)], false);

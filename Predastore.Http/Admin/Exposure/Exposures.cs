@@ -33,11 +33,11 @@ internal static class Exposures
         if (objects is not null)
             reasons.AddRange(Describe(objects));
         if (website)
-            reasons.Add("Website: anonymous callers get its redirects, and the objects that they may read.");
+            reasons.Add("Website: anonymous callers can see its redirects and the objects that they may read.");
         if (ignoredBy is not null)
             reasons.Add($"Public ACLs have no effect, because of {ignoredBy}.");
         if (!seesAll)
-            reasons.Add("Your key may not read all policies and ACLs of this bucket, so this list may be incomplete.");
+            reasons.Add("Your key is not allowed to read all policies and ACLs of this bucket, so this list may be incomplete.");
         return new BucketExposure(bucket.Name, bucket.Owner, access, grants, ignoredBy, objects, website, reasons);
     }
 

@@ -30,7 +30,7 @@ internal sealed class IdentityRepair(Gate gate, AccessRepairRequest asked, IMini
         }
 
         if (unknown.Count > 0)
-            throw new AdminException(AdminFault.NotFound, $"There is no policy and no access key {unknown.First()}.");
+            throw new AdminException(AdminFault.NotFound, $"There is no policy or access key named {unknown.First()}.");
         List<AccessFinding> findings = [];
         foreach ((IdentityRow row, NarrowedPolicy repair) in found)
         {

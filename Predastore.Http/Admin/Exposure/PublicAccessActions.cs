@@ -7,7 +7,7 @@ public static class PublicAccessActions
 {
     public static readonly AdminContract<ExposureRequest, ExposureReport> List = new(
         "public-access/list", AdminEffect.Reads, ExposureJson.Default.ExposureRequest, ExposureJson.Default.ExposureReport,
-        "Show what anonymous callers and all authenticated users can reach, and why.");
+        "Show what anonymous callers and all authenticated users can access, and why.");
 
     public static readonly AdminContract<PublicAclChange, PublicAclState> Set = new(
         "public-access/set", AdminEffect.Converges, ExposureJson.Default.PublicAclChange, ExposureJson.Default.PublicAclState,
@@ -16,7 +16,7 @@ public static class PublicAccessActions
     public static readonly AdminContract<AccessRepairRequest, AccessRepairReport> Repair = new(
         "public-access/repair", AdminEffect.Changes, ExposureJson.Default.AccessRepairRequest,
         ExposureJson.Default.AccessRepairReport,
-        "Find and close access that migrations, imports and replication of version 0.3.0 left open.");
+        "Find and close unintended public access left by migrations, imports and replication in version 0.3.0.");
 }
 
 /// <summary>Asks for one page of the report.</summary>

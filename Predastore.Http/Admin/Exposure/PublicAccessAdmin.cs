@@ -32,7 +32,7 @@ public sealed class PublicAccessAdmin(Gate gate, IMinioOrigins minio)
         {
             "ignore" => true,
             "honour" or "honor" => false,
-            _ => throw new AdminException(AdminFault.Invalid, "Say what happens to public ACLs: ignore or honour."),
+            _ => throw new AdminException(AdminFault.Invalid, "Specify how to treat public ACLs: ignore or honour."),
         };
         if (asked.Bucket is null)
             return await SetStoreAsync(ignores, caller, cancel);

@@ -26,7 +26,7 @@ internal sealed class BucketImport(Gate gate, string account, bool dryRun, bool 
     {
         QueryResult found = await gate.Store.QueryAsync(new Query { GetBucket = new GetBucket { Name = item.Name } }, cancel);
         if (found.Bucket is null && (!ResourceName.IsValidBucket(item.Name) || ReservedBuckets.Has(item.Name)))
-            return [ImportResult.Of(item, ImportOutcome.Lost, "No bucket here can have this name.")];
+            return [ImportResult.Of(item, ImportOutcome.Lost, "This is not a valid bucket name in Predastore.")];
         if (found.Bucket is { } other && other.Owner != account)
             return [ImportResult.Of(item, ImportOutcome.Lost, $"Account {other.Owner} has a bucket of this name.")];
         var results = new List<ImportResult>();
@@ -39,7 +39,7 @@ internal sealed class BucketImport(Gate gate, string account, bool dryRun, bool 
             ignoresAcls = replace;
         }
 
-        string difference = $"Another {string.Join(", ", differences)} here.";
+        string difference = $"The existing bucket has a different {string.Join(", ", differences)}.";
         try
         {
             if (found.Bucket is not null && differences.Count == 0)
@@ -55,7 +55,8 @@ internal sealed class BucketImport(Gate gate, string account, bool dryRun, bool 
         }
         catch (S3Exception error)
         {
-            string part = found.Bucket is null && update.BucketId > 0 ? "The bucket is there, without its settings" : "The bucket";
+            string part = found.Bucket is null && update.BucketId > 0 ? "The bucket exists, "
+                + "but without its settings" : "The bucket";
             results.Insert(0, ImportResult.Of(item, ImportOutcome.Lost, $"{part}: {error.Error.Message}"));
         }
 
@@ -151,7 +152,7 @@ internal sealed class BucketImport(Gate gate, string account, bool dryRun, bool 
         if (name == ReplicationTargets)
             throw S3Error.NotImplemented.Because(ReplicationDocument.StaysBehind);
         if (BucketSettings.Find(name) is not { MinioFile: not null } setting)
-            throw S3Error.NotImplemented.Because("This store has no such setting.");
+            throw S3Error.NotImplemented.Because("Predastore does not support this setting.");
         var change = new SettingChange(Encoding.UTF8.GetBytes(document), gate.Store.FeatureLevel) { IsImport = true };
         setting.RequireLevel(change.Level);
         setting.Apply(change);
@@ -173,7 +174,7 @@ internal sealed class BucketImport(Gate gate, string account, bool dryRun, bool 
         IdentityRow key = (await gate.Store.QueryAsync(new Query { FindIdentities = query }, cancel)).Identities[0];
         (string state, string verb) = key.Id.Length == 0 ? ("missing", "add") : ("disabled", "enable");
         return key is { Id.Length: > 0, Inactive: false } ? null
-            : $"Its KMS key {name} is {state} here, so uploads fail. "
+            : $"Its KMS key {name} is {state} in this store, so uploads fail. "
                 + $"Before you copy, run 's3d admin encryption-key {verb} --name {name}'.";
     }
 

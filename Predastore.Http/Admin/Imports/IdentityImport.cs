@@ -26,7 +26,8 @@ internal sealed class IdentityImport(IamApi api, IamCaller caller, bool dryRun, 
         }
         catch (TooLargeException) when (items.Count == 1)
         {
-            return [ImportResult.Of(items[0], ImportOutcome.Lost, $"With what is there already it has more than {ChangeBytesMax:N0} bytes.")];
+            return [ImportResult.Of(items[0], ImportOutcome.Lost,
+                $"Together with its existing settings it exceeds {ChangeBytesMax:N0} bytes.")];
         }
         catch (TooLargeException)
         {

@@ -56,7 +56,7 @@ internal sealed class ImportAttempt(IamCall call, bool dryRun, bool replace)
         ImportedGroup group => TakeAsync(group, IdentityType.IdentityGroup, "AGPA", group.Policies, []),
         ImportedUser user => TakeAsync(user, IdentityType.IdentityUser, "AIDA", user.Policies, user.Groups),
         ImportedKey key => Task.FromResult(Take(key)),
-        _ => throw IamError.Invalid($"{item.Name} is no identity."),
+        _ => throw IamError.Invalid($"{item.Name} is not an identity."),
     };
 
     private ImportResult Take(ImportedPolicy item)
@@ -64,7 +64,7 @@ internal sealed class ImportAttempt(IamCall call, bool dryRun, bool replace)
         ByteString text = PolicyActions.Checked(item.Text, PolicyKind.Identity);
         IdentityRow? old = Find(IdentityType.IdentityPolicy, item.Name);
         string? difference = old is null || PolicyTexts.AreSame(PolicyTexts.Default(old).Text.Span, text.Span) ? null
-            : "Its text is another one here.";
+            : "The existing policy has a different document.";
         return Settle(item, old, difference, () =>
         {
             IdentityRow row = old?.Clone() ?? New(IdentityType.IdentityPolicy, "ANPA", item.Name);
@@ -77,9 +77,11 @@ internal sealed class ImportAttempt(IamCall call, bool dryRun, bool replace)
     {
         string[] policyIds = Ids(IdentityType.IdentityPolicy, policies), groupIds = Ids(IdentityType.IdentityGroup, groups);
         if (policyIds.Length > Attachments.AttachedMax)
-            throw IamError.Limit($"It has {policyIds.Length} policies, and {Attachments.AttachedMax} are allowed. Put some of them into one.");
+            throw IamError.Limit(
+                $"It has {policyIds.Length} policies, and the limit is {Attachments.AttachedMax}. Merge some of them.");
         if (groupIds.Length > GroupActions.GroupsMax)
-            throw IamError.Limit($"He is in {groupIds.Length} groups, and {GroupActions.GroupsMax} are allowed. Put some of them into one.");
+            throw IamError.Limit(
+                $"The user is in {groupIds.Length} groups, and the limit is {GroupActions.GroupsMax}. Merge some of the groups.");
         IdentityRow? old = Find(kind, item.Name);
         string? difference = null;
         if (old is not null && !old.Policies.ToHashSet().SetEquals(policyIds))
@@ -111,7 +113,8 @@ internal sealed class ImportAttempt(IamCall call, bool dryRun, bool replace)
             .. Differs(old.Owner != owner, "user"), .. Differs(!GivenUsers.HasSecret(call, old, item.Secret), "secret"), .. Differs(old.Inactive != item.Inactive, "status"),
             .. Differs(old.ExpiresMs != expires, "end"), .. Differs(!PolicyTexts.AreSame(old.Document.Span, policy.Span), "policy"),
         ];
-        return Settle(item, old, differences.Length == 0 ? null : $"It has another {string.Join(", ", differences)} here.", () =>
+        return Settle(item, old, differences.Length == 0 ? null : "The existing entry has a different "
+            + $"{string.Join(", ", differences)}.", () =>
         {
             (IdentityRow row, _) = KeyActions.New(call, new IdentityRow { Id = owner }, item.Name, item.Secret);
             (row.Inactive, row.ExpiresMs, row.Document, row.Description) = (item.Inactive, expires, policy, item.Description);
@@ -149,7 +152,7 @@ internal sealed class ImportAttempt(IamCall call, bool dryRun, bool replace)
     {
         int max = kind == IdentityType.IdentityUser ? 64 : 128;
         if (!IamCall.IsName(name, max))
-            throw IamError.Invalid($"A name here has 1 to {max} letters, digits or characters of _+=,.@-");
+            throw IamError.Invalid($"A name must have 1 to {max} letters, digits or characters of _+=,.@-");
         IdentityRow row = call.New(kind, prefix, name);
         row.Path = "/";
         return row;
@@ -164,7 +167,7 @@ internal sealed class ImportAttempt(IamCall call, bool dryRun, bool replace)
     private async Task<string> TellAsync(IdentityType kind, string what, IEnumerable<string> ids, IReadOnlyList<string> names)
     {
         IEnumerable<string> here = (await call.FindAsync(kind, ids)).Select(row => row.Name).Concat(ids.Select(BuiltInPolicies.Find).OfType<BuiltInPolicy>().Select(policy => policy.Name));
-        return $"Its {what} are {List(here)} here, and {List(names)} in the archive.";
+        return $"Its {what} are {List(here)} in this store, and {List(names)} in the archive.";
 
         static string List(IEnumerable<string> names) => string.Join(", ", names.Order(StringComparer.OrdinalIgnoreCase)) is { Length: > 0 } list ? list : "none";
     }

@@ -7,11 +7,11 @@ public static class MasterKeyActions
 {
     public static readonly AdminContract<NoArguments, MasterKeyList> List = new(
         "master-key/list", AdminEffect.Reads, NoArguments.Form, MasterKeyJson.Default.MasterKeyList,
-        "Show the master keys, which nodes have them, and what comes next.");
+        "List the master keys, which nodes have them, and the next step of a rotation.");
 
     public static readonly AdminContract<MasterKeyRequest, MasterKeyList> Use = new(
         "master-key/use", AdminEffect.Changes, MasterKeyJson.Default.MasterKeyRequest, MasterKeyJson.Default.MasterKeyList,
-        "Use another master key that all nodes have. The cluster then wraps all its secrets under it, while it serves requests.");
+        "Rotate to another master key that all nodes have. The cluster rewraps all its secrets without downtime.");
 }
 
 /// <summary>Names a master key.</summary>

@@ -7,16 +7,16 @@ public static class NodeActions
 {
     public static readonly AdminContract<NodeTarget, NodeChange> Add = new(
         "node/add", AdminEffect.Changes, NodeJson.Default.NodeTarget, NodeJson.Default.NodeChange,
-        "Give a new node its part: the vote of its metadata replica, and data for its disks. All nodes need the cluster file "
-        + "that has it, and the node must run.");
+        "Add a new node: make its metadata replica a voter and add its disks to the ring. "
+        + "The node must be running, and listed in the cluster file of every node.");
 
     public static readonly AdminContract<NodeTarget, NodeChange> Remove = new(
         "node/remove", AdminEffect.Changes, NodeJson.Default.NodeTarget, NodeJson.Default.NodeChange,
-        "Move the data of a node elsewhere, and remove the node for ever. Its disks and its replica cannot come back.");
+        "Drain a node and remove it permanently. Its disks and its metadata replica cannot rejoin.");
 
     public static readonly AdminContract<NodeMaintenanceChange, NodeChange> Maintenance = new(
         "node/maintenance", AdminEffect.Changes, NodeJson.Default.NodeMaintenanceChange, NodeJson.Default.NodeChange,
-        "Say that a node will be away for a while. The cluster then does not rebuild its shards on other disks.");
+        "Put a node into maintenance mode. While it is offline, the cluster does not rebuild its shards on other disks.");
 }
 
 /// <summary>What <c>node/maintenance</c> takes.</summary>

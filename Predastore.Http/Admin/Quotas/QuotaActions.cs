@@ -11,7 +11,7 @@ public static class QuotaActions
 
     public static readonly AdminContract<QuotaChange, UsageList> Set = new(
         "quota/set", AdminEffect.Changes, UsageJson.Default.QuotaChange, UsageJson.Default.UsageList,
-        "Set the quota of a bucket or of an account. It replaces the one before.");
+        "Set the quota of a bucket or of an account. It replaces the previous quota.");
 }
 
 /// <summary>Asks for the usage of one bucket, of the buckets of one account, or of all.</summary>

@@ -6,7 +6,7 @@ namespace Predastore.Http.Admin.Quotas;
 /// <summary>The actions of the areas <c>usage</c> and <c>quota</c>.</summary>
 public sealed class QuotaAdmin(Gate gate)
 {
-    private readonly AdminRows _rows = new(gate, Feature.Quotas, "usage and no quotas");
+    private readonly AdminRows _rows = new(gate, Feature.Quotas, "usage accounting or quotas");
 
     public IEnumerable<AdminAction> Actions() =>
     [
@@ -28,7 +28,8 @@ public sealed class QuotaAdmin(Gate gate)
     {
         var whose = new ListUsage { Bucket = asked.Bucket ?? "", Account = asked.Account ?? "" };
         if (whose.Bucket.Length > 0 == whose.Account.Length > 0)
-            throw new AdminException(AdminFault.Invalid, "A quota is that of a bucket or that of an account. Name one of the two.");
+            throw new AdminException(AdminFault.Invalid,
+                "A quota applies to a bucket or to an account. Specify exactly one of them.");
         if (asked.Bytes < 0 || asked.Objects < 0)
             throw new AdminException(AdminFault.Invalid, "A quota cannot be negative.");
 

@@ -7,7 +7,7 @@ public static class RecoveryActions
 {
     public static readonly AdminContract<NoArguments, RecoveryStatus> Status = new(
         "recovery/status", AdminEffect.Reads, NoArguments.Form, RecoveryJson.Default.RecoveryStatus,
-        "Show what is paused after a restore, a rollback or a jump of the clock, and what to do next.");
+        "Show what is paused after a restore, a rollback or a clock jump, and what to do next.");
 
     public static readonly AdminContract<RecoveryResume, RecoveryStatus> Resume = new(
         "recovery/resume", AdminEffect.Changes, RecoveryJson.Default.RecoveryResume, RecoveryJson.Default.RecoveryStatus,
@@ -15,11 +15,11 @@ public static class RecoveryActions
 
     public static readonly AdminContract<NoArguments, RecoveryStatus> ReleaseShards = new(
         "recovery/release-shards", AdminEffect.Changes, NoArguments.Form, RecoveryJson.Default.RecoveryStatus,
-        "Permanently delete the shards and metadata copies that the restored metadata does not know.");
+        "Permanently delete the shards and metadata copies that the restored metadata does not refer to.");
 
     public static readonly AdminContract<NoArguments, RecoveryStatus> AcceptClock = new(
         "recovery/accept-clock", AdminEffect.Changes, NoArguments.Form, RecoveryJson.Default.RecoveryStatus,
-        "Confirm that the clock is right after it has jumped. Lifecycle rules and retention periods then follow it.");
+        "Confirm that the clock is correct after a jump. Lifecycle rules and retention periods then follow it.");
 }
 
 /// <summary>What may be resumed.</summary>

@@ -7,23 +7,23 @@ public static class ReplicaActions
 {
     public static readonly AdminContract<NoArguments, ReplicaList> List = new(
         "replica/list", AdminEffect.Reads, NoArguments.Form, ReplicaJson.Default.ReplicaList,
-        "Show the voters and learners, and replicas outside the group.");
+        "List the metadata replicas: voters, learners, and replicas outside the group.");
 
     public static readonly AdminContract<ReplicaTarget, ReplicaChange> Add = new(
         "replica/add", AdminEffect.Changes, ReplicaJson.Default.ReplicaTarget, ReplicaJson.Default.ReplicaChange,
-        "Add a node's new replica as a learner. A learner receives all metadata and has no vote.");
+        "Add a node's new replica as a learner. A learner receives all metadata but does not vote.");
 
     public static readonly AdminContract<ReplicaTarget, ReplicaChange> Promote = new(
         "replica/promote", AdminEffect.Changes, ReplicaJson.Default.ReplicaTarget, ReplicaJson.Default.ReplicaChange,
-        "Give a node's learner a vote. It must have caught up.");
+        "Promote a node's learner to voter. It must have caught up.");
 
     public static readonly AdminContract<ReplicaTarget, ReplicaChange> Remove = new(
         "replica/remove", AdminEffect.Changes, ReplicaJson.Default.ReplicaTarget, ReplicaJson.Default.ReplicaChange,
-        "Remove a node's replica from the group. A leader hands its work over first.");
+        "Remove a node's replica from the metadata group. A leader transfers leadership first.");
 
     public static readonly AdminContract<ReplicaTarget, ReplicaChange> Replace = new(
         "replica/replace", AdminEffect.Changes, ReplicaJson.Default.ReplicaTarget, ReplicaJson.Default.ReplicaChange,
-        "Replace a node's lost replica by its new one. Start the node with an empty metadata folder and --new-replica first.");
+        "Replace a node's lost replica with a new one. Start the node with an empty metadata directory and --new-replica first.");
 }
 
 /// <summary>What the actions that change one replica's part in the group take.</summary>

@@ -7,31 +7,33 @@ public static class StorageActions
 {
     public static readonly AdminContract<NoArguments, StorageList> List = new(
         "storage/list", AdminEffect.Reads, NoArguments.Form, StorageJson.Default.StorageList,
-        "Show every disk, and which of them are in the ring.");
+        "List all disks, and whether each is in the ring.");
 
     public static readonly AdminContract<StorageIds, StorageList> Add = new(
         "storage/add", AdminEffect.Changes, StorageJson.Default.StorageIds, StorageJson.Default.StorageList,
-        "Add disks to the ring, or update their host, zone and weight from the cluster file. Their nodes must run with them.");
+        "Add disks to the ring, or update their host, zone and weight from the cluster file. "
+            + "Their nodes must be running with these disks.");
 
     public static readonly AdminContract<StorageIds, StorageList> Drain = new(
         "storage/drain", AdminEffect.Changes, StorageJson.Default.StorageIds, StorageJson.Default.StorageList,
-        "Take disks out of the ring. Their data moves to the other disks.");
+        "Drain disks: take them out of the ring, and move their data to the other disks.");
 
     public static readonly AdminContract<StorageIds, StorageList> Remove = new(
         "storage/remove", AdminEffect.Changes, StorageJson.Default.StorageIds, StorageJson.Default.StorageList,
-        "Remove drained disks for ever. Their storage ids cannot be used again.");
+        "Permanently remove drained disks. Their IDs cannot be reused.");
 
     public static readonly AdminContract<StorageReplacement, StorageList> Replace = new(
         "storage/replace", AdminEffect.Changes, StorageJson.Default.StorageReplacement, StorageJson.Default.StorageList,
-        "Replace one disk by another. The data of the old one moves away.");
+        "Replace one disk with another. The data of the old disk moves to the other disks of the ring.");
 
     public static readonly AdminContract<StorageIds, StorageList> Renew = new(
         "storage/renew", AdminEffect.Changes, StorageJson.Default.StorageIds, StorageJson.Default.StorageList,
-        "Take the empty folders of lost disks as new disks, even if nothing is mounted there. The cluster then fills them.");
+        "Reinitialize the empty directories of lost disks as new disks, even if nothing is mounted on them. "
+            + "The cluster then rebuilds their shards.");
 
     public static readonly AdminContract<StorageIds, StorageIds> Scrub = new(
         "storage/scrub", AdminEffect.Changes, StorageJson.Default.StorageIds, StorageJson.Default.StorageIds,
-        "Check all data on disks now, at full speed. 's3d status' shows the progress.");
+        "Scrub disks now: verify all their data at full speed. 's3d status' shows the progress.");
 }
 
 /// <summary>Storage ids that an action is about; for a scrub none means all.</summary>

@@ -7,7 +7,7 @@ public static class TraceActions
 {
     public static readonly AdminContract<TraceFilter> Watch = new(
         "trace/watch", AdminEffect.Reads, TraceJson.Default.TraceFilter,
-        "Answer with the requests that ended since the last question, as a WatchAnswer in protobuf.");
+        "Return the requests that completed since the last call, as a protobuf WatchAnswer.");
 }
 
 /// <summary>Which requests somebody wants to see.</summary>

@@ -8,7 +8,7 @@ public static class TrafficActions
 {
     public static readonly AdminContract<NoArguments, NodeTraffic[]> Show = new(
         "traffic", AdminEffect.Reads, NoArguments.Form, TrafficJson.Default.NodeTrafficArray,
-        "Show what the gates of all nodes serve now.");
+        "Show the current S3 traffic of all nodes.");
 }
 
 /// <summary>What one gate serves; without a report if the node does not answer.</summary>

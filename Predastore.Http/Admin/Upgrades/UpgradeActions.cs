@@ -7,11 +7,11 @@ public static class UpgradeActions
 {
     public static readonly AdminContract<NoArguments, UpgradeStatus> Status = new(
         "upgrade/status", AdminEffect.Reads, NoArguments.Form, UpgradeJson.Default.UpgradeStatus,
-        "Show the feature level in force, what each node serves, and whether the upgrade can be finished.");
+        "Show the active feature level, the levels that each node supports, and whether the upgrade can be finished.");
 
     public static readonly AdminContract<NoArguments, UpgradeStatus> Finish = new(
         "upgrade/finish", AdminEffect.Changes, NoArguments.Form, UpgradeJson.Default.UpgradeStatus,
-        "Put the feature level of the new version in force. Afterwards no node can go back to the old version.");
+        "Activate the feature level of the new version. Afterwards no node can be rolled back to the old version.");
 }
 
 /// <summary>How an upgrade stands. It only ever grows.</summary>

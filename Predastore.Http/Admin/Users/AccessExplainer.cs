@@ -53,16 +53,16 @@ internal sealed class AccessExplainer(Gate gate, string firstAccount)
     private static IEnumerable<string> FindSlips(AccessQuestion asked, GivenKeys given)
     {
         if (asked.Anonymous && (asked.User ?? asked.Key) is { } who)
-            yield return $"This answer is for a request without a signature, not for {who}.";
+            yield return $"This result is for an anonymous request, not for {who}.";
         else if (asked is { Key: { } id, User: { } user })
-            yield return $"This answer is for the key {id}, not for the user {user}.";
+            yield return $"This result is for the key {id}, not for the user {user}.";
         if (asked.Action.StartsWith("s3:", StringComparison.OrdinalIgnoreCase)
             && !BucketSettings.Actions.Any(known => known.Name.Equals(asked.Action, StringComparison.OrdinalIgnoreCase)))
-            yield return $"{asked.Action} is no action of this store. Check its spelling.";
+            yield return $"{asked.Action} is not an action that Predastore supports. Check its spelling.";
         if (asked.Resource is not ("" or "*") && !asked.Resource.StartsWith("arn:", StringComparison.Ordinal))
-            yield return $"{asked.Resource} is no ARN. For a bucket or object, write {S3Arn.Prefix}{asked.Resource}.";
+            yield return $"{asked.Resource} is not an ARN. For a bucket or object, write {S3Arn.Prefix}{asked.Resource}.";
         foreach (string name in asked.Keys.Keys.Where(given.IsUnread))
-            yield return $"No statement read the value that you gave for {name}, so it changed nothing.";
+            yield return $"No statement uses the value that you gave for {name}, so it had no effect.";
     }
 
     private async Task<AccessAnswer> OfBucketAsync(
@@ -81,7 +81,8 @@ internal sealed class AccessExplainer(Gate gate, string firstAccount)
     {
         string[] statements = [.. PolicyEngine.Trace(request, new AccessTarget { Owner = "", Policy = policy }).Select(Tell)];
         IEnumerable<string> missing = given.Missing.Select(key
-            => $"A statement asks for {key}, and this answer is for a request without it. Give its value with --with {key}=VALUE.");
+            => $"A statement tests {key}, and this result is for a request without it. "
+                + $"Specify its value with --with {key}=VALUE.");
         return new AccessAnswer(decision.IsAllowed, decision.Explain(request), statements)
         {
             Warnings = [.. PolicyEngine.PoliciesOf(request.Principal, policy).SelectMany(one => one.Warnings), .. missing],
@@ -93,10 +94,10 @@ internal sealed class AccessExplainer(Gate gate, string firstAccount)
         string what = finding.Outcome switch
         {
             StatementOutcome.Applies => finding.Statement.Effect == PolicyEffect.Allow ? "allows it" : "denies it",
-            StatementOutcome.OtherAction => "is about other actions",
-            StatementOutcome.OtherResource => "is about other resources",
-            StatementOutcome.OtherPrincipal => "is about other callers",
-            _ => $"does not apply, because its condition {finding.Condition} does not hold",
+            StatementOutcome.OtherAction => "applies to other actions",
+            StatementOutcome.OtherResource => "applies to other resources",
+            StatementOutcome.OtherPrincipal => "applies to other callers",
+            _ => $"does not apply, because its condition {finding.Condition} is not met",
         };
         return $"{finding.Statement} of {finding.Policy.Name} {what}.";
     }
@@ -113,7 +114,7 @@ internal sealed class AccessExplainer(Gate gate, string firstAccount)
         Decision decision = PolicyEngine.Decide(request, target);
         AccessAnswer answer = Answer(request, decision, target.Policy, given);
         bool needsNoRight = !isOfRole && caller.Account.Length > 0 && NeedNoRight.Contains(asked.Action);
-        string reason = $"{caller.Arn} may do {asked.Action}: it needs no right, and no statement denies it.";
+        string reason = $"{caller.Arn} may perform {asked.Action}: it needs no permission, and no statement denies it.";
         return needsNoRight && decision.Reason == DecisionReason.NotAllowed
             ? answer with { Allowed = true, Reason = reason }
             : answer;
@@ -148,8 +149,8 @@ internal sealed class AccessExplainer(Gate gate, string firstAccount)
             : asked.SessionToken is null ? gate.Identities.File.FindKey(id)
             : null;
         return key ?? throw new AdminException(AdminFault.NotFound, asked.SessionToken is null
-            ? $"There is no active access key {id}. It may be disabled. The key of a session also needs --session-token."
-            : $"The session of the key {id} has ended, or the token is that of another key.");
+            ? $"There is no active access key {id}. It may be disabled. A temporary key also needs --session-token."
+            : $"The session of the key {id} has expired or was revoked, or the token belongs to another key.");
     }
 
     private async Task<PolicyPrincipal> CallerAsync(AccessQuestion asked, CancellationToken cancel)

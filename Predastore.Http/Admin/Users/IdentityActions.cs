@@ -8,28 +8,28 @@ public static class IdentityActions
 {
     public static readonly AdminContract<IdentityCall, IdentityAnswer> Read = new(
         "identity/read", AdminEffect.Reads, IdentityAdminJson.Default.IdentityCall, IdentityAdminJson.Default.IdentityAnswer,
-        "Call an action of the IAM API, or one of administrators, whose name begins with Get, List or Find.");
+        "Call a read-only IAM action or admin-only identity action: one whose name begins with Get, List or Find.");
 
     public static readonly AdminContract<IdentityCall, IdentityAnswer> Change = new(
         "identity/change", AdminEffect.Changes, IdentityAdminJson.Default.IdentityCall, IdentityAdminJson.Default.IdentityAnswer,
-        "Call any action of the IAM API, or one of administrators, as the root of an account.");
+        "Call any IAM action or admin-only identity action as the root of an account.");
 
     public static readonly AdminContract<ImportRequest, ImportAnswer> Import = new(
         "identity/import", AdminEffect.Converges, IdentityAdminJson.Default.ImportRequest, IdentityAdminJson.Default.ImportAnswer,
-        "Take over policies, groups, users, keys and buckets, and say what became of each.");
+        "Import policies, groups, users, keys and buckets, and report the outcome for each.");
 
     public static readonly AdminContract<AuditQuestion, AuditAnswer> Audit = new(
         "identity/audit", AdminEffect.Reads, IdentityAdminJson.Default.AuditQuestion, IdentityAdminJson.Default.AuditAnswer,
-        "Show who changed rights and settings, newest first.");
+        "Show the audit log: who changed permissions and settings, newest first.");
 
     public static readonly AdminContract<AccessQuestion, AccessAnswer> Explain = new(
         "access/explain", AdminEffect.Reads, IdentityAdminJson.Default.AccessQuestion, IdentityAdminJson.Default.AccessAnswer,
-        "Say whether somebody may do something, and which statement decided.");
+        "Check whether a caller may perform an action, and show which statement decided.");
 
     public static readonly AdminContract<BucketPolicyChange, BucketPolicyChange> BucketPolicy = new(
         "bucket/policy", AdminEffect.Changes,
         IdentityAdminJson.Default.BucketPolicyChange, IdentityAdminJson.Default.BucketPolicyChange,
-        "Show, set or remove the policy of any bucket, also one that shuts out its owner.");
+        "Show, set or remove the policy of any bucket, even one that locks out its owner.");
 
     /// <summary>True if <see cref="Read"/> takes this action of the IAM API.</summary>
     public static bool IsReading(string action)

@@ -24,7 +24,7 @@ public sealed class IdentityAdmin(Gate gate, string firstAccount)
     [
         IdentityActions.Read.By((call, caller, cancel) => IdentityActions.IsReading(call.Action)
             ? CallAsync(call, caller, cancel)
-            : throw new AdminException(AdminFault.Invalid, $"{call.Action} may change something: use identity/change.")),
+            : throw new AdminException(AdminFault.Invalid, $"{call.Action} is not read-only: use identity/change.")),
         IdentityActions.Change.By(CallAsync),
         IdentityActions.Import.By(ImportAsync),
         IdentityActions.Audit.By(AuditAsync),
@@ -103,7 +103,7 @@ public sealed class IdentityAdmin(Gate gate, string firstAccount)
         Command command = AdminAudit.Named(new Command { UpdateBucket = update }, action, $"bucket {bucket.Name}", bucket.Owner);
         CommandResult result = await gate.Store.ExecuteAsync(command, cancel);
         if (result.Code != ResultCode.ResultOk)
-            throw new AdminException(AdminFault.Refused, $"The bucket did not take the policy: {result.Code} {result.Message}");
+            throw new AdminException(AdminFault.Refused, $"The bucket policy was rejected: {result.Code} {result.Message}");
         return asked with { Warnings = [.. gate.Rules.Of(result.Bucket).Policy?.Warnings ?? []] };
     }
 }

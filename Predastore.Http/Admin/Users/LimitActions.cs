@@ -115,10 +115,11 @@ internal static class LimitActions
         {
             Requests = Read(call, "Requests", ByteSizes.ParseCount), Bytes = Read(call, "Bytes", ByteSizes.Parse),
         };
-        return limits.Bytes is 0 or >= BytesMin ? limits : throw IamError.Invalid($"Bytes must be at least {BytesMin} a second: clients give up on slower transfers.");
+        return limits.Bytes is 0 or >= BytesMin ? limits : throw IamError.Invalid(
+            $"Bytes must be at least {BytesMin} per second: clients time out on slower transfers.");
     }
 
     private static ulong Read(IamCall call, string parameter, Func<string, ulong?> parse)
         => call[parameter] is not { } text ? 0
-            : parse(text) ?? throw IamError.Invalid($"{parameter} must be a number from 1 on, such as 500, 20K or 100M.");
+            : parse(text) ?? throw IamError.Invalid($"{parameter} must be a positive number, such as 500, 20K or 100M.");
 }

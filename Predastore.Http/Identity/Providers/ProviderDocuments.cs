@@ -63,7 +63,7 @@ internal static class ProviderDocuments
             using HttpResponseMessage answer = await http.GetAsync(address);
             return answer.IsSuccessStatusCode
                 ? read(await answer.Content.ReadAsStringAsync())
-                : throw new IOException($"{address} answers with status {(int)answer.StatusCode}; it must be open to everybody");
+                : throw new IOException($"{address} returned status {(int)answer.StatusCode}; it must be publicly accessible");
         }
         catch (HttpRequestException error)
         {
@@ -71,7 +71,7 @@ internal static class ProviderDocuments
         }
         catch (TaskCanceledException error)
         {
-            throw new IOException($"{address} does not answer within {Timeout.TotalSeconds} s", error);
+            throw new IOException($"{address} did not respond within {Timeout.TotalSeconds} s", error);
         }
         catch (Exception error) when (error is ArgumentException or JsonException or InvalidOperationException or FormatException)
         {

@@ -49,8 +49,8 @@ internal static class ProviderTrust
                 return null;
         }
 
-        return $"its certificate was signed by '{CertificateFault.NameOf(leaf.IssuerName)}', which is not trusted. "
-            + "A thumbprint counts only if the server sends that certificate; 's3d admin provider set-ca' names the CA";
+        return $"its certificate was signed by '{CertificateFault.NameOf(leaf.IssuerName)}', which is not trusted. A thumbprint "
+            + "is honoured only if the server sends that certificate; specify the CA with 's3d admin provider set-ca'";
 
         bool IsAnchor(X509Certificate2 certificate)
             => authorities.Any(authority => authority.RawDataMemory.Span.SequenceEqual(certificate.RawDataMemory.Span))

@@ -39,7 +39,7 @@ internal sealed class VaultClient : IDisposable
 
     /// <summary>What to say when Vault does not know the token.</summary>
     public string TokenRefusal
-        => "it refuses the token, which has expired or was revoked; "
+        => "it rejects the token, which has expired or was revoked; "
             + $"put a new one with the policy 'default' into {_settings.TokenFile}";
 
     /// <summary>A new data key under a key of Vault.</summary>
@@ -73,7 +73,7 @@ internal sealed class VaultClient : IDisposable
 
     /// <summary>The error for a Vault that cannot be used now.</summary>
     public StoreException Unavailable(string why)
-        => new(StoreFailure.Unavailable, $"Vault at {_settings.Address} gives no key: {why}");
+        => new(StoreFailure.Unavailable, $"Vault at {_settings.Address} did not return a key: {why}");
 
     /// <inheritdoc/>
     public void Dispose() => _http.Dispose();
@@ -91,7 +91,7 @@ internal sealed class VaultClient : IDisposable
         if (answer.IsGood)
         {
             _refusesToken = false;
-            return answer.Body["data"] as JsonObject ?? throw Unavailable("its answer has no data");
+            return answer.Body["data"] as JsonObject ?? throw Unavailable("its response has no data");
         }
 
         // Vault answers 403 to a token that has ended as well. That is not the client's fault.
@@ -132,7 +132,7 @@ internal sealed class VaultClient : IDisposable
         }
         catch (TaskCanceledException)
         {
-            throw Unavailable($"no answer within {Timeout.TotalSeconds} s");
+            throw Unavailable($"no response within {Timeout.TotalSeconds} s");
         }
     }
 
@@ -173,15 +173,16 @@ internal sealed class VaultClient : IDisposable
             => KeyUnusable.Because($"Vault cannot use the key {VaultKeyring.Prefix}{name}: {answer.Why}."),
         HttpStatusCode.NotFound when answer.Says("unsupported path")
             => S3Error.KmsNotFound.Because(
-                $"Vault has no key '{name}', and no key of its engine {_settings.Mount} can have this name."),
+                $"Vault has no key '{name}', and this is not a valid key name for its engine {_settings.Mount}."),
         HttpStatusCode.NotFound when answer.Says("no handler for route")
             => S3Error.KmsNotFound.Because(
-                $"Vault has no engine at '{_settings.Mount}'. An administrator corrects mount in [vault]."),
-        _ => Unavailable($"{action} with the key {name} is answered with {answer}"),
+                $"Vault has no engine at '{_settings.Mount}'. An administrator must correct mount in [vault]."),
+        _ => Unavailable($"{action} with the key {name} returned {answer}"),
     };
 
     private string TextOf(JsonObject data, string member)
-        => data[member] is JsonValue value && value.TryGetValue(out string? text) ? text : throw Unavailable($"its answer has no {member}");
+        => data[member] is JsonValue value && value.TryGetValue(out string? text) ? text : throw Unavailable(
+            $"its response has no {member}");
 
     private byte[] BytesOf(JsonObject data)
     {

@@ -29,7 +29,8 @@ internal sealed class VaultKeyring(VaultClient vault, TimeProvider time) : IKeyr
     public static bool HasWrapped(ReadOnlySpan<byte> wrapped) => wrapped.StartsWith("vault:"u8);
 
     public static S3Exception NotFound(string name)
-        => S3Error.KmsNotFound.Because($"Vault has no key '{name}'. An administrator makes it with 'vault write -f transit/keys/{name}'.");
+        => S3Error.KmsNotFound.Because(
+            $"Vault has no key '{name}'. An administrator can create it with 'vault write -f transit/keys/{name}'.");
 
     /// <inheritdoc/>
     public async Task<byte[]> WrapAsync(string name, InnerKey key, ReadOnlyMemory<byte> context, CancellationToken cancel)
@@ -37,7 +38,7 @@ internal sealed class VaultKeyring(VaultClient vault, TimeProvider time) : IKeyr
         string own = OwnName(name);
         VaultDataKey data = await _new.FindAsync(own, () => vault.MakeAsync(own), cancel);
         if (!data.Sealed.StartsWith(Mark, StringComparison.Ordinal) || data.Sealed.Contains('\n', StringComparison.Ordinal))
-            throw new StoreException(StoreFailure.Unavailable, "Vault answers with a data key in an unknown form.");
+            throw new StoreException(StoreFailure.Unavailable, "Vault returned a data key in an unknown format.");
         return [.. Encoding.ASCII.GetBytes(data.Sealed), (byte)'\n', .. key.Wrap(data.Bytes, PurposeOf(context))];
     }
 
@@ -62,7 +63,8 @@ internal sealed class VaultKeyring(VaultClient vault, TimeProvider time) : IKeyr
         return own.Length > 0 && own.All(one => char.IsAsciiLetterOrDigit(one) || one is '-' or '_' or '.') && own.Any(char.IsAsciiLetterOrDigit) ? own : throw NotFound(own);
     }
 
-    private static StoreException Damaged(string name) => new(StoreFailure.Damaged, $"An inner key does not open with the key {name}.");
+    private static StoreException Damaged(string name) => new(StoreFailure.Damaged,
+        $"The object's data key cannot be decrypted with the Vault key {name}.");
 
     private static string PurposeOf(ReadOnlyMemory<byte> context) => Purpose + Convert.ToHexStringLower(SHA256.HashData(context.Span));
 }

@@ -58,7 +58,7 @@ internal sealed partial class VaultWatch(VaultClient vault, TimeProvider time, I
         if (token.Status == HttpStatusCode.Forbidden)
             return token.IsTokenInvalid || _hasLookedUp ? (Refused, PauseInTrouble) : (null, PauseMax);
         if (!token.IsGood || token.Find<long>("data", "ttl") is not { } leftSeconds)
-            throw vault.Unavailable($"the question about the token is answered with {token}");
+            throw vault.Unavailable($"the token lookup returned {token}");
         _hasLookedUp = true;
         if ((token.Find<long>("data", "period") ?? token.Find<long>("data", "creation_ttl")) is not (> 0 and var wholeSeconds))
             return (null, PauseMax);
@@ -68,13 +68,13 @@ internal sealed partial class VaultWatch(VaultClient vault, TimeProvider time, I
 
         // An agent replaces a token before the last tenth of its time.
         return leftSeconds >= wholeSeconds / 10 ? (null, pause) : (
-            $"The token for Vault ends on {time.GetUtcNow().AddSeconds(leftSeconds):yyyy-MM-dd} and cannot be renewed; "
-            + "put a new one into its file, best one with a period", pause);
+            $"The Vault token expires on {time.GetUtcNow().AddSeconds(leftSeconds):yyyy-MM-dd} and cannot be renewed; "
+            + "write a new one to its file, preferably a periodic token", pause);
     }
 
     [LoggerMessage(1, LogLevel.Warning, "{Trouble}")]
     private static partial void LogTrouble(ILogger log, string trouble);
 
-    [LoggerMessage(2, LogLevel.Information, "Vault answers again, and the token is valid")]
+    [LoggerMessage(2, LogLevel.Information, "Vault is reachable again, and the token is valid")]
     private static partial void LogMended(ILogger log);
 }

@@ -36,7 +36,7 @@ internal sealed record McCall(RawTarget Target, JsonElement Body)
             _ = JsonSerializer.Serialize(json);
             return json.ValueKind == JsonValueKind.Object
                 ? new McCall(target, json)
-                : throw new JsonException("It is no object.");
+                : throw new JsonException("It is not a JSON object.");
         }
         catch (Exception error) when (error is JsonException or InvalidOperationException or ArgumentException)
         {

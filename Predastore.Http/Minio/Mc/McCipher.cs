@@ -74,7 +74,7 @@ internal static class McCipher
     private static async Task<byte[]> ArgonAsync(string secret, byte[] body, CancellationToken cancel)
     {
         if (!await Turn.WaitAsync(TurnMax, cancel))
-            throw new IamError("SlowDown", 503, "Too many encrypted calls wait. Send the request again.");
+            throw new IamError("SlowDown", 503, "Too many encrypted calls are queued. Retry the request.");
         try
         {
             using var argon = new Argon2id(Encoding.UTF8.GetBytes(secret))

@@ -42,7 +42,7 @@ internal sealed class McDoor(Gate gate, Func<CancellationToken, Task<ClusterStat
             await ready(cancel);
             AuthResult auth = await AuthoriseAsync(http, target);
             McAction action = Actions.GetValueOrDefault($"{http.Request.Method} {name}") ?? throw new IamError(
-                "NotImplemented", 501, $"Predastore does not serve this call of 'mc admin'. {McAdvice.For(name)}");
+                "NotImplemented", 501, $"Predastore does not support this 'mc admin' command. {McAdvice.For(name)}");
             byte[] body = await AdminDoor.ReadBodyAsync(http.Request, auth);
             AccessKey key = auth.Key!;
             McCall asked = McCall.Of(target, action.IsBodySealed ? await McCipher.OpenAsync(key.Secret, body, cancel) : body);

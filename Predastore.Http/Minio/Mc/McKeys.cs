@@ -26,7 +26,7 @@ internal static class McKeys
     {
         IdentityRow owner = await OwnerAsync(call, asked.Text("targetUser"));
         if ((await call.KeysOfAsync(owner.Id)).Count >= KeyActions.KeysMax)
-            throw IamError.Limit($"A user can have {KeyActions.KeysMax} access keys. Remove one first.");
+            throw IamError.Limit($"A user can have at most {KeyActions.KeysMax} access keys. Remove one first.");
         (IdentityRow key, string secret) = KeyActions.New(call, owner, asked.Text("accessKey"), asked.Text("secretKey"));
         KeyActions.CheckImported(call, key.Id, secret);
         if ((await call.FindAsync(IdentityType.IdentityKey, [key.Id])).Count > 0)
@@ -118,6 +118,6 @@ internal static class McKeys
         long endMs = 0;
         if (text is not null && !HttpDate.TryParseIso(text, out endMs))
             throw IamError.Invalid("The expiration must be a time such as 2027-01-31T00:00:00Z.");
-        return endMs <= 0 ? 0 : endMs > nowMs ? endMs : throw IamError.Invalid("The expiration must lie in the future.");
+        return endMs <= 0 ? 0 : endMs > nowMs ? endMs : throw IamError.Invalid("The expiration must be in the future.");
     }
 }

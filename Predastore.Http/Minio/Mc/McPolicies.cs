@@ -49,7 +49,7 @@ internal static class McPolicies
         return text is not null && conversion.Losses.Count == 0
             ? PolicyActions.Checked(text, PolicyKind.Identity)
             : throw new IamError(
-                "XMinioMalformedIAMPolicy", 400, "The policy would not work here as it does in MinIO, so nothing was changed. "
+                "XMinioMalformedIAMPolicy", 400, "The policy would behave differently than in MinIO, so nothing was changed. "
                 + string.Join(". ", conversion.Losses.DefaultIfEmpty("It has no statement")));
     }
 
@@ -58,11 +58,11 @@ internal static class McPolicies
         string name = asked.Parameter("name");
         call.RequireNothing($"policy {name}");
         if (!IamCall.IsName(name, NameMax))
-            throw IamError.Invalid($"The name of a policy has 1 to {NameMax} letters, digits or characters of _+=,.@-");
+            throw IamError.Invalid($"A policy name must have 1 to {NameMax} letters, digits or characters of _+=,.@-");
         ByteString text = Translate(asked.Body);
         IdentityRow policy = await call.PeekAsync(IdentityType.IdentityPolicy, name) ?? New(call, name);
         if (policy.Name != name)
-            throw IamError.Exists($"Names have no case here, and the policy {policy.Name}");
+            throw IamError.Exists($"Names are case-insensitive, and the policy {policy.Name}");
         PolicyActions.Renew(policy, text, call.NowMs);
         call.Put(policy);
         return null;
@@ -108,10 +108,10 @@ internal static class McPolicies
         {
             ({ } user, null) => await McUsers.FindAsync(call, user),
             (null, { } group) => await McUsers.FindGroupAsync(call, group),
-            _ => throw IamError.Invalid("Name either a user or a group."),
+            _ => throw IamError.Invalid("Specify either a user or a group."),
         };
         if (asked.Member("policies") is not { ValueKind: JsonValueKind.Array } names)
-            throw IamError.Invalid("Name at least one policy.");
+            throw IamError.Invalid("Specify at least one policy.");
         var changed = new JsonArray();
         foreach (string name in names.EnumerateArray().Select(name => name.ToString()).Distinct())
         {
@@ -161,7 +161,7 @@ internal static class McPolicies
         if (holder.Policies.Contains(policy.Id))
             return false;
         if (holder.Policies.Count >= Attachments.AttachedMax)
-            throw IamError.Limit($"{holder.Name} can have {Attachments.AttachedMax} policies. Put some of them into one.");
+            throw IamError.Limit($"{holder.Name} can have at most {Attachments.AttachedMax} policies. Merge some of them.");
         if (isNew)
             call.Put(policy);
         holder.Policies.Add(policy.Id);
@@ -175,7 +175,7 @@ internal static class McPolicies
         if (policy is not null || Stock.ContainsKey(name))
             return (policy ?? OfStock(call, name), policy is null);
         throw new IamError("XMinioAdminNoSuchPolicy", 404, name is "consoleAdmin" or "diagnostics"
-            ? $"There is no policy {name} here, because only the root key manages the store. "
+            ? $"Predastore has no policy {name}, because only the root key manages the store. "
                 + "Attach readwrite, and IAMFullAccess for users."
             : $"The policy {name} does not exist.");
     }

@@ -34,7 +34,7 @@ internal static class McUsers
     {
         call.RequireNothing($"group {name}");
         return await call.PeekAsync(IdentityType.IdentityGroup, name) ?? throw new IamError(
-            "XMinioAdminNoSuchGroup", 404, $"The group {name} does not exist. 's3d admin group add' makes one.");
+            "XMinioAdminNoSuchGroup", 404, $"The group {name} does not exist. Create it with 's3d admin group add'.");
     }
 
     // A user who is there gets the new secret.
@@ -45,7 +45,7 @@ internal static class McUsers
         if (asked.Text("policy") is not null || asked.Text("status") is not (null or "enabled"))
             throw IamError.Invalid("A new user is enabled and has no policy. Attach one with 'mc admin policy attach'.");
         if (!IamCall.IsName(name, NameMax))
-            throw IamError.Invalid($"The name of a user has 1 to {NameMax} letters, digits or characters of _+.@-");
+            throw IamError.Invalid($"A user name must have 1 to {NameMax} letters, digits or characters of _+.@-");
         IdentityRow user = await GivenUsers.FindOrAddAsync(call, name);
         await GivenUsers.SetKeyAsync(call, user, name, asked.Text("secretKey") ?? "");
         return null;

@@ -43,7 +43,7 @@ internal sealed class FormPolicy
         catch (InvalidOperationException)
         {
             // The reader says this of a text with half a surrogate pair.
-            throw Invalid("a text in it is not valid Unicode");
+            throw Invalid("a string in it is not valid Unicode");
         }
     }
 
@@ -84,7 +84,7 @@ internal sealed class FormPolicy
     private static FormPolicy Read(JsonElement root)
     {
         if (root.ValueKind != JsonValueKind.Object)
-            throw Invalid("it is no JSON object");
+            throw Invalid("it is not a JSON object");
         if (!root.TryGetProperty("expiration", out JsonElement expiration) || expiration.ValueKind != JsonValueKind.String)
             throw Invalid("it has no 'expiration'");
         if (expiration.GetString() is not { } time || !time.EndsWith('Z') || !HttpDate.TryParseIso(time, out long expiresMs))
@@ -100,7 +100,8 @@ internal sealed class FormPolicy
         {
             return element.EnumerateObject().ToArray() is [{ Value.ValueKind: JsonValueKind.String } only]
                 ? FormCondition.Of(only.Name, only.Value.GetString()!)
-                : throw Invalid($"the condition {element.GetRawText()} must have exactly one property, and a text as its value");
+                : throw Invalid($"the condition {element.GetRawText()} must have exactly one property, "
+                    + "and a string as its value");
         }
 
         if (element.ValueKind != JsonValueKind.Array || element.GetArrayLength() != 3)
@@ -116,7 +117,7 @@ internal sealed class FormPolicy
     {
         JsonValueKind.String => element.GetString()!,
         JsonValueKind.Number => element.GetRawText(),
-        _ => throw Invalid($"{element.GetRawText()} is neither a text nor a number"),
+        _ => throw Invalid($"{element.GetRawText()} is neither a string nor a number"),
     };
 
     private static S3Exception Invalid(string why) => S3Error.InvalidPolicyDocument.Because($"Invalid Policy: {why}.");

@@ -82,7 +82,7 @@ internal sealed class UploadForm
             if (NameOf(part, out _) is { } name && name.Equals(FormFields.File, StringComparison.OrdinalIgnoreCase))
                 throw NotOneFile();
             if (count == FieldsBehindMax)
-                throw Malformed($"it has more than {FieldsBehindMax} fields behind the file");
+                throw Malformed($"it has more than {FieldsBehindMax} fields after the file");
         }
     }
 

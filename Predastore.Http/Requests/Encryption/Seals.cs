@@ -98,7 +98,8 @@ internal static class Seals
                 "The object was stored using a form of Server Side Encryption. The correct parameters must be provided to retrieve the object.");
         }
 
-        return TryOpen(seal, customer) ?? throw S3Error.InvalidArgument.Because("The object was stored with another customer key. Send the key of the upload.");
+        return TryOpen(seal, customer) ?? throw S3Error.InvalidArgument.Because(
+            "The object was stored with a different customer key. Send the key that was used for the upload.");
     }
 
     /// <summary>Opens the seal of an upload, for a part or its end; null if it has none.</summary>

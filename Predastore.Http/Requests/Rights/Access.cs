@@ -104,7 +104,8 @@ internal static class Access
             await request.Store.QueryAsync(new Query { FindIdentities = new FindIdentities() }, request.Cancel);
         if (request.Auth.Account is { } account)
             return account;
-        request.Denials.Write(request.RequestId, $"An unsigned request may not do {RouteRights.Of(request.Route)[0].Action}: it has no account.");
+        request.Denials.Write(request.RequestId,
+            $"An anonymous request may not perform {RouteRights.Of(request.Route)[0].Action}: it has no account.");
         throw new S3Exception(S3Error.AccessDenied);
     }
 

@@ -30,7 +30,8 @@ public sealed partial class DenialLog(ILogger log, TimeProvider time)
     [LoggerMessage(2, LogLevel.Debug, "Request {Id} was denied: {Why}")]
     private static partial void DeniedToo(ILogger log, string id, string why);
 
-    [LoggerMessage(3, LogLevel.Information, "{Count} more requests were denied in a minute; the log level Debug shows each")]
+    [LoggerMessage(3, LogLevel.Information,
+        "{Count} more requests were denied in a minute; the log level Debug shows all of them")]
     private static partial void LeftOut(ILogger log, long count);
 
     // Keys are the client's: a line break in one must not begin a line of the log.

@@ -44,8 +44,8 @@ internal static class LogRights
         }
 
         return isAllowed ? null
-            : $"neither does its policy allow s3:PutObject on {S3Arn.Object(target.Name, keys[0])} to the service {Service}, "
-                + "nor does its access control list give WRITE and READ_ACP to the group LogDelivery";
+            : $"its policy does not allow s3:PutObject on {S3Arn.Object(target.Name, keys[0])} to the service {Service}, "
+                + "and its access control list does not grant WRITE and READ_ACP to the LogDelivery group";
     }
 
     /// <summary>The bucket that gets the log.</summary>

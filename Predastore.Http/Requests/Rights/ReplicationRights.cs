@@ -17,7 +17,7 @@ internal static class ReplicationRights
     {
         if (Access.Owns(request, bucket.Owner))
             return;
-        request.Denials.Write(request.RequestId, $"Only the account that owns {bucket.Name} may say where its copies go.");
+        request.Denials.Write(request.RequestId, $"Only the account that owns {bucket.Name} may configure its replication.");
         throw new S3Exception(S3Error.AccessDenied);
     }
 

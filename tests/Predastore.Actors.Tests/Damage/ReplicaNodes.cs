@@ -71,7 +71,7 @@ internal sealed class ReplicaNodes(int count, bool mirrors = false) : IAsyncDisp
     {
         await StartAsync();
         await UntilAsync("the first scrub, and a copy on the disks", () => _nodes.All(node => ScrubOf(node) is not null)
-            && this[1].Jobs.States.Any(job => job.Progress?.Text.Contains("current on storage 1, 2") == true));
+            && this[1].Jobs.States.Any(job => job.Progress?.Text.Contains("up to date on disk 1, 2") == true));
         while (_buckets < 45)
             await WriteAsync();
         await UntilAsync("cut journals", () => _nodes.All(node => IsCut(this[$"db-{node.Node}/journal"])));

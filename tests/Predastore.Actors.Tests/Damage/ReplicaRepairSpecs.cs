@@ -14,7 +14,7 @@ public sealed class ReplicaRepairSpecs
         nodes.FlipState("db-1");
         DamageAllButTheState(nodes["db-1"]);
         await nodes.ScrubAsync();
-        Assert.True(nodes.HasLogged($"The {ReplicaScrub.JobName} failed"));
+        Assert.True(nodes.HasLogged($"The background job '{ReplicaScrub.JobName}' failed"));
         Assert.NotEmpty(StoredReplica.Tables(nodes["db-1/quarantine"]));
         await nodes.WriteAsync();
 

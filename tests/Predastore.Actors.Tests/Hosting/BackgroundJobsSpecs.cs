@@ -56,7 +56,7 @@ public sealed class BackgroundJobsSpecs : IDisposable
             "sweep", JobEffects.None, Second, _ => fault is { } now ? throw now : Task.CompletedTask), _stop.Token);
 
         await PassTimeUntilAsync(() => _jobs.Troubles.Any());
-        Assert.Equal(["the sweep fails, and is tried again: It is broken"], _jobs.Troubles);
+        Assert.Equal(["the background job 'sweep' is failing and will be retried: It is broken"], _jobs.Troubles);
         fault = null;
         await PassTimeUntilAsync(() => !_jobs.Troubles.Any());
         Assert.Equal("It is broken", State.LastFault);

@@ -39,17 +39,17 @@ public sealed class HealNewsSpecs : IDisposable
         }
 
         Assert.Equal(3, Lines().Length);
-        Assert.Contains("Healing began", Lines()[0]);
-        Assert.Contains("610 shards (610 MiB) rebuilt and 61 objects rewritten in 60 s", Lines()[1]);
+        Assert.Contains("Healing started", Lines()[0]);
+        Assert.Contains("610 shards (610 MiB) rebuilt and 61 objects re-encoded in 60 s", Lines()[1]);
         Rest();
         Assert.Equal(4, Lines().Length);
-        Assert.Contains("Healing ended: 1500 shards (1500 MiB) rebuilt and 150 objects rewritten in 149 s", Lines()[3]);
+        Assert.Contains("Healing finished: 1500 shards (1500 MiB) rebuilt and 150 objects re-encoded in 149 s", Lines()[3]);
 
         // The next one counts anew.
         _progress.Healed(1 << 20);
         _news.Look();
         Rest();
-        Assert.Contains("Healing ended: 1 shards (1 MiB)", Lines()[^1]);
+        Assert.Contains("Healing finished: 1 shards (1 MiB)", Lines()[^1]);
     }
 
     [Fact]
@@ -64,7 +64,7 @@ public sealed class HealNewsSpecs : IDisposable
         }
 
         _news.Look();
-        Assert.Contains("Healing ended", Lines()[^1]);
+        Assert.Contains("Healing finished", Lines()[^1]);
     }
 
     private void Rest()

@@ -72,7 +72,7 @@ public sealed class UploadReaperSpecs
             Assert.True(await clock.MayActAsync(CancellationToken.None));
         Assert.Collection(
             logs.Lines, line => Assert.Contains("01:00:00 ahead", line, StringComparison.Ordinal),
-            line => Assert.Contains("near the median", line, StringComparison.Ordinal));
+            line => Assert.Contains("close to the cluster median", line, StringComparison.Ordinal));
     }
 
     private static ClockGuard Guard(MaintenanceFixture fixture, Func<IEnumerable<DateTimeOffset>> others)

@@ -22,7 +22,8 @@ public sealed class UpgradeCheckSpecs
     {
         UpgradeCheck check = Check(level: 1, [New(1), new NodeReport { Node = 2 }, New(3)]);
         Assert.False(check.IsReady);
-        Assert.Equal(new UpgradeNode(2, "", 1, 1, "serves feature levels up to 1 only: install version 0.2.0 on it"), check.Nodes[1]);
+        Assert.Equal(new UpgradeNode(2, "", 1, 1, "supports feature levels up to 1 only: "
+            + "install version 0.2.0 on it"), check.Nodes[1]);
         Assert.All([check.Nodes[0], check.Nodes[2]], node => Assert.Empty(node.Hindrance));
     }
 
@@ -39,7 +40,7 @@ public sealed class UpgradeCheckSpecs
         UpgradeCheck check = Check(level: 1, [New(1), New(3)]);
         Assert.False(check.IsReady);
         Assert.False(check.Nodes[1].Answers);
-        Assert.Contains("does not answer: start it", check.Nodes[1].Hindrance, StringComparison.Ordinal);
+        Assert.Contains("does not respond: start it", check.Nodes[1].Hindrance, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -175,7 +175,7 @@ public sealed class ObjectUploaderSpecs
 
         StoreException error = await Assert.ThrowsAsync<StoreException>(() => fixture.ReadAsync(staged.Row, 0, 100));
 
-        Assert.Contains("is away", error.Advice);
+        Assert.Contains("is offline", error.Advice);
     }
 
     [Fact]

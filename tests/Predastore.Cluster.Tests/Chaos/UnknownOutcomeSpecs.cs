@@ -39,7 +39,7 @@ public sealed class UnknownOutcomeSpecs(ITestOutputHelper output)
 
             await S3Cluster.WaitUntilAsync(async () => await KeysAsync(cluster) > 0, Limit, "the key that was in doubt");
             Assert.Equal((ExitCode.Refused, 1), (error?.ExitCode, await KeysAsync(cluster)));
-            Assert.Contains("look at 's3d admin audit'", error!.Message, StringComparison.Ordinal);
+            Assert.Contains("check 's3d admin audit'", error!.Message, StringComparison.Ordinal);
         });
     }
 

@@ -67,7 +67,7 @@ public sealed partial class ClusterFromDisksSpecs(ITestOutputHelper output)
 
     private static Task WaitForCopiesAsync(S3Cluster cluster) => S3Cluster.WaitUntilAsync(
         async () => (await cluster.TryStatusAsync())?.Nodes.SelectMany(node => node.Jobs ?? [])
-            .Count(job => job.Progress?.StartsWith("current on storage", StringComparison.Ordinal) == true) == 2,
+            .Count(job => job.Progress?.StartsWith("up to date on disk", StringComparison.Ordinal) == true) == 2,
         Limit, "two nodes have a copy");
 
     private static async Task<BasicAWSCredentials> AddReaderAsync(S3Cluster cluster)

@@ -7,7 +7,7 @@ namespace Predastore.Cluster.Tests.Disks;
 /// <summary>All metadata folders are empty, and the last node has a disk of a cluster.</summary>
 public sealed class EmptyMetadataSpecs(ITestOutputHelper output)
 {
-    private const string Advice = "the metadata folder is empty: mount it, or restore it";
+    private const string Advice = "the metadata directory is empty: mount it, or restore it";
 
     [Theory]
     [InlineData(1)]

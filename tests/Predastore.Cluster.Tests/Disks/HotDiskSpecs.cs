@@ -90,8 +90,8 @@ public sealed class HotDiskSpecs(ITestOutputHelper output)
             await File.WriteAllTextAsync(broken, "no folder");
 
             await cluster.StartReadyAsync();
-            Assert.True(await cluster.WarnsAsync("Storage 1 has failed: it has not opened yet"));
-            Assert.True(await cluster.WarnsAsync("Storage 101 has failed"));
+            Assert.True(await cluster.WarnsAsync("Disk 1 has failed: it has not opened yet"));
+            Assert.True(await cluster.WarnsAsync("Disk 101 has failed"));
             await objects.ReadAllAsync([cluster.Client()]);
             await objects.PutAsync(cluster.Client(), objects.Count);
             Assert.Equal(0, await cluster.Process(1).TerminateAsync());

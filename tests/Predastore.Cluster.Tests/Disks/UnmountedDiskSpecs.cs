@@ -8,7 +8,7 @@ namespace Predastore.Cluster.Tests.Disks;
 public sealed class UnmountedDiskSpecs(ITestOutputHelper output)
 {
     private const int Id = 101;
-    private const string Replaced = "The disk of storage 101 was replaced";
+    private const string Replaced = "Disk 101 was replaced";
 
     [SkippableFact]
     public async Task Mount_point_should_become_a_disk_only_on_request_and_the_old_disk_should_come_back()
@@ -31,7 +31,7 @@ public sealed class UnmountedDiskSpecs(ITestOutputHelper output)
 
             await cluster.StartReadyAsync();
             Assert.Empty(Directory.GetFileSystemEntries(folder));
-            Assert.True(await cluster.WarnsAsync($"not mounted at {folder}"));
+            Assert.True(await cluster.WarnsAsync($"no longer mounted at {folder}"));
             await objects.ReadAllAsync([cluster.Client()]);
             using (disk.MountAt(folder))
             {

@@ -11,7 +11,7 @@ namespace Predastore.Cluster.Tests.Disks;
 /// <summary>Folders that go away under a running node, whose open files go on taking writes.</summary>
 public sealed class VanishedFolderSpecs(ITestOutputHelper output)
 {
-    private const string Vanished = "s3d: node 1 failed: the metadata folder has vanished";
+    private const string Vanished = "s3d: node 1 failed: the metadata directory disappeared";
 
     [Fact]
     public async Task Vanished_disk_should_fail_take_no_write_and_serve_again_when_it_is_back()
@@ -28,7 +28,7 @@ public sealed class VanishedFolderSpecs(ITestOutputHelper output)
             AmazonS3Exception refused = await Assert.ThrowsAsync<AmazonS3Exception>(() => objects.PutAsync(once, objects.Count));
             Assert.Equal(HttpStatusCode.ServiceUnavailable, refused.StatusCode);
             Directory.Delete(folder, recursive: true);
-            await S3Cluster.WaitUntilAsync(() => cluster.WarnsAsync("has vanished"), DiskCluster.Limit, "a warning");
+            await S3Cluster.WaitUntilAsync(() => cluster.WarnsAsync("disappeared"), DiskCluster.Limit, "a warning");
             ClusterStatus status = await cluster.StatusAsync();
             Assert.Equal((ClusterHealth.Down, "fenced"), (status.Health, status.Storages[0].State));
             Assert.Equal(objects.Count, (await cluster.CensusAsync()).Unreachable);

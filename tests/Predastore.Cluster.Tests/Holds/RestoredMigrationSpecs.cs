@@ -42,7 +42,7 @@ public sealed class RestoredMigrationSpecs
         Assert.True(await store.HasAsync("key"));
         Assert.Single((await store.S3.ListObjectsV2Async(new() { BucketName = Bucket })).S3Objects);
         Assert.Contains("recovery resume", (await store.TryAsync("admin", "move", "cut", "--remote", "old")).Error);
-        Assert.Contains("move cancel", (await store.TryAsync("admin", "recovery", "resume")).Error);
+        Assert.Contains("migrate cancel", (await store.TryAsync("admin", "recovery", "resume")).Error);
         await store.AdminAsync($"move cancel --remote old --bucket {Bucket}");
         await store.AdminAsync("recovery resume");
         await store.PutAsync("later");

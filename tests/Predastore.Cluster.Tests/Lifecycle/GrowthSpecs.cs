@@ -27,7 +27,7 @@ public sealed class GrowthSpecs(ITestOutputHelper output)
             await PutAsync(s3, 0);
             CommandResult unknown = await NodeAsync(cluster, "add");
             Assert.Equal(6, unknown.ExitCode);
-            Assert.Contains("does not have node 4", unknown.Error);
+            Assert.Contains("does not list node 4", unknown.Error);
 
             File.WriteAllText(cluster.Files.ConfigFile, whole);
             cluster.StartNode(4);

@@ -108,9 +108,9 @@ public sealed partial class YearsSpecs(ITestOutputHelper output)
 
     private async Task ChangeCaAsync()
     {
-        await TakenAsync("taken the authorities", TrustBoth);
+        await TakenAsync("reloaded the CA certificates", TrustBoth);
         await TakenAsync("new certificate", () => Copy("next", "node-*.pem", "certs"));
-        await TakenAsync("taken the authorities", () => Copy("next", "ca*.pem", "certs"));
+        await TakenAsync("reloaded the CA certificates", () => Copy("next", "ca*.pem", "certs"));
         foreach (string unused in Directory.GetFiles(Files["certs"], "node-*.pem").Where(file => !File.Exists(Files[$"next/{Path.GetFileName(file)}"])))
             File.Delete(unused);
     }
@@ -131,7 +131,7 @@ public sealed partial class YearsSpecs(ITestOutputHelper output)
         string lost = _cluster.Host(3);
         _cluster.Move(3);
         _allNodes = _allNodes.Replace($"\"{lost}\"", $"\"{_cluster.Host(3)}\"", StringComparison.Ordinal);
-        await TakenAsync("read the cluster file again", () => WriteFile(Founders));
+        await TakenAsync("reloaded the cluster file", () => WriteFile(Founders));
         await CertsAsync("certs");
         await StartAsync(3, "--new-replica");
         await Admin.AdminAsync("node", "replace", "--node", "3");
@@ -140,7 +140,7 @@ public sealed partial class YearsSpecs(ITestOutputHelper output)
 
     private async Task AddAsync(int node)
     {
-        await TakenAsync("read the cluster file again", () => WriteFile([.. Enumerable.Range(1, node)]));
+        await TakenAsync("reloaded the cluster file", () => WriteFile([.. Enumerable.Range(1, node)]));
         await CertsAsync("certs");
         await StartAsync(node);
         await Admin.AdminAsync("node", "add", "--node", $"{node}");
@@ -150,7 +150,7 @@ public sealed partial class YearsSpecs(ITestOutputHelper output)
     {
         await Admin.AdminAsync("node", "remove", "--node", "1", "--fewer");
         Assert.Equal(0, await _cluster.Process(1).TerminateAsync());
-        await TakenAsync("read the cluster file again", () => WriteFile([2, 3, 4, 5]));
+        await TakenAsync("reloaded the cluster file", () => WriteFile([2, 3, 4, 5]));
     }
 
     private Task StartAsync(int node, params string[] flags)

@@ -71,9 +71,9 @@ public sealed class UserPolicySpecs(ITestOutputHelper output)
         Reply reply = await stores.New.SendAsync(line, text);
         if (reply.Status == 200)
             return;
-        Assert.Contains("No effect here", reply.Body, StringComparison.Ordinal);
+        Assert.Contains("No effect in Predastore", reply.Body, StringComparison.Ordinal);
         string report = await stores.ImportAsync("--iam", ("iam-assets/policies.json", $$"""{"{{user}}":{{text}}}"""));
-        Assert.Contains("No effect here", report, StringComparison.Ordinal);
+        Assert.Contains("No effect in Predastore", report, StringComparison.Ordinal);
         Interlocked.Increment(ref _imported);
     }
 }

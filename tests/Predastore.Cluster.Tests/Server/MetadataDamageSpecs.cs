@@ -34,7 +34,7 @@ public sealed class MetadataDamageSpecs(ITestOutputHelper output)
         Assert.DoesNotContain("--from-disks", refusal);
         string said = await server.RunAsync(CommandIn(refusal, FromDirectory), exit: 1);
         output.WriteLine(said);
-        Assert.Contains("put together from the table files", said);
+        Assert.Contains("reassembled from the intact table files", said);
         await server.StartAsync(data);
         await ReadAsync(server.Client());
 

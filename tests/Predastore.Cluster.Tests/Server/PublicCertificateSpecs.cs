@@ -29,7 +29,7 @@ public sealed class PublicCertificateSpecs(ITestOutputHelper output)
             Assert.Equal([first, first], [await ShownAsync(port), await ShownAsync(8444)]);
 
             await File.WriteAllTextAsync(cluster.Files["s3.key"], "half a file");
-            await UntilAsync(() => Task.FromResult(cluster.Process(1).Tail.Contains("goes on with the old one")));
+            await UntilAsync(() => Task.FromResult(cluster.Process(1).Tail.Contains("keeps the old certificate")));
             Assert.Equal(first, await ShownAsync(port));
 
             string second = Issue();

@@ -59,7 +59,7 @@ public sealed class ImportCommandSpecs : IDisposable
         await using RealDoor door = await StartAsync();
         Assert.Contains("give the archive of 'mc admin cluster iam export' with --iam", await _runner.FailAsync(ExitCode.Usage, Command(door)), StringComparison.Ordinal);
         string text = _temp.Write("users.json", "{}");
-        Assert.Contains($"{text}: it is JSON and no zip archive", await _runner.FailAsync(ExitCode.Usage, Command(door, "--buckets", text)), StringComparison.Ordinal);
+        Assert.Contains($"{text}: it is JSON, not a zip archive", await _runner.FailAsync(ExitCode.Usage, Command(door, "--buckets", text)), StringComparison.Ordinal);
         Assert.Empty(_asked);
     }
 

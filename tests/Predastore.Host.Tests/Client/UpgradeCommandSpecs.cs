@@ -14,8 +14,9 @@ namespace Predastore.Host.Tests.Client;
 public sealed class UpgradeCommandSpecs : IDisposable
 {
     private static readonly UpgradeNode Fresh = new(1, "0.2.0", 1, 2, "");
-    private static readonly UpgradeNode Old = new(2, "", 1, 1, "serves feature levels up to 1 only: install version 0.2.0 on it");
-    private static readonly UpgradeNode Silent = new(3, "", 0, 0, "does not answer: start it");
+    private static readonly UpgradeNode Old = new(2, "", 1, 1,
+        "supports feature levels up to 1 only: install version 0.2.0 on it");
+    private static readonly UpgradeNode Silent = new(3, "", 0, 0, "does not respond: start it");
 
     private readonly CommandRunner _runner = new();
 
@@ -40,8 +41,8 @@ public sealed class UpgradeCommandSpecs : IDisposable
         Assert.Equal(JsonValueKind.Null, root.GetProperty("nodes")[2].GetProperty("levelMax").ValueKind);
         Assert.Equal(1, root.GetProperty("nodes")[1].GetProperty("levelMax").GetInt32());
         Assert.Equal(
-            "Feature level 2 cannot be put in force yet: node 2 serves feature levels up to 1 only: install version 0.2.0 on it; node 3 does not answer: "
-            + "start it. Until it is, any node can go back to its version before.",
+            "Feature level 2 cannot be activated yet: node 2 supports feature levels up to 1 only: install version 0.2.0 on it; "
+            + "node 3 does not respond: start it. Until then any node can be rolled back to its previous version.",
             root.GetProperty("message").GetString());
     }
 

@@ -71,7 +71,8 @@ public sealed class CertsAndKeygenSpecs : IDisposable
         Assert.Contains($"kept {_temp["c/ca.pem"]}\n", said);
         Assert.Contains($"kept {_temp["c/node-1.pem"]}\n", said);
         Assert.Contains(
-            $"made {_temp["c/node-2.pem"]} (it was not for 127.9.9.22; it was for 127.9.9.2, which the cluster file does not have)\n", said);
+            $"made {_temp["c/node-2.pem"]} (it did not cover 127.9.9.22; "
+                + "it covered 127.9.9.2, which the cluster file does not list)\n", said);
         Assert.Equal(first, File.ReadAllText(_temp["c/node-1.pem"]));
         Assert.Equal(second, File.ReadAllText(_temp["c/node-2.pem.old"]));
         using X509Certificate2 cert = X509Certificate2.CreateFromPem(File.ReadAllText(_temp["c/node-2.pem"]));
@@ -90,7 +91,7 @@ public sealed class CertsAndKeygenSpecs : IDisposable
 
         Assert.Equal(0, await _runner.RunAsync(args));
 
-        Assert.Contains("no new one can be made without", _runner.Out.ToString());
+        Assert.Contains("a new one cannot be issued without", _runner.Out.ToString());
     }
 
     [Fact]
@@ -130,7 +131,7 @@ public sealed class CertsAndKeygenSpecs : IDisposable
 
         File.Move(_temp["c/ca-key.pem"], _temp["saved"]);
         File.Delete(_temp["c/node-2.pem"]);
-        Assert.Contains("cannot make a certificate for node 2", await _runner.FailAsync(ExitCode.Startup, args));
+        Assert.Contains("cannot issue a certificate for node 2", await _runner.FailAsync(ExitCode.Startup, args));
         File.Move(_temp["saved"], _temp["c/ca-key.pem"]);
         File.Copy(_temp["c/node-1.pem"], _temp["c/node-2.pem"]);
         File.Copy(_temp["c/node-1-key.pem"], _temp["c/node-2-key.pem"], overwrite: true);

@@ -38,7 +38,7 @@ public sealed class CheckCommandSpecs : IDisposable
     public async Task Files_that_a_start_would_refuse_should_be_refused()
     {
         await MakeAsync();
-        Assert.Contains("that of node 2, and this is node 1", await RefusedAsync([.. Args("2"), "--node", "1"]));
+        Assert.Contains("belongs to node 2, but this is node 1", await RefusedAsync([.. Args("2"), "--node", "1"]));
         Assert.Contains("must be one of 1, 2, 3", await RefusedAsync([.. Args("1"), "--node", "9"]));
 
         using (DevelopmentCa other = DevelopmentCa.Create("staging"))
@@ -81,7 +81,7 @@ public sealed class CheckCommandSpecs : IDisposable
     }
 
     [Theory]
-    [InlineData(33, "An editor may have added a line end")]
+    [InlineData(33, "An editor may have added a newline")]
     [InlineData(65, "xxd -r -p")]
     [InlineData(45, "base64 -d")]
     public async Task Master_key_in_another_form_should_be_named(int bytes, string words)

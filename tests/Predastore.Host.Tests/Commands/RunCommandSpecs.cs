@@ -68,7 +68,7 @@ public sealed class RunCommandSpecs : IDisposable
 
         Assert.Equal(0, await _runner.RunAsync(Args("--node", "2")));
 
-        Assert.Contains("systemd does not hear", _runner.Error.ToString());
+        Assert.Contains("cannot notify systemd", _runner.Error.ToString());
     }
 
     [Fact]
@@ -150,7 +150,7 @@ public sealed class RunCommandSpecs : IDisposable
         Assert.Contains("chmod 600", await _runner.FailAsync(ExitCode.Startup, Args("--node", "1")));
         File.SetUnixFileMode(key, UnixFileMode.UserRead);
 
-        Assert.Contains("is that of node 2, and this is node 1", await _runner.FailAsync(ExitCode.Startup,
+        Assert.Contains("belongs to node 2, but this is node 1", await _runner.FailAsync(ExitCode.Startup,
             [.. Args("--node", "1")[..4], "--node", "1", "--tls-ca", _temp["certs/ca.pem"], "--tls-cert", _temp["certs/node-2.pem"],
              "--tls-key", _temp["certs/node-2-key.pem"], "--encryption-key-file", _temp["key"]]));
 

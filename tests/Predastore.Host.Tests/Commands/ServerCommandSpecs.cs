@@ -15,21 +15,21 @@ public sealed class ServerCommandSpecs : IDisposable
     [Theory]
     [InlineData("", "", "folder")]
     [InlineData("file", "", "is a file")]
-    [InlineData("minio", "", "s3d admin move")]
+    [InlineData("minio", "", "s3d admin migrate")]
     [InlineData("other", "", "has PG_VERSION")]
     [InlineData("new new", "", "twice")]
     [InlineData("http://a/d", "", "s3d setup")]
     [InlineData("new --json", "", "--json")]
     [InlineData("new --console-address=:0", "", "not an address")]
-    [InlineData("new --metrics=9000", "", "is taken")]
-    [InlineData("new --access-log=/none/log", "", "/none of a log")]
+    [InlineData("new --metrics=9000", "", "is already in use")]
+    [InlineData("new --access-log=/none/log", "", "/none does not exist")]
     [InlineData("new --tls-cert=c.pem", "", "--tls-key")]
     [InlineData("new --certs-dir other", "", "neither public.crt")]
     [InlineData("new", "MINIO_ROOT_USER=admin MINIO_ROOT_PASSWORD=short", "MINIO_ROOT_PASSWORD has 5 characters")]
     [InlineData("new", "S3D_ROOT_USER=admin", "S3D_ROOT_PASSWORD is missing")]
     [InlineData("new", "S3D_ROOT_USER=admin S3D_ROOT_PASSWORD_FILE=/none", "cannot read /none")]
     [InlineData("new", "S3D_BUCKETS=Big_Name", "Big_Name")]
-    [InlineData("new", "MINIO_DEFAULT_BUCKETS=one:all", "no kind of access")]
+    [InlineData("new", "MINIO_DEFAULT_BUCKETS=one:all", "not an access level")]
     [InlineData("new", "S3D_CORS_ORIGINS=app", "S3D_CORS_ORIGINS")]
     public async Task Bad_input_should_get_one_line_and_change_nothing(string words, string variables, string why)
     {
@@ -58,7 +58,7 @@ public sealed class ServerCommandSpecs : IDisposable
         NodeOptions first = await StartAsync("d{1...4}");
         byte[] master = File.ReadAllBytes(first.MasterKeyFiles[0]);
         Assert.Contains(first.Cluster.Auths[0].SecretAccessKey, _said);
-        Assert.Contains("whoever steals a disk", _said);
+        Assert.Contains("a stolen disk can be decrypted", _said);
         NodeOptions again = await StartAsync("d1 d2 d3 d4 --anonymous");
 
         Assert.Equal((2, 2, "us-east-1"), (again.Cluster.Rs.Data, again.Cluster.Rs.Parity, again.Cluster.Region));
@@ -66,8 +66,8 @@ public sealed class ServerCommandSpecs : IDisposable
         Assert.Equal(master, File.ReadAllBytes(again.MasterKeyFiles[0]));
         Assert.DoesNotContain(first.Cluster.Auths[0].SecretAccessKey, _said);
         Assert.NotEqual(first.Cluster.Auths, (await StartAsync("another")).Cluster.Auths);
-        Assert.Contains("was made on 4 folders", await RefusalAsync("d1 d2"));
-        Assert.Contains("two stores", await RefusalAsync("d1 another"));
+        Assert.Contains("was created on 4 directories", await RefusalAsync("d1 d2"));
+        Assert.Contains("different stores", await RefusalAsync("d1 another"));
     }
 
     [Fact]
@@ -90,7 +90,7 @@ public sealed class ServerCommandSpecs : IDisposable
         await StartAsync("d1 d2");
         File.Move(_temp["d1/_predastore/master.key"], _temp["key"]);
         Assert.Equal([_temp["key"]], (await StartAsync("d1 d2 --encryption-key-file key")).MasterKeyFiles);
-        Assert.Contains("d2/_predastore/master.key opens the data", _said);
+        Assert.Contains("d2/_predastore/master.key lets anyone who steals", _said);
     }
 
     [Fact]

@@ -31,7 +31,7 @@ public sealed class BackupTableSpecs
     [InlineData("repository = 'here'\nevery = 'daily'", "every must be")]
     [InlineData("repository = 'here'\nat = '24:00'", "at must be")]
     [InlineData("repository = 'here'\nkeep_last = 0", "between 1 and")]
-    [InlineData("repository = 'here'\nsecret_file = 'secret'", "no effect on a folder")]
+    [InlineData("repository = 'here'\nsecret_file = 'secret'", "no effect on a directory")]
     [InlineData(Bucket, "'endpoint' in [backup] is missing")]
     [InlineData(Bucket + "endpoint = 'http://store.invalid'", "only on loopback")]
     [InlineData(Bucket + "secret = 'in clear'", "unknown key")]

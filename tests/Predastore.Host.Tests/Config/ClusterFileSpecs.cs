@@ -98,7 +98,7 @@ public class ClusterFileSpecs
         { "host = \"127.9.9.2\"\nport = 6660", "host = \"127.9.9.2\"\nport = 8443", "x.toml:14:", "S3 and [[db]] id 2 both use" },
         { "host = \"127.9.9.2\"\nport = 9991", "host = \"127.9.9.2\"\nport = 6660", "x.toml:32:", "127.9.9.2:6660" },
         { "path = \"disk-2\"", "path = \"\"", "x.toml:36:", "is empty" },
-        { "path = \"disk-2\"", "path = \"../x\"", "x.toml:36:", "leaves the node's folder" },
+        { "path = \"disk-2\"", "path = \"../x\"", "x.toml:36:", "is outside the node's directory" },
         { "path = \"disk-2\"", "path = \"db\"", "x.toml:32:", "the same as" },
         { "path = \"disk-2\"", "path = \"./db/\"", "x.toml:32:", "the same as" },
         { "path = \"disk-2\"", "path = \"db/x\"", "x.toml:32:", "inside" },

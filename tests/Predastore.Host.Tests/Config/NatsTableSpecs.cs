@@ -10,8 +10,8 @@ namespace Predastore.Host.Tests.Config;
 public sealed class NatsTableSpecs
 {
     [Theory]
-    [InlineData("creds_file = 'a'\nnkey_file = 'b'", "creds_file is a whole login")]
-    [InlineData("nkey_file = 'a'\nsecret_file = 'b'", "nkey_file is a whole login")]
+    [InlineData("creds_file = 'a'\nnkey_file = 'b'", "creds_file contains complete credentials")]
+    [InlineData("nkey_file = 'a'\nsecret_file = 'b'", "nkey_file contains complete credentials")]
     [InlineData("client_cert = 'a'", "add the private key")]
     [InlineData("client_key = 'a'", "add the certificate")]
     [InlineData("client_cert = 'a'\nclient_key = 'b'", "no effect without TLS")]

@@ -14,11 +14,11 @@ public sealed class ProxyRangesSpecs
     }
 
     [Theory]
-    [InlineData("proxy.example.com", "is no IP address")]
-    [InlineData("10/8", "is no IP address")]
-    [InlineData("010.0.0.1", "is no IP address")]
-    [InlineData("10.0.0.1:80", "is no IP address")]
-    [InlineData("10.0.0.0/33", "a number from 1 to 32")]
+    [InlineData("proxy.example.com", "is not an IP address")]
+    [InlineData("10/8", "is not an IP address")]
+    [InlineData("010.0.0.1", "is not an IP address")]
+    [InlineData("10.0.0.1:80", "is not an IP address")]
+    [InlineData("10.0.0.0/33", "a prefix length from 1 to 32")]
     [InlineData("0.0.0.0/0", "every client")]
     [InlineData("10.0.0.5/8", "\"10.0.0.0/8\" for the range")]
     public void Slip_should_be_refused_with_advice(string text, string advice)

@@ -43,7 +43,7 @@ public sealed class SavedFileSpecs : IDisposable
     /// <summary>What was typed or pasted, what became of it, the line that must be named, and words that must be said.</summary>
     public static TheoryData<string, string, int, string> Mistakes => new()
     {
-        { "version = 1", "```toml\nversion = 1", 1, "code fence of a Markdown text" },
+        { "version = 1", "```toml\nversion = 1", 1, "Markdown code fence" },
         { "version = 1", "version\u00A0= 1", 1, "no-break space (U+00A0) after 'version'" },
         { "version = 1", "version = 1\u200B", 1, "invisible character (U+200B) after 'version'" },
         { "version = 1", "version \uFF1D 1", 1, "(U+FF1D)" },
@@ -73,7 +73,7 @@ public sealed class SavedFileSpecs : IDisposable
     {
         var e = Assert.Throws<ClusterFileException>(() => ClusterFile.Parse($"```\n{Sample.Three}\n```\n", "x.toml"));
 
-        Assert.StartsWith("x.toml:1: this line is the code fence", e.Message);
+        Assert.StartsWith("x.toml:1: this line is a Markdown code fence", e.Message);
     }
 
     [Theory]
@@ -88,7 +88,7 @@ public sealed class SavedFileSpecs : IDisposable
         var e = Assert.Throws<ClusterFileException>(() => ClusterFile.Load(_temp["x.toml"]));
 
         Assert.Equal(
-            $"{_temp["x.toml"]}:51: the line is not UTF-8: byte 0xE9 at column 12 is no character of it; save the file as UTF-8", e.Message);
+            $"{_temp["x.toml"]}:51: the line is not UTF-8: byte 0xE9 at column 12 is invalid; save the file as UTF-8", e.Message);
     }
 
     [Fact]

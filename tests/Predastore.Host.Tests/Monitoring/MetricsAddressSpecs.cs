@@ -58,6 +58,6 @@ public sealed class MetricsAddressSpecs
 
         string message = Assert.Throws<StartupException>(() => NodeOptionsResolver.Resolve(ClusterFile.Parse(Sample.Three, "x.toml"), flags, _ => null)).Message;
 
-        Assert.Contains("3 of them would show their metrics on 127.0.0.1:9100", message);
+        Assert.Contains("3 of them would serve their metrics on 127.0.0.1:9100", message);
     }
 }

@@ -77,7 +77,8 @@ public sealed class ClusterStatusOfSpecs
         Assert.Equal((null, 3, 1), (status.Raft.Leader, status.Raft.Voters, status.Raft.VotersReachable));
         Assert.Equal(ClusterHealth.Down, status.Health);
         Assert.Contains(
-            "Nothing can be read or written: the metadata group needs 2 of its 3 voters, and 1 answer. Start the others: node 2, 3.", status.Warnings);
+            "Metadata quorum is lost, so nothing can be read or written: "
+                + "the metadata group needs 2 of its 3 voters, and reaches 1. Start the others: node 2, 3.", status.Warnings);
     }
 
     [Fact]
@@ -111,7 +112,7 @@ public sealed class ClusterStatusOfSpecs
 
         status = status with { Ring = status.Ring with { Data = 1, Parity = 2 } };
         Assert.Equal(ClusterHealth.Down, status.Health);
-        Assert.Contains("they need 3 disks", Assert.Single(StatusWarnings.Uploads(status)));
+        Assert.Contains("they need 3 working disks", Assert.Single(StatusWarnings.Uploads(status)));
     }
 
     [Theory]
@@ -149,8 +150,8 @@ public sealed class ClusterStatusOfSpecs
             + "127.9.9.3: run 's3d admin node replace' for its node to use the value of the file, or correct the file.",
             status.Warnings);
         Assert.Contains(
-            "address of [[db]] id 3 is 127.9.9.3:6660 in the cluster file of nodes 1, 2, and is 127.9.9.33:6660 in the cluster file of node 3. "
-            + "Each node uses its own file: give every node the same one.", status.Warnings);
+            "address of [[db]] id 3 is 127.9.9.3:6660 in the cluster file of nodes 1, 2, and is 127.9.9.33:6660 in the cluster "
+            + "file of node 3. Each node uses its own file: copy the same file to every node.", status.Warnings);
     }
 
     [Fact]
@@ -161,7 +162,9 @@ public sealed class ClusterStatusOfSpecs
         string warning = Assert.Single(Make(new() { [1] = File.SharedKeys(), [2] = other.SharedKeys(), [3] = File.SharedKeys() }).Warnings);
 
         Assert.Equal(
-            "[rs] data is 2 in the cluster file of nodes 1, 3, and is 1 in the cluster file of node 2. The cluster runs with 2: correct the file, or change the code with 's3d admin code set' or 's3d grow finish --shards'.", warning);
+            "[rs] data is 2 in the cluster file of nodes 1, 3, and is 1 in the cluster file of node 2. The cluster runs with 2: "
+                + "correct the file, or change the erasure coding scheme with 's3d admin erasure set' or "
+                + "'s3d grow finish --shards'.", warning);
     }
 
     [Fact]
@@ -190,7 +193,8 @@ public sealed class ClusterStatusOfSpecs
         _reports[3].AccountsDigest = ByteString.CopyFrom(both.Marks(others));
 
         Assert.StartsWith(
-            "The accounts ([[auth]]) differ between the cluster files of nodes 1, 2 and node 3, so a key may work at some nodes only",
+            "The accounts ([[auth]]) differ between the cluster files of nodes 1, 2 and node 3, "
+                + "so an access key may work on some nodes only",
             Assert.Single(Make().Warnings));
         Assert.Equal(ClusterHealth.Warning, Make().Health);
     }
@@ -204,21 +208,24 @@ public sealed class ClusterStatusOfSpecs
 
         _reports[1].MasterKeys.Add(2);
         _reports[2].MasterKeys.Add(2);
-        Assert.Equal("Master key 0000000000000002 is new, and is still missing on node 3: give all nodes the same key file.", Make().MasterKeys!.Message);
+        Assert.Equal("Master key 0000000000000002 is new, and is still missing on node 3: "
+            + "copy the same key file to all nodes.", Make().MasterKeys!.Message);
         _reports[3].MasterKeys.Add(2);
-        Assert.Contains("s3d admin master-key use --key 0000000000000002", Make().MasterKeys!.Message);
+        Assert.Contains("s3d admin master-key rotate --key 0000000000000002", Make().MasterKeys!.Message);
 
         _rows!.Cluster.MasterKeys.Add(new MasterKeyRow { Id = 1, State = MasterKeyState.MasterKeyFormer });
         _rows.Cluster.MasterKeys.Add(new MasterKeyRow { Id = 2, State = MasterKeyState.MasterKeyCurrent });
         _reports[2].Rewrapping = new MasterKeyReport { Left = 1234 };
-        Assert.Equal("1,234 secrets are still to be wrapped under the new master key. Until then all nodes need 0000000000000001 as well.", Make().MasterKeys!.Message);
+        Assert.Equal("1,234 secrets are still to be rewrapped with the new master key. "
+            + "Until then, all nodes also need 0000000000000001.", Make().MasterKeys!.Message);
         Assert.Equal(["current", "former"], Make().MasterKeys!.Keys.Select(key => key.State));
 
         _rows.Cluster.MasterKeys[0].State = MasterKeyState.MasterKeyRetired;
         _rows.Cluster.MasterKeys[0].SinceMs = Now.ToUnixTimeMilliseconds();
         Assert.Equal(
-            "Master key 0000000000000001 is not needed any more: take it out of the key files. Temporary credentials from before the change may end with it; "
-            + "the last ones end on 2026-05-02 at 12:00 UTC.", Make().MasterKeys!.Message);
+            "Master key 0000000000000001 is no longer needed: remove it from the key files. "
+            + "That may invalidate temporary credentials issued before the rotation; "
+            + "the last of them expire on 2026-05-02 at 12:00 UTC.", Make().MasterKeys!.Message);
         foreach (NodeReport report in _reports.Values)
             report.MasterKeys.Remove(1);
         Assert.Equal("", Make().MasterKeys!.Message);
@@ -232,11 +239,12 @@ public sealed class ClusterStatusOfSpecs
         ClusterStatus status = Make(clocks: new() { [2] = 900, [3] = 7_200_000 });
 
         Assert.Equal(
-            ["The certificate of node 2 ends on 2026-05-11: replace its files before.", "The clock of node 3 is 2 hours ahead of those of the other nodes: set it right."],
+            ["The certificate of node 2 expires on 2026-05-11: renew it before then.",
+                "The clock of node 3 is 2 hours ahead of the other nodes: synchronize it with NTP."],
             status.Warnings);
         Assert.Equal(7_200_000, status.Nodes[2].ClockAheadMs);
         Assert.Contains(
-            "The clock of node 1 is 2 hours behind those of the other nodes: set it right.",
+            "The clock of node 1 is 2 hours behind the other nodes: synchronize it with NTP.",
             Make(clocks: new() { [2] = 7_200_000, [3] = 7_200_900 }).Warnings);
     }
 
@@ -250,7 +258,7 @@ public sealed class ClusterStatusOfSpecs
         ClusterStatus status = Make();
 
         Assert.Equal(("degraded", false), (status.Health, ClusterHealth.CanSpareAnswerer(status)));
-        Assert.StartsWith("One lost host may take 30 objects away", Assert.Single(status.Warnings), StringComparison.Ordinal);
+        Assert.StartsWith("Losing one host may make 30 objects unavailable", Assert.Single(status.Warnings), StringComparison.Ordinal);
         Assert.Equal(new WorkStatus("rewriting", 30, 3, Now.AddSeconds(10)), Assert.Single(status.Maintenance.Work));
         Assert.Equal(
             ["30 objects cannot survive the loss of a host", "12 objects can survive the loss of 1 host"],
@@ -266,7 +274,7 @@ public sealed class ClusterStatusOfSpecs
         (_rows!.Rings[0].DataShards, _rows.Rings[0].ParityShards) = (1, 0);
         _rows.Cluster.FormerCodes.Add(new CodeRow { DataShards = 2, ParityShards = 1 });
 
-        Assert.EndsWith("run 's3d admin code set --data 2 --parity 1'.", Assert.Single(Make().Warnings), StringComparison.Ordinal);
+        Assert.EndsWith("run 's3d admin erasure set --data 2 --parity 1'.", Assert.Single(Make().Warnings), StringComparison.Ordinal);
     }
 
     [Theory]

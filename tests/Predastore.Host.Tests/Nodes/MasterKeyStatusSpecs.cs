@@ -10,7 +10,7 @@ public sealed class MasterKeyStatusSpecs
 {
     [Theory]
     [InlineData(1UL, MasterKeyStates.Former, "until they are rewritten")]
-    [InlineData(2UL, MasterKeyStates.Retired, "is not needed any more")]
+    [InlineData(2UL, MasterKeyStates.Retired, "is no longer needed")]
     public void Old_key_should_be_needed_while_a_metadata_copy_uses_it(ulong keyOfCopy, string state, string message)
     {
         var cluster = new ClusterRow

@@ -19,7 +19,7 @@ public sealed class PreflightSpecs
         IReadOnlyList<string> warnings = await Preflight.FindUnknownNamesAsync(
             node, (name, _) => name == unknown ? Task.FromException(new SocketException((int)SocketError.HostNotFound)) : Task.CompletedTask, CancellationToken.None);
 
-        Assert.StartsWith($"the name {unknown} of node 3 has no address", Assert.Single(warnings));
+        Assert.StartsWith($"the hostname {unknown} of node 3 does not resolve", Assert.Single(warnings));
         Assert.Contains("correct it in /etc/p/x.toml", warnings[0]);
     }
 }

@@ -42,7 +42,7 @@ public sealed class GrowCommandSpecs : IDisposable
         await RunAsync("grow");
         AssertCurrent();
         await RunAsync("grow");
-        Assert.Contains("nothing is changed", Said);
+        Assert.Contains("nothing was changed", Said);
 
         await RunAsync("grow --host e");
         Assert.Equal((5u, 5u, 1, 1), (Now.Nodes[^1], Now.Storages[^1].Id, Now.Rs.Data, Now.Rs.Parity));
@@ -76,7 +76,7 @@ public sealed class GrowCommandSpecs : IDisposable
     [InlineData("--shards 9+9", "add disks")]
     [InlineData("--as a", "requires --server")]
     [InlineData("--server /none", "needs --as")]
-    [InlineData("--server /none --as a", "has no store")]
+    [InlineData("--server /none --as a", "contains no store")]
     [InlineData("--host d", "newer master key")]
     public async Task Bad_input_should_get_one_line_and_change_nothing(string words, string why)
     {

@@ -92,7 +92,7 @@ public sealed class SetupCommandSpecs : IDisposable
         Assert.Equal(0, await SetUpAsync());
 
         string said = _runner.Out.ToString();
-        Assert.Contains("host 0.0.0.0 means all addresses", said);
+        Assert.Contains("host 0.0.0.0 is a wildcard address", said);
         Assert.Contains("disk mnt is not an absolute path", said);
         Assert.Contains("2 hosts with 2 disks each: 2 data and 2 parity shards (--shards 2+2), metadata on 2 hosts.", said);
         Assert.Contains($"scp {_temp["c/hosts/2001-db8--2"]}/* root@[2001:db8::2]:/etc/predastore/", said);
@@ -130,10 +130,10 @@ public sealed class SetupCommandSpecs : IDisposable
     [InlineData("the input ended", "--name", "x")]
     [InlineData("host https://a is neither", "--host", "https://a")]
     [InlineData("host a is given twice", "--host", "a", "A")]
-    [InlineData("host localhost can only be reached from its own machine, and b is another one", "--host", "localhost", "b")]
+    [InlineData("host localhost can only be reached from its own machine, but b is another machine", "--host", "localhost", "b")]
     [InlineData("disk /mnt/a/b is inside /mnt/a", "--host", "a", "--disk", "/mnt/a/b", "/mnt/a/")]
     [InlineData("disk /mnt/a is given twice", "--host", "a", "--disk", "/mnt/a", "/mnt/a/")]
-    [InlineData("--shards 4 is not a layout", "--host", "a", "--shards", "4")]
+    [InlineData("--shards 4 is not an erasure coding scheme", "--host", "a", "--shards", "4")]
     [InlineData("data + parity is 6, but there are 3", "--host", "a", "b", "c", "--shards", "4+2")]
     [InlineData("region \"EU West\" is not a valid region name", "--host", "a", "--region", "EU West")]
     [InlineData("'port' in [s3] is 0", "--host", "a", "--port", "0")]

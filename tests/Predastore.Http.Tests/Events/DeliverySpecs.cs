@@ -73,8 +73,8 @@ public sealed class DeliverySpecs : EventDoor
         await SetAsync(nats);
         foreach ((EventTarget target, string reason) in new[]
         {
-            (new EventTarget(), "The name"), (Hook with { Kind = "mail" }, "The kind"), (Hook with { Address = "127.0.0.1" }, "http://HOST"),
-            (Hook with { Address = "http://ann:word@127.0.0.1/" }, "must not hold a user"), (Hook with { Secret = new string('s', 2000) }, "1,000 bytes"),
+            (new EventTarget(), "target name"), (Hook with { Kind = "mail" }, "The target kind"), (Hook with { Address = "127.0.0.1" }, "http://HOST"),
+            (Hook with { Address = "http://ann:word@127.0.0.1/" }, "must not contain a user"), (Hook with { Secret = new string('s', 2000) }, "1,000 bytes"),
             (Hook with { Ca = "no PEM" }, "PEM"), (Hook with { Accounts = ["999"] }, "no account 999"), (Hook with { User = "ann" }, "needs a secret"),
             (nats with { Topic = "s3.*" }, "wildcards"), (nats with { Batch = 5 }, "Only a webhook"), (nats with { Address = "nats://127.0.0.1:99999" }, "nats://HOST"),
         })

@@ -116,7 +116,7 @@ public sealed class ProviderTokenSpecs(IamDoor door) : IClassFixture<IamDoor>, I
     }
 
     [Theory]
-    [InlineData(403, "secret", "answers with status 403")]
+    [InlineData(403, "secret", "returned status 403")]
     [InlineData(200, "<html>secret", "is not the JSON document")]
     [InlineData(200, "", "is not the JSON document")]
     [InlineData(200, "{}", "has no jwks_uri")]

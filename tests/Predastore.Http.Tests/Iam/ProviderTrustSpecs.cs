@@ -99,7 +99,7 @@ public sealed class ProviderTrustSpecs(IamDoor door) : IClassFixture<IamDoor>
     }
 
     [Theory]
-    [InlineData("good", "its answer has no data")]
+    [InlineData("good", "its response has no data")]
     [InlineData("forged", "certificate")]
     [InlineData("expired", "certificate")]
     [InlineData("of another host", "certificate")]

@@ -31,7 +31,7 @@ public sealed class BucketLogsSpecs
         logs.Add(Source, Day, lines);
 
         Assert.Equal(2048, logs.Dropped);
-        Assert.Contains("so new ones are lost", Assert.Single(log.Collector.GetSnapshot()).Message, StringComparison.Ordinal);
+        Assert.Contains("so new lines are dropped", Assert.Single(log.Collector.GetSnapshot()).Message, StringComparison.Ordinal);
         release.SetResult();
         await logs.DisposeAsync();
         Assert.Equal(2048, logs.Dropped);

@@ -67,7 +67,8 @@ public sealed class MinioArchiveSpecs : IDisposable
         Assert.Equal(MinioPolicy.Nothing, import.Items.OfType<ImportedKey>().Single(key => key.Name == "8").Policy);
         string[] losses =
         [
-            "gone: It is disabled", "4: It ended at 2001", "5: It belongs to uid=x,dc=min, a user of LDAP", "6: It belongs to oCnAoSQFtdVQtKwrB73jnVDnvzRWg0ct22FkRXURbq4, a user of OpenID",
+            "gone: It is disabled", "4: It expired at 2001", "5: It belongs to uid=x,dc=min, an LDAP user",
+            "6: It belongs to oCnAoSQFtdVQtKwrB73jnVDnvzRWg0ct22FkRXURbq4, an OpenID",
             "7: It belongs to minioadmin, who is not in the archive. If this is the root user of MinIO, add --root-user minioadmin",
         ];
         Assert.Equal(losses.Length, import.Losses.Count);
@@ -90,16 +91,16 @@ public sealed class MinioArchiveSpecs : IDisposable
         string right = _export.WriteIam();
         byte[] bytes = File.ReadAllBytes(right);
         RefusedAs("is empty", _export.Save("empty.zip", []));
-        RefusedAs("no whole zip archive", _export.Save("cut.zip", bytes[..(bytes.Length / 2)]));
+        RefusedAs("not a complete zip archive", _export.Save("cut.zip", bytes[..(bytes.Length / 2)]));
         RefusedAs("is a gzip file", _export.Save("x.tar.gz", [0x1F, 0x8B, 8, 0, 0, 0, 0, 0]));
         RefusedAs("is JSON", _export.Save("users.json", "{\"a\": 1}"u8.ToArray()));
-        RefusedAs("is a folder", Path.GetDirectoryName(right)!);
+        RefusedAs("is a directory", Path.GetDirectoryName(right)!);
         RefusedAs("Could not find file", right + ".missing");
-        RefusedAs("holds another archive, export/iam.zip", _export.Write("outer.zip", ("export/iam.zip", bytes)));
-        RefusedAs("give it with --buckets", _export.Write("buckets.zip", ("photos/notification.xml", "<NotificationConfiguration/>"u8.ToArray())));
-        RefusedAs("holds none of policies.json", _export.Write("other.zip", ("readme.txt", [1])));
+        RefusedAs("contains another archive, export/iam.zip", _export.Write("outer.zip", ("export/iam.zip", bytes)));
+        RefusedAs("pass it with --buckets", _export.Write("buckets.zip", ("photos/notification.xml", "<NotificationConfiguration/>"u8.ToArray())));
+        RefusedAs("contains none of policies.json", _export.Write("other.zip", ("readme.txt", [1])));
         RefusedAs("two files users.json, a/users.json and b/users.json", _export.Write("two.zip", ("a/users.json", "{}"u8.ToArray()), ("b/users.json", "{}"u8.ToArray())));
-        Assert.Contains("give it with --iam", Assert.Throws<MinioArchiveException>(() => MinioImport.Read(null, right, null, DateTimeOffset.UtcNow)).Message, StringComparison.Ordinal);
+        Assert.Contains("pass it with --iam", Assert.Throws<MinioArchiveException>(() => MinioImport.Read(null, right, null, DateTimeOffset.UtcNow)).Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -86,7 +86,8 @@ public sealed class MinioPolicySpecs(ITestOutputHelper output)
                     keys.Set("s3:prefix", prefix);
                 var request = new AccessRequest(Bob with { Policies = policies }, here, onObject ? S3Arn.Object(bucket, key) : S3Arn.Bucket(bucket), keys);
                 bool actual = PolicyEngine.Decide(request, new AccessTarget { Owner = Account }).IsAllowed;
-                bool mayBeStricter = conversion.Losses.Any(loss => !loss.Contains("No effect here", StringComparison.Ordinal))
+                bool mayBeStricter = conversion.Losses.Any(loss => !loss.Contains("No effect in "
+                    + "Predastore", StringComparison.Ordinal))
                     || conversion.Remarks.Any();
                 if (actual != expected && (actual || !mayBeStricter))
                     throw new InvalidOperationException($"MinIO says {expected} to {here} on {request.Resource} (prefix {prefix}), and this store {actual}\n{policy}\n{text}\n{string.Join("\n", conversion.Losses)}");
@@ -103,13 +104,14 @@ public sealed class MinioPolicySpecs(ITestOutputHelper output)
 
     [Theory]
     [InlineData("""{"Statement":[{"Effect":"Allow","Action":["s3:ListBucket"],"Resource":["arn:aws:s3:::b/*"]}]}""", "arn:aws:s3:::b\"", "")]
-    [InlineData("""{"Statement":[{"Effect":"Allow","Action":["admin:*"]}]}""", "admin:*", "No effect here: admin:*")]
+    [InlineData("""{"Statement":[{"Effect":"Allow","Action":["admin:*"]}]}""", "admin:*", "No effect in Predastore: admin:*")]
     [InlineData("""{"Statement":[{"Sid":"one two","Effect":"Allow","Action":["s3:*"],"Resource":["*"]},{"Sid":"one-two","Effect":"Allow","Action":["s3:*"],"Resource":["*"]}]}""", "onetwo", "")]
-    [InlineData("""{"Statement":[{"Effect":"Deny","Action":["s3:*"],"Resource":["*"],"Condition":{"Other":{"a:b":["c"]}}}]}""", null, "There is no condition key a:b here. It denies without this condition")]
+    [InlineData("""{"Statement":[{"Effect":"Deny","Action":["s3:*"],"Resource":["*"],"Condition":{"Other":{"a:b":["c"]}}}]}""", null,
+        "Predastore does not support the condition key a:b. It denies without this condition")]
     [InlineData("""{"Statement":[{"Effect":"Deny","Action":["s3:*"],"Resource":["*"],"Condition":{"Other":{"s3:prefix":["c"]}}}]}""", "NothingIsAllowed", "There is no condition operator")]
     [InlineData("""{"Statement":[{"Effect":"Deny","Action":["s3:*"],"Resource":[7]}]}""", "NothingIsAllowed", "The policy denies everything until it gets a new text")]
     [InlineData("""{"Statement":[{"Effect":"Allow","Action":["s3:*"],"Resource":["b/*"]},{"Effect":"Allow","Action":["s3:GetObject"],"Resource":["arn:aws:s3:::b/*"]}]}""", "GetObject", "\"b/*\" is not a resource")]
-    [InlineData("""["no", "policy"]""", "NothingIsAllowed", "It is no policy")]
+    [InlineData("""["no", "policy"]""", "NothingIsAllowed", "It is not a policy")]
     public void What_cannot_be_said_should_be_told(string policy, string? part, string loss)
     {
         var conversion = new MinioPolicy();
@@ -124,7 +126,8 @@ public sealed class MinioPolicySpecs(ITestOutputHelper output)
     [InlineData("""{"Effect":"Allow","Principal":{"AWS":["*"]},"Action":["s3:GetObject"],"Resource":["arn:aws:s3:::b/*"]}""", "[\"s3:GetObject\"]", null)]
     [InlineData("""{"Effect":"Deny","Principal":"*","Action":["s3:GetObject"],"Resource":["arn:aws:s3:::b/*"]}""", "\"aws:PrincipalType\":[\"Anonymous\",\"Public\"]", "only unsigned requests")]
     [InlineData("""{"Effect":"Allow","Principal":{"AWS":["arn:aws:iam:::user/x"]},"Action":["s3:GetObject"],"Resource":["arn:aws:s3:::b/*"]}""", null, "MinIO ignores principals")]
-    [InlineData("""{"Effect":"Allow","Principal":"*","Action":["s3:ListenNotification","s3:ListBucket"],"Resource":["arn:aws:s3:::b"]}""", "[\"s3:ListBucket\"]", "No effect here: s3:ListenNotification")]
+    [InlineData("""{"Effect":"Allow","Principal":"*","Action":["s3:ListenNotification","s3:ListBucket"],"Resource":["arn:aws:s3:::b"]}""", "[\"s3:ListBucket\"]",
+        "No effect in Predastore: s3:ListenNotification")]
     [InlineData("""{"Effect":"Allow","Principal":"*","Action":["s3:GetObject"],"Resource":["arn:aws:s3:::b/${aws:username}/*"]}""", "Anonymous", null)]
     [InlineData("""{"Effect":"Deny","Principal":"*","Action":["s3:GetObject"],"Resource":["arn:aws:s3:::other/*"]}""", null, "The policy is left out")]
     public void Bucket_policy_should_reach_unsigned_requests_as_before(string statement, string? part, string? loss)

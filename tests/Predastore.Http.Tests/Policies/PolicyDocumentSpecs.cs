@@ -30,8 +30,8 @@ public sealed class PolicyDocumentSpecs
     [InlineData("{\"Statement\": []}", 1, 15, "Statement is empty")]
     [InlineData("{\"Statement\": \"x\"}", 1, 15, "A statement must be an object; this is a string")]
     [InlineData("{\"Statements\": [ONE]}", 1, 2, "no element \"Statements\"")]
-    [InlineData("{\"Id\": \"ü\",\n \"Id\": \"ü\", \"Statement\": ONE}", 2, 2, "\"Id\" stands here for the second time")]
-    [InlineData("{\"Statement\": {\"Effect\": \"Allow\",\n\n\t\"Effect\": \"Deny\"}}", 3, 2, "second time")]
+    [InlineData("{\"Id\": \"ü\",\n \"Id\": \"ü\", \"Statement\": ONE}", 2, 2, "\"Id\" appears twice")]
+    [InlineData("{\"Statement\": {\"Effect\": \"Allow\",\n\n\t\"Effect\": \"Deny\"}}", 3, 2, "appears twice")]
     [InlineData("{\"Id\": \"\\uD800\", \"Statement\": ONE}", 1, 8, "half of a surrogate pair")]
     [InlineData("{\"Statement\": {\"Principal\": \"*\", \"Action\": \"s3:*\", \"Resource\": \"*\"}}", 1, 15, "no Effect")]
     [InlineData("{\"Statement\": {\"Effect\": \"allow\", \"Principal\": \"*\", \"Action\": \"s3:*\", \"Resource\": \"*\"}}", 1, 26, "Effect must be \"Allow\" or \"Deny\"")]
@@ -85,9 +85,9 @@ public sealed class PolicyDocumentSpecs
     [InlineData("""{"IpAddress": {"aws:SourceIp": "10.0.0/8"}}""", "is not an IP address")]
     [InlineData("""{"IpAddress": {"aws:SourceIp": "10.0.0.0/33"}}""", "is not an IP address")]
     [InlineData("""{"ArnLike": {"aws:SourceArn": "arn:aws:s3"}}""", "is not an ARN")]
-    [InlineData("""{"StringLike": {"s3:prefix": "${aws:username"}}""", "has no end")]
+    [InlineData("""{"StringLike": {"s3:prefix": "${aws:username"}}""", "has no closing brace")]
     [InlineData("""{"StringLike": {"s3:prefix": "${user}"}}""", "is not a variable")]
-    [InlineData("""{"StringLike": {"s3:prefix": "${aws:username, x}"}}""", "must stand in single quotes")]
+    [InlineData("""{"StringLike": {"s3:prefix": "${aws:username, x}"}}""", "must be in single quotes")]
     public void A_condition_that_cannot_be_compared_should_be_refused(string condition, string reason)
     {
         PolicyException error = Assert.Throws<PolicyException>(() => PolicyCases.Document(PolicyKind.Identity, PolicyCases.Statement("Allow", "s3:*", "*", condition)));

@@ -23,8 +23,8 @@ public sealed class PolicyRulesSpecs
     [InlineData("GetObject", "arn:aws:s3:::reports/*", "did you mean s3:GetObject?")]
     [InlineData("ec2:RunInstances", "*", "not an action on a bucket")]
     [InlineData("s3:ListAllMyBuckets", "*", "not an action on a bucket")]
-    [InlineData("s3:GetObject", "arn:aws:s3:::other/*", "nothing of this bucket; write arn:aws:s3:::reports ")]
-    [InlineData("s3:GetObject", "arn:aws:s3:::reports2/*", "nothing of this bucket")]
+    [InlineData("s3:GetObject", "arn:aws:s3:::other/*", "outside this bucket; write arn:aws:s3:::reports ")]
+    [InlineData("s3:GetObject", "arn:aws:s3:::reports2/*", "outside this bucket")]
     [InlineData("s3:GetObject", "reports/*", "is not a resource")]
     [InlineData("s3:GetObject", "arn:aws:s3:::reports", "add the ARN with \"/*\"")]
     [InlineData("s3:ListBucket", "arn:aws:s3:::reports/*", "add the ARN without \"/*\"")]
@@ -58,7 +58,7 @@ public sealed class PolicyRulesSpecs
     {
         Check("s3:GetObject\", \"s3:ListBucket", "arn:aws:s3:::reports\", \"arn:aws:s3:::reports/*");
         PolicyException error = Assert.Throws<PolicyException>(() => Check("s3:GetObject\", \"s3:ListBucket", "arn:aws:s3:::reports/*"));
-        Assert.Contains("s3:ListBucket is done to the bucket", error.Message);
+        Assert.Contains("s3:ListBucket applies to the bucket", error.Message);
         error = Assert.Throws<PolicyException>(() => Check("s3:ListBucket\", \"s3:GetObject", "*", """{"StringEquals": {"s3:prefix": "x"}}"""));
         Assert.Contains("No request for s3:GetObject", error.Message);
     }
@@ -106,7 +106,7 @@ public sealed class PolicyRulesSpecs
     {
         static PolicyDocument document(string action) => PolicyCases.Document(PolicyKind.Trust, $$$"""{"Effect": "Allow", "Principal": {"AWS": "111122223333"}, "Action": "{{{action}}}"}""");
         PolicyRules.CheckTrustPolicy(document("sts:AssumeRole"));
-        Assert.Contains("must be an action of STS", Assert.Throws<PolicyException>(() => PolicyRules.CheckTrustPolicy(document("s3:GetObject"))).Message);
+        Assert.Contains("must be an STS action", Assert.Throws<PolicyException>(() => PolicyRules.CheckTrustPolicy(document("s3:GetObject"))).Message);
     }
 
     private static void Check(string action, string resource, string condition = "{}")

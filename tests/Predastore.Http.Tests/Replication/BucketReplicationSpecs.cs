@@ -100,7 +100,7 @@ public sealed class BucketReplicationSpecs : IAsyncLifetime, IReplicationTarget
         Assert.Equal(200, (await PutAsync(Of(Rule("<Prefix>a/</Prefix>")))).Status);
         RawAnswer refused = await PutAsync(Of(Rule(to: Copies + "-2")));
         Assert.Equal(400, refused.Status);
-        Assert.Contains("does not answer", refused.Body, StringComparison.Ordinal);
+        Assert.Contains("does not respond", refused.Body, StringComparison.Ordinal);
     }
 
     [Fact]

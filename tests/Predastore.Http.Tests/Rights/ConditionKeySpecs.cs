@@ -122,7 +122,8 @@ public sealed class ConditionKeySpecs(IamDoor door) : IClassFixture<IamDoor>
             await OwnerAsync(Call("PUT", "/idle?policy", policy));
             IEnumerable<string> remarks = PolicyRules.FindIdle(
                 PolicyDocument.Parse(Encoding.UTF8.GetBytes(policy), PolicyKind.Bucket)).Select(one => one.Text);
-            string warning = $"The condition key {key} in statement 1 never has a value, because this store does not have it. So the statement never applies";
+            string warning = $"The condition key {key} in statement 1 never has a value, because Predastore does not support it. "
+                + "So the statement never applies";
             Assert.Equal(NeverHere.Contains(key) ? [warning] : [], remarks);
         }
     }
@@ -130,10 +131,10 @@ public sealed class ConditionKeySpecs(IamDoor door) : IClassFixture<IamDoor>
     [Theory]
     [InlineData("s3:GetObject", "StringEquals", "s3:prefix",
         "no request for these actions has it. So the statement never applies")]
-    [InlineData("s3:*", "StringNotEquals", "aws:SourceVpce", "this store does not have it. So the condition always holds")]
-    [InlineData("s3:*", "StringEquals", "s3:no-such-key", "this store does not have it")]
-    [InlineData("iam:*", "StringEquals", "iam:PassedToService", "this store does not have it")]
-    [InlineData("s3:*", "StringEquals", "ldap:username", "this store does not have it")]
+    [InlineData("s3:*", "StringNotEquals", "aws:SourceVpce", "Predastore does not support it. So the condition is always true")]
+    [InlineData("s3:*", "StringEquals", "s3:no-such-key", "Predastore does not support it")]
+    [InlineData("iam:*", "StringEquals", "iam:PassedToService", "Predastore does not support it")]
+    [InlineData("s3:*", "StringEquals", "ldap:username", "Predastore does not support it")]
     [InlineData("s3:Get*", "StringEquals", "s3:ExistingObjectTag/k", null)]
     [InlineData("iam:*", "StringEquals", "iam:PolicyARN", null)]
     [InlineData("s3:*", "StringEquals", "login.example.org/realms/staff:sub", null)]

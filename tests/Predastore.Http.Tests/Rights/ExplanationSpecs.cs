@@ -43,7 +43,7 @@ public sealed class ExplanationSpecs(IamDoor door) : IClassFixture<IamDoor>
             """);
         var admin = new IdentityAdmin(door.Door.Gate, WireDoor.Main.Account.Id);
         BucketPolicyChange answer = await admin.Actions().AskAsync(IdentityActions.BucketPolicy, change);
-        Assert.EndsWith("So the condition always holds.", Assert.Single(answer.Warnings));
+        Assert.EndsWith("So the condition is always true.", Assert.Single(answer.Warnings));
     }
 
     [Fact]
@@ -125,10 +125,10 @@ public sealed class ExplanationSpecs(IamDoor door) : IClassFixture<IamDoor>
         });
         Assert.Equal(
             [
-                "This answer is for a request without a signature, not for ann.",
-                "s3:GetObjct is no action of this store. Check its spelling.",
-                "demo/x is no ARN. For a bucket or object, write arn:aws:s3:::demo/x.",
-                "No statement read the value that you gave for aws:SourceIpp, so it changed nothing.",
+                "This result is for an anonymous request, not for ann.",
+                "s3:GetObjct is not an action that Predastore supports. Check its spelling.",
+                "demo/x is not an ARN. For a bucket or object, write arn:aws:s3:::demo/x.",
+                "No statement uses the value that you gave for aws:SourceIpp, so it had no effect.",
             ],
             answer.Warnings);
     }

@@ -58,6 +58,7 @@ public sealed class Http2UploadSpecs : IAsyncLifetime
         // It ends once all requests have.
         await door.DisposeAsync().AsTask().WaitAsync(Patience);
         Assert.Empty(door.Complaints);
-        Assert.Equal(4, door.News.Count(line => line.EndsWith("the client ended the connection before it had its answer", StringComparison.Ordinal)));
+        Assert.Equal(4, door.News.Count(line => line.EndsWith("the client closed the connection "
+            + "before it received the response", StringComparison.Ordinal)));
     }
 }

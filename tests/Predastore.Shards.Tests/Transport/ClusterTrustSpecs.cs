@@ -40,7 +40,8 @@ public sealed class ClusterTrustSpecs : IDisposable
     {
         using DevelopmentCa other = DevelopmentCa.Create("test cluster");
         using X509Certificate2 peer = CertOf(other.IssueNode(2, []));
-        Refused(peer, 2, "the certificate of node 2 is not valid here: it was signed by another CA that is also called 'test cluster'");
+        Refused(peer, 2, "the certificate of node 2 is not accepted by this node: "
+            + "it was signed by another CA that is also called 'test cluster'");
     }
 
     [Theory]
@@ -59,7 +60,8 @@ public sealed class ClusterTrustSpecs : IDisposable
         IssuedCertificate own = _ca.IssueNode(1, []);
         var error = Assert.Throws<InvalidDataException>(
             () => ClusterTrust.Load(_ca.CertificatePem, own.CertificatePem, own.KeyPem, new FixedTime(DateTimeOffset.UtcNow.AddYears(3))));
-        Assert.Contains("every other node would refuse the node certificate: the certificate of node 1 is not valid here: it expired on", error.Message, StringComparison.Ordinal);
+        Assert.Contains("every other node would refuse the node certificate: "
+            + "the certificate of node 1 is not accepted by this node: it expired on", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -50,7 +50,7 @@ public sealed class PemTextSpecs : IDisposable
         using X509Certificate2 cert = X509Certificate2.CreateFromPem(_node.CertificatePem);
         Refused([], "is empty");
         Refused(cert.Export(X509ContentType.Cert), "binary (DER");
-        Refused("ssh-ed25519 AAAA"u8.ToArray(), "is no PEM file");
+        Refused("ssh-ed25519 AAAA"u8.ToArray(), "is not a PEM file");
         Refused(Encoding.UTF8.GetBytes(_node.CertificatePem.Replace("-----", "\u2014\u2014-")), "other dashes");
     }
 

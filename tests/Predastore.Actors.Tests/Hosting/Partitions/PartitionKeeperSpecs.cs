@@ -39,7 +39,7 @@ public sealed class PartitionKeeperSpecs() : TestKit(StrictMessages.Setup("akka.
         await work.RoundsAsync(6);
 
         var state = states.State();
-        Assert.Equal((false, "partition 1: no", "keeps 1 of 64"), (state.IsFailing, state.LastFault, state.Progress?.Text));
+        Assert.Equal((false, "partition 1: no", "owns 1 of 64"), (state.IsFailing, state.LastFault, state.Progress?.Text));
     }
 
     [Fact]

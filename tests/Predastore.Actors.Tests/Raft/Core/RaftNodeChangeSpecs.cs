@@ -68,7 +68,7 @@ public sealed class RaftNodeChangeSpecs
         Done(group, new MembershipChange(MembershipStep.AddLearner, Four));
         Beat(group, 25, 4);
 
-        Expect(group, ChangeOutcome.Later, "does not answer", new MembershipChange(MembershipStep.Promote, Four));
+        Expect(group, ChangeOutcome.Later, "does not respond", new MembershipChange(MembershipStep.Promote, Four));
     }
 
     [Fact]
@@ -135,7 +135,7 @@ public sealed class RaftNodeChangeSpecs
     public void Leader_should_hand_over_before_it_is_removed()
     {
         Group group = Led(3);
-        Expect(group, ChangeOutcome.Later, "handing over", new MembershipChange(MembershipStep.Remove, Group.Id(1), AcceptLess: true));
+        Expect(group, ChangeOutcome.Later, "transferring leadership", new MembershipChange(MembershipStep.Remove, Group.Id(1), AcceptLess: true));
         group.Deliver();
         uint heir = group[2].Role == RaftRole.Leader ? 2u : 3u;
         Assert.Equal(RaftRole.Leader, group[heir].Role);

@@ -55,7 +55,7 @@ public sealed class ReplicaMirrorSpecs : IDisposable
         Back(0);
         Away(1);
         Away(2);
-        Assert.Contains("no folder has a current copy", Assert.Throws<IdentityException>(() => _replica.Start()).Message);
+        Assert.Contains("no directory has a current copy", Assert.Throws<IdentityException>(() => _replica.Start()).Message);
         Away(3);
         Assert.Contains("too many disks are missing", Assert.Throws<IdentityException>(() => _replica.Start()).Message);
 

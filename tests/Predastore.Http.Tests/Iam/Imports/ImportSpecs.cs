@@ -87,8 +87,10 @@ public sealed class ImportSpecs(IamDoor door) : IClassFixture<IamDoor>, IDisposa
         Assert.Equal(
             [
                 "The policy three-missing does not exist.", "The user three-a does not exist.", $"The access key {WireDoor.Main.Id} of the cluster file exists already.",
-                "SecretAccessKey must have 8 to 512 characters.", "The policy has no Statement (line 1, column 1)", null, "No bucket here can have this name.",
-                null, "Its setting policy: The policy has no Statement (line 1, column 1)", "Its setting versioning: " + S3Error.IllegalVersioningConfiguration.Message, "Its setting no-such-setting: This store has no such setting.",
+                "SecretAccessKey must have 8 to 512 characters.", "The policy has no Statement (line 1, column 1)", null,
+                "This is not a valid bucket name in Predastore.",
+                null, "Its setting policy: The policy has no Statement (line 1, column 1)", "Its setting versioning: " + S3Error.IllegalVersioningConfiguration.Message,
+                "Its setting no-such-setting: Predastore does not support this setting.",
             ],
             results.Select(result => result.Reason));
         Assert.Equal(200, (await (door.Door.Call("GET", "/three-bucket") with { Query = ["tagging"] }).SendAsync()).Status);
@@ -173,7 +175,8 @@ public sealed class ImportSpecs(IamDoor door) : IClassFixture<IamDoor>, IDisposa
     {
         string iam = _export.WriteIam();
         var import = MinioImport.Read(iam, Path.Combine(Path.GetDirectoryName(iam)!, "buckets.zip"), "minioadmin", DateTimeOffset.UtcNow);
-        Assert.All(import.Losses, loss => Assert.Contains("reach only current objects", loss.Reason, StringComparison.Ordinal));
+        Assert.All(import.Losses, loss => Assert.Contains("can access only "
+            + "current versions in Predastore", loss.Reason, StringComparison.Ordinal));
         return ImportAsync(new ImportRequest { DryRun = dryRun, Replace = replace, Items = import.Items });
     }
 
