@@ -53,7 +53,7 @@ public sealed class StatusSpecs(ITestOutputHelper output) : ClusterSpecs(output)
         await Cluster.WaitStoppableAsync(1, HttpStatusCode.ServiceUnavailable);
         CommandResult failed = await StatusAsync("--fail-if", "degraded");
         Assert.Equal(1, failed.ExitCode);
-        Assert.Contains("s3d: the cluster is critical: Node 3 does not answer.", failed.Error);
+        Assert.Contains("s3d: the cluster is critical: Node 3 does not respond.", failed.Error);
         Assert.Equal(0, (await StatusAsync()).ExitCode);
         Assert.Contains("3 disks (1 unreachable)", (await AdminAsync("storage", "list")).Output);
 

@@ -7,8 +7,8 @@ import { notice, problem } from './ui/messages.js';
 
 const PLAIN_WORDS = {
   SignatureDoesNotMatch: 'The secret key is wrong.',
-  InvalidAccessKeyId: 'This access key is unknown, switched off or expired.',
-  ExpiredToken: 'Your session has ended. Sign in again.',
+  InvalidAccessKeyId: 'This access key is unknown, inactive or expired.',
+  ExpiredToken: 'Your session has expired. Sign in again.',
   RequestTimeTooSkewed: 'The clock of this computer and that of the server differ by more than 15 minutes.',
 };
 
@@ -44,7 +44,7 @@ export async function signIn(main) {
       ], submit('Sign in', 'main'),
       ({ id, secret, token }) => enter({ id: id.trim(), secret: secret.trim(), token: token.trim() }).then(resolve)),
       el('p.hint', {}, 'The secret stays in this tab. It signs your requests and is never sent.'),
-      !isSecureContext && notice('warn', 'bad', 'This page came over plain HTTP. Others on the network can read your files, and change the page.'));
+      !isSecureContext && notice('warn', 'bad', 'This page was loaded over plain HTTP. Others on the network can read your files, and change the page.'));
     main.querySelector('input').focus();
   });
 }

@@ -60,7 +60,7 @@ public sealed class HealNewsSpecs : IDisposable
         using (await _pace.EnterAsync(0, CancellationToken.None))
         {
             Rest();
-            Assert.DoesNotContain(Lines(), line => line.Contains("ended", StringComparison.Ordinal));
+            Assert.DoesNotContain(Lines(), line => line.Contains("finished", StringComparison.Ordinal));
         }
 
         _news.Look();

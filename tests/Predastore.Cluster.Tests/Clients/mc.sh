@@ -71,7 +71,7 @@ mc version enable root/kept
 for key in a a a/b; do mc cp --preserve file "root/kept/$key"; done
 mc mv root/kept/a/b root/kept/a/c
 mc undo root/kept/a/b
-refuses 'does not look into archives' mc ls --zip root/kept/a.zip/
+refuses 'does not extract archives' mc ls --zip root/kept/a.zip/
 refuses 'no Object Lock' mc mb --with-lock root/kept
 mc rm --purge --force root/kept/a
 [[ -z $(mc ls --recursive --versions root/kept) ]] || fail 'the purge has left versions'

@@ -76,7 +76,7 @@ export default {
     assert(await role('button', 'Upload files').isDisabled());
     await look('denied');
     await follow('ann/');
-    await see('Nothing is here yet');
+    await see('No objects yet');
     await choose('Upload files', file('mine.txt', 'mine'));
     await role('button', 'mine.txt').waitFor();
     await follow('My keys');
@@ -90,9 +90,9 @@ export default {
     await click('Sign out');
     await signIn();
     await visit('user/ann');
-    await click('Switch off');
-    await answer('Switch off');
-    await click('Switch on');
+    await click('Deactivate');
+    await answer('Deactivate');
+    await click('Activate');
     await see('active');
     await follow('staff');
     await click('Delete group');

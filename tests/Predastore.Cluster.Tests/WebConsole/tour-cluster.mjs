@@ -56,7 +56,7 @@ export default {
     await answer('Remove');
     await visit('events');
     await click('Remove audit');
-    await answer('Remove', { 'Also if events wait or buckets use it': true });
+    await answer('Remove', { 'Even if events are queued or buckets use it': true });
     await see('No targets yet');
     hook.closeAllConnections();
   },
@@ -71,7 +71,7 @@ export default {
     await see(refused.headers.get('x-amz-request-id'), role('region', 'Latest errors'));
     await see('photos/sunset.png', role('region', 'Latest requests'));
     await click('Pause');
-    assert.doesNotMatch(await role('region', 'Requests a second').getByRole('img').getAttribute('aria-label'), /is 0\.$/);
+    assert.doesNotMatch(await role('region', 'Requests per second').getByRole('img').getAttribute('aria-label'), /is 0\.$/);
     await look('traffic');
   },
 

@@ -50,7 +50,7 @@ export default {
     await see(/has “N”/, dialog);
     await look('new-bucket');
     await answer('Create bucket', { Name: 'photos' });
-    await see('Nothing is here yet');
+    await see('No objects yet');
     for (const name of ['backups', 'reports', 'logs']) assert.equal(await s3('PUT', `/${name}`), '');
   },
 
@@ -170,7 +170,7 @@ export default {
     assert.equal(await page.getByText('Nothing is here').count(), 0);
     await context.setOffline(true);
     await visit('objects/photos');
-    await see('The server does not answer');
+    await see('The server does not respond');
     await context.setOffline(false);
     await click('Try again');
     await see('sunset.png');
@@ -179,7 +179,7 @@ export default {
   async 'make a folder, and delete chosen objects and folders'() {
     await click('New folder');
     await answer('Create folder', { Name: 'family' });
-    await see('Nothing is here yet');
+    await see('No objects yet');
     await follow('photos');
     await enter({ 'Choose drafts/': true, [`Choose ${ODD_NAME}`]: true }, page);
     await look('chosen');

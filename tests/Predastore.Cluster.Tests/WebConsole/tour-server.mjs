@@ -39,7 +39,7 @@ await run({
     await see('You see only the folders that your key may open.');
     await look('own-folders');
     await follow('ann/');
-    await see('Nothing is here yet');
+    await see('No objects yet');
     assert.equal(await s3('PUT', '/home/bob/file'), 'AccessDenied');
   },
 
@@ -70,7 +70,7 @@ await run({
     await look('select-all');
     await click('Delete');
     await answer('Delete');
-    await see('Nothing is here yet');
+    await see('No objects yet');
     await look('deleted');
   },
 });

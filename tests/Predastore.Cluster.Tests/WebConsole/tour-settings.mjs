@@ -6,9 +6,9 @@ const stored = name => s3('GET', '/reports', { query: { [name]: '' } });
 
 // Card, button, values, sub-resource, what the server then has, and the button that removes it.
 const SETTINGS = [
-  ['Lifecycle', 'Add rule', { Name: 'drafts', Prefix: 'tmp/', 'Days for objects': '30' }, 'lifecycle', /<Days>30</, 'Remove rule 1'],
+  ['Lifecycle', 'Add rule', { Name: 'drafts', Prefix: 'tmp/', 'Expire objects after (days)': '30' }, 'lifecycle', /<Days>30</, 'Remove rule 1'],
   ['Object lock', 'Edit', { 'New objects': ['GOVERNANCE'], Days: '2' }, 'object-lock', /GOVERNANCE/],
-  ['Encryption', 'Edit', { 'Second key': ['aws:kms'], 'Keys of clients': ['Refused'] }, 'encryption', /aws:kms.*SSE-C/s, 'Remove'],
+  ['Encryption', 'Edit', { 'Default encryption': ['aws:kms'], 'Customer keys (SSE-C)': ['Refused'] }, 'encryption', /aws:kms.*SSE-C/s, 'Remove'],
   ['Tags', 'Add tag', { Name: 'team', Value: 'finance' }, 'tagging', /finance/, 'Remove tag 1'],
   ['Access control list', 'Add grant', { Who: 'http://acs.amazonaws.com/groups/s3/LogDelivery' }, 'acl', /LogDelivery/, 'Remove grant 1'],
   ['Block public access', 'Edit', {}, 'publicAccessBlock', /BlockPublicPolicy>true/, 'Remove'],
@@ -40,7 +40,7 @@ export default {
       assert.match(await stored(name), expected);
     }
     await click('Edit', role('region', 'Rate limit'));
-    await answer('Save', { 'Requests a second': '20K' });
+    await answer('Save', { 'Requests per second': '20K' });
     await see('20,000', role('region', 'Rate limit'));
     await look('settings');
   },

@@ -1,4 +1,4 @@
-// May this user do that, and why not?
+// Find out whether a user may perform an action, and why.
 import { admin, session } from '../api/client.js';
 import { iamList } from '../api/iam.js';
 import { iamArn, s3Arn } from '../api/rights.js';
@@ -14,13 +14,13 @@ export async function checkView(page, user) {
   const answer = el('div.stack', { ariaLive: 'polite' });
   const fields = el('div.stack', { oninput: () => fill(answer) },
     el('div.pair', {},
-      field('User', 'who', { choices: [...users, ['', 'Somebody without a key']], value: user }),
+      field('User', 'who', { choices: [...users, ['', 'Anonymous caller']], value: user }),
       field('Action', 'action', { required: true, suggestions: ACTIONS, placeholder: ACTIONS[0] })),
     field('Resource', 'place', { required: true, placeholder: 'bucket/folder/file.txt', hint: 'A bucket, a bucket and a key, or an ARN.' }),
-    el('details', {}, el('summary', {}, 'Conditions of the request'),
-      field('One on each line', 'conditions', { tag: 'textarea', rows: 3, placeholder: 'aws:SourceIp=192.0.2.7' })));
+    el('details', {}, el('summary', {}, 'Request context'),
+      field('One per line', 'conditions', { tag: 'textarea', rows: 3, placeholder: 'aws:SourceIp=192.0.2.7' })));
   return [
-    heading('Check access', { about: 'May this user do that, and why not?' }),
+    heading('Check access', { about: 'Find out whether a user may perform an action, and why.' }),
     el('div.card.padded', {}, form(fields, submit('Check'), async values => fill(answer, await explain(values)))),
     answer,
   ];
@@ -32,7 +32,7 @@ async function explain({ who, action, place, conditions }) {
   if (/^s3:ListBucket/i.test(action)) keys['s3:prefix'] = resource.split(/\/(.*)/)[1] ?? '';
   for (const line of conditions.split('\n').filter(one => one.trim())) {
     const [name, value] = line.split(/=(.*)/);
-    if (value === undefined) throw new Error(`"${line}" is no condition. Write it as name=value.`);
+    if (value === undefined) throw new Error(`"${line}" is not a condition. Write it as name=value.`);
     keys[name.trim()] = value.trim();
   }
   const question = { account: session.account, user: who || null, anonymous: !who, action: action.trim(), resource: resource.replace(/^([^/]*)\/$/, '$1'), keys };
@@ -40,8 +40,8 @@ async function explain({ who, action, place, conditions }) {
   const tone = allowed ? 'good' : 'bad';
   return [
     notice(tone, tone, el('strong', {}, allowed ? 'Allowed' : 'Denied'), el('p', {}, readable(reason))),
-    warnings?.map(text => notice('warn', 'bad', text.replace('with --with', 'in the conditions of the request, as'))),
-    statements.length > 0 && el('div.card.padded.stack.tight', {}, el('h2', {}, 'What each statement says'), el('ul', {}, statements.map(text => el('li', {}, readable(text))))),
+    warnings?.map(text => notice('warn', 'bad', text.replace('with --with', 'in the request context, as'))),
+    statements.length > 0 && el('div.card.padded.stack.tight', {}, el('h2', {}, 'Result of each statement'), el('ul', {}, statements.map(text => el('li', {}, readable(text))))),
   ];
 }
 

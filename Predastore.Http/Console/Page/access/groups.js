@@ -11,7 +11,7 @@ export const groupsView = () => holdersView('Group', 'The members of a group hav
 
 export async function groupView(page, name) {
   const group = await readHolder('Group', name);
-  const remove = () => confirmDialog(`Delete ${name}?`, 'Its members stay, and lose the permissions of the group.',
+  const remove = () => confirmDialog(`Delete ${name}?`, 'Its members are kept, but lose the permissions of the group.',
     { work: () => endMemberships(group).then(() => deleteHolder(group)), done: () => go('groups') });
   const actions = button('Delete group', remove, { kind: 'risky', refused: group.no('iam:DeleteGroup') });
   return Promise.all([

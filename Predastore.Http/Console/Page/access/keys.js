@@ -21,11 +21,11 @@ export async function keysCard(UserName, arn, done) {
     const [id, secret] = [of(made, 'AccessKeyId'), of(made, 'SecretAccessKey')];
     const { endpoint, region, hasCa } = session;
     dialog('New access key', [
-      notice('warn', 'bad', 'Copy the secret now. Nobody can show it again.'),
+      notice('warn', 'bad', 'Copy the secret now. It cannot be shown again.'),
       el('div.pair', {}, copyField('Access key', id), copyField('Secret key', secret), copyField('Endpoint', endpoint), copyField('Region', region)),
-      hasCa && el('p', {}, 'Clients must trust the authority of this cluster: ',
+      hasCa && el('p', {}, 'Clients must trust the CA of this cluster: ',
         el('a.link', { href: '/_/console/ca.pem', download: 'predastore-ca.pem' }, 'download its CA file'), '.'),
-      copyField('Lines for a shell', [
+      copyField('Shell environment', [
         `export AWS_ACCESS_KEY_ID=${id}`, `export AWS_SECRET_ACCESS_KEY=${secret}`, `export AWS_ENDPOINT_URL=${endpoint}`,
         `export AWS_DEFAULT_REGION=${region}`, ...(hasCa ? ['export AWS_CA_BUNDLE="$PWD/predastore-ca.pem"'] : []),
       ].join('\n')),
@@ -35,11 +35,11 @@ export async function keysCard(UserName, arn, done) {
   function actionsOf({ AccessKeyId, Status }) {
     const ends = AccessKeyId === session.keys.id ? 'You are signed in with this key, so you lock yourself out.' : 'Programs and links that use it stop working.';
     const set = next => iam('UpdateAccessKey', { UserName, AccessKeyId, Status: next });
-    const switchOff = () => confirmDialog(`Switch off ${AccessKeyId}?`, ends, { action: 'Switch off', work: () => set('Inactive'), done });
+    const switchOff = () => confirmDialog(`Deactivate ${AccessKeyId}?`, ends, { action: 'Deactivate', work: () => set('Inactive'), done });
     const remove = () => confirmDialog(`Delete ${AccessKeyId}?`, ends, { work: () => iam('DeleteAccessKey', { UserName, AccessKeyId }), done });
     const options = { kind: 'quiet', refused: no('iam:UpdateAccessKey') };
     return [
-      Status === 'Active' ? button('Switch off', switchOff, options) : button('Switch on', () => set('Active').then(done), options),
+      Status === 'Active' ? button('Deactivate', switchOff, options) : button('Activate', () => set('Active').then(done), options),
       iconButton('trash', `Delete ${AccessKeyId}`, remove, { refused: no('iam:DeleteAccessKey') }),
     ];
   }

@@ -46,7 +46,7 @@ export async function permissionsCard(holder, done) {
     formDialog(PolicyName, policyEditor(stored), { kind: 'wide', work: ({ text }) => put(PolicyName, text), done });
   }
 
-  const remove = PolicyName => confirmDialog(`Delete ${PolicyName}?`, 'The text of this policy is lost.', { work: () => call('Delete', { PolicyName }), done });
+  const remove = PolicyName => confirmDialog(`Delete ${PolicyName}?`, 'The policy document is permanently deleted.', { work: () => call('Delete', { PolicyName }), done });
   const actionsOf = ({ PolicyName, PolicyArn }) => (PolicyArn
     ? iconButton('close', `Detach ${PolicyName}`, () => call('Detach', { PolicyArn }).then(done), needs('Detach'))
     : [iconButton('pen', `Edit ${PolicyName}`, () => edit(PolicyName), needs('Get')), iconButton('trash', `Delete ${PolicyName}`, () => remove(PolicyName), needs('Delete'))]);

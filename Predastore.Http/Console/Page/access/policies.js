@@ -21,17 +21,17 @@ export async function policiesView({ reload: done }) {
 
   async function open(policy) {
     const stored = decodeURIComponent(of(await iam('GetPolicyVersion', { PolicyArn: policy.Arn, VersionId: policy.DefaultVersionId }), 'Document'));
-    const refused = isBuiltIn(policy) ? 'Nobody can change a built-in policy.' : no('iam:CreatePolicyVersion');
+    const refused = isBuiltIn(policy) ? 'Built-in policies cannot be changed.' : no('iam:CreatePolicyVersion');
     if (refused) dialog(policy.PolicyName, [locked(refused), policyEditor(stored, { isFixed: true })], { kind: 'wide' });
     else formDialog(policy.PolicyName, policyEditor(stored), { kind: 'wide', work: ({ text }) => saveVersion(policy.Arn, text), done });
   }
 
   const removal = ({ PolicyName, Arn, AttachmentCount }) => iconButton('trash', `Delete ${PolicyName}`,
-    () => confirmDialog(`Delete ${PolicyName}?`, 'All versions of its text are lost.', { work: () => deletePolicy(Arn), done }),
+    () => confirmDialog(`Delete ${PolicyName}?`, 'All versions of the policy are permanently deleted.', { work: () => deletePolicy(Arn), done }),
     { refused: no('iam:DeletePolicy') || (AttachmentCount > 0 && 'This policy is in use. Detach it from its users, groups and roles first.') });
 
   return [
-    heading('Policies', { about: 'A policy says what is allowed. Attach it to users or groups.', actions: addButton('New policy', add, no('iam:CreatePolicy')) }),
+    heading('Policies', { about: 'A policy defines permissions. Attach it to users or groups.', actions: addButton('New policy', add, no('iam:CreatePolicy')) }),
     filteredTable('Policies', [
       ['Name', policy => button(el('span', {}, policy.PolicyName), () => open(policy), { kind: 'named', picture: 'shield' })],
       ['Kind', policy => (isBuiltIn(policy) ? badge('built in') : badge('your own', 'good')), 'extra'],

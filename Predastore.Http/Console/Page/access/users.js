@@ -10,11 +10,11 @@ import { keysCard, keysOf } from './keys.js';
 import { endMemberships, membersCard } from './members.js';
 import { permissionsCard } from './permissions.js';
 
-export const usersView = () => holdersView('User', 'A user may do what policies allow, and nothing at first.');
+export const usersView = () => holdersView('User', 'A new user has no permissions until you attach a policy.');
 
 export async function userView(page, name) {
   const user = await readHolder('User', name);
-  const remove = () => confirmDialog(`Delete ${name}?`, 'All keys of this user go too. Programs that use them stop working.', {
+  const remove = () => confirmDialog(`Delete ${name}?`, 'All access keys of this user are deleted too. Programs that use them stop working.', {
     work: async () => {
       for (const { AccessKeyId } of await keysOf(name)) await iam('DeleteAccessKey', { ...user.who, AccessKeyId });
       await endMemberships(user);

@@ -10,7 +10,7 @@ export const session = {};
 
 export class StoreError extends Error {
   constructor(status, code, message, request) {
-    super(message || `The server answered with status ${status}.`);
+    super(message || `The server returned status ${status}.`);
     Object.assign(this, { status, code, request });
   }
 }
@@ -83,7 +83,7 @@ async function exchange(method, { url, headers }, { body, signal, progress, asBl
   clearTimeout(silence);
   signal?.removeEventListener('abort', abort);
   signal?.throwIfAborted();
-  if (request.status === 0) throw new StoreError(0, '', 'The server does not answer. Check the connection, and that the node is running.');
+  if (request.status === 0) throw new StoreError(0, '', 'The server does not respond. Check the connection, and that the node is running.');
   const answer = {
     status: request.status,
     body: request.response,

@@ -4,7 +4,7 @@ import { encode, presign, sha256Base64 } from './signing.js';
 import { all, of, parseXml, tag } from './xml.js';
 
 export function pathOf(bucket, key = '') {
-  if (key === '.' || key === '..') throw new Error(`A browser cannot ask for the key "${key}". Use another S3 client.`);
+  if (key === '.' || key === '..') throw new Error(`A browser cannot request the key "${key}". Use another S3 client.`);
   // A browser resolves "." and ".." between slashes, and would ask for another object.
   const slash = /(^|\/)\.\.?(\/|$)/.test(key) ? '%2F' : '/';
   return `/${encode(bucket)}${key && '/' + key.split('/').map(encode).join(slash)}`;
@@ -80,7 +80,7 @@ export async function headObject(bucket, { key, versionId }) {
 async function listing(bucket, query, signal) {
   const answer = await send('GET', pathOf(bucket), { query: { ...query, 'encoding-type': 'url' }, signal });
   if (/Result>\s*$/.test(answer.body)) return answer.body;
-  throw new StoreError(502, '', 'The answer is not a whole list.', answer.header('x-amz-request-id'));
+  throw new StoreError(502, '', 'The response is not a complete listing.', answer.header('x-amz-request-id'));
 }
 
 // Listings are cut up as text, because a DOM of 1,000 entries would hold up the scrolling. Their keys are URL-encoded and so contain no markup.

@@ -46,7 +46,7 @@ function checked(name) {
   const fault = (odd && `has ${odd === ' ' ? 'a space' : `“${odd}”`}. Use only lower-case letters, digits, dots and hyphens`)
     || ((name.length < 3 || name.length > 63) && `has ${count(name.length, 'character')}. It needs 3 to 63`)
     || (/^[.-]|[.-]$/.test(name) && 'must begin and end with a letter or a digit')
-    || (/\.[.-]|-\./.test(name) && 'has a dot beside a dot or a hyphen. Put a letter or a digit between them')
+    || (/\.[.-]|-\./.test(name) && 'has a dot next to a dot or a hyphen. Put a letter or a digit between them')
     || (/^\d+(\.\d+){3}$/.test(name) && 'looks like an IP address. Add a letter');
   if (fault) throw new Error(`The name ${fault}.`);
   return name;
@@ -55,7 +55,7 @@ function checked(name) {
 function newBucket() {
   formDialog('New bucket', [
     field('Name', 'name', { required: true, hint: '3 to 63 lower-case letters, digits, dots and hyphens.' }),
-    field('Object lock', 'lock', { type: 'checkbox', hint: 'Keeps versions, and lets you protect them from deletion. You cannot switch it off.' }),
+    field('Object lock', 'lock', { type: 'checkbox', hint: 'Keeps versions, and lets you protect them from deletion. It cannot be disabled later.' }),
   ], {
     action: 'Create bucket',
     work: ({ name, lock }) => send('PUT', pathOf(checked(name)), {

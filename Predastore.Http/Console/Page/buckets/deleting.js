@@ -18,7 +18,7 @@ export function askToDelete(bucket, items, ended) {
     for (const { key } of folders) yield* pagesOf(listObjects, bucket, { prefix: key, signal });
   }
   confirmDialog(`Delete ${items.length === 1 ? items[0].key : count(items.length, 'item')}?`,
-    `${folders.length ? 'A folder goes with everything in it. ' : ''}You can undo this only if the bucket keeps versions.`,
+    `${folders.length ? 'A folder is deleted with everything in it. ' : ''}You can undo this only if the bucket has versioning enabled.`,
     { done: () => deletePages(bucket, pages).then(ended) });
 }
 
@@ -33,7 +33,7 @@ export function askToEmpty(bucket) {
     }
   }
   formDialog(`Empty ${bucket}?`, [
-    el('p', {}, 'This deletes all objects, all versions and all unfinished uploads for ever.'),
+    el('p', {}, 'This permanently deletes all objects, versions and incomplete multipart uploads.'),
     field('Type the name of the bucket', 'name', { required: true }),
   ], {
     action: 'Empty bucket', isDanger: true,
@@ -43,7 +43,7 @@ export function askToEmpty(bucket) {
 }
 
 export function askToDeleteBucket(bucket) {
-  confirmDialog(`Delete ${bucket}?`, 'The bucket has to be empty. Its settings go with it, and anybody can take its name.',
+  confirmDialog(`Delete ${bucket}?`, 'The bucket has to be empty. Its settings are deleted with it, and its name becomes available to others.',
     { work: () => send('DELETE', pathOf(bucket)), done: () => go('buckets') });
 }
 

@@ -16,8 +16,8 @@ const UNITS = [[60, 'minutes'], [3600, 'hours'], [86_400, 'days']];
 const LINK_SECONDS_MAX = 7 * 86_400;
 const META = 'x-amz-meta-';
 const REPLICATION = {
-  PENDING: 'PENDING: it waits to be sent', FAILED: 'FAILED: it was refused, and is tried again',
-  COMPLETED: 'COMPLETED: it has arrived', REPLICA: 'REPLICA: another cluster has sent it',
+  PENDING: 'PENDING: waiting to be replicated', FAILED: 'FAILED: rejected by the target; will be retried',
+  COMPLETED: 'COMPLETED: replicated', REPLICA: 'REPLICA: replicated from another cluster',
 };
 
 /** `actions` has `remove`, and `rename` if that can be done. Each takes the item. */
@@ -78,13 +78,13 @@ export async function shareDialog(bucket, item) {
   const fields = el('div.pair', { oninput: () => fill(result) },
     field('Valid for', 'amount', { type: 'number', min: 1, value: 1, required: true }), field('Unit', 'unit', { choices: UNITS, value: 86_400 }));
   dialog(`Share ${nameOf(item.key)}`, [
-    el('p.soft', {}, 'Everybody who has the link can download this object.',
-      session.hasCa && ' Their browser warns of the certificate, unless it trusts the CA of this cluster.'),
+    el('p.soft', {}, 'Anyone with the link can download this object.',
+      session.hasCa && ' Their browser shows a certificate warning, unless it trusts the CA of this cluster.'),
     form(fields, submit('Create link'), async ({ amount, unit }) => {
       const seconds = amount * unit;
-      if (seconds > LINK_SECONDS_MAX) throw new Error('S3 allows a link for 7 days at most. Choose a shorter time.');
+      if (seconds > LINK_SECONDS_MAX) throw new Error('A presigned URL is valid for at most 7 days. Choose a shorter time.');
       fill(result, copyField('Link', await linkTo(bucket, item, seconds)),
-        el('p.hint', {}, `It works until ${time(Date.now() + seconds * 1000)}, or until your ${session.keys.token ? 'session' : 'key'} ends.`));
+        el('p.hint', {}, `It works until ${time(Date.now() + seconds * 1000)}, or until your ${session.keys.token ? 'session' : 'key'} expires.`));
       result.querySelector('input').focus();
     }),
     result,

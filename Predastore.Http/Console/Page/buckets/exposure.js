@@ -7,8 +7,8 @@ import { badge } from '../ui/layout.js';
 
 const BUCKETS_A_QUESTION = 10;
 const SUMMARIES = {
-  public: 'Everybody, or every authenticated user, can use all or a part of this bucket.',
-  private: 'No bucket policy and no ACL gives everybody access to this bucket.',
+  public: 'Anonymous callers, or all authenticated users, can access all or part of this bucket.',
+  private: 'No bucket policy or ACL grants public access to this bucket.',
   unknown: 'Nothing public was found, but not everything was checked.',
 };
 

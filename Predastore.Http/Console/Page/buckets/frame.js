@@ -6,7 +6,7 @@ import { LongList } from '../ui/longlist.js';
 import { hasSettings, publicAmong } from './access.js';
 
 const publicBadge = () => Object.assign(badge('public', 'warn'),
-  { title: 'Everybody can use all or a part of this bucket without a key.' });
+  { title: 'Anyone can access all or part of this bucket without a key.' });
 
 export async function bucketHeading(view, bucket, folder, actions) {
   const [open, showsSettings] = await Promise.all([publicAmong([bucket]), hasSettings(bucket)]);

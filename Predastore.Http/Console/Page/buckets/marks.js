@@ -11,7 +11,7 @@ import { el } from '../ui/dom.js';
 const TAGS_MAX = 10;
 const MODES = [
   ['', 'Not locked'],
-  ['GOVERNANCE', 'Governance: a special right can delete it'],
+  ['GOVERNANCE', 'Governance: deletable with a special permission'],
   ['COMPLIANCE', 'Compliance: nobody can delete it'],
 ];
 
@@ -63,16 +63,16 @@ export function lockDialog(bucket, version, header, done) {
   };
   edit('Lock', [
     control('Retention', 'mode',
-      { choices: MODES, value: before.mode, hint: 'Nobody can shorten or end a lock for compliance.' }),
+      { choices: MODES, value: before.mode, hint: 'Nobody can shorten or remove a retention period in compliance mode.' }),
     control('Until the end of', 'day', { type: 'date', value: before.day, hint: 'The day ends in UTC.' }),
     control('Legal hold', 'hold',
-      { type: 'checkbox', checked: before.isHeld, hint: 'Keeps this version until you switch it off.' }),
+      { type: 'checkbox', checked: before.isHeld, hint: 'Protects this version until you remove the hold.' }),
   ], {
     done,
     /** @param {Record<string, string>} values */
     work: async ({ mode, day, hold }) => {
       if (mode && !day) throw new Error('Choose the last day of the retention.');
-      if (day && !mode && day !== before.day) throw new Error('Choose a kind of retention for that day.');
+      if (day && !mode && day !== before.day) throw new Error('Choose a retention mode for that date.');
       if (mode !== before.mode || (mode && day !== before.day)) {
         const until = mode && tag('Mode', mode) + tag('RetainUntilDate', `${day}T23:59:59Z`);
         await put(bucket, version, 'retention', `<Retention>${until}</Retention>`);

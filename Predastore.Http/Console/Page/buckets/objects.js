@@ -56,8 +56,8 @@ export async function objectsView(page, bucket, place = '', text = '') {
       label: 'Objects', noun: 'item', columns: columnsOf(prefix),
       load: async after => (order ? { items: await content.whole(prefix, order) } : content.page(prefix, after)),
       ifEmpty: prefix === folder
-        ? empty('folder', 'Nothing is here yet', !no('s3:PutObject') && 'Drop files or folders here to upload them.')
-        : empty('search', 'No name begins so', 'The search tells upper from lower case.'),
+        ? empty('folder', 'No objects yet', !no('s3:PutObject') && 'Drop files or folders here to upload them.')
+        : empty('search', 'No name has this prefix', 'The search is case-sensitive.'),
     };
   });
 
@@ -66,7 +66,7 @@ export async function objectsView(page, bucket, place = '', text = '') {
   async function upload(picked) {
     if (noPut) throw new Error(noPut);
     const files = await picked;
-    if (files.length === 0) throw new Error('There is no file to upload. S3 stores no empty folders.');
+    if (files.length === 0) throw new Error('There is no file to upload. S3 does not store empty folders.');
     const wanted = await withoutUnwanted(bucket, folder, files);
     if (wanted.length > 0) await startUpload(bucket, folder, wanted);
   }
@@ -131,7 +131,7 @@ function rename(bucket, item, done) {
       if ((await existingAmong(bucket, [folder + name])).size > 0) throw new Error(`The name ${name} is taken. Choose another one.`);
       await copyObject(bucket, item, folder + name);
       const [error] = await deleteObjects(bucket, [item]);
-      if (error) throw Object.assign(error, { message: `The copy is there, and the old object too. ${error.message}` });
+      if (error) throw Object.assign(error, { message: `The copy was created, but the old object was not deleted. ${error.message}` });
     },
   });
 }

@@ -40,7 +40,7 @@ export async function preview(bucket, item, type, signal) {
   const src = isLinked ? await linkTo(bucket, item, LINK_SECONDS) : URL.createObjectURL(new Blob([await read()], { type: 'application/octet-stream' }));
   signal.addEventListener('abort', () => URL.revokeObjectURL(src));
   const onerror = event => event.target.replaceWith(empty('bad', 'The browser cannot show this file',
-    `It does not know the format${isLinked ? `, or it cannot reach or does not trust ${session.endpoint}` : ''}.`));
+    `It does not support the format${isLinked ? `, or it cannot reach or does not trust ${session.endpoint}` : ''}.`));
   return kind === 'picture'
     ? el('img', { src, onerror, alt: `Preview of ${nameOf(item.key)}` })
     : el(kind, { src, onerror, controls: true, preload: 'metadata', ariaLabel: nameOf(item.key) });

@@ -55,7 +55,7 @@ export async function withoutUnwanted(bucket, folder, files) {
     }, { kind });
     const names = [...there].slice(0, NAMES_SHOWN).map(key => el('li', {}, key.slice(folder.length)));
     const shown = dialog(`Replace ${count(there.size, 'file')}?`, [
-      el('p', {}, 'These names are taken. You can undo this only if the bucket keeps versions.'),
+      el('p', {}, 'These names are taken. You can undo this only if the bucket has versioning enabled.'),
       el('ul', {}, names, there.size > NAMES_SHOWN && el('li', {}, `and ${there.size - NAMES_SHOWN} more`)),
       el('div.buttons', {}, choice('Cancel', []),
         fresh.length > 0 && choice('Skip these', fresh), choice('Replace', files, 'danger')),

@@ -25,9 +25,9 @@ export async function versionsView(page, bucket, folder = '', text = '') {
   }
 
   const askToRestore = version => confirmDialog(`Restore ${titleOf(version)}?`,
-    'A copy of it becomes the current version. The one that is current now stays if the bucket keeps versions.',
+    'A copy of it becomes the current version. The version that is current now is kept if versioning is enabled.',
     { action: 'Restore', isDanger: false, work: () => copyObject(bucket, version), done: ended('The version is restored.') });
-  const askToRemove = version => confirmDialog(`Delete ${titleOf(version)}?`, 'This version goes for ever.',
+  const askToRemove = version => confirmDialog(`Delete ${titleOf(version)}?`, 'This version is permanently deleted.',
     { work: () => remove(version), done: ended('The version is deleted.') });
 
   function actions(version) {

@@ -9,10 +9,10 @@ import { moveCards } from './moves.js';
 
 const REFRESH_MS = 3000;
 const HEALTH = {
-  ok: ['good', 'All is well', 'Every node and every disk serves.'],
-  warning: ['warn', 'Something needs attention', 'All data is there.'],
-  degraded: ['warn', 'The cluster is degraded', 'Something is away or not whole yet. The cluster survives another loss.'],
-  critical: ['bad', 'The state is critical', 'Everything is served. One more loss may end that.'],
+  ok: ['good', 'The cluster is healthy', 'All nodes and disks are online.'],
+  warning: ['warn', 'Something needs attention', 'All data is available.'],
+  degraded: ['warn', 'The cluster is degraded', 'A node or disk is offline, or healing is not finished. The cluster can survive another failure.'],
+  critical: ['bad', 'The state is critical', 'All requests are served, but one more failure may cause an outage.'],
   down: ['bad', 'The cluster is down', 'Some or all requests fail.'],
 };
 const TONES = { up: 'good', ok: 'good', removed: 'plain', joining: 'warn', stopping: 'warn', maintenance: 'warn', low: 'warn', healing: 'warn', draining: 'warn' };
@@ -41,8 +41,8 @@ function tiles(status) {
   const free = sum(systems, disk => disk.bytesFree);
   const { raft, ring } = status;
   return el('div.tiles', {},
-    tile('Nodes up', `${status.nodes.filter(node => node.state === 'up').length} of ${status.nodes.length}`, raft.leader ? `Node ${raft.leader} leads` : 'No leader'),
-    tile('Disks in order', `${all.filter(disk => disk.state === 'ok').length} of ${all.length}`, `${ring.data} data + ${ring.parity} parity shards`),
+    tile('Nodes up', `${status.nodes.filter(node => node.state === 'up').length} of ${status.nodes.length}`, raft.leader ? `Leader: node ${raft.leader}` : 'No leader'),
+    tile('Disks healthy', `${all.filter(disk => disk.state === 'ok').length} of ${all.length}`, `${ring.data} data + ${ring.parity} parity shards`),
     tile('Space in use', `${Math.round(100 * (total - free) / (total || 1))} %`, `${size(free)} free of ${size(total)}`, meter('Space in use', total - free, total)),
     tile('Stored', size(sum(all, disk => disk.bytesLive)), `in ${count(sum(all, disk => disk.shards), 'shard')}, with parity`));
 }
@@ -68,8 +68,8 @@ const disks = status => card('Disks', null, table('Disks', [
 ], status.storages));
 
 const workFact = ({ kind, left, ends }) => [
-  { healing: 'Left to heal', moving: 'Left to move', rewriting: 'Left to rewrite' }[kind] ?? kind,
-  `${count(left, kind === 'rewriting' ? 'object' : 'shard')}, ${ends ? `ends about ${time(ends)}` : 'its end is not known yet'}`,
+  { healing: 'Left to heal', moving: 'Left to rebalance', rewriting: 'Left to re-encode' }[kind] ?? kind,
+  `${count(left, kind === 'rewriting' ? 'object' : 'shard')}, ${ends ? `ends about ${time(ends)}` : 'no time estimate yet'}`,
 ];
 
 const levelName = hosts => hosts < 0 ? 'May not be readable now' : hosts === 0 ? 'Cannot lose a host' : `Can lose ${count(hosts, 'host')}`;
@@ -89,12 +89,12 @@ function healing(work) {
     facts([
       ...(work.work ?? []).map(workFact),
       ['Waiting to be healed', count(work.healBacklog, 'object')],
-      ['Speed now', `${size(total('rate'))}/s`],
-      ['Healed since the start', `${count(total('healedShards'), 'shard')}, ${size(total('healedBytes'))}`],
-      ['Moved since the start', `${count(total('movedShards'), 'shard')}, ${size(total('movedBytes'))}`],
-      ['Written again at full width', count(total('rewritten'), 'object')],
-      ['Failed tries', number(total('failures'))],
+      ['Current speed', `${size(total('rate'))}/s`],
+      ['Healed since startup', `${count(total('healedShards'), 'shard')}, ${size(total('healedBytes'))}`],
+      ['Rebalanced since startup', `${count(total('movedShards'), 'shard')}, ${size(total('movedBytes'))}`],
+      ['Re-encoded at full width', count(total('rewritten'), 'object')],
+      ['Failed attempts', number(total('failures'))],
       ['Garbage to collect', count(work.garbageBacklog, 'object')],
-      ['Open uploads', number(work.openUploads)],
+      ['Incomplete multipart uploads', number(work.openUploads)],
     ])));
 }

@@ -18,9 +18,9 @@ const BUCKETS_SHOWN = 20;
 /** @type {Record<string, string>} */
 const TONES = { done: 'good', cancelled: 'plain' };
 const NEXT = [
-  ['copying', ['Clients still write to the old store. Stop that, then run ', 's3d admin move cut']],
-  ['cut', ['Clients can write here. To end the move, run ', 's3d admin move finish']],
-  ['finishing', ['Keep the old store running until the end. To see the report, run ', 's3d admin move report']],
+  ['copying', ['Clients still write to the source. Stop them, then run ', 's3d admin migrate cutover']],
+  ['cut', ['Clients can write to this cluster. To finish the migration, run ', 's3d admin migrate finish']],
+  ['finishing', ['Keep the source running until the migration is finished. To see the report, run ', 's3d admin migrate report']],
 ];
 
 /**
@@ -52,7 +52,7 @@ const COLUMNS = [
     badge(phase, TONES[phase] ?? 'warn'), ' ', failing > 0 && badge(`${number(failing)} failing`, 'bad'),
   ]],
   ['Progress', one => !one.ended && [
-    meter(`Move of ${one.bucket}`, percentOf(one), 100, false),
+    meter(`Migration of ${one.bucket}`, percentOf(one), 100, false),
     el('p.hint', {}, one.listed ? `${percentOf(one)} %` : 'being listed'),
   ], 'gauge'],
   ['Versions', one => number(one.versions), 'extra.number'],
@@ -71,16 +71,16 @@ function moveCard(remote, buckets, secondsLeft) {
   const isListed = open.every(bucket => bucket.listed);
   const errors = [...new Set(open.map(bucket => bucket.error).filter(Boolean))];
   const [words, command] = NEXT.find(([phase]) => open.some(bucket => bucket.phase === phase))?.[1]
-    ?? ['To see what did not carry over, run ', 's3d admin move report'];
+    ?? ['To see what did not carry over, run ', 's3d admin migrate report'];
   const urgentFirst = buckets.toSorted((a, b) => b.failing - a.failing || b.versionsLeft - a.versionsLeft);
-  return card(`Move from ${remote}`, null,
+  return card(`Migration from ${remote}`, null,
     el('div.padded.stack', {}, errors.slice(0, 3).map(error => notice('bad', 'bad', error)), facts([
-      ['Versions here', partOf(total('versions') - total('versionsLeft'), total('versions'), number, isListed)],
-      ['Bytes here', partOf(total('bytes') - total('bytesLeft'), total('bytes'), size, isListed)],
+      ['Versions copied', partOf(total('versions') - total('versionsLeft'), total('versions'), number, isListed)],
+      ['Bytes copied', partOf(total('bytes') - total('bytesLeft'), total('bytes'), size, isListed)],
       ['Speed', total('versionsLeft') > 0 && total('bytesPerSecond') > 0 && `${size(total('bytesPerSecond'))}/s`],
       ['Limit', open[0]?.limit > 0 && `${size(open[0].limit)}/s`],
-      ['Expected end', total('versionsLeft') > 0 && secondsLeft > 0 && timeIn(secondsLeft)],
-      ['Lines in the report', total('notes') > 0 && number(total('notes'))],
+      ['Estimated completion', total('versionsLeft') > 0 && secondsLeft > 0 && timeIn(secondsLeft)],
+      ['Report entries', total('notes') > 0 && number(total('notes'))],
       ['Next', [words, el('code', {}, `${command} --remote ${remote}`)]],
       ['Not shown below', buckets.length > BUCKETS_SHOWN && count(buckets.length - BUCKETS_SHOWN, 'bucket')],
     ])),

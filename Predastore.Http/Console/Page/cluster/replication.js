@@ -49,10 +49,10 @@ export async function replicationView(page) {
       incoming.length > 0 && card('From other clusters', null,
         table('Incoming replication', INCOMING, incoming.slice(0, ROWS_SHOWN)), rest(incoming.length - ROWS_SHOWN, 'status')),
       !site && outgoing.length + incoming.length === 0 && el('div.card', {}, empty('copy', 'Nothing is replicated',
-        'Enter a destination with s3d admin remote set. Then add a rule in the settings of a bucket.')),
+        'Register a target with s3d admin remote set. Then add a rule in the settings of a bucket.')),
     ];
   });
-  return [heading('Replication', { about: 'What has arrived at other clusters and stores, and what still waits.' }), content];
+  return [heading('Replication', { about: 'What has been replicated to other clusters and S3 stores, and what is still queued.' }), content];
 }
 
 /** @type {(more: number, verb: string) => unknown} */
@@ -69,8 +69,8 @@ const reasonOf = fault => [
 
 /** @param {Comparison} check */
 const figuresOf = ({ deep, versions, mended, left, extra, skipped, unverified }) => [
-  `${count(versions, 'version')} compared${deep ? ' with their bytes' : ''}`, `${number(mended)} sent again`,
-  `${count(left, 'difference')} left`, extra > 0 && `${number(extra)} only there`,
+  `${count(versions, 'version')} compared${deep ? ' with their content' : ''}`, `${number(mended)} sent again`,
+  `${count(left, 'difference')} left`, extra > 0 && `${number(extra)} only on the target`,
   skipped && Object.values(skipped).some(Boolean) && `${number(Object.values(skipped).reduce((sum, one) => sum + one))} skipped`,
   unverified > 0 && `${count(unverified, 'non-empty bucket')} not verified`,
 ].filter(Boolean).join(', ');
@@ -78,18 +78,18 @@ const figuresOf = ({ deep, versions, mended, left, extra, skipped, unverified })
 /** @param {Site} site */
 const siteCard = ({ role, era, remote, completeUntil }) => card('This site', null, el('div.padded', {}, facts([
   ['Role', badge(role, role === 'primary' || role === 'standby' ? 'good' : 'warn')],
-  ['Era', number(era)],
+  ['Site epoch', number(era)],
   ['Other site', remote],
-  ['At the standby', completeUntil ? `Everything that the primary acknowledged before ${moment(completeUntil)}.`
-    : ['No time can be promised now. To see why, run ', el('code', {}, 's3d admin site status')]],
+  ['Recovery point', completeUntil ? `Everything that the primary acknowledged before ${moment(completeUntil)}.`
+    : ['There is no recovery point at the moment. To see why, run ', el('code', {}, 's3d admin site status')]],
 ])));
 
 /** @type {[string, (one: Incoming) => unknown, string?][]} */
 const INCOMING = [
   ['Into', ({ bucket, buckets }) => (bucket ? named('bucket', bucket, href('objects', bucket)) : count(buckets, 'bucket'))],
   ['From', ({ site, key, source }) => (site ? 'the other site' : `${key}/${source}`)],
-  ['Everything is here from before', ({ completeUntil }) => moment(completeUntil) || 'no time yet'],
-  ['Last heard', ({ heard }) => moment(heard), 'extra.soft'],
+  ['Recovery point', ({ completeUntil }) => moment(completeUntil) || 'none yet'],
+  ['Last contact', ({ heard }) => moment(heard), 'extra.soft'],
 ];
 
 /** @type {[string, (one: Unsent) => unknown][]} */
@@ -101,7 +101,7 @@ const FAILURES = [
 /** @type {[string, (one: Finding) => unknown, string?][]} */
 const FINDINGS = [
   ['Object', objectOf],
-  ['There it is', ({ kind }) => (kind === 'missing' || kind === 'behind' ? [badge(kind), ' sent again'] : badge(kind, 'warn'))],
+  ['On the target', ({ kind }) => (kind === 'missing' || kind === 'behind' ? [badge(kind), ' sent again'] : badge(kind, 'warn'))],
   ['Details', ({ text }) => text, 'extra'],
 ];
 
@@ -121,32 +121,32 @@ function outgoingCard(one, reload) {
   /** @type {(label: string, work: () => unknown) => unknown} */
   const action = (label, work) => button(label, work, { ariaLabel: `${label}: ${title}` });
   const verify = () => formDialog(`Verify ${title}`,
-    field('Read the bytes too', 'deep', { type: 'checkbox', hint: 'Both ends then read every version. That takes longer.' }), {
+    field('Also compare the content', 'deep', { type: 'checkbox', hint: 'Both sides then read every version, which takes longer.' }), {
       action: 'Verify',
       work: (/** @type {{ deep?: string }} */ { deep }) => admin('replication/verify', { ...choice, deep: Boolean(deep) }),
-      done: () => done('The comparison has begun.'),
+      done: () => done('Verification has started.'),
     });
   const latest = comparing ?? compared;
   return card(title, [
-    one.paused > 0 && action('Resume', () => admin('replication/resume', choice).then(() => done('Sending goes on.'))),
-    one.paused < one.buckets && action('Pause', () => admin('replication/pause', choice).then(() => done('Changes wait now.'))),
+    one.paused > 0 && action('Resume', () => admin('replication/resume', choice).then(() => done('Replication is resumed.'))),
+    one.paused < one.buckets && action('Pause', () => admin('replication/pause', choice).then(() => done('Replication is paused. Changes are queued.'))),
     action('Verify', verify),
     latest && latest.mended + latest.left + latest.extra > 0 && action('Findings', () => findingsDialog(title, choice)),
   ], el('div.padded.stack', {},
-    one.error && notice('bad', 'bad', el('p', {}, `Nothing can be sent since ${moment(one.errorSince)}.`), reasonOf(one.error)),
+    one.error && notice('bad', 'bad', el('p', {}, `Replication has been blocked since ${moment(one.errorSince)}.`), reasonOf(one.error)),
     facts([
       ['State', badge(one.state, TONES[one.state] ?? 'good')],
       ['Buckets', !bucket && `${number(one.buckets)}${one.paused > 0 ? `, ${number(one.paused)} paused` : ''}`],
-      ['Arrived', one.completeUntil ? `Everything acknowledged before ${moment(one.completeUntil)} is there.`
-        : bucket && 'No time can be promised yet, because existing versions are still being listed or moved in.'],
+      ['Recovery point', one.completeUntil ? `Everything acknowledged before ${moment(one.completeUntil)} is replicated.`
+        : bucket && 'None yet, because existing versions are still being scanned or migrated.'],
       ['Lag', one.waiting > 0 && span(one.lagSeconds)],
       ['Waiting', one.waiting > 0 ? `${count(one.waiting, 'version')}, ${size(one.waitingBytes)}` : 'Nothing'],
-      ['Failed', one.failed > 0 && `${number(one.failed)} of these. They are tried again.`],
+      ['Failed', one.failed > 0 && `${number(one.failed)} of these. They will be retried.`],
       ['Sent', `${count(one.sent, 'version')}, ${size(one.sentBytes)}`],
-      ['Declined there', one.kept > 0 && count(one.kept, 'deletion')],
+      ['Declined by the target', one.kept > 0 && count(one.kept, 'deletion')],
       ['Sent without some attributes', one.degraded > 0 && count(one.degraded, 'version')],
-      ['Comparison', comparing && `Runs since ${moment(comparing.started)}: ${figuresOf(comparing)}`],
-      ['Last comparison', compared && `${moment(compared.ended)}: ${figuresOf(compared)}`],
+      ['Verification', comparing && `Running since ${moment(comparing.started)}: ${figuresOf(comparing)}`],
+      ['Last verification', compared && `${moment(compared.ended)}: ${figuresOf(compared)}`],
     ])),
   table(`Failed versions: ${title}`, FAILURES, one.failures));
 }
@@ -160,6 +160,6 @@ async function findingsDialog(title, choice) {
   const { findings, counted } = await admin('replication/findings', choice);
   const shown = findings.slice(0, ROWS_SHOWN);
   dialog(`Findings: ${title}`, [
-    table('Findings', FINDINGS, shown, empty('good', 'No finding')), rest(counted - shown.length, 'findings'),
+    table('Findings', FINDINGS, shown, empty('good', 'No findings')), rest(counted - shown.length, 'findings'),
   ], { kind: 'wide' });
 }

@@ -11,7 +11,7 @@ const MECHANISMS = [['', 'Default'], 'plain', 'scram-sha-256', 'scram-sha-512'];
 
 /** Each kind with an example of its address, and its own fields. */
 export const KINDS = {
-  webhook: { title: 'Webhook', example: 'https://host/path', fields: [['Signing key', 'signingKey', { ...SECRET, hint: 'With a key, each request has an HMAC.' }]] },
+  webhook: { title: 'Webhook', example: 'https://host/path', fields: [['Signing key', 'signingKey', { ...SECRET, hint: 'With a key, each request is signed with an HMAC.' }]] },
   nats: { title: 'NATS JetStream', example: 'nats://host:4222', fields: [['Subject', 'topic', NEEDED]] },
   kafka: { title: 'Kafka', example: 'kafka://host:9092', fields: [['Topic', 'topic', NEEDED], ['SASL mechanism', 'mechanism', { choices: MECHANISMS }]] },
   amqp: { title: 'AMQP', example: 'amqp://host:5672/vhost', fields: [['Routing key', 'topic', NEEDED], ['Exchange', 'exchange']] },
@@ -33,14 +33,14 @@ export function targetDialog(old, done) {
     el('details', {}, el('summary', {}, 'More'), el('div.stack', {},
       input('CA certificate (PEM)', 'ca', { tag: 'textarea', rows: 3 }),
       input('Accounts that may use it', 'accounts', { hint: 'Separate ids with commas. Without any, all accounts may.' }),
-      el('div.pair', {}, input('Most bytes that wait', 'maxBytes', { type: 'number', min: 0 }), input('Most days of waiting', 'maxDays', { type: 'number', min: 0 })))),
+      el('div.pair', {}, input('Maximum queue size (bytes)', 'maxBytes', { type: 'number', min: 0 }), input('Maximum queue age (days)', 'maxDays', { type: 'number', min: 0 })))),
     field('Save without a test event', 'skipTest', { type: 'checkbox' }),
   ], { work: values => save(values, !old), done });
 }
 
 async function save({ skipTest, accounts, maxBytes, maxDays, ...texts }, isNew) {
   if (isNew && (await admin('events/list')).targets.some(({ target }) => target.name === texts.name)) {
-    throw new Error(`There is a target ${texts.name} already. Choose another name, or edit that target.`);
+    throw new Error(`The target ${texts.name} already exists. Choose another name, or edit that target.`);
   }
   const given = Object.fromEntries(Object.entries(texts).filter(([, text]) => text));
   const target = { ...given, accounts: accounts.match(/[^,\s]+/g) ?? [], maxBytes: Number(maxBytes), maxDays: Number(maxDays) };

@@ -27,14 +27,14 @@ export async function trafficView(page) {
     const newest = (list, limit) => nodes.flatMap(({ node, report }) => report?.[list].map(request => ({ ...request, node })) ?? [])
       .sort((a, b) => b.timeMs + b.durationMs - a.timeMs - a.durationMs).slice(0, limit);
     return [
-      nodes.filter(({ report }) => !report).map(({ node }) => notice('warn', 'bad', `The requests of node ${node} are missing. It is away, or an upgrade is not finished.`)),
+      nodes.filter(({ report }) => !report).map(({ node }) => notice('warn', 'bad', `The requests of node ${node} are missing. It is offline, or an upgrade is not finished.`)),
       el('div.halves', {},
-        card('Requests a second', null, timeChart(REQUESTS, samples, SPAN_MS, number)), card('Bytes a second', null, timeChart(BYTES, samples, SPAN_MS, size))),
+        card('Requests per second', null, timeChart(REQUESTS, samples, SPAN_MS, number)), card('Bytes per second', null, timeChart(BYTES, samples, SPAN_MS, size))),
       requestCard('Latest errors', newest('errors', ERRORS_SHOWN), empty('good', 'No errors')),
       requestCard('Latest requests', newest('latest', REQUESTS_SHOWN), empty('pulse', 'No requests since you opened this page')),
     ];
   });
-  return [heading('Requests', { about: 'What all nodes serve now. A request counts when it ends.', actions: pause }), content];
+  return [heading('Requests', { about: 'Current traffic on all nodes. A request is counted when it completes.', actions: pause }), content];
 }
 
 // Each node is measured by its own clock.
@@ -51,9 +51,9 @@ function ratesOf(before, nodes) {
 const requestCard = (title, requests, ifEmpty) => card(title, null, table(title, [
   ['Time', ({ timeMs }) => (Date.now() - timeMs < DAY_MS ? clock(timeMs) : time(timeMs)), 'soft.extra'],
   ['Request', ({ operation, bucket, key }) => [el('strong', {}, operation), el('p.hint', {}, key ? `${bucket}/${key}` : bucket)], 'subject'],
-  ['Answer', ({ status, error, id }) => [badge(`${status} ${error}`, toneOf(status)), el('code.brief', {}, id)], 'answer'],
+  ['Response', ({ status, error, id }) => [badge(`${status} ${error}`, toneOf(status)), el('code.brief', {}, id)], 'answer'],
   ['Who', ({ principal }) => principal.split(':').pop() || 'unknown', 'extra'],
   ['Node', request => request.node, 'number.extra'],
-  ['Took', request => `${number(request.durationMs)} ms`, 'number.extra'],
+  ['Duration', request => `${number(request.durationMs)} ms`, 'number.extra'],
   ['Request id', request => el('code', {}, request.id), 'number.extra.soft'],
 ], requests, ifEmpty));

@@ -18,7 +18,7 @@ export async function usageView(page) {
     ['Actions', row => iconButton('pen', `Quota of ${row.name ?? row.id}`, () => quotaDialog(whose(row), row.quota, page.reload)), 'actions'],
   ];
   return [
-    heading('Usage', { about: 'What the buckets of all accounts hold, with older versions and open uploads, without parity.' }),
+    heading('Usage', { about: 'What the buckets of all accounts hold, including noncurrent versions and incomplete uploads, excluding parity.' }),
     buckets.some(row => row.counting) && notice('warn', 'bad', 'The cluster is still counting older data, so some figures are too low.'),
     el('div.halves', {}, shares('Size by bucket', buckets, usedBytes, size), shares('Objects by bucket', buckets, row => row.used.objects, number)),
     filteredTable('Buckets', [['Bucket', row => named('bucket', row.name, href('objects', row.name))], ...figures(row => ({ bucket: row.name }))],

@@ -10,7 +10,7 @@ import { readSetting, settingCard, writeSetting } from './document.js';
 
 const GROUPS = 'http://acs.amazonaws.com/groups/';
 const GROUP_NAMES = new Map([
-  [GROUPS + 'global/AllUsers', 'Everybody'], [GROUPS + 'global/AuthenticatedUsers', 'Everybody with a key'], [GROUPS + 's3/LogDelivery', 'Access logs'],
+  [GROUPS + 'global/AllUsers', 'Everybody'], [GROUPS + 'global/AuthenticatedUsers', 'Authenticated users'], [GROUPS + 's3/LogDelivery', 'Access logs'],
 ]);
 const flag = (label, path) => ({ label, path, isFlag: true, initial: 'true' });
 
@@ -25,12 +25,12 @@ export const publicAccess = {
 };
 
 export const ownership = {
-  title: 'Ownership', about: 'Says who owns what other accounts write.', none: 'An object belongs to its writer, and the owner of the bucket has every right to it.',
+  title: 'Ownership', about: 'Controls who owns the objects that other accounts upload.', none: 'An object belongs to its writer, and the owner of the bucket has full access to it.',
   query: 'ownershipControls', root: 'OwnershipControls', right: 'BucketOwnershipControls', removal: 'delete',
   fields: [{
     label: 'Objects belong to', path: 'Rule/ObjectOwnership',
     choices: [
-      ['BucketOwnerEnforced', 'The owner of the bucket; grants do not count'],
+      ['BucketOwnerEnforced', 'The owner of the bucket; ACLs are disabled'],
       ['BucketOwnerPreferred', 'The owner of the bucket, if the writer agrees'],
       ['ObjectWriter', 'Their writer'],
     ],
@@ -38,7 +38,7 @@ export const ownership = {
 };
 
 export const grants = {
-  title: 'Access control list', about: 'The older way to let other accounts in.', none: 'No grants.',
+  title: 'Access control list', about: 'The legacy way to grant access to other accounts.', none: 'No grants.',
   query: 'acl', root: 'AccessControlPolicy', right: 'BucketAcl', rule: 'AccessControlList/Grant', noun: 'grant', quiet: 'DisplayName',
   isOn: root => all(root, 'Grant').some(grant => of(grant, 'ID') !== of(root, 'Owner > ID')),
   fields: [
@@ -49,13 +49,13 @@ export const grants = {
     },
     {
       label: 'May', path: 'Permission',
-      choices: [['READ', 'List objects'], ['WRITE', 'Write objects'], ['READ_ACP', 'Read grants'], ['WRITE_ACP', 'Change grants'], ['FULL_CONTROL', 'Do everything']],
+      choices: [['READ', 'List objects'], ['WRITE', 'Write objects'], ['READ_ACP', 'Read grants'], ['WRITE_ACP', 'Change grants'], ['FULL_CONTROL', 'Full control']],
     },
   ],
 };
 
 export function policyCard(bucket, no) {
-  return settingCard({ title: 'Bucket policy', about: 'Says who may do what, in the policy language of AWS.' }, no('s3:GetBucketPolicy'), async (done, mark) => {
+  return settingCard({ title: 'Bucket policy', about: 'Controls access to the bucket, in the AWS policy language.' }, no('s3:GetBucketPolicy'), async (done, mark) => {
     const before = await readSetting(bucket, 'policy');
     mark(Boolean(before));
     const status = before && await readSetting(bucket, 'policyStatus').catch(() => '');
@@ -64,10 +64,10 @@ export function policyCard(bucket, no) {
       !before && el('p.soft', {}, 'This example lets everybody read the folder public/.'),
       policyEditor(before || example, { bucket }),
     ], { kind: 'wide', work: ({ text }) => writeSetting(bucket, 'policy', before, text), done });
-    const remove = () => confirmDialog('Remove the policy?', 'What it allows and what it denies ends at once.',
+    const remove = () => confirmDialog('Remove the policy?', 'Its Allow and Deny statements stop applying immediately.',
       { action: 'Remove', work: () => writeSetting(bucket, 'policy', before, null), done });
     return [
-      />true</i.test(status) && el('p', {}, badge('public', 'warn'), ' This bucket lets everybody in, unless public access is blocked.'),
+      />true</i.test(status) && el('p', {}, badge('public', 'warn'), ' This bucket is public, unless public access is blocked.'),
       before ? policyEditor(before, { isFixed: true }) : el('p.soft', {}, 'No policy.'),
       el('div.row', {}, button('Edit', edit, { refused: no('s3:PutBucketPolicy') }), before && button('Remove', remove, { refused: no('s3:DeleteBucketPolicy') })),
     ];

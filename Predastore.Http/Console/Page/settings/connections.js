@@ -5,24 +5,24 @@ const list = (label, path, more) => ({ label, path, isList: true, ...more });
 const EVENTS = ['s3:ObjectCreated:*', 's3:ObjectRemoved:*', 's3:ObjectTagging:*', 's3:ObjectAcl:Put', 's3:LifecycleExpiration:*', 's3:LifecycleTransition'];
 
 export const cors = {
-  title: 'CORS', about: 'Says which web pages may use the bucket.', none: 'No page of another origin can read from it.',
+  title: 'CORS', about: 'Controls which web origins may access the bucket.', none: 'No page of another origin can read from it.',
   query: 'cors', root: 'CORSConfiguration', right: 'BucketCORS', rule: 'CORSRule', noun: 'rule', removal: 'delete',
   fields: [
     list('Origins', 'AllowedOrigin', { required: true, placeholder: 'https://app.example.com', hint: 'Separate several values with commas.' }),
     list('Methods', 'AllowedMethod', { required: true, initial: 'GET, HEAD' }),
-    list('Headers it may send', 'AllowedHeader'),
-    list('Headers it may read', 'ExposeHeader'),
-    { label: 'Seconds to remember', path: 'MaxAgeSeconds', type: 'number' },
+    list('Allowed headers', 'AllowedHeader'),
+    list('Exposed headers', 'ExposeHeader'),
+    { label: 'Max age (seconds)', path: 'MaxAgeSeconds', type: 'number' },
   ],
 };
 
 export const website = {
-  title: 'Website', about: 'Serves the bucket as a site. A policy must let everybody read.', none: 'Not served as a website.',
+  title: 'Website', about: 'Serves the bucket as a site. A bucket policy must allow public reads.', none: 'Not served as a website.',
   query: 'website', root: 'WebsiteConfiguration', right: 'BucketWebsite', removal: 'delete', removalRight: 's3:DeleteBucketWebsite', hasMore: true,
   fields: [
     { label: 'Index page', path: 'IndexDocument/Suffix', initial: 'index.html' },
     { label: 'Error page', path: 'ErrorDocument/Key' },
-    { label: 'Redirect to host', path: 'RedirectAllRequestsTo/HostName', hint: 'Sends every visitor there. Leave the pages empty then.' },
+    { label: 'Redirect to host', path: 'RedirectAllRequestsTo/HostName', hint: 'Redirects every request to this host. Leave the index and error pages empty.' },
   ],
 };
 

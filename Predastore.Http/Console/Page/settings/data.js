@@ -13,13 +13,13 @@ export const objectLock = {
   title: 'Object lock', about: 'Protects versions from deletion. It needs versioning.', none: 'Off.',
   query: 'object-lock', root: 'ObjectLockConfiguration', right: 'BucketObjectLockConfiguration',
   fields: [
-    { label: 'Object lock', path: 'ObjectLockEnabled', choices: [['Enabled', 'On']], hint: 'You cannot switch it off again.' },
+    { label: 'Object lock', path: 'ObjectLockEnabled', choices: [['Enabled', 'On']], hint: 'It cannot be disabled later.' },
     {
       label: 'New objects', path: 'Rule/DefaultRetention/Mode',
-      choices: [['', 'Not locked'], ['GOVERNANCE', 'Governance: a special right can delete them'], ['COMPLIANCE', 'Compliance: nobody can delete them']],
+      choices: [['', 'Not locked'], ['GOVERNANCE', 'Governance: deletable with a special permission'], ['COMPLIANCE', 'Compliance: nobody can delete them']],
     },
     days('Days', 'Rule/DefaultRetention/Days'),
-    days('Years', 'Rule/DefaultRetention/Years', 'Give days or years.'),
+    days('Years', 'Rule/DefaultRetention/Years', 'Specify days or years.'),
   ],
 };
 
@@ -31,25 +31,25 @@ export const lifecycle = {
     { label: 'Name', path: 'ID' },
     { label: 'State', path: 'Status', choices: [['Enabled', 'On'], ['Disabled', 'Off']] },
     { label: 'Prefix', hint: 'Without a prefix the rule applies to the whole bucket.', read: rule => all(rule, 'Prefix'), write: writePrefix },
-    days('Days for objects', 'Expiration/Days', 'An object is deleted so many days after it was written.'),
-    days('Days for older versions', 'NoncurrentVersionExpiration/NoncurrentDays', 'They count from the day on which a version was replaced.'),
-    days('Days for open uploads', 'AbortIncompleteMultipartUpload/DaysAfterInitiation'),
+    days('Expire objects after (days)', 'Expiration/Days', 'An object is deleted this many days after it was written.'),
+    days('Expire noncurrent versions after (days)', 'NoncurrentVersionExpiration/NoncurrentDays', 'Counted from the day on which a version became noncurrent.'),
+    days('Abort incomplete uploads after (days)', 'AbortIncompleteMultipartUpload/DaysAfterInitiation'),
   ],
   finish: rule => rule.querySelector('Filter, Prefix') ?? addChild(rule, 'Filter'),
 };
 
 export const encryption = {
-  title: 'Encryption', about: 'The cluster seals every object. A second key can seal it too.', none: 'Only the keys of the cluster seal new objects.',
+  title: 'Encryption', about: 'The cluster encrypts every object. SSE-KMS adds a second layer of encryption.', none: 'New objects are encrypted only with the keys of the cluster.',
   query: 'encryption', root: 'ServerSideEncryptionConfiguration', right: 'EncryptionConfiguration', removal: 'delete',
   isOn: root => /aws:kms|SSE-C/.test(root.textContent), quiet: 'BucketKeyEnabled, EncryptionType',
   fields: [
     {
-      label: 'Second key', path: 'Rule/ApplyServerSideEncryptionByDefault/SSEAlgorithm',
-      choices: [['AES256', 'None (SSE-S3)'], ['aws:kms', 'A key of the keyring or of Vault (SSE-KMS)']],
+      label: 'Default encryption', path: 'Rule/ApplyServerSideEncryptionByDefault/SSEAlgorithm',
+      choices: [['AES256', 'None (SSE-S3)'], ['aws:kms', 'A key from the built-in KMS or Vault (SSE-KMS)']],
     },
-    { label: 'Name of the key', path: 'Rule/ApplyServerSideEncryptionByDefault/KMSMasterKeyID', hint: 'Only for SSE-KMS. Without a name it is aws/s3.' },
+    { label: 'Key name', path: 'Rule/ApplyServerSideEncryptionByDefault/KMSMasterKeyID', hint: 'Only for SSE-KMS. Without a name it is aws/s3.' },
     {
-      label: 'Keys of clients', path: 'Rule/BlockedEncryptionTypes/EncryptionType', choices: [['', 'Allowed'], ['SSE-C', 'Refused']],
+      label: 'Customer keys (SSE-C)', path: 'Rule/BlockedEncryptionTypes/EncryptionType', choices: [['', 'Allowed'], ['SSE-C', 'Refused']],
       read: root => all(root, 'EncryptionType').filter(type => type.textContent !== 'NONE'),
     },
   ],

@@ -43,7 +43,7 @@ export async function readSetting(bucket, name) {
 
 /** Replaces the text `before`. Null deletes the setting. */
 export async function writeSetting(bucket, name, before, text) {
-  if (await readSetting(bucket, name) !== before) throw new Error('Somebody has changed this setting meanwhile. Reload the page to see it.');
+  if (await readSetting(bucket, name) !== before) throw new Error('This setting was changed by someone else. Reload the page to see it.');
   const query = { [name]: '' };
   await (text === null ? send('DELETE', pathOf(bucket), { query }) : sendDocument('PUT', pathOf(bucket), query, text));
 }

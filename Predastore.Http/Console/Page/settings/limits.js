@@ -14,16 +14,16 @@ export const quotaCard = bucket => settingCard({ title: 'Quota', about: 'Refuses
   return [quotaOf(row), el('div.row', {}, button('Edit', () => quotaDialog({ bucket }, row.quota, done)))];
 });
 
-export const rateCard = bucket => settingCard({ title: 'Rate limit', about: 'Slows all clients of the bucket down.' }, '', async (done, mark) => {
+export const rateCard = bucket => settingCard({ title: 'Rate limit', about: 'Throttles all clients of the bucket.' }, '', async (done, mark) => {
   const { result } = await admin('identity/read', { action: 'ListRequestLimits' });
   const { Requests = '', Bytes = '' } = [...result.Limits ?? []].find(limit => limit.Kind === 'bucket' && limit.Name === bucket) ?? {};
   mark(Boolean(Requests || Bytes));
   const edit = () => formDialog('Rate limit', [
-    field('Requests a second', 'Requests', { value: Requests }),
-    field('Bytes a second', 'Bytes', { value: Bytes, hint: 'Such as 50M or 1G. An empty field means no limit.' }),
+    field('Requests per second', 'Requests', { value: Requests }),
+    field('Bytes per second', 'Bytes', { value: Bytes, hint: 'Such as 50M or 1G. An empty field means no limit.' }),
   ], { work: values => admin('identity/change', { action: 'SetBucketLimits', parameters: { BucketName: bucket, ...values } }), done });
   return [
-    Requests || Bytes ? facts([['Requests a second', Requests && number(Requests)], ['Bytes a second', Bytes && number(Bytes)]]) : el('p.soft', {}, 'No limit.'),
+    Requests || Bytes ? facts([['Requests per second', Requests && number(Requests)], ['Bytes per second', Bytes && number(Bytes)]]) : el('p.soft', {}, 'No limit.'),
     el('div.row', {}, button('Edit', edit)),
   ];
 });

@@ -33,7 +33,7 @@ export const replication = destinations => ({
     { label: 'State', path: 'Status', choices: [['Enabled', 'On'], ['Disabled', 'Off']] },
     {
       label: 'Destination', path: 'Destination/Bucket', required: true, suggestions: destinations,
-      placeholder: 'arn:aws:s3:::REMOTE/BUCKET', hint: 'An administrator must allow your account this destination.',
+      placeholder: 'arn:aws:s3:::REMOTE/BUCKET', hint: 'An administrator must allow your account to use this destination.',
     },
     {
       label: 'Prefix', hint: 'Without a prefix the rule applies to the whole bucket.',
@@ -41,17 +41,17 @@ export const replication = destinations => ({
     },
     {
       label: 'Existing objects', path: 'ExistingObjectReplication/Status', initial: 'Enabled',
-      choices: [['', 'Stay here'], ['Enabled', 'Are replicated']],
-      words: (/** @type {Element} */ rule) => of(rule, 'ExistingObjectReplication > Status') === 'Disabled' && 'Stay here',
+      choices: [['', 'Are not replicated'], ['Enabled', 'Are replicated']],
+      words: (/** @type {Element} */ rule) => of(rule, 'ExistingObjectReplication > Status') === 'Disabled' && 'Are not replicated',
     },
     {
-      label: 'Delete markers', path: MARKERS, choices: [['Enabled', 'Are replicated'], ['Disabled', 'Stay here']],
+      label: 'Delete markers', path: MARKERS, choices: [['Enabled', 'Are replicated'], ['Disabled', 'Are not replicated']],
       write: writeMarkers, words: (/** @type {Element} */ rule) => isFirstForm(rule) && 'Are replicated',
     },
     {
-      label: 'Deletions for ever', path: 'DeleteReplication/Status', hint: 'The administrators of both ends must allow them.',
-      choices: [['', 'The same choice as for delete markers'], ['Enabled', 'Are replicated'], ['Disabled', 'Stay here']],
+      label: 'Permanent deletions', path: 'DeleteReplication/Status', hint: 'The administrators of both sides must allow them.',
+      choices: [['', 'The same choice as for delete markers'], ['Enabled', 'Are replicated'], ['Disabled', 'Are not replicated']],
     },
-    { label: 'Priority', path: 'Priority', type: 'number', hint: 'If several rules fit, the highest number decides.' },
+    { label: 'Priority', path: 'Priority', type: 'number', hint: 'If several rules match, the highest priority wins.' },
   ],
 });

@@ -38,7 +38,7 @@ export async function settingsView(page, bucket) {
     group('Connections', documents(connections)),
     session.isAdmin && group('Limits', [quotaCard(bucket), rateCard(bucket)]),
     group('Removal', [
-      danger('Empty bucket', 'Deletes all objects, versions and unfinished uploads.', askToEmpty, no(...EMPTYING)),
+      danger('Empty bucket', 'Deletes all objects, versions and incomplete multipart uploads.', askToEmpty, no(...EMPTYING)),
       danger('Delete bucket', 'Works only for an empty bucket.', askToDeleteBucket, no('s3:DeleteBucket')),
     ]),
   ]);

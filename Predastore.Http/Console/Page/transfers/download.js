@@ -24,7 +24,7 @@ export async function download(bucket, item) {
 /** Downloads objects and folders that lie in one folder. */
 export function downloadAll(bucket, folder, items) {
   if (items.length === 1 && !items[0].isFolder) return download(bucket, items[0]);
-  return withProgress('Making an archive', async (tell, signal) => {
+  return withProgress('Creating an archive', async (tell, signal) => {
     const objects = requireFit(items.filter(item => !item.isFolder));
     for (const { key } of items.filter(item => item.isFolder)) {
       for await (const page of pagesOf(listObjects, bucket, { prefix: key, signal })) {
@@ -47,5 +47,5 @@ export function downloadAll(bucket, folder, items) {
 
 function requireFit(objects) {
   if (objects.length <= ZIP_FILES_MAX && sum(objects, object => object.bytes) <= ZIP_BYTES_MAX) return objects;
-  throw new Error(`An archive holds at most ${count(ZIP_FILES_MAX, 'file')} and ${size(ZIP_BYTES_MAX)}. Choose less, or download large files one by one.`);
+  throw new Error(`An archive holds at most ${count(ZIP_FILES_MAX, 'file')} and ${size(ZIP_BYTES_MAX)}. Select fewer files, or download large files one by one.`);
 }

@@ -56,7 +56,7 @@ export class Upload {
   /** Takes the files again: a browser forgets them on a reload. */
   async take(files) {
     if (await markOf(files) !== this.note.mark) {
-      throw new Error(`These are not the files of "${this.note.label}", or they have changed. Choose the same ones, or discard the upload and begin anew.`);
+      throw new Error(`These are not the files of "${this.note.label}", or they have changed. Choose the same ones, or discard the upload and start again.`);
     }
     this.files = byName(files);
   }

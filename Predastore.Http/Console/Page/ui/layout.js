@@ -37,8 +37,8 @@ export function filteredTable(label, columns, items, nameOf, ifEmpty) {
   const state = el('span.hint', { role: 'status' });
   function draw(text) {
     const found = items.filter(item => nameOf(item).toLowerCase().includes(text.toLowerCase())).slice(0, ROWS_MAX);
-    fill(rows, table(label, columns, found, empty('search', 'No name fits')));
-    fill(state, found.length < items.length ? `${found.length} of ${items.length} shown` : `${items.length} in all`);
+    fill(rows, table(label, columns, found, empty('search', 'No name matches')));
+    fill(state, found.length < items.length ? `${found.length} of ${items.length} shown` : `${items.length} in total`);
   }
   draw('');
   return el('div.card', {}, el('div.top', {}, searchBox(`Filter ${label.toLowerCase()}`, '', draw), state), rows);
@@ -61,7 +61,7 @@ export async function live(page, intervalMs, draw) {
   let isPaused = false;
   const pause = button('Pause', () => {
     isPaused = !isPaused;
-    fill(pause, isPaused ? 'Go on' : 'Pause');
+    fill(pause, isPaused ? 'Resume' : 'Pause');
   });
   async function again() {
     if (page.signal.aborted) return;
