@@ -1,7 +1,7 @@
 # Three nodes on one machine, to try Predastore in containers. They survive the loss of one node, but not that of the machine.
 #   docker compose -f deploy/compose.yaml up --wait
 # S3 is on https://localhost:8443, and on 8444 and 8445 for the other nodes. The console is on https://localhost:8446.
-# The service "setup" makes keys and certificates at the first start, in the volume "cluster".
+# The service "setup" generates keys and certificates at the first start, in the volume "cluster".
 name: predastore
 
 x-node: &node
@@ -16,7 +16,7 @@ x-node: &node
   security_opt: [no-new-privileges]
   ulimits:
     nofile: 65536
-  # Longer than a stop takes.
+  # Longer than a graceful shutdown takes.
   stop_grace_period: 60s
 
 x-health: &health

@@ -1,4 +1,4 @@
-# Three nodes on Kubernetes 1.28 or later. docs/installing.md says how to make the secret "predastore" first.
+# Three nodes on Kubernetes 1.28 or later. Create the secret "predastore" first, as docs/helm.md describes.
 apiVersion: v1
 kind: Service
 metadata:
@@ -17,7 +17,7 @@ metadata:
   name: predastore-nodes
   labels: {app: predastore}
 spec:
-  # Gives each pod a name. Nodes must find each other before any of them is ready.
+  # Gives each pod a DNS name. Nodes must find each other before any of them is ready.
   clusterIP: None
   publishNotReadyAddresses: true
   selector: {app: predastore}
@@ -45,11 +45,11 @@ metadata:
 spec:
   serviceName: predastore-nodes
   replicas: 3
-  # The number of a pod is that of its node.
+  # A pod's ordinal is its node number.
   ordinals: {start: 1}
-  # One after the other would wait for ever: the first node is ready only when a majority runs.
+  # Ordered startup would deadlock: the first node is ready only once a majority is running.
   podManagementPolicy: Parallel
-  # A rolling update would stop the next node as soon as one is ready, before all is healed. docs/installing.md has the steps.
+  # A rolling update would stop the next node as soon as one is ready, before healing ends. docs/helm.md has the steps.
   updateStrategy: {type: OnDelete}
   selector:
     matchLabels: {app: predastore}
@@ -57,7 +57,7 @@ spec:
     metadata:
       labels: {app: predastore}
     spec:
-      # Longer than a stop takes.
+      # Longer than a graceful shutdown takes.
       terminationGracePeriodSeconds: 60
       securityContext:
         runAsNonRoot: true
@@ -89,7 +89,7 @@ spec:
             - {name: data, containerPort: 9991}
             - {name: data-quic, containerPort: 9991, protocol: UDP}
             - {name: metrics, containerPort: 9464}
-          # A lost index is rebuilt before the node answers. That may take an hour.
+          # A lost index is rebuilt before the node responds. That may take an hour.
           startupProbe:
             httpGet: {path: /_/health/live, port: s3, scheme: HTTPS}
             periodSeconds: 5
@@ -99,7 +99,7 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
-          # All nodes fail this while the cluster has no leader, so it must never restart one.
+          # All nodes fail this probe while the cluster has no leader, so it must never restart a pod.
           readinessProbe:
             httpGet: {path: /_/health/ready, port: s3, scheme: HTTPS}
             periodSeconds: 2

@@ -1,4 +1,4 @@
-# Alert rules for Prometheus. docs/monitoring.md says what to do for each.
+# Alert rules for Prometheus. docs/metrics.md describes each alert and what to do about it.
 groups:
   - name: predastore
     rules:
@@ -8,8 +8,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "Node {{ $labels.instance }} does not answer"
-          description: "Prometheus cannot read its metrics. One more lost node may stop requests."
+          summary: "Node {{ $labels.instance }} is down"
+          description: "Prometheus cannot scrape the node. Another node failure may cause an outage. Run 's3d status'."
 
       - alert: PredastoreDiskFailed
         expr: predastore_disk_state{state=~"failed|offline"} == 1
@@ -18,7 +18,7 @@ groups:
           severity: critical
         annotations:
           summary: "Disk {{ $labels.storage }} on {{ $labels.instance }} is {{ $labels.state }}"
-          description: "The disk takes no new data. Reads use the other disks."
+          description: "The disk accepts no writes, and reads use the other disks. Check the disk, and replace it if it has failed."
 
       - alert: PredastoreDiskFull
         expr: |
@@ -29,7 +29,7 @@ groups:
           severity: warning
         annotations:
           summary: "Disk {{ $labels.storage }} on {{ $labels.instance }} is nearly full"
-          description: "Less than 15 % is free, or the disk will be full within 5 days. At 5 % it refuses new data."
+          description: "Less than 15 % is free, or the disk will be full within 5 days. At 5 % it rejects writes. Delete objects or add disks."
 
       - alert: PredastoreNoStableLeader
         expr: predastore_raft_has_leader == 0 or increase(predastore_raft_leader_changes_total[15m]) >= 4
@@ -37,7 +37,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "The metadata group has no stable leader, as {{ $labels.instance }} sees it"
+          summary: "The metadata group has no stable Raft leader, as seen from {{ $labels.instance }}"
           description: "Requests fail or wait while there is no leader."
 
       - alert: PredastoreErrors
@@ -49,7 +49,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $value | humanizePercentage }} of all requests fail"
-          description: "The nodes answer them with a status of 500 or more."
+          description: "These requests return an HTTP 5xx status. Check 's3d status' and the node logs."
 
       - alert: PredastoreSlowRequests
         expr: |
@@ -58,8 +58,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "One in 100 {{ $labels.operation }} requests waits longer than {{ $value | humanizeDuration }}"
-          description: "Clients wait that long for the first byte of the answer."
+          summary: "The p99 time to first byte of {{ $labels.operation }} is {{ $value | humanizeDuration }}"
+          description: "1 % of these requests wait at least that long for the first byte of the response."
 
       - alert: PredastoreSlowDisk
         expr: |
@@ -69,8 +69,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Writes take {{ $value | humanizeDuration }} to be safe on a disk of {{ $labels.instance }}"
-          description: "It is storage id {{ $labels.storage }}, or the disk with the metadata if no id is named. Every upload waits for it."
+          summary: "The p99 disk sync latency on {{ $labels.instance }} is {{ $value | humanizeDuration }}"
+          description: "The slow disk is disk {{ $labels.storage }}, or the metadata disk if no ID is shown. Uploads wait for it."
 
       - alert: PredastoreDataAtRisk
         expr: predastore_heal_backlog_objects > 0 or time() - predastore_scrub_last_completed_timestamp_seconds > 35 * 86400
@@ -78,8 +78,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Objects have waited for repair for an hour, or a disk was not verified for five weeks"
-          description: "Objects that wait for repair survive fewer losses than others."
+          summary: "Objects have been waiting for healing for an hour, or a disk has not been scrubbed for five weeks"
+          description: "Objects that are waiting for healing have reduced redundancy."
 
       - alert: PredastoreCertificateEnds
         expr: predastore_certificate_expiry_timestamp_seconds - time() < 14 * 86400
@@ -87,8 +87,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The certificate of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}"
-          description: "After that, clients and other nodes refuse the node."
+          summary: "The certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
+          description: "Renew it. Once it expires, clients and other nodes reject the node."
 
       - alert: PredastoreClockDiffers
         expr: abs(predastore_clock_skew_seconds) > 5
@@ -97,7 +97,7 @@ groups:
           severity: warning
         annotations:
           summary: "The clocks of {{ $labels.instance }} and node {{ $labels.peer }} differ by {{ $value | humanizeDuration }}"
-          description: "A node refuses signed requests if its clock is wrong by 15 minutes."
+          description: "A node rejects signed requests when its clock is off by 15 minutes. Check NTP."
 
       - alert: PredastoreJobFails
         expr: predastore_job_failing == 1
@@ -105,8 +105,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The background job {{ $labels.job_name }} of {{ $labels.instance }} has failed for 10 minutes"
-          description: "The node tries it again. Its work is not done meanwhile."
+          summary: "The background job {{ $labels.job_name }} on {{ $labels.instance }} has been failing for 10 minutes"
+          description: "The node keeps retrying the job. 's3d status' shows the last error."
 
       - alert: PredastoreEventsWait
         expr: max by (job, target) (predastore_events_oldest_age_seconds) > 600
@@ -114,8 +114,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Events have waited for the target {{ $labels.target }} for {{ $value | humanizeDuration }}"
-          description: "They are sent when the target takes them again. A full outbox drops its oldest events."
+          summary: "Events have been queued for the target {{ $labels.target }} for {{ $value | humanizeDuration }}"
+          description: "They are sent when the target accepts them again. A full queue drops its oldest events."
 
       # The count moves with the leader, so compare the maximum over all nodes.
       - alert: PredastoreEventsDropped
@@ -124,7 +124,7 @@ groups:
           severity: critical
         annotations:
           summary: "Events for the target {{ $labels.target }} were dropped within the last hour"
-          description: "The target has not heard of some changes."
+          description: "The target has missed some changes."
 
       - alert: PredastoreBackupOld
         expr: >-
@@ -134,8 +134,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The last good backup is {{ $value | humanizeDuration }} old"
-          description: "If the cluster is lost now, so is everything that was written since."
+          summary: "The last successful backup is {{ $value | humanizeDuration }} old"
+          description: "If the cluster is lost now, everything written since that backup is lost."
 
       - alert: PredastoreRecoveryWaiting
         expr: max by (job) (predastore_recovery_waiting) == 1
@@ -144,7 +144,7 @@ groups:
           severity: warning
         annotations:
           summary: "Work is paused after a restore, a rollback or a clock jump"
-          description: "Nothing may expire, replicate or be backed up until an administrator has looked."
+          description: "Expiration, replication and backups may be suspended. Run 's3d admin recovery status'."
 
       - alert: PredastoreReplicationLags
         expr: max by (job, remote) (predastore_replication_lag_seconds) > 600
@@ -153,7 +153,7 @@ groups:
           severity: warning
         annotations:
           summary: "Replication to {{ $labels.remote }} is {{ $value | humanizeDuration }} behind"
-          description: "If this cluster is lost now, changes of that time may be lost with it. Nothing is dropped while it lives."
+          description: "If this cluster is lost now, the changes of that period may be lost. The backlog is never dropped."
 
       - alert: PredastoreReplicationBlocked
         expr: max by (job, remote) (predastore_replication_blocked_buckets) > 0
@@ -161,8 +161,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The remote {{ $labels.remote }} does not answer, or refuses everything of {{ $value }} buckets"
-          description: "Changes wait, and are sent when it takes them again."
+          summary: "Replication of {{ $value }} buckets to {{ $labels.remote }} is blocked"
+          description: "The target is unreachable or rejects all changes. They stay queued until it accepts them."
 
       - alert: PredastoreReplicationFails
         expr: max by (job, remote) (predastore_replication_failing_versions) > 0
@@ -171,7 +171,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $value }} versions cannot be replicated to {{ $labels.remote }}"
-          description: "They are tried for ever. The other versions go on."
+          description: "They are retried indefinitely. Replication of other versions continues."
 
       - alert: PredastoreReplicationDiffers
         expr: max by (job, remote) (predastore_replication_differences) > 0
@@ -179,8 +179,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The last comparison with {{ $labels.remote }} has left {{ $value }} differences"
-          description: "Sending does not mend them: versions were changed there, or are damaged."
+          summary: "The last verification of {{ $labels.remote }} left {{ $value }} differences"
+          description: "Resending cannot repair them: the versions were changed on the target, or are damaged."
 
       - alert: PredastoreReplicationSilent
         expr: min by (job, source) (predastore_replication_incoming_silence_seconds) > 600
@@ -188,5 +188,5 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The source {{ $labels.source }} has not been heard for {{ $value | humanizeDuration }}"
-          description: "It is gone, cut off or paused. Its later changes are not here."
+          summary: "No contact from the replication source {{ $labels.source }} for {{ $value | humanizeDuration }}"
+          description: "The source is down, unreachable or paused. Its newer changes have not been replicated to this cluster."

@@ -1,5 +1,5 @@
 # Scrapes a cluster of "scripts/start.sh 3node".
-# For a cluster of your own, put in its hosts, and the token if its cluster file has one. The alerts expect the job name predastore.
+# For a cluster of your own, enter its hosts, and the token if its cluster file has one. The alerts expect the job name predastore.
 scrape_configs:
   - job_name: predastore
     scrape_interval: 15s

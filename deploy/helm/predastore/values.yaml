@@ -1,15 +1,15 @@
 image:
   repository: predastore
-  # Empty for the version of the chart.
+  # Default: the version of the chart.
   tag: ""
   pullPolicy: IfNotPresent
   pullSecrets: []
 
 # 1 runs "s3d server". 3 or more make a cluster. A cluster can grow, but one node cannot become a cluster.
 nodes: 1
-# Volumes for objects in each pod. The number stays.
+# Data volumes per pod. The number cannot be changed later.
 disks: 1
-# Data and parity shards of a new cluster, such as 4+2. Empty for those that "s3d setup" chooses.
+# Erasure coding scheme of a new cluster (data+parity), such as 4+2. Default: the scheme that "s3d setup" chooses.
 shards: ""
 region: us-east-1
 
@@ -19,25 +19,25 @@ storage:
   # Each node of a cluster has one more volume, for its metadata.
   metadataSize: 20Gi
 
-# The key that manages the store. What is empty is made at random, and kept.
+# The root access key. Empty values are generated randomly, and kept across upgrades.
 root:
   user: ""
   password: ""
 
-# A secret that takes the place of all that the chart makes. Tools that only render the chart, such as Argo CD, need it.
+# An existing secret to use instead of the generated ones. Tools that only render the chart, such as Argo CD, need it.
 # It has root-user, root-password and master.key. For a cluster it also has cluster.toml, ca.pem and the files node-*.pem.
 existingSecret: ""
 
-# A secret of the type kubernetes.io/tls for S3 and the console, such as cert-manager keeps. A renewal needs no restart.
+# A kubernetes.io/tls secret for S3 and the console, for example from cert-manager. A renewal needs no restart.
 tlsSecret: ""
-# An address of S3 that this certificate names, such as https://s3.example.com. One node with users needs it.
+# An S3 URL that this certificate covers, such as https://s3.example.com. Required for a single node with users.
 tlsUrl: ""
 
 # - name: photos
-#   public: true              # everybody may read it
+#   public: true              # allow anonymous reads
 buckets: []
 
-# A job gives each user exactly these rights. A user that leaves this list stays in the store.
+# A job gives each user exactly these permissions. Removing a user from this list does not delete the user.
 # - name: ann
 #   accessKey: ann
 #   secretKey: ...            # or existingSecret: NAME, with the key secret-key
@@ -50,11 +50,11 @@ users: []
 s3Settings: ""
 settings: ""
 
-# What is empty because its volume was lost. Clear these when the store has healed.
+# Volumes that were lost and are now empty. Clear these lists when the store has healed.
 lost:
-  # Numbers of nodes.
+  # Node numbers.
   metadata: []
-  # Storage ids. Disk D of node N has the id (N - 1) * disks + D.
+  # Disk IDs. Disk D of node N has the ID (N - 1) * disks + D.
   disks: []
 
 service:
@@ -64,9 +64,9 @@ service:
 # The DNS domain of the Kubernetes cluster.
 clusterDomain: cluster.local
 
-# Two nodes on one machine would be lost together. Switch this off only to try the chart.
+# Two nodes on one machine would be lost together. Disable this only to try the chart.
 oneNodePerMachine: true
-# How long an update waits until one node may stop, and until it is ready again.
+# How long an update waits for a node to be safe to stop, and to become ready again.
 updateSecondsPerNode: 3600
 resources:
   requests: {cpu: 500m, memory: 1Gi}

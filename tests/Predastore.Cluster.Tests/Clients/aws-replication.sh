@@ -32,7 +32,7 @@ admin remote accept --name near --bucket copies --endpoint "$FAR_ENDPOINT" > acc
 sed -n 's/^Secret: //p' accepted > secret
 admin remote set --name dr --address "$FAR_ENDPOINT" --plain-http --allow "$account:copies" --secret-file secret \
   --key-id "$(sed -n 's/.* --key-id \([^ ]*\) .*/\1/p' accepted)" --endpoint "$S3_ENDPOINT"
-refuses 'no such bucket' rules
+refuses 'bucket does not exist' rules
 far create-bucket --bucket copies
 refuses 'versioning' rules
 far put-bucket-versioning --bucket copies --versioning-configuration Status=Enabled

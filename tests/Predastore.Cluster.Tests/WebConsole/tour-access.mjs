@@ -47,13 +47,13 @@ export default {
     await visit('check/ann');
     await enter({ Action: 's3:GetObject', Resource: 'photos/notes.md' }, page);
     await click('Check');
-    await see(/may do s3:GetObject .*read-photos.* allows it/);
+    await see(/may perform s3:GetObject .*read-photos.* allows it/);
     await enter({ Action: 's3:ListBucket', Resource: 'backups/ann/' }, page);
     await click('Check');
-    await see('may do s3:ListBucket');
+    await see('may perform s3:ListBucket');
     await enter({ Action: 's3:PutObject', Resource: 'photos/new.png' }, page);
     await click('Check');
-    await see(/may not do s3:PutObject .* no statement/);
+    await see(/may not perform s3:PutObject .* no statement/);
     await look('check');
   },
 

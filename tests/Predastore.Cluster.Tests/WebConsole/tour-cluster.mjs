@@ -46,7 +46,7 @@ export default {
     await visit('events');
     await see('failing');
     await look('events');
-    await click('Show waiting: audit');
+    await click('Show queued: audit');
     await see('photos/inbox/new.txt', dialog);
     await escape();
     status = 200;

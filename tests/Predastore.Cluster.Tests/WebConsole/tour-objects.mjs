@@ -95,7 +95,7 @@ export default {
     await click('Share notes.md');
     await enter({ 'Valid for': '8' });
     await click('Create link');
-    await see('7 days at most');
+    await see('at most 7 days');
     await enter({ 'Valid for': '90', Unit: ['minutes'] });
     await click('Create link');
     const link = await role('textbox', 'Link').inputValue();
@@ -167,7 +167,7 @@ export default {
   async 'an error is no empty list'() {
     await visit('objects/missing');
     await see(/NoSuchBucket · request [0-9A-F]{16}/);
-    assert.equal(await page.getByText('Nothing is here').count(), 0);
+    assert.equal(await page.getByText('No objects yet').count(), 0);
     await context.setOffline(true);
     await visit('objects/photos');
     await see('The server does not respond');

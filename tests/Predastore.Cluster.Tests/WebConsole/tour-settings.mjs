@@ -29,7 +29,7 @@ export default {
     assert.equal(await role('textbox', 'Policy text').evaluate(area => area.selectionStart), example.indexOf('"s3:GetObject'));
     await look('editor');
     await answer('Save', { 'Policy text': example });
-    await see('This bucket lets everybody in');
+    await see('This bucket is public');
   },
 
   async 'set every setting'() {

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Replaces the pods of the StatefulSet $NAME that are out of date. Each goes only when its node says that it may stop.
+# Replaces the pods of the StatefulSet $NAME that are out of date. A pod is deleted only when its node is safe to stop.
 # NODES is their number. WAIT_SECONDS limits each wait.
 set -eu
 
@@ -9,7 +9,7 @@ pods=api/v1/namespaces/$namespace/pods
 host=$KUBERNETES_SERVICE_HOST
 case $host in *:*) host="[$host]" ;; esac
 
-# Kubernetes prints JSON for curl with one member on a line.
+# Kubernetes prints JSON for curl with one field per line.
 api() {
   path=$1
   shift
@@ -53,7 +53,7 @@ is_new_and_ready() {
   read_pod "$1" && is_new && [ "$(echo "$pod" | member ready)" = true ]
 }
 
-# The request carries no secret, and the answer only lets this job go on.
+# The request carries no secret, and the response only lets this job continue.
 may_stop() {
   curl --silent --fail --insecure --max-time 10 --output /dev/null "https://$NAME-$1.$NAME-nodes:8443/_/health/stoppable"
 }
@@ -64,7 +64,7 @@ replace() {
 }
 
 wait_for 'Kubernetes has read the change' read_revision
-# A node that does not run serves nothing, and the change may be what it needs.
+# A node that is not running serves nothing, and the update may be what fixes it.
 for node in $(seq "$NODES"); do
   wait_for "$NAME-$node exists" read_pod "$node"
   is_new || [ "$(echo "$pod" | member started)" = true ] || replace "$node"

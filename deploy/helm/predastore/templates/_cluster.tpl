@@ -1,4 +1,4 @@
-{{/* What a cluster keeps from its first day, as "s3d setup" chooses it. */}}
+{{/* The settings that are fixed when a cluster is created, as "s3d setup" chooses it. */}}
 {{- define "predastore.layout" -}}
 {{- $nodes := int .Values.nodes }}
 {{- $shards := .Values.shards | default (eq $nodes 3 | ternary "2+1" (le $nodes 10 | ternary (printf "%d+2" (sub $nodes 2)) "8+3")) }}

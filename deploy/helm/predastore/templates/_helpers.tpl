@@ -1,4 +1,4 @@
-{{/* Leaves room for the ends of the names of pods and jobs. */}}
+{{/* Leaves room for the suffixes of pod and job names. */}}
 {{- define "predastore.name" -}}
 {{ ternary .Release.Name (printf "%s-predastore" .Release.Name) (contains "predastore" .Release.Name) | trunc 45 | trimSuffix "-" }}
 {{- end }}

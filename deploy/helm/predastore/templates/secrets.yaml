@@ -52,7 +52,7 @@
 {{- $token := get $kept "metrics-token" | b64dec | default (randAlphaNum 40) }}
 {{- $text := include "predastore.clusterFile" (dict "chart" . "layout" $first "user" $user "password" $password "token" $token) }}
 {{- $files = merge $files (dict "ca.pem" $ca.Cert "metrics-token" $token "cluster.toml" $text) }}
-# No pod gets the key of the CA.
+# No pod gets the CA's private key.
 apiVersion: v1
 kind: Secret
 metadata:
@@ -65,7 +65,7 @@ data:
   ca-key.pem: {{ b64enc $ca.Key }}
 {{- end }}
 ---
-# Only this key opens the volumes. So it outlives the release, and Kubernetes refuses to replace it.
+# Only this key decrypts the volumes. So it outlives the release, and Kubernetes refuses to replace it.
 apiVersion: v1
 kind: Secret
 metadata:

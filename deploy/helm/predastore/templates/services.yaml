@@ -12,7 +12,7 @@ spec:
     - {name: {{ $port }}, port: {{ $number }}, targetPort: {{ $port }}}
     {{- end }}
 ---
-# Gives each pod a name. Nodes must find each other before any of them is ready.
+# Gives each pod a DNS name. Nodes must find each other before any of them is ready.
 apiVersion: v1
 kind: Service
 metadata:

@@ -17,11 +17,11 @@ metadata:
 spec:
   serviceName: {{ $name }}-nodes
   replicas: {{ int .Values.nodes }}
-  # The number of a pod is that of its node.
+  # A pod's ordinal is its node number.
   ordinals: {start: 1}
   # The first node is ready only when a majority runs.
   podManagementPolicy: Parallel
-  # Kubernetes would stop the next node of a cluster before all is healed. The job "update" waits for that.
+  # Kubernetes would stop the next node of a cluster before healing ends. The job "update" waits for that.
   updateStrategy: {type: {{ if $isCluster }}OnDelete{{ else }}RollingUpdate{{ end }}}
   selector:
     matchLabels: {{- include "predastore.selector" . | nindent 6 }}
@@ -29,12 +29,12 @@ spec:
     metadata:
       labels: {{- include "predastore.labels" . | nindent 8 }}
       annotations:
-        # A node reads these at its start.
+        # A node reads these only at startup.
         checksum/settings: {{ pick .Values "root" "buckets" "settings" "s3Settings" | toJson | sha256sum }}
     spec:
       {{- include "predastore.pod" . | nindent 6 }}
       automountServiceAccountToken: false
-      # Longer than a stop takes.
+      # Longer than a graceful shutdown takes.
       terminationGracePeriodSeconds: 60
       {{- if and $isCluster .Values.oneNodePerMachine }}
       affinity:
@@ -97,7 +97,7 @@ spec:
             - {name: data-quic, containerPort: 9991, protocol: UDP}
             - {name: metrics, containerPort: 9464}
             {{- end }}
-          # A lost index is rebuilt before the node answers. That may take an hour.
+          # A lost index is rebuilt before the node responds. That may take an hour.
           startupProbe:
             httpGet: {path: /_/health/live, port: s3, scheme: {{ $scheme }}}
             periodSeconds: 2
@@ -107,7 +107,7 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
-          # All nodes fail this while the cluster has no leader, so it must never restart one.
+          # All nodes fail this probe while the cluster has no leader, so it must never restart a pod.
           readinessProbe:
             httpGet: {path: /_/health/ready, port: s3, scheme: {{ $scheme }}}
             periodSeconds: 2

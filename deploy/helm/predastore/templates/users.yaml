@@ -53,7 +53,7 @@ spec:
             {{- end }}
           env:
             {{- include "predastore.rootKey" $ | nindent 12 }}
-            # The authorities of the system count as well.
+            # The system's CAs are trusted as well.
             - {name: SSL_CERT_FILE, value: /etc/predastore-tls/ca.crt}
           volumeMounts:
             - {name: secrets, mountPath: /etc/predastore, readOnly: true}
