@@ -1,66 +1,66 @@
 namespace Predastore.Actors.Maintenance;
 
 /// <summary>
-/// What a census found: shards on disks against data rows. Rows and disks are walked one after the other, so that the numbers fit
-/// together only while nothing is written, healed or deleted.
+/// The result of a consistency check, which compares the shards on the disks with the data records. Records and disks are scanned
+/// one after the other, so the numbers add up only while nothing is written, healed or deleted.
 /// </summary>
 public sealed record CensusResult
 {
-    /// <summary>The node that counted.</summary>
+    /// <summary>The node that ran the check.</summary>
     public required uint AnsweredBy { get; init; }
 
-    /// <summary>The first partition that it has counted, of 64.</summary>
+    /// <summary>The first of the 64 partitions that was checked.</summary>
     public uint From { get; init; }
 
-    /// <summary>The first partition that is still to be counted; null if none is.</summary>
+    /// <summary>The first partition that is not checked yet; null if there is none.</summary>
     public uint? Next { get; init; }
 
-    /// <summary>How long it took.</summary>
+    /// <summary>Duration of the check.</summary>
     public required double Seconds { get; init; }
 
-    /// <summary>Data rows.</summary>
+    /// <summary>Data records: one for each object or part that is stored as shards.</summary>
     public required long Rows { get; init; }
 
-    /// <summary>Shards that the rows name.</summary>
+    /// <summary>Shards that the data records refer to.</summary>
     public required long Named { get; init; }
 
-    /// <summary>Of those: there, with the digest, geometry and length that the row tells.</summary>
+    /// <summary>Referenced shards that exist with the recorded digest, erasure coding scheme and length.</summary>
     public required long Present { get; init; }
 
-    /// <summary>Of those: not in the index of their storage id.</summary>
+    /// <summary>Referenced shards that are not in the index of their disk.</summary>
     public required long Missing { get; init; }
 
-    /// <summary>Of those: there, but not the bytes that the row tells.</summary>
+    /// <summary>Referenced shards that exist but do not match their record.</summary>
     public required long Wrong { get; init; }
 
-    /// <summary>Of those: their storage id did not answer.</summary>
+    /// <summary>Referenced shards whose disk did not respond.</summary>
     public required long Unreachable { get; init; }
 
-    /// <summary>Rows of a geometry narrower than the ring's, still to be written anew.</summary>
+    /// <summary>Records with fewer shards than the current scheme, which still have to be re-encoded.</summary>
     public required long Narrow { get; init; }
 
-    /// <summary>Rows with more shards in one zone, host or node than the ring gives it.</summary>
+    /// <summary>Records with more shards in one zone, host or node than the ring allows.</summary>
     public long Crowded { get; init; }
 
     /// <summary>Objects in the heal queue.</summary>
     public required long HealBacklog { get; init; }
 
-    /// <summary>Garbage rows whose shards are still to be deleted.</summary>
+    /// <summary>Deleted data records whose shards still have to be removed.</summary>
     public required long GarbageBacklog { get; init; }
 
-    /// <summary>What each storage id of the cluster has, by id.</summary>
+    /// <summary>The contents of each disk, sorted by ID.</summary>
     public required IReadOnlyList<CensusOfDisk> Disks { get; init; }
 
     /// <summary>The first problems, one sentence each.</summary>
     public required IReadOnlyList<string> Problems { get; init; }
 
-    /// <summary>Every shard of every row is there.</summary>
+    /// <summary>True if every shard of every record is present.</summary>
     public bool Complete => Missing == 0 && Wrong == 0 && Unreachable == 0 && Disks.All(disk => disk.Error is null);
 
-    /// <summary>Complete, and the disks have nothing else: neither orphans nor leftovers of any kind.</summary>
+    /// <summary>True if <c>complete</c> is true and the disks hold no orphans or other leftovers.</summary>
     public bool Exact => Complete && Disks.All(disk => disk.Listed == disk.Named);
 
-    /// <summary>This census together with that of the following partitions.</summary>
+    /// <summary>Adds the result for the following partitions to this one.</summary>
     public CensusResult Plus(CensusResult more) => more with
     {
         From = From,
@@ -80,14 +80,14 @@ public sealed record CensusResult
     };
 }
 
-/// <summary>What one storage id has in its index.</summary>
-/// <param name="Storage">The storage id.</param>
-/// <param name="Listed">Shards listed, every attempt counted.</param>
-/// <param name="Named">Of those: named by a data row at this place, each shard counted once.</param>
-/// <param name="Duplicates">Of those: another attempt of a shard that was counted.</param>
-/// <param name="Undecided">Of those: their write may still be committed.</param>
-/// <param name="Garbage">Of those: to be deleted once nobody reads them.</param>
-/// <param name="Orphans">Of those: nobody names them and nobody will.</param>
-/// <param name="Error">Why it could not be listed to the end; null if it was.</param>
+/// <summary>The contents of one disk's index.</summary>
+/// <param name="Storage">The disk ID.</param>
+/// <param name="Listed">Shards in the index, counting every write attempt.</param>
+/// <param name="Named">Listed shards that a data record places on this disk, each counted once.</param>
+/// <param name="Duplicates">Listed shards that are another write attempt of a shard that was already counted.</param>
+/// <param name="Undecided">Listed shards whose write may still be committed.</param>
+/// <param name="Garbage">Listed shards that will be deleted once they are no longer being read.</param>
+/// <param name="Orphans">Listed shards that no record refers to or ever will.</param>
+/// <param name="Error">Why the disk could not be listed completely; null on success.</param>
 public sealed record CensusOfDisk(
     uint Storage, long Listed, long Named, long Duplicates, long Undecided, long Garbage, long Orphans, string? Error);

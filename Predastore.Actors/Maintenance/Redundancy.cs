@@ -5,7 +5,9 @@ using Predastore.Shards.Placement;
 
 namespace Predastore.Actors.Maintenance;
 
-/// <summary>So many objects and parts can lose so many more hosts; -1 for those that cannot be read now.</summary>
+/// <summary>
+/// The number of objects and parts that survive the loss of a given number of hosts; -1 hosts means unreadable now.
+/// </summary>
 public sealed record RedundancyLevel(int Hosts, long Objects);
 
 /// <summary>What the stored data survives, from the counts of its shapes. It reads no row.</summary>

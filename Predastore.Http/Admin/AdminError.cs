@@ -2,9 +2,9 @@ using System.Text.Json.Serialization;
 
 namespace Predastore.Http.Admin;
 
-/// <summary>The JSON body of an action that was not carried out.</summary>
-/// <param name="Error">The kind of fault, such as <c>notfound</c>.</param>
-/// <param name="Message">One line for the operator.</param>
+/// <summary>The response body of a failed action.</summary>
+/// <param name="Error">The error kind, such as <c>notfound</c>.</param>
+/// <param name="Message">A one-line description.</param>
 public sealed record AdminError(string Error, string Message);
 
 /// <summary>The JSON form of <see cref="AdminError"/>, made without reflection.</summary>

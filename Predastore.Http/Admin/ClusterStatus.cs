@@ -4,109 +4,113 @@ using Predastore.Http.Admin.Replication;
 namespace Predastore.Http.Admin;
 
 /// <summary>
-/// What <c>GET /_/status</c> answers. One node gives its view of
-/// the whole cluster; what it cannot know now is null. It only ever grows: readers ignore members they do not know.
+/// The response of <c>GET /_/status</c>: one node's view of the whole cluster. Values that the node cannot determine are null.
+/// Later versions only add fields, so ignore unknown ones.
 /// </summary>
 public sealed record ClusterStatus
 {
-    /// <summary>Name of the cluster, for people.</summary>
+    /// <summary>The display name of the cluster.</summary>
     public required string Cluster { get; init; }
 
-    /// <summary>Cluster id, 32 hex digits; null before bootstrap.</summary>
+    /// <summary>The cluster ID, 32 hex digits; null before bootstrap.</summary>
     public required string? ClusterId { get; init; }
 
-    /// <summary>The node that answered.</summary>
+    /// <summary>The node that responded.</summary>
     public required uint AnsweredBy { get; init; }
 
-    /// <summary>Version of the program that answered.</summary>
+    /// <summary>The s3d version of the responding node.</summary>
     public required string Version { get; init; }
 
     public required RaftStatus Raft { get; init; }
 
     public required RingStatus Ring { get; init; }
 
-    /// <summary>By node number.</summary>
+    /// <summary>All nodes, sorted by number.</summary>
     public required IReadOnlyList<NodeStatus> Nodes { get; init; }
 
-    /// <summary>By storage id.</summary>
+    /// <summary>All disks, sorted by ID.</summary>
     public required IReadOnlyList<StorageStatus> Storages { get; init; }
 
-    /// <summary>The data-plane transport the answering node uses to each peer.</summary>
+    /// <summary>The data-plane transport that the responding node uses for each peer.</summary>
     public required IReadOnlyList<PeerTransportStatus> Transports { get; init; }
 
     public required MaintenanceStatus Maintenance { get; init; }
 
-    /// <summary>Open sessions by id.</summary>
+    /// <summary>Open write sessions, sorted by ID.</summary>
     public required IReadOnlyList<SessionStatus> Sessions { get; init; }
 
-    /// <summary>What an operator should look at, one sentence each; empty when all is well.</summary>
+    /// <summary>Problems that need an operator's attention; empty if there are none.</summary>
     public required IReadOnlyList<string> Warnings { get; init; }
 
-    /// <summary>All of it in one word (<c>ok</c>, <c>warning</c>, <c>degraded</c>, <c>critical</c>, <c>down</c>).</summary>
+    /// <summary>Overall health: <c>ok</c>, <c>warning</c>, <c>degraded</c>, <c>critical</c> or <c>down</c>.</summary>
     public string Health => ClusterHealth.Of(this);
 
-    /// <summary>The feature level in force; null while it is not known.</summary>
+    /// <summary>The active feature level; null if unknown.</summary>
     public uint? FeatureLevel { get; init; }
 
-    /// <summary>The master keys, and where a change of them stands.</summary>
+    /// <summary>The master keys, and the progress of a key rotation.</summary>
     public MasterKeyList? MasterKeys { get; init; }
 
-    /// <summary>What the stored objects survive; null until the cluster has counted them, and below feature level 3.</summary>
+    /// <summary>
+    /// The failures that stored objects survive; null until the cluster has counted them, and below feature level 3.
+    /// </summary>
     public RedundancyStatus? Redundancy { get; init; }
 
-    /// <summary>Replication, as one sum for each remote and each source; null below feature level 3, and while it is not known.</summary>
+    /// <summary>Replication totals for each remote and each source; null if unknown, and below feature level 3.</summary>
     public ReplicationReport? Replication { get; init; }
 }
 
-/// <summary>The metadata quorum. <see cref="Leader"/> is null while there is none or it is not known.</summary>
+/// <summary>
+/// The Raft group that holds the metadata. <see cref="Leader"/> is null if there is no leader or it is unknown.
+/// </summary>
 public sealed record RaftStatus(uint? Leader, ulong Term, ulong CommitIndex, int Voters, int VotersReachable)
 {
-    /// <summary>The current copies of the metadata on the disks of the only voter; null if it keeps none there.</summary>
+    /// <summary>Up-to-date copies of the metadata on the disks of a single voter; null if it keeps no such copies.</summary>
     public int? Copies { get; init; }
 
-    /// <summary>How many of them there should be.</summary>
+    /// <summary>The target number of those copies.</summary>
     public int? CopiesWanted { get; init; }
 }
 
-/// <summary>The hash ring: its epoch, and the geometry of new objects at full width.</summary>
+/// <summary>The hash ring: its epoch, and the erasure coding scheme of new objects.</summary>
 public sealed record RingStatus(ulong Epoch, int Data, int Parity)
 {
-    /// <summary>The most shards of one object that the ring gives a node; null when it is not known or not limited.</summary>
+    /// <summary>The maximum number of an object's shards on one node; null if unknown or unlimited.</summary>
     public int? ShardsPerNode { get; init; }
 
-    /// <summary>The same for a zone.</summary>
+    /// <summary>The same maximum for one zone.</summary>
     public int? ShardsPerZone { get; init; }
 }
 
 /// <summary>One node.</summary>
 /// <param name="Host">Its control-plane address, host:port.</param>
-/// <param name="Roles">Of <c>db</c>, <c>storage</c>, <c>gate</c>.</param>
-/// <param name="State"><c>up</c>, <c>unreachable</c>, <c>down</c>.</param>
-/// <param name="Replica">Its metadata replica; null for a node without one, or when it cannot be asked.</param>
+/// <param name="Roles">Any of <c>db</c> (metadata replica), <c>storage</c> (data disks) and <c>gate</c> (S3 gateway).</param>
+/// <param name="State"><c>up</c>, <c>unreachable</c> or <c>down</c>.</param>
+/// <param name="Replica">Its metadata replica; null if the node has none or is unreachable.</param>
 public sealed record NodeStatus(uint Node, string Host, IReadOnlyList<string> Roles, string State, ReplicaStatus? Replica)
 {
-    /// <summary>Version of its program; null when it cannot be asked, or is too old to say.</summary>
+    /// <summary>Its s3d version; null if the node is unreachable or too old to report it.</summary>
     public string? Version { get; init; }
 
-    /// <summary>Lowest feature level that its program can serve; null when it cannot be asked.</summary>
+    /// <summary>The lowest feature level that it supports; null if the node is unreachable.</summary>
     public uint? LevelMin { get; init; }
 
-    /// <summary>Highest feature level that its program knows.</summary>
+    /// <summary>The highest feature level that it supports.</summary>
     public uint? LevelMax { get; init; }
 
-    /// <summary>True while it stops in order: it takes no new requests.</summary>
+    /// <summary>True during a graceful shutdown, when it accepts no new requests.</summary>
     public bool Stopping { get; init; }
 
-    /// <summary>Until then its absence moves no shard; null if it is not in maintenance.</summary>
+    /// <summary>When maintenance mode ends; null if the node is not in maintenance mode.</summary>
     public DateTimeOffset? MaintenanceUntil { get; init; }
 
-    /// <summary>Milliseconds by which its clock is ahead of that of the node that answered; null for that node, and when it cannot be asked.</summary>
+    /// <summary>Its clock offset from the responding node; null for that node itself, and if the node is unreachable.</summary>
     public long? ClockAheadMs { get; init; }
 
-    /// <summary>When its certificate ends.</summary>
+    /// <summary>When its certificate expires.</summary>
     public DateTimeOffset? CertificateEnds { get; init; }
 
-    /// <summary>Its background jobs, by name; null when it cannot be asked, or is too old to say.</summary>
+    /// <summary>Its background jobs, sorted by name; null if the node is unreachable or too old to report them.</summary>
     public IReadOnlyList<JobStatus>? Jobs { get; init; }
 }
 
@@ -118,12 +122,12 @@ public static class NodeStates
     public const string Down = "down";
 }
 
-/// <summary>One background job on one node. Counts are since the job started there.</summary>
-/// <param name="Place"><c>each node</c>, <c>leader</c> or <c>one node</c>.</param>
+/// <summary>One background job on one node. Counters start when the job starts on that node.</summary>
+/// <param name="Place">Where the job runs: <c>each node</c>, <c>leader</c> or <c>one node</c>.</param>
 /// <param name="State"><c>idle</c>, <c>running</c>, <c>standby</c> (another node leads), <c>paused</c>, <c>done</c> or <c>failing</c>.</param>
-/// <param name="Progress">How far it is, for people; null if it does not say.</param>
-/// <param name="Rounds">Rounds without a fault.</param>
-/// <param name="LastFault">Stays when the job works again; null if it had none.</param>
+/// <param name="Progress">Human-readable progress; null if the job reports none.</param>
+/// <param name="Rounds">Successful runs.</param>
+/// <param name="LastFault">The last error, which is kept after the job recovers; null if there was none.</param>
 public sealed record JobStatus(
     string Name, string Place, string State, string? Progress, long Rounds, long Faults, string? LastFault,
     DateTimeOffset? LastFaultAt);
@@ -134,65 +138,65 @@ public sealed record ReplicaStatus(string Role, ulong Term, ulong CommitIndex, u
 /// <summary>One disk.</summary>
 /// <param name="State"><c>ok</c>, <c>low</c> (under 15 % free), <c>full</c> (under 5 %), <c>fenced</c>, <c>healing</c>, <c>draining</c>,
 /// <c>removed</c>, <c>unreachable</c>.</param>
-/// <param name="BytesTotal">Size of its file system; null when it cannot be asked.</param>
+/// <param name="BytesTotal">The size of its file system; null if the disk is unreachable.</param>
 /// <param name="BytesFree">Free bytes of its file system.</param>
 /// <param name="BytesLive">Bytes of live extents.</param>
-/// <param name="Shards">Shards it has.</param>
+/// <param name="Shards">The number of shards on the disk.</param>
 public sealed record StorageStatus(
     uint Id, uint Node, string State, long? BytesTotal, long? BytesFree, long? BytesLive, long? Shards, int Weight, string Zone)
 {
-    /// <summary>Its scrub; null when it cannot be asked.</summary>
+    /// <summary>Its scrub status; null if the disk is unreachable.</summary>
     public ScrubStatus? Scrub { get; init; }
 
-    /// <summary>The same for disks that share a file system, and so their free space; null when it is not known.</summary>
+    /// <summary>Identifies its file system: disks with the same value share their free space. Null if unknown.</summary>
     public string? FileSystem { get; init; }
 
-    /// <summary>True if it is not in the ring and holds no shard, like a disk that is still to be added. No object depends on it.</summary>
+    /// <summary>True if the disk is not in the ring and holds no shards, for example before it is added.</summary>
     public bool Unused { get; init; }
 }
 
 /// <summary><paramref name="Kind"/> is <c>quic</c>, <c>tls</c>, <c>in-process</c> or <c>none</c> (no connection yet).</summary>
-/// <param name="Why">Why it is not what was preferred; null where it is.</param>
+/// <param name="Why">Why the preferred transport is not used; null if it is.</param>
 public sealed record PeerTransportStatus(uint Peer, string Kind, string? Why);
 
-/// <summary>Work that waits.</summary>
+/// <summary>Pending background work.</summary>
 /// <param name="HealBacklog">Objects in the heal queue.</param>
-/// <param name="GarbageBacklog">Data rows whose shards are still to be deleted.</param>
-/// <param name="OpenUploads">Multipart uploads that are neither complete nor aborted.</param>
+/// <param name="GarbageBacklog">Deleted data records whose shards still have to be removed.</param>
+/// <param name="OpenUploads">Incomplete multipart uploads.</param>
 public sealed record MaintenanceStatus(long HealBacklog, long GarbageBacklog, long OpenUploads)
 {
-    /// <summary>What each node that answers has done since it started, and does now; by node number.</summary>
+    /// <summary>The background work of each reachable node, sorted by node number.</summary>
     public IReadOnlyList<NodeMaintenance> Nodes { get; set; } = [];
 
-    /// <summary>Disks whose shards are being rebuilt, or that are being emptied; by storage id.</summary>
+    /// <summary>Disks that are being healed or drained, sorted by ID.</summary>
     public IReadOnlyList<StorageProgress> Storages { get; set; } = [];
 
-    /// <summary>What is left to heal, to move and to rewrite; empty if nothing is.</summary>
+    /// <summary>Remaining healing, rebalancing and re-encoding; empty if there is none.</summary>
     public IReadOnlyList<WorkStatus> Work { get; set; } = [];
 }
 
-/// <summary>Background work of one node. Counts are since it started, rates are bytes a second.</summary>
-/// <param name="Rate">Written by heal and moves, over the last ten seconds.</param>
-/// <param name="RateMax">The bound in force on what is read and written; null where there is none.</param>
-/// <param name="Yields">True while the bound is the lower one, because a gate serves requests.</param>
+/// <summary>Background work of one node. Counters start when the node starts; rates are in bytes per second.</summary>
+/// <param name="Rate">The write rate of healing and rebalancing over the last ten seconds.</param>
+/// <param name="RateMax">The current throttle on reads and writes; null if there is none.</param>
+/// <param name="Yields">True while the lower throttle applies, because a node is serving client requests.</param>
 public sealed record NodeMaintenance(
     uint Node, long HealedShards, long HealedBytes, long MovedShards, long MovedBytes, long Rewritten, long Orphans, long Collected,
     long Failures, long Rate, long? RateMax, bool Yields);
 
-/// <summary>How far one storage id is.</summary>
+/// <summary>The healing or draining progress of one disk.</summary>
 /// <param name="Work"><c>healing</c> or <c>draining</c>.</param>
-/// <param name="Percent">Of the hash space whose shards are all there; null while draining.</param>
-/// <param name="DataRows">Data rows that name it: what is left to move while draining.</param>
+/// <param name="Percent">The share of the hash space that is fully healed; null while draining.</param>
+/// <param name="DataRows">Data records with a shard on this disk: the work that is left while draining.</param>
 public sealed record StorageProgress(uint Storage, string Work, int? Percent, long DataRows);
 
 /// <summary>Scrub of one disk.</summary>
-/// <param name="Percent">Of the pass under way; null between passes.</param>
-/// <param name="Began">When the pass under way began, or the last one.</param>
-/// <param name="Ended">When the last whole pass ended; null before the first.</param>
-/// <param name="Faults">Bad or missing shards found in the pass under way, else in the last one.</param>
-/// <param name="RateMax">Bound of the pass under way, in bytes a second.</param>
+/// <param name="Percent">Progress of the running pass; null between passes.</param>
+/// <param name="Began">When the running pass started, or else the last one.</param>
+/// <param name="Ended">When the last complete pass finished; null before the first.</param>
+/// <param name="Faults">Corrupted or missing shards found in the running pass, or else in the last one.</param>
+/// <param name="RateMax">The throttle of the running pass, in bytes per second.</param>
 public sealed record ScrubStatus(int? Percent, DateTimeOffset? Began, DateTimeOffset? Ended, long Faults, long? RateMax);
 
-/// <summary>One writer's registration in Raft.</summary>
-/// <param name="Low">Every write id below it is decided.</param>
+/// <summary>The write session of one node, registered in the metadata.</summary>
+/// <param name="Low">Low-water mark: every write with a lower ID is committed or aborted.</param>
 public sealed record SessionStatus(uint Id, uint Node, ulong Low, ulong RingEpoch);

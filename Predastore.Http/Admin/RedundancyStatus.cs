@@ -3,30 +3,33 @@ using Predastore.Actors.Maintenance;
 namespace Predastore.Http.Admin;
 
 /// <summary>
-/// What the objects with shards survive. Each part of an object counts as one. Smaller objects stand in the metadata.
+/// The failures that erasure-coded objects survive. Each part counts as one object. Small objects are stored in the metadata and
+/// are not counted.
 /// </summary>
 /// <param name="Levels">
-/// How many objects can lose how many more hosts, the worst first; -1 for those that cannot be read now.
+/// Objects by the number of further host failures that they survive, worst first; -1 means unreadable now.
 /// </param>
 /// <param name="Exact">
-/// False while disks lack shards. The levels are then an estimate, which leaves out none that may have an object.
+/// False while disks lack shards. The levels are then an estimate that includes every level that may have an object.
 /// </param>
 /// <param name="Hosts">Hosts that have a disk in the ring.</param>
-/// <param name="HostsSpared">Hosts that a new object can lose.</param>
-/// <param name="Irregular">Objects that have another code than a new one, or more shards on one host.</param>
+/// <param name="HostsSpared">Host failures that a new object survives.</param>
+/// <param name="Irregular">
+/// Objects that use a different erasure coding scheme than new ones, or have more shards on one host.
+/// </param>
 /// <param name="SparesAnswerer">
-/// True if every object can be read without the node that answers, and without those that stop.
+/// True if every object stays readable without the responding node and the nodes that are stopping.
 /// </param>
 public sealed record RedundancyStatus(
     IReadOnlyList<RedundancyLevel> Levels, bool Exact, int Hosts, int HostsSpared, long Irregular, bool SparesAnswerer)
 {
-    /// <summary>How many more disks every object can lose; null if there is no object.</summary>
+    /// <summary>Further disk failures that every object survives; null if there are no objects.</summary>
     public int? DisksSpared { get; init; }
 }
 
-/// <summary>Background work that is left.</summary>
-/// <param name="Kind"><c>healing</c>, <c>moving</c> or <c>rewriting</c>.</param>
-/// <param name="Left">Shards to heal or to move, or objects to rewrite. Moves to new disks are an estimate.</param>
-/// <param name="PerSecond">How many the cluster has done in a second, in the last minute.</param>
-/// <param name="Ends">When it ends at that rate; null while nothing gets done.</param>
+/// <summary>Remaining background work.</summary>
+/// <param name="Kind"><c>healing</c>, <c>moving</c> (rebalancing) or <c>rewriting</c> (re-encoding).</param>
+/// <param name="Left">Shards to heal or rebalance, or objects to re-encode. Rebalancing onto new disks is an estimate.</param>
+/// <param name="PerSecond">The rate over the last minute.</param>
+/// <param name="Ends">The estimated completion time at that rate; null while there is no progress.</param>
 public sealed record WorkStatus(string Kind, long Left, double PerSecond, DateTimeOffset? Ends);

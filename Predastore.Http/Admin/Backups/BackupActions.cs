@@ -42,21 +42,21 @@ public static class BackupActions
         "Allow scheduled backups to use a repository that is empty, outdated, or was used by another copy of this store.");
 }
 
-/// <summary>Names the key of the rows of a snapshot.</summary>
+/// <summary>Identifies the key that encrypts the metadata records of a snapshot.</summary>
 /// <param name="Salt">16 bytes.</param>
-/// <param name="MasterKey">The id of a master key. Without it, the one in force.</param>
+/// <param name="MasterKey">A master key ID. Default: the current master key.</param>
 public sealed record BackupKeyRequest(ReadOnlyMemory<byte> Salt, string? MasterKey = null);
 
 /// <summary>The key of the rows of a snapshot, and the id of the master key that it is derived from.</summary>
 public sealed record BackupKey(string MasterKey, ReadOnlyMemory<byte> Key);
 
-/// <summary>Some bytes of the stream that brings one version back.</summary>
-/// <param name="Id">The same for all chunks of the version.</param>
-/// <param name="Offset">Of these bytes in the stream; -1 asks for an answer that was not ready.</param>
-/// <param name="Bytes">Without any, the version is given up.</param>
+/// <summary>One chunk of the stream that restores an object version.</summary>
+/// <param name="Id">Identifies the stream: the same for all chunks of a version.</param>
+/// <param name="Offset">The position of the chunk in the stream; -1 polls for a response that was not ready.</param>
+/// <param name="Bytes">The data. An empty chunk aborts the restore of this version.</param>
 public sealed record RestoreChunk(Guid Id, long Offset, ReadOnlyMemory<byte> Bytes);
 
-/// <summary>The backups that the cluster makes by itself.</summary>
+/// <summary>The status of scheduled backups.</summary>
 /// <param name="Repository">Null if the cluster file has no <c>[backup]</c>.</param>
 /// <param name="State"><c>off</c>, <c>on</c>, <c>overdue</c>, <c>paused</c> after a restore, or <c>upgrading</c>.</param>
 public sealed record BackupSchedule(string? Repository, string State)
@@ -68,10 +68,10 @@ public sealed record BackupSchedule(string? Repository, string State)
     /// <summary>When the schedule first ran with this repository.</summary>
     public DateTimeOffset? Since { get; init; }
 
-    /// <summary>When the last backup began that lacks no object.</summary>
+    /// <summary>The start time of the last backup that includes every object.</summary>
     public DateTimeOffset? LastGood { get; init; }
 
-    /// <summary>The number of the last snapshot that it has finished.</summary>
+    /// <summary>The number of the last completed snapshot.</summary>
     public long? LastSnapshot { get; init; }
 
     public DateTimeOffset? Due { get; init; }
@@ -79,14 +79,17 @@ public sealed record BackupSchedule(string? Repository, string State)
     /// <summary>True from the end of a migration until the next backup.</summary>
     public bool LacksMigration { get; init; }
 
-    /// <summary>Null if the last attempt had no trouble.</summary>
+    /// <summary>The error of the last attempt; null if it succeeded.</summary>
     public string? LastFault { get; init; }
 }
 
-/// <summary>Begins, renews or ends the hold of a backup.</summary>
+/// <summary>Starts, renews or releases a backup hold, which keeps deleted data on the disks.</summary>
 public sealed record BackupHold(Guid Id, bool Release);
 
-/// <summary>A piece of an object. It brings its rows in protobuf, because the cluster may have deleted them since.</summary>
+/// <summary>
+/// One piece of an object. The request carries its metadata records in protobuf, because the cluster may have deleted them since
+/// the snapshot.
+/// </summary>
 public sealed record BackupPiece(ReadOnlyMemory<byte> Row, ReadOnlyMemory<byte> Bucket, int Piece);
 
 /// <summary>The JSON form of what the backup actions take, made without reflection.</summary>

@@ -12,8 +12,8 @@ public static class CensusActions
             + "mismatched or orphaned.");
 }
 
-/// <summary>What <c>census</c> takes.</summary>
-/// <param name="From">A partition from 0 to 63. The answer then counts one or more from there on. Without it, the answer counts all.</param>
+/// <summary>The request of <c>census</c>, the consistency check.</summary>
+/// <param name="From">A partition from 0 to 63: check one or more partitions, starting with this one. Default: check all.</param>
 public sealed record CensusStep(uint? From = null);
 
 /// <summary>The JSON form of what the census takes and gives, made without reflection.</summary>

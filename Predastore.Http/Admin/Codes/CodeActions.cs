@@ -15,19 +15,19 @@ public static class CodeActions
         + "Existing objects are re-encoded in the background and keep their version IDs, ETags and timestamps.");
 }
 
-/// <summary>What <c>code/set</c> takes.</summary>
+/// <summary>The request of <c>code/set</c>: a new erasure coding scheme.</summary>
 /// <param name="Data">Data shards of an object.</param>
 /// <param name="Parity">Parity shards of an object.</param>
-/// <param name="AcceptFewer">True if objects may then survive fewer losses than now.</param>
+/// <param name="AcceptFewer">True to allow a scheme that survives fewer failures than the current one.</param>
 public sealed record CodeChange([property: JsonRequired] int Data, [property: JsonRequired] int Parity, bool AcceptFewer = false);
 
-/// <summary>The code in force.</summary>
+/// <summary>The current erasure coding scheme.</summary>
 /// <param name="Data">Data shards of a new object.</param>
 /// <param name="Parity">Parity shards of a new object.</param>
 /// <param name="Hosts">Hosts that have a disk in the ring.</param>
-/// <param name="HostsSpared">Hosts that a new object can lose.</param>
-/// <param name="ObjectsLeft">Objects and parts that still have another code; null while they are being counted.</param>
-/// <param name="BytesLeft">Their size as clients wrote them.</param>
+/// <param name="HostsSpared">Host failures that a new object survives.</param>
+/// <param name="ObjectsLeft">Objects and parts that still use another scheme; null while they are being counted.</param>
+/// <param name="BytesLeft">Their logical size.</param>
 public sealed record CodeState(int Data, int Parity, int Hosts, int HostsSpared, long? ObjectsLeft, long? BytesLeft);
 
 /// <summary>The JSON form of what the code actions take and give, made without reflection.</summary>

@@ -38,12 +38,12 @@ public static class EventActions
         "Resume event delivery after a restore, for one target or for all.");
 }
 
-/// <summary>A target of events, as an operator describes it. Answers leave its secrets out. A number that is 0 has its default.</summary>
+/// <summary>The settings of an event target. Responses omit its secrets. A number that is 0 takes its default.</summary>
 /// <param name="Kind"><c>webhook</c>, <c>nats</c>, <c>kafka</c> or <c>amqp</c>.</param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record EventTarget(string? Name = null, string? Kind = null, string? Address = null)
 {
-    /// <summary>The subject of NATS, the topic of Kafka, or the routing key of AMQP.</summary>
+    /// <summary>The NATS subject, Kafka topic or AMQP routing key.</summary>
     public string? Topic { get; init; }
 
     public string? Exchange { get; init; }
@@ -53,51 +53,51 @@ public sealed record EventTarget(string? Name = null, string? Kind = null, strin
     /// <summary>The password of the user, or a token if there is no user.</summary>
     public string? Secret { get; init; }
 
-    /// <summary>Signs the requests of a webhook.</summary>
+    /// <summary>The HMAC key that signs webhook requests.</summary>
     public string? SigningKey { get; init; }
 
-    /// <summary>How Kafka checks the password.</summary>
+    /// <summary>The SASL mechanism for Kafka.</summary>
     public string? Mechanism { get; init; }
 
-    /// <summary>PEM of the authorities to trust, instead of those of the system.</summary>
+    /// <summary>PEM certificates of the CAs to trust instead of the system's.</summary>
     public string? Ca { get; init; }
 
-    /// <summary>Whose buckets may use it. Without any, all may.</summary>
+    /// <summary>The accounts whose buckets may use the target. Default: all.</summary>
     public IReadOnlyList<string>? Accounts { get; init; }
 
-    /// <summary>If more bytes wait, the oldest events are dropped.</summary>
+    /// <summary>The maximum size of the queue. Beyond it, the oldest events are dropped.</summary>
     public long MaxBytes { get; init; }
 
-    /// <summary>An event that waits longer is dropped.</summary>
+    /// <summary>The maximum age of a queued event. Older events are dropped.</summary>
     public int MaxDays { get; init; }
 
-    /// <summary>The most events in one request of a webhook.</summary>
+    /// <summary>The maximum number of events in one webhook request.</summary>
     public int Batch { get; init; }
 
-    /// <summary>Names no secret: records print all members.</summary>
+    /// <summary>Omits the secrets, which a record would print.</summary>
     public override string ToString() => $"target {Name}";
 }
 
-/// <summary>Adds a target, or replaces the one of its name.</summary>
+/// <summary>Adds a target, or replaces the target with the same name.</summary>
 public sealed record TargetChange(EventTarget? Target = null, bool SkipTest = false);
 
-/// <summary>Names a target, and what to do with it.</summary>
-/// <param name="Name">Of the target.</param>
-/// <param name="Force">For <c>remove</c>: also if events wait or buckets use it.</param>
-/// <param name="Limit">For <c>waiting</c>.</param>
-/// <param name="Since">For <c>resend</c>: also the events that were done with since then.</param>
+/// <summary>Selects a target, with options for some actions.</summary>
+/// <param name="Name">The name of the target.</param>
+/// <param name="Force">For <c>remove</c>: remove the target even if events are queued or buckets use it.</param>
+/// <param name="Limit">For <c>waiting</c>: the maximum number of events to return.</param>
+/// <param name="Since">For <c>resend</c>: also resend the events that have left the queue since this time.</param>
 /// <param name="Through">For <c>skip</c>: the number of the last event to drop.</param>
 public sealed record EventRequest(string? Name = null, bool Force = false, int Limit = 100, DateTimeOffset? Since = null, ulong Through = 0);
 
-/// <summary>What was done, in a line for the operator.</summary>
+/// <summary>A one-line description of the result.</summary>
 public sealed record EventAnswer(string Message);
 
-/// <summary>All targets, by name.</summary>
+/// <summary>All targets, sorted by name.</summary>
 public sealed record TargetList(IReadOnlyList<TargetStatus> Targets);
 
-/// <summary>A target and its outbox.</summary>
-/// <param name="Oldest">Time of the oldest waiting event.</param>
-/// <param name="Failed">Attempts, not events.</param>
+/// <summary>A target and its queue.</summary>
+/// <param name="Oldest">The time of the oldest queued event.</param>
+/// <param name="Failed">Failed delivery attempts (not events).</param>
 /// <param name="LastError">Null if the last attempt succeeded.</param>
 public sealed record TargetStatus(
     EventTarget Target, string Arn, ulong Waiting, ulong WaitingBytes, DateTimeOffset? Oldest, ulong Sent, ulong Failed, ulong Dropped, DateTimeOffset? LastSent, string? LastError)
@@ -106,10 +106,10 @@ public sealed record TargetStatus(
     public bool Paused { get; init; }
 }
 
-/// <summary>The oldest events that wait.</summary>
+/// <summary>The oldest queued events.</summary>
 public sealed record WaitingEvents(IReadOnlyList<WaitingEvent> Events);
 
-/// <summary>An event that waits.</summary>
+/// <summary>A queued event.</summary>
 public sealed record WaitingEvent(ulong Number, DateTimeOffset Time, string Name, string Bucket, string Key, string Sequencer);
 
 /// <summary>The JSON form of what the actions for events take and give, made without reflection.</summary>

@@ -19,17 +19,17 @@ public static class PublicAccessActions
         "Find and close unintended public access left by migrations, imports and replication in version 0.3.0.");
 }
 
-/// <summary>Asks for one page of the report.</summary>
+/// <summary>Requests one page of the public access report.</summary>
 /// <param name="Bucket">Only this bucket; null for all.</param>
-/// <param name="Scan">The most versions of each bucket whose ACLs are read.</param>
-/// <param name="After"><see cref="ExposureReport.Next"/> of the page before.</param>
+/// <param name="Scan">The maximum number of versions per bucket whose ACLs are read.</param>
+/// <param name="After"><see cref="ExposureReport.Next"/> of the previous page.</param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record ExposureRequest(string? Bucket = null, long Scan = ExposureRequest.DefaultScan, ScanCursor? After = null)
 {
     public const long DefaultScan = 1_000_000;
 }
 
-/// <summary>A page of buckets, by name. It is empty while a large bucket is being scanned.</summary>
+/// <summary>A page of buckets, sorted by name. It is empty while a large bucket is being scanned.</summary>
 /// <param name="StoreIgnoresPublicAcls">The store-wide setting.</param>
 /// <param name="Next">Null on the last page.</param>
 public sealed record ExposureReport(bool StoreIgnoresPublicAcls, IReadOnlyList<BucketExposure> Buckets, ScanCursor? Next);
@@ -39,12 +39,14 @@ public sealed record ExposureReport(bool StoreIgnoresPublicAcls, IReadOnlyList<B
 public sealed record ScanCursor(string Bucket, string Key = "", string Version = "", ObjectAclScan? SoFar = null);
 
 /// <summary>The public access to one bucket.</summary>
-/// <param name="Access">public, private, or unknown if nothing public was found but not all object ACLs were read.</param>
+/// <param name="Access">
+/// <c>public</c>, <c>private</c>, or <c>unknown</c> if nothing public was found but not all object ACLs were read.
+/// </param>
 /// <param name="Grants">Statements of its policy and grants of its ACL that apply to everybody.</param>
-/// <param name="AclsIgnoredBy">The setting that makes public ACLs void; null if they are honoured.</param>
-/// <param name="Objects">Null if object ACLs were not read, for example because they are void.</param>
+/// <param name="AclsIgnoredBy">The setting that disables public ACLs; null if they are honoured.</param>
+/// <param name="Objects">Null if object ACLs were not read, for example because they are ignored.</param>
 /// <param name="Website">True if it is served as a website.</param>
-/// <param name="Reasons">All of this in sentences.</param>
+/// <param name="Reasons">The findings as sentences.</param>
 public sealed record BucketExposure(
     string Name, string Account, string Access, IReadOnlyList<PublicGrant> Grants, string? AclsIgnoredBy, ObjectAclScan? Objects,
     bool Website, IReadOnlyList<string> Reasons)
@@ -54,11 +56,11 @@ public sealed record BucketExposure(
 
 /// <summary>A policy statement or an ACL grant that applies to everybody.</summary>
 /// <param name="Source">"bucket ACL", or the statement of the bucket policy.</param>
-/// <param name="Who">anonymous, which includes everybody, or authenticated for every user of every account.</param>
+/// <param name="Who"><c>anonymous</c>, which includes everybody, or <c>authenticated</c> for every user of every account.</param>
 /// <param name="Allows">False for a Deny, which limits the other entries.</param>
 /// <param name="Actions">The first one is "all except" for NotAction.</param>
 /// <param name="Resources">Like photos/2026/*. The first one is "all except" for NotResource.</param>
-/// <param name="BlockedBy">The setting that makes it void; null if it is in effect.</param>
+/// <param name="BlockedBy">The setting that disables the grant; null if it is in effect.</param>
 public sealed record PublicGrant(
     string Source, string Who, bool Allows, IReadOnlyList<string> Actions, IReadOnlyList<string> Resources,
     IReadOnlyList<string> Conditions, string? BlockedBy)
@@ -68,12 +70,14 @@ public sealed record PublicGrant(
 
 /// <summary>The versions with a public ACL among those that were read.</summary>
 /// <param name="Scanned">Versions and delete markers that were read.</param>
-/// <param name="Complete">True if these are all.</param>
+/// <param name="Complete">True if all versions were read.</param>
 /// <param name="Current">Current versions with a public ACL.</param>
-/// <param name="Noncurrent">Noncurrent ones. They can be read by their version id.</param>
-/// <param name="Replicas">Of both, those that replication brought with that ACL.</param>
-/// <param name="EditedReplicas">Of both, replicas whose ACL was set by another store than the one that wrote them.</param>
-/// <param name="Examples">The first five.</param>
+/// <param name="Noncurrent">Noncurrent versions with a public ACL. They can be read by version ID.</param>
+/// <param name="Replicas">How many of the public versions are replicas that arrived with that ACL.</param>
+/// <param name="EditedReplicas">
+/// How many of the public versions are replicas whose ACL was set by a store other than their origin.
+/// </param>
+/// <param name="Examples">The first five public versions.</param>
 public sealed record ObjectAclScan(
     long Scanned, bool Complete, long Current, long Noncurrent, long Replicas, long EditedReplicas,
     IReadOnlyList<PublicObject> Examples);
@@ -84,23 +88,23 @@ public sealed record ObjectAclScan(
 public sealed record PublicObject(string Key, string VersionId, bool Current, string Who, IReadOnlyList<string> Permissions);
 
 /// <summary>The new setting.</summary>
-/// <param name="Acls">ignore or honour.</param>
+/// <param name="Acls"><c>ignore</c> or <c>honour</c>.</param>
 /// <param name="Bucket">Sets IgnorePublicAcls of this bucket; null for the store-wide setting.</param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record PublicAclChange(string? Acls = null, string? Bucket = null);
 
 /// <summary>What is in effect after the change.</summary>
-/// <param name="Bucket">Null for the store.</param>
-/// <param name="IgnoredBy">The setting that makes public ACLs void; null if they are honoured.</param>
+/// <param name="Bucket">Null for the store-wide setting.</param>
+/// <param name="IgnoredBy">The setting that disables public ACLs; null if they are honoured.</param>
 public sealed record PublicAclState(string? Bucket, string? IgnoredBy);
 
-/// <summary>Asks for one page of the repair. What may be intended is changed only if a list names it.</summary>
-/// <param name="Apply">False to change nothing.</param>
+/// <summary>Requests one page of the repair. Access that may be intended is changed only if one of the lists names it.</summary>
+/// <param name="Apply">False for a dry run.</param>
 /// <param name="Buckets">Buckets that came from MinIO: they ignore public ACLs, and their policies are repaired.</param>
-/// <param name="Remotes">Remotes of migrations that were a MinIO, and can no longer be asked.</param>
+/// <param name="Remotes">Migration sources that were MinIO servers and can no longer be queried.</param>
 /// <param name="Replicas">Buckets in which all replicas lose their public ACLs.</param>
 /// <param name="Policies">Policies and access keys that came from MinIO; * for all.</param>
-/// <param name="After"><see cref="AccessRepairReport.Next"/> of the page before.</param>
+/// <param name="After"><see cref="AccessRepairReport.Next"/> of the previous page.</param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record AccessRepairRequest(
     bool Apply = false, IReadOnlyList<string>? Buckets = null, IReadOnlyList<string>? Remotes = null,
@@ -111,22 +115,22 @@ public sealed record AccessRepairRequest(
 /// <param name="Next">Null on the last page.</param>
 public sealed record AccessRepairReport(bool Applied, IReadOnlyList<AccessFinding> Findings, ScanCursor? Next);
 
-/// <summary>Something that may be open by mistake.</summary>
+/// <summary>Access that may be public by mistake.</summary>
 /// <param name="Kind">bucket-policy, public-acls, replicas, policy or key.</param>
-/// <param name="Name">Of the bucket, policy or access key.</param>
+/// <param name="Name">The name of the bucket, policy or access key.</param>
 /// <param name="State">repaired, repairable, unconfirmed or failed.</param>
-/// <param name="Text">What is open, and what the repair does.</param>
+/// <param name="Text">What is exposed, and what the repair does.</param>
 public sealed record AccessFinding(string Kind, string Name, string Account, string State, string Text)
 {
     public const string Repaired = "repaired", Repairable = "repairable", Unconfirmed = "unconfirmed", Failed = "failed";
 
-    /// <summary>The flag that confirms it, or why it failed.</summary>
+    /// <summary>The flag that confirms the repair, or why it failed.</summary>
     public string? Advice { get; init; }
 
-    /// <summary>The text of a policy before the repair.</summary>
+    /// <summary>The policy document before the repair.</summary>
     public string? Before { get; init; }
 
-    /// <summary>The text after the repair; empty if nothing is left.</summary>
+    /// <summary>The policy document after the repair; empty if no statement is left.</summary>
     public string? After { get; init; }
 }
 

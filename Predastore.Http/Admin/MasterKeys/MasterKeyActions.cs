@@ -14,31 +14,39 @@ public static class MasterKeyActions
         "Rotate to another master key that all nodes have. The cluster rewraps all its secrets without downtime.");
 }
 
-/// <summary>Names a master key.</summary>
+/// <summary>Selects a master key.</summary>
 /// <param name="Key">The key's id, 16 hex digits.</param>
 public sealed record MasterKeyRequest(string? Key = null);
 
-/// <summary>The master keys of a cluster. It only ever grows.</summary>
+/// <summary>The master keys of a cluster. Later versions only add fields.</summary>
 public sealed record MasterKeyList
 {
-    /// <summary>The one in use first, then those that are still needed, then the others.</summary>
+    /// <summary>The current key first, then those that are still needed, then the others.</summary>
     public required IReadOnlyList<MasterKeyStatus> Keys { get; init; }
 
-    /// <summary>Where the change of the key stands, and what comes next.</summary>
+    /// <summary>The progress of a key rotation, and the next step.</summary>
     public required string Message { get; init; }
 }
 
 /// <summary>One master key.</summary>
-/// <param name="Id">16 hex digits. They say nothing about the key itself.</param>
-/// <param name="State"><c>current</c> wraps whatever is new, <c>former</c> is still needed, <c>retired</c> is not, <c>new</c> was never used.</param>
-/// <param name="Nodes">That have it.</param>
-/// <param name="MissingOn">Nodes that answer and do not have it.</param>
+/// <param name="Id">16 hex digits. The ID reveals nothing about the key.</param>
+/// <param name="State">
+/// <c>current</c> wraps new secrets, <c>former</c> is still needed, <c>retired</c> is no longer needed, <c>new</c> was never
+/// used.
+/// </param>
+/// <param name="Nodes">Nodes that have the key.</param>
+/// <param name="MissingOn">Reachable nodes that lack the key.</param>
 public sealed record MasterKeyStatus(string Id, string State, IReadOnlyList<uint> Nodes, IReadOnlyList<uint> MissingOn)
 {
-    /// <summary>Secrets that are still wrapped under former keys; null where none are, or while the leader has not counted them.</summary>
+    /// <summary>
+    /// Secrets that are still wrapped with former keys; null if there are none, or the leader has not counted them yet.
+    /// </summary>
     public long? SecretsLeft { get; init; }
 
-    /// <summary>When the last temporary credentials end that were made under a retired key. Without the key they end at once.</summary>
+    /// <summary>
+    /// When the last temporary credentials that were issued under a retired key expire. Removing the key invalidates them at
+    /// once.
+    /// </summary>
     public DateTimeOffset? SessionsEnd { get; init; }
 }
 

@@ -19,19 +19,21 @@ public static class NodeActions
         "Put a node into maintenance mode. While it is offline, the cluster does not rebuild its shards on other disks.");
 }
 
-/// <summary>What <c>node/maintenance</c> takes.</summary>
+/// <summary>The request of <c>node/maintenance</c>.</summary>
 /// <param name="Node">The number of the node.</param>
-/// <param name="Seconds">How long it may be away from now on, at most a day; 0 ends the maintenance.</param>
+/// <param name="Seconds">The duration of maintenance mode from now, at most one day; 0 ends it.</param>
 public sealed record NodeMaintenanceChange([property: JsonRequired] uint Node, [property: JsonRequired] uint Seconds);
 
-/// <summary>What the node actions take.</summary>
-/// <param name="Node">Its number.</param>
-/// <param name="AcceptFewer">True if the metadata group may survive the loss of fewer voters afterwards; for <c>node/remove</c>.</param>
+/// <summary>Selects a node.</summary>
+/// <param name="Node">The node number.</param>
+/// <param name="AcceptFewer">
+/// For <c>node/remove</c>: true to allow that the metadata group survives fewer voter failures afterwards.
+/// </param>
 public sealed record NodeTarget(uint Node, bool AcceptFewer = false);
 
-/// <summary>How a change stands.</summary>
-/// <param name="Done">False if it is under way: the same request, asked again, carries it on.</param>
-/// <param name="Message">What was done, what comes next, and how to see that it is finished.</param>
+/// <summary>The progress of a node change.</summary>
+/// <param name="Done">False while the change is in progress: repeat the same request to continue it.</param>
+/// <param name="Message">What was done, the next step, and how to verify that the change is finished.</param>
 public sealed record NodeChange(bool Done, string Message);
 
 /// <summary>The JSON form of what the node actions take and give, made without reflection.</summary>

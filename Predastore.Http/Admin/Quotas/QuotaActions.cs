@@ -14,15 +14,18 @@ public static class QuotaActions
         "Set the quota of a bucket or of an account. It replaces the previous quota.");
 }
 
-/// <summary>Asks for the usage of one bucket, of the buckets of one account, or of all.</summary>
-/// <param name="After"><see cref="UsageList.Next"/> of the page before.</param>
+/// <summary>Requests the usage of one bucket, of the buckets of one account, or of all buckets.</summary>
+/// <param name="After"><see cref="UsageList.Next"/> of the previous page.</param>
 public sealed record UsageRequest(string? Bucket = null, string? Account = null, string? After = null);
 
-/// <summary>The new quota of a bucket or of an account. 0 is no limit, so a misspelt member is refused: it would remove one.</summary>
+/// <summary>
+/// The new quota of a bucket or account. 0 means no limit. Unknown fields are rejected, because a misspelt one would remove a
+/// limit.
+/// </summary>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record QuotaChange(string? Bucket = null, string? Account = null, long Bytes = 0, long Objects = 0);
 
-/// <summary>A page of buckets, by name.</summary>
+/// <summary>A page of buckets, sorted by name.</summary>
 /// <param name="Accounts">On the first page only.</param>
 /// <param name="Next">Null on the last page.</param>
 public sealed record UsageList(IReadOnlyList<BucketUsage> Buckets, IReadOnlyList<AccountUsage> Accounts, string? Next);
@@ -31,13 +34,13 @@ public sealed record UsageList(IReadOnlyList<BucketUsage> Buckets, IReadOnlyList
 /// <param name="Counting">True while data of an older version is being counted. The figures are too low until then.</param>
 public sealed record BucketUsage(string Name, string Account, UsedAmount Used, QuotaLimits? Quota, bool Counting);
 
-/// <summary>All buckets of an account together.</summary>
+/// <summary>The total of all buckets of an account.</summary>
 public sealed record AccountUsage(string Id, UsedAmount Used, QuotaLimits? Quota);
 
-/// <summary>All versions, and the open uploads with their parts.</summary>
+/// <summary>The usage of all versions, and of incomplete multipart uploads with their parts.</summary>
 public sealed record UsedAmount(long Bytes, long Objects, long DeleteMarkers, long Uploads, long UploadBytes);
 
-/// <summary>A quota. 0 is no limit.</summary>
+/// <summary>A quota. 0 means no limit.</summary>
 public sealed record QuotaLimits(long Bytes, long Objects);
 
 /// <summary>The JSON form of what the actions for usage and quotas take and give, made without reflection.</summary>

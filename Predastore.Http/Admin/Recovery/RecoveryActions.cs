@@ -22,29 +22,29 @@ public static class RecoveryActions
         "Confirm that the clock is correct after a jump. Lifecycle rules and retention periods then follow it.");
 }
 
-/// <summary>What may be resumed.</summary>
+/// <summary>Selects what to resume.</summary>
 /// <param name="Migrations">True to resume unfinished migrations too. They delete what their source no longer has.</param>
 public sealed record RecoveryResume(bool Migrations = false);
 
-/// <summary>What waits for an administrator.</summary>
+/// <summary>What is paused until an administrator acts.</summary>
 public sealed record RecoveryStatus
 {
     /// <summary>True while background jobs that delete data or contact other systems are paused.</summary>
     public required bool JobsPaused { get; init; }
 
-    /// <summary>True while shards that the metadata does not know are kept.</summary>
+    /// <summary>True while shards that no metadata record refers to are kept.</summary>
     public required bool UnknownShardsKept { get; init; }
 
     /// <summary>True while the clock is far from the last recorded time.</summary>
     public required bool ClockJumped { get; init; }
 
-    /// <summary>The buckets whose paused migration would follow its source again.</summary>
+    /// <summary>The buckets with a paused migration, which would synchronize with its source again if resumed.</summary>
     public required IReadOnlyList<string> PausedMigrations { get; init; }
 
     /// <summary>The buckets whose lifecycle rules are paused.</summary>
     public required IReadOnlyList<string> PausedLifecycle { get; init; }
 
-    /// <summary>The reasons and the next commands; empty if nothing waits.</summary>
+    /// <summary>The reasons and the next commands; empty if nothing is paused.</summary>
     public required IReadOnlyList<string> Warnings { get; init; }
 }
 

@@ -26,18 +26,22 @@ public static class ReplicaActions
         "Replace a node's lost replica with a new one. Start the node with an empty metadata directory and --new-replica first.");
 }
 
-/// <summary>What the actions that change one replica's part in the group take.</summary>
+/// <summary>Selects a metadata replica.</summary>
 /// <param name="Node">Its node.</param>
-/// <param name="Incarnation">16 hex digits, where the node has several; else the one there is.</param>
-/// <param name="AcceptFewer">True if the group may survive the loss of fewer voters afterwards; for <c>replica/remove</c>.</param>
+/// <param name="Incarnation">16 hex digits. Required only if the node has several replicas.</param>
+/// <param name="AcceptFewer">
+/// For <c>replica/remove</c>: true to allow that the group survives fewer voter failures afterwards.
+/// </param>
 public sealed record ReplicaTarget(uint Node, string? Incarnation = null, bool AcceptFewer = false);
 
-/// <summary>How a change stands.</summary>
-/// <param name="Done">False if it is under way: the same request, asked again, carries it on.</param>
-/// <param name="Message">One sentence for the operator.</param>
+/// <summary>The progress of a replica change.</summary>
+/// <param name="Done">False while the change is in progress: repeat the same request to continue it.</param>
+/// <param name="Message">A one-sentence description.</param>
 public sealed record ReplicaChange(bool Done, string Message);
 
-/// <summary>The metadata group and every replica that is in it or could be. It only ever grows.</summary>
+/// <summary>
+/// The metadata group, with every replica that is a member or could become one. Later versions only add fields.
+/// </summary>
 public sealed record ReplicaList
 {
     /// <summary>Cluster id, 32 hex digits.</summary>
@@ -48,25 +52,27 @@ public sealed record ReplicaList
 
     public required ulong Term { get; init; }
 
-    /// <summary>Votes that decide.</summary>
+    /// <summary>The number of votes that form a majority.</summary>
     public required int Quorum { get; init; }
 
-    /// <summary>By node, members of the group first.</summary>
+    /// <summary>Sorted by node, members of the group first.</summary>
     public required IReadOnlyList<Replica> Replicas { get; init; }
 }
 
 /// <summary>One replica.</summary>
 /// <param name="Node">Its node.</param>
-/// <param name="Incarnation">16 hex digits; another one after its folder was emptied. Empty for a node that does not answer and is no member.</param>
-/// <param name="Member"><c>voter</c>, <c>learner</c>, or <c>none</c>: a folder that is no part of the group.</param>
+/// <param name="Incarnation">
+/// 16 hex digits, which change when its directory is emptied. Empty for an unreachable node that is not a member.
+/// </param>
+/// <param name="Member"><c>voter</c>, <c>learner</c>, or <c>none</c> for a replica that is not a member of the group.</param>
 /// <param name="Role">
 /// <c>leader</c>, <c>follower</c>, <c>candidate</c>, <c>learner</c>, <c>waiting</c> (to be added), <c>removed</c>, <c>recovering</c>,
 /// <c>halted</c>, or <c>unreachable</c>.
 /// </param>
-/// <param name="Match">Last index the leader knows it to have durably; null where it is not known.</param>
-/// <param name="Behind">Entries it lacks of the leader's log; null where it is not known.</param>
-/// <param name="Applied">Applied index; null where it does not answer.</param>
-/// <param name="Note">What an operator should know; else empty.</param>
+/// <param name="Match">The last log index that the leader knows to be durable on this replica; null if unknown.</param>
+/// <param name="Behind">How many log entries it is behind the leader; null if unknown.</param>
+/// <param name="Applied">The last log index that it has applied; null if it is unreachable.</param>
+/// <param name="Note">Advice for the operator, or empty.</param>
 public sealed record Replica(
     uint Node, string Incarnation, string Member, string Role, ulong? Match, ulong? Behind, ulong? Applied, string Note);
 

@@ -36,51 +36,53 @@ public static class StorageActions
         "Scrub disks now: verify all their data at full speed. 's3d status' shows the progress.");
 }
 
-/// <summary>Storage ids that an action is about; for a scrub none means all.</summary>
+/// <summary>The IDs of the disks to act on. For a scrub, an empty list means all disks.</summary>
 public sealed record StorageIds
 {
     public IReadOnlyList<uint> Ids { get; set; } = [];
 }
 
-/// <summary>What <c>storage/replace</c> takes.</summary>
+/// <summary>The request of <c>storage/replace</c>.</summary>
 public sealed record StorageReplacement
 {
-    /// <summary>The storage id that goes.</summary>
+    /// <summary>The ID of the disk to replace.</summary>
     public uint Old { get; init; }
 
-    /// <summary>The registered one that takes its place.</summary>
+    /// <summary>The ID of the registered disk that replaces it.</summary>
     public uint By { get; init; }
 }
 
-/// <summary>The ring and every storage id. It only ever grows.</summary>
+/// <summary>The ring and all disks. Later versions only add fields.</summary>
 public sealed record StorageList
 {
-    /// <summary>Epoch of the ring: rises with every change.</summary>
+    /// <summary>The epoch of the ring, which increases with every change.</summary>
     public required ulong Epoch { get; init; }
 
     /// <summary>Shards of a new object.</summary>
     public required int Shards { get; init; }
 
-    /// <summary>By storage id.</summary>
+    /// <summary>All disks, sorted by ID.</summary>
     public required IReadOnlyList<StorageEntry> Storages { get; init; }
 }
 
-/// <summary>One storage id.</summary>
-/// <param name="Id">Its number.</param>
-/// <param name="Node">The node that registered it, or that the ring gives it.</param>
-/// <param name="InRing">True if new shards go to it.</param>
+/// <summary>One disk.</summary>
+/// <param name="Id">The disk ID.</param>
+/// <param name="Node">The node that registered the disk, or that the ring assigns it to.</param>
+/// <param name="InRing">True if new shards are placed on it.</param>
 /// <param name="State"><c>normal</c>, <c>healing</c>, <c>draining</c>, <c>removed</c>, or <c>unregistered</c>: its node has not started with it yet.</param>
-/// <param name="DataRows">Objects with a shard on it. A draining id can be removed when there is none.</param>
-/// <param name="Weight">Its share of the ring; 0 outside of it.</param>
+/// <param name="DataRows">Objects with a shard on the disk. A draining disk can be removed when this is 0.</param>
+/// <param name="Weight">Its weight in the ring; 0 if it is not in the ring.</param>
 /// <param name="Zone">Its zone, or empty.</param>
 /// <param name="Host">Its host in the ring, or empty.</param>
 public sealed record StorageEntry(
     uint Id, uint Node, bool InRing, string State, long DataRows, uint Weight, string Zone, string Host)
 {
-    /// <summary>False if its node does not answer now; null from a node that does not say.</summary>
+    /// <summary>False if its node is unreachable; null if the responding node does not report this.</summary>
     public bool? Reachable { get; init; }
 
-    /// <summary>Host of its node in the cluster file, where that is another one than in the ring: placement still spreads by the old one.</summary>
+    /// <summary>
+    /// The host of its node in the cluster file, if that differs from the ring. Placement still uses the host in the ring.
+    /// </summary>
     public string? HostInFile { get; init; }
 }
 

@@ -10,9 +10,9 @@ public static class TraceActions
         "Return the requests that completed since the last call, as a protobuf WatchAnswer.");
 }
 
-/// <summary>Which requests somebody wants to see.</summary>
-/// <param name="Id">Names the watch, so that the next question gets what came meanwhile.</param>
-/// <param name="SlowerMs">The shortest duration.</param>
+/// <summary>Selects the requests to trace.</summary>
+/// <param name="Id">Identifies the trace, so that the next call returns the requests since this one.</param>
+/// <param name="SlowerMs">The minimum duration of a request.</param>
 /// <param name="Errors">True for failed requests only.</param>
 public sealed record TraceFilter(Guid Id, double SlowerMs, bool Errors);
 

@@ -11,7 +11,7 @@ public static class TrafficActions
         "Show the current S3 traffic of all nodes.");
 }
 
-/// <summary>What one gate serves; without a report if the node does not answer.</summary>
+/// <summary>The traffic of one node. The report is null if the node is unreachable.</summary>
 public sealed record NodeTraffic(uint Node, TrafficReport? Report);
 
 /// <summary>The JSON form of <see cref="NodeTraffic"/>, made without reflection.</summary>

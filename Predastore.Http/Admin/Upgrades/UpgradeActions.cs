@@ -14,31 +14,31 @@ public static class UpgradeActions
         "Activate the feature level of the new version. Afterwards no node can be rolled back to the old version.");
 }
 
-/// <summary>How an upgrade stands. It only ever grows.</summary>
+/// <summary>The progress of an upgrade. Later versions only add fields.</summary>
 public sealed record UpgradeStatus
 {
-    /// <summary>Feature level in force.</summary>
+    /// <summary>The active feature level.</summary>
     public required uint Level { get; init; }
 
-    /// <summary>Highest feature level that any node serves.</summary>
+    /// <summary>The highest feature level that any node supports.</summary>
     public required uint NextLevel { get; init; }
 
-    /// <summary>True if <c>upgrade/finish</c> would put <see cref="NextLevel"/> in force now.</summary>
+    /// <summary>True if <c>upgrade/finish</c> would activate <see cref="NextLevel"/> now.</summary>
     public required bool CanFinish { get; init; }
 
-    /// <summary>One or two sentences for the operator.</summary>
+    /// <summary>A short description for the operator.</summary>
     public required string Message { get; init; }
 
-    /// <summary>By number.</summary>
+    /// <summary>All nodes, sorted by number.</summary>
     public required IReadOnlyList<UpgradeNodeStatus> Nodes { get; init; }
 }
 
 /// <summary>One node.</summary>
-/// <param name="Node">Its number.</param>
-/// <param name="Version">Version of its program; null if the node does not answer or does not say.</param>
-/// <param name="LevelMin">Lowest feature level that it serves; null if the node does not answer.</param>
-/// <param name="LevelMax">Highest one, likewise.</param>
-/// <param name="Note">Why the node is in the way of the next level, and what to do about it; else empty.</param>
+/// <param name="Node">The node number.</param>
+/// <param name="Version">Its s3d version; null if the node is unreachable or does not report it.</param>
+/// <param name="LevelMin">The lowest feature level that it supports; null if the node is unreachable.</param>
+/// <param name="LevelMax">The highest feature level that it supports; null if the node is unreachable.</param>
+/// <param name="Note">Why the node blocks the next level, and what to do about it; otherwise empty.</param>
 public sealed record UpgradeNodeStatus(uint Node, string? Version, uint? LevelMin, uint? LevelMax, string Note);
 
 /// <summary>The JSON form of what the upgrade actions take and give, made without reflection.</summary>

@@ -37,39 +37,39 @@ public static class IdentityActions
             || action.StartsWith("Find", StringComparison.Ordinal);
 }
 
-/// <summary>A call of the IAM API for any account.</summary>
+/// <summary>A call of an IAM action, or of an admin-only identity action, in any account.</summary>
 public sealed record IdentityCall
 {
-    /// <summary>The account; without it the first one of the cluster file.</summary>
+    /// <summary>The account ID. Default: the first account of the cluster file.</summary>
     public string? Account { get; init; }
 
-    /// <summary>Action of the IAM API, such as CreateUser.</summary>
+    /// <summary>The action, such as <c>CreateUser</c> or <c>AddUser</c>.</summary>
     public string Action { get; set; } = "";
 
     /// <summary>Its parameters, named as in the IAM API.</summary>
     public IReadOnlyDictionary<string, string> Parameters { get; set; } = new Dictionary<string, string>();
 }
 
-/// <summary>What the IAM API answered.</summary>
+/// <summary>The result of an identity call.</summary>
 /// <param name="Result">Elements of the result by name; lists are arrays.</param>
 public sealed record IdentityAnswer(JsonObject Result);
 
-/// <summary>Asks whether somebody may do something, and why.</summary>
+/// <summary>Asks whether a caller may perform an action, and why.</summary>
 public sealed record AccessQuestion
 {
-    /// <summary>Account of the user; without it the first one of the cluster file.</summary>
+    /// <summary>The account of the user. Default: the first account of the cluster file.</summary>
     public string? Account { get; init; }
 
-    /// <summary>Name of a user; without it the root of the account is meant.</summary>
+    /// <summary>A user name. Default: the root of the account.</summary>
     public string? User { get; init; }
 
     /// <summary>An access key instead of a user.</summary>
     public string? Key { get; init; }
 
-    /// <summary>The token of the session, if <see cref="Key"/> is that of one.</summary>
+    /// <summary>The session token, if <see cref="Key"/> is a temporary key.</summary>
     public string? SessionToken { get; init; }
 
-    /// <summary>True to ask about requests without a signature.</summary>
+    /// <summary>True to check an anonymous request.</summary>
     public bool Anonymous { get; init; }
 
     /// <summary>Such as s3:GetObject.</summary>
@@ -82,34 +82,34 @@ public sealed record AccessQuestion
     public IReadOnlyDictionary<string, string> Keys { get; set; } = new Dictionary<string, string>();
 }
 
-/// <summary>Whether, and why.</summary>
-/// <param name="Allowed">True if he may.</param>
+/// <summary>The decision and its reason.</summary>
+/// <param name="Allowed">True if the request would be allowed.</param>
 /// <param name="Reason">The statement that decided, or the permission that is missing.</param>
-/// <param name="Statements">Every statement that was looked at, and what became of it.</param>
+/// <param name="Statements">Every statement that was evaluated, with its result.</param>
 public sealed record AccessAnswer(bool Allowed, string Reason, IReadOnlyList<string> Statements)
 {
-    /// <summary>Condition keys that never have a value, and those that the question did not give.</summary>
+    /// <summary>Condition keys that never have a value, and those that the request did not supply.</summary>
     public IReadOnlyList<string> Warnings { get; set; } = [];
 }
 
 /// <summary>The policy of a bucket: null to read it, empty to remove it.</summary>
 public sealed record BucketPolicyChange(string Bucket = "", string? Policy = null)
 {
-    /// <summary>In an answer: what can never apply in the policy that was set.</summary>
+    /// <summary>In a response: parts of the new policy that can never apply.</summary>
     public IReadOnlyList<string> Warnings { get; set; } = [];
 }
 
-/// <summary>Changes that were made, newest first.</summary>
-/// <param name="Limit">How many; one answer has 1,000 at most.</param>
+/// <summary>Requests a page of the audit log, newest first.</summary>
+/// <param name="Limit">The maximum number of entries, at most 1,000.</param>
 /// <param name="Before">Only entries with a lower number; 0 for the newest.</param>
 public sealed record AuditQuestion(int Limit = 100, ulong Before = 0);
 
-/// <summary>One change.</summary>
+/// <summary>One entry of the audit log.</summary>
 public sealed record AuditEntry(
     DateTimeOffset Time, string Account, string Who, string From, string RequestId, string Action, string Target,
     ulong Number = 0);
 
-/// <summary>Some changes.</summary>
+/// <summary>A page of the audit log.</summary>
 /// <param name="Entries">Newest first.</param>
 /// <param name="Next">The <see cref="AuditQuestion.Before"/> of the next page; null after the last one.</param>
 public sealed record AuditAnswer(IReadOnlyList<AuditEntry> Entries, ulong? Next = null);

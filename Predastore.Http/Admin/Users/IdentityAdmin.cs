@@ -1,3 +1,4 @@
+using System.Collections.Frozen;
 using System.Text;
 using System.Text.Json.Nodes;
 using System.Xml.Linq;
@@ -16,8 +17,15 @@ namespace Predastore.Http.Admin.Users;
 /// <param name="firstAccount">The account that is meant if a request names none.</param>
 public sealed class IdentityAdmin(Gate gate, string firstAccount)
 {
+    private static readonly FrozenDictionary<string, IamAction> AdminOnly = AccountActions.All.Concat(ShortActions.All)
+        .Concat(EncryptionKeyActions.All).Concat(LimitActions.OfCluster).Concat(LimitActions.OfUsers)
+        .ToFrozenDictionary(StringComparer.Ordinal);
+
     private readonly IamApi _api = new(gate);
     private readonly AdminRows _rows = new(gate, Feature.Identities, "identities");
+
+    /// <summary>The actions that <c>identity/read</c> and <c>identity/change</c> accept besides those of the IAM API.</summary>
+    public static IReadOnlyList<string> AdminOnlyActions => AdminOnly.Keys;
 
     /// <summary>The actions of the areas <c>identity</c>, <c>access</c> and <c>bucket</c>.</summary>
     public IEnumerable<AdminAction> Actions() =>
@@ -42,9 +50,7 @@ public sealed class IdentityAdmin(Gate gate, string firstAccount)
         // What a removed account has left must be removable.
         if (!isOfAccounts && asked.Action is not ("RemoveKey" or "RemoveUser"))
             await _rows.RequireAccountAsync(account, cancel);
-        object?[] content = await (AccountActions.All.TryGetValue(asked.Action, out IamAction? own) || ShortActions.All.TryGetValue(asked.Action, out own)
-                || EncryptionKeyActions.All.TryGetValue(asked.Action, out own)
-                || LimitActions.OfCluster.TryGetValue(asked.Action, out own) || LimitActions.OfUsers.TryGetValue(asked.Action, out own)
+        object?[] content = await (AdminOnly.TryGetValue(asked.Action, out IamAction? own)
             ? _api.RunAsync(caller, asked.Action, asked.Parameters, own, cancel)
             : _api.RunAsync(caller, asked.Action, asked.Parameters, cancel));
         return new IdentityAnswer(IamXml.ToJson(new XElement("Result", content)) as JsonObject ?? []);

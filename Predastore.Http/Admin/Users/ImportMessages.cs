@@ -2,7 +2,9 @@ using System.Text.Json.Serialization;
 
 namespace Predastore.Http.Admin.Users;
 
-/// <summary>Something that is taken over from another store. It refers to others by name, so those come before it.</summary>
+/// <summary>
+/// An item to import from another store. Items refer to each other by name, so list an item after those that it refers to.
+/// </summary>
 [JsonPolymorphic(TypeDiscriminatorPropertyName = "kind")]
 [JsonDerivedType(typeof(ImportedPolicy), "policy")]
 [JsonDerivedType(typeof(ImportedGroup), "group")]
@@ -11,7 +13,7 @@ namespace Predastore.Http.Admin.Users;
 [JsonDerivedType(typeof(ImportedBucket), "bucket")]
 public abstract record ImportedItem
 {
-    /// <summary>Its name here; of a key the access key id.</summary>
+    /// <summary>Its name in this store; for a key, the access key ID.</summary>
     public required string Name { get; init; }
 }
 
@@ -27,7 +29,7 @@ public sealed record ImportedGroup : ImportedItem
     public IReadOnlyList<string> Policies { get; set; } = [];
 }
 
-/// <summary>A user with his policies and groups. His keys follow.</summary>
+/// <summary>A user with their policies and groups. Their keys follow as separate items.</summary>
 public sealed record ImportedUser : ImportedItem
 {
     public IReadOnlyList<string> Policies { get; set; } = [];
@@ -38,7 +40,7 @@ public sealed record ImportedUser : ImportedItem
 /// <summary>An access key.</summary>
 public sealed record ImportedKey : ImportedItem
 {
-    /// <summary>Whose it is; null for the root of the account.</summary>
+    /// <summary>The owner of the key; null for the root of the account.</summary>
     public string? User { get; init; }
 
     public required string Secret { get; init; }
@@ -49,59 +51,59 @@ public sealed record ImportedKey : ImportedItem
 
     public DateTimeOffset? Expires { get; init; }
 
-    /// <summary>The policy that bounds what it may do; null for everything that its user may.</summary>
+    /// <summary>A policy that restricts the key; null for all permissions of its user.</summary>
     public string? Policy { get; init; }
 
-    /// <summary>Without the secret, for whoever logs it.</summary>
+    /// <summary>Omits the secret, so that it cannot reach a log.</summary>
     public override string ToString() => $"key {Name}";
 }
 
 /// <summary>A bucket with its settings.</summary>
 public sealed record ImportedBucket : ImportedItem
 {
-    /// <summary>Documents of S3 by sub-resource, such as <c>versioning</c>.</summary>
+    /// <summary>S3 configuration documents by subresource, such as <c>versioning</c>.</summary>
     public IReadOnlyDictionary<string, string> Settings { get; set; } = new Dictionary<string, string>();
 
     /// <summary>Its quota; 0 for none.</summary>
     public long QuotaBytes { get; init; }
 
-    /// <summary>True if its old store ignores public ACLs, as MinIO does. It then gets IgnorePublicAcls.</summary>
+    /// <summary>True if the source ignores public ACLs, as MinIO does. The bucket then gets IgnorePublicAcls.</summary>
     public bool IgnoresPublicAcls { get; init; }
 
     /// <summary>Its policy; null for none.</summary>
     public string? Policy { get; init; }
 }
 
-/// <summary>Asks to take things over.</summary>
+/// <summary>The items to import.</summary>
 public sealed record ImportRequest
 {
-    /// <summary>Who gets them; without it the first account of the cluster file.</summary>
+    /// <summary>The account that receives them. Default: the first account of the cluster file.</summary>
     public string? Account { get; init; }
 
-    /// <summary>True to change nothing and only say what would happen.</summary>
+    /// <summary>True to change nothing and only report what would happen.</summary>
     public bool DryRun { get; init; }
 
-    /// <summary>True to change what is there already and differs.</summary>
+    /// <summary>True to overwrite existing items that differ.</summary>
     public bool Replace { get; init; }
 
     public IReadOnlyList<ImportedItem> Items { get; set; } = [];
 }
 
-/// <summary>What became of each item. A bucket has a further result for each setting that does not carry over.</summary>
+/// <summary>The outcome for each item. A bucket has an additional result for each setting that does not carry over.</summary>
 public sealed record ImportAnswer(IReadOnlyList<ImportResult> Results);
 
-/// <summary>What became of an item.</summary>
+/// <summary>The outcome for one item.</summary>
 /// <param name="Kind">policy, group, user, key or bucket.</param>
 /// <param name="Name">Its name.</param>
-/// <param name="Outcome">What became of it.</param>
+/// <param name="Outcome">What the import did with it.</param>
 /// <param name="Reason">What differs or does not carry over, and why.</param>
 public sealed record ImportResult(string Kind, string Name, ImportOutcome Outcome, string? Reason = null)
 {
-    /// <summary>True for a bucket that now ignores public ACLs, as it did in its old store.</summary>
+    /// <summary>True for a bucket that now ignores public ACLs, as it did at the source.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IgnoresPublicAcls { get; init; }
 
-    /// <summary>What became of that item.</summary>
+    /// <summary>The result for the given item.</summary>
     public static ImportResult Of(ImportedItem item, ImportOutcome outcome, string? reason = null)
     {
         string kind = item switch

@@ -12,29 +12,50 @@ internal sealed class AdminReference
     private const string Head = """
         # Admin API and status
 
-        `s3d admin` and the console manage a cluster through these actions, and your programs can too.
-        `AdminReferenceSpecs` writes this page from the source, so do not edit it.
+        `s3d admin` and the console manage a cluster through this JSON API, and your own programs can use it too.
+        This page is generated from the source by `AdminReferenceSpecs`; do not edit it.
 
-        Send `POST /_/admin/ACTION` to the S3 port of any node, with the request as JSON of at most 256 KiB. An empty body
-        counts as `{}`, and an action that changes nothing also takes GET. Sign as for S3, with the key of an administrator
-        of the cluster file. The signature must be in the `Authorization` header and cover the body. All others get 403.
+        - [Actions](#actions)
+        - [Identity actions](#identity-actions): accounts, users, access keys, KMS keys and rate limits
+        - [Requests and responses](#requests-and-responses)
+        - [Status](#status)
 
-        `GET /_/status` needs an administrator's signature too, and answers with [ClusterStatus](#clusterstatus).
-        `s3d status --json` prints it. Later versions add members to answers, so ignore those that you do not know.
+        ## Calling the API
 
-        An action that fails answers with [AdminError](#adminerror):
+        Send `POST /_/admin/ACTION` to the S3 port of any node, with a JSON body of at most 256 KiB. An empty body is
+        treated as `{}`, and read-only actions also accept GET.
+
+        Sign the request with Signature Version 4, as for S3, using an administrator's access key from the cluster file.
+        The signature must be in the `Authorization` header and must cover the body. Any other request gets 403.
+
+        `GET /_/status` needs the same signature and returns [ClusterStatus](#clusterstatus), which is what
+        `s3d status --json` prints. Later versions add fields to responses, so ignore the fields that you do not know.
+
+        Some action and field names differ from the terms of the manual:
+
+        | In the API | In the manual and the CLI |
+        |---|---|
+        | `census` | consistency check (`s3d admin fsck`) |
+        | `code` | erasure coding scheme (`s3d admin erasure`) |
+        | `storage` | disk (`s3d admin disk`) |
+        | `move`, `cut` | migration, cutover (`s3d admin migrate`) |
+        | `site/switch`, `site/promote`, `era` | switchover, failover, site epoch |
+
+        ## Errors
+
+        A failed action returns [AdminError](#adminerror):
 
         | Status | `error` | Meaning |
         |---|---|---|
-        | 400 | `invalid` | The request makes no sense. |
-        | 404 | `notfound` | What it names does not exist. |
-        | 409 | `refused` | It would be unsafe, or is not possible now. |
-        | 503 | `unavailable` | No part of it was carried out, so you may ask another node. |
-        | 504 | `unknown` | It may have been carried out, or a part of it. Look at `identity/audit` before you repeat it. |
+        | 400 | `invalid` | The request is malformed, or a value is not valid. |
+        | 404 | `notfound` | The action, or the resource that it refers to, does not exist. |
+        | 409 | `refused` | The action would be unsafe, or is not possible in the current state. |
+        | 503 | `unavailable` | Nothing was applied. You can retry, also on another node. |
+        | 504 | `unknown` | All or part of the action may have been applied. Check `identity/audit` before you retry. |
 
         ## Actions
 
-        | Action | Changes | Request | Answer | What it does |
+        | Action | Changes state | Request | Response | Description |
         |---|---|---|---|---|
 
         """;
@@ -56,12 +77,13 @@ internal sealed class AdminReference
         var page = new StringBuilder(Head);
         foreach (AdminContract action in Contracts)
         {
-            string changes = action.Effect == AdminEffect.Converges ? "yes; safe to repeat" : action.Changes ? "yes" : "no";
+            string changes = action.Effect == AdminEffect.Converges ? "yes; safe to retry" : action.Changes ? "yes" : "no";
             string request = FormOf(action, "Request"), answer = FormOf(action, "Answer");
             page.Append(Row($"`{action.Name}`", changes, request, answer, action.Description));
         }
 
-        page.Append("\n## Requests and answers\n");
+        page.Append('\n').Append(IdentityActionReference.Text);
+        page.Append("\n## Requests and responses\n");
         NameOf(AdminErrorJson.Default.AdminError);
         int status = Describe(page, 0);
         page.Append("\n## Status\n");
@@ -82,10 +104,10 @@ internal sealed class AdminReference
         {
             JsonTypeInfo form = _types[at];
             page.Append($"\n### {form.Type.Name}\n\n{_comments.Of(form.Type)}".TrimEnd());
-            page.Append("\n\n| Member | Type | Meaning |\n|---|---|---|\n");
+            page.Append("\n\n| Field | Type | Description |\n|---|---|---|\n");
             if (form.PolymorphismOptions is { } kinds)
             {
-                page.Append(Row($"`{kinds.TypeDiscriminatorPropertyName}`", "text", "It comes first: " + string.Join(", ",
+                page.Append(Row($"`{kinds.TypeDiscriminatorPropertyName}`", "string", "Must be the first field: " + string.Join(", ",
                     kinds.DerivedTypes.Select(kind
                         => $"`{kind.TypeDiscriminator}` for {NameOf(form.Options.GetTypeInfo(kind.DerivedType))}"))));
             }
@@ -109,11 +131,11 @@ internal sealed class AdminReference
         if (Nullable.GetUnderlyingType(type) is { } inner)
             return NameOf(form.Options.GetTypeInfo(inner));
         if (type == typeof(NoArguments))
-            return "nothing";
+            return "none";
         if (form.Kind is JsonTypeInfoKind.Enumerable or JsonTypeInfoKind.Dictionary)
         {
             string element = NameOf(form.Options.GetTypeInfo(form.ElementType!));
-            return form.Kind == JsonTypeInfoKind.Enumerable ? $"list of {element}" : $"names, each with {element}";
+            return form.Kind == JsonTypeInfoKind.Enumerable ? $"array of {element}" : $"map of string to {element}";
         }
 
         if (form.Kind == JsonTypeInfoKind.Object)
@@ -127,8 +149,8 @@ internal sealed class AdminReference
             ? string.Join(", ", Enum.GetValues(type).Cast<object>().Select(word => $"`{JsonSerializer.Serialize(word, form)}`"))
             : type.Name switch
             {
-                "String" => "text",
-                "Boolean" => "true or false",
+                "String" => "string",
+                "Boolean" => "boolean",
                 "Int32" or "UInt32" or "Int64" or "UInt64" or "Double" => "number",
                 "DateTimeOffset" => "time (ISO 8601)",
                 "Guid" => "UUID",

@@ -202,7 +202,7 @@ public sealed class PolicyEngineSpecs
         AccessRequest request = Get(Bob with { Policies = [almost] });
         var target = new AccessTarget { Owner = Home, Policy = OfBucket(Shared("Allow", "{\"AWS\": \"444455556666\"}", "s3:GetObject")) };
         Assert.Equal(
-            "arn:aws:iam::111122223333:user/bob may not do s3:GetObject on arn:aws:s3:::reports/a/b.txt: no statement of the caller's policies allows it.",
+            "arn:aws:iam::111122223333:user/bob may not perform s3:GetObject on arn:aws:s3:::reports/a/b.txt: no statement of the caller's policies allows it.",
             PolicyEngine.Decide(request, target).Explain(request));
         Assert.Equal(
             [("almost", 1, StatementOutcome.OtherAction, null), ("almost", 2, StatementOutcome.OtherResource, null), ("almost", 3, StatementOutcome.ConditionFails, "StringEquals aws:username"), ("bucket", 1, StatementOutcome.OtherPrincipal, null)],
