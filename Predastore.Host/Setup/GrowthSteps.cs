@@ -51,7 +51,7 @@ internal sealed record GrowthSteps(ClusterFile Before, ClusterFile After, IReadO
         output.WriteLine(
             $"""
 
-            Then add them to the metadata group and the ring{(hasNewCode ? ", and re-encode all objects with the new scheme" : "")}:
+            Then add them to the cluster{(hasNewCode ? ", and re-encode all objects with the new scheme" : "")}:
 
               {ThisProgram.Name} grow finish --config {folder.ConfigFile}{(hasNewCode ? CodeFlags() : "")}
             """);

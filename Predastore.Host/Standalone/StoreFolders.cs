@@ -99,7 +99,8 @@ internal sealed partial record StoreFolders(string Home, IReadOnlyList<string> D
         if (disks.Length != note.Disks)
         {
             throw new StartupException(
-                $"this store was created on {Count(note.Disks)}, but the command specifies {Count(disks.Length)}; specify the same directories" + (note.Disks > 1 ? ", with an empty directory for a lost disk" : ""));
+                $"this store was created on {Count(note.Disks)}, but the command specifies {Count(disks.Length)}; "
+                + "specify the same directories" + (note.Disks > 1 ? ", with an empty directory for a lost disk" : ""));
         }
 
         if (Array.FindIndex(

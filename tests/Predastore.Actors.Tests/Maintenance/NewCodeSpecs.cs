@@ -72,7 +72,8 @@ public sealed class NewCodeSpecs
     [Theory]
     [InlineData(false, 2, 2, "needs feature level 3")]
     [InlineData(true, 3, 2, "3+2 needs 5 disks, and the ring has 4")]
-    [InlineData(true, 4, 0, "can lose 0 disks or 0 hosts, and with 2+1 it can lose 1 disk or 1 host: add --allow-reduced-redundancy")]
+    [InlineData(true, 4, 0,
+        "can lose 0 disks or 0 hosts, and with 2+1 it can lose 1 disk or 1 host: add --allow-reduced-redundancy")]
     [InlineData(true, 1, 3, "uploads would fail while one host is down")]
     [InlineData(true, 2, 2, "add disks first")]
     public async Task Code_that_does_not_fit_should_be_refused_with_the_reason(bool raised, int k, int m, string reason)

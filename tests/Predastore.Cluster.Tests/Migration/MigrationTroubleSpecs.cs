@@ -45,7 +45,7 @@ public sealed class MigrationTroubleSpecs(ITestOutputHelper output)
         await RequireRefusalAsync("refuses the key minioadmin: 403 SignatureDoesNotMatch", last.Key, "never written");
         await S3Cluster.WaitUntilAsync(
             async () => await cluster.TryStatusAsync() is { } status
-                && status.Warnings.Any(line => line.Contains("The migration source old is unavailable", StringComparison.Ordinal)),
+                && status.Warnings.Any(line => line.Contains("migration source old is unavailable", StringComparison.Ordinal)),
             TimeSpan.FromSeconds(30), "the status names the old store");
         CommandResult cut = await move.TryAsync("cut");
         Assert.Equal((6, true), (cut.ExitCode, cut.Error.Contains("Nothing was cut", StringComparison.Ordinal)));

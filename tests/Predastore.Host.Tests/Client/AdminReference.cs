@@ -107,7 +107,7 @@ internal sealed class AdminReference
             page.Append("\n\n| Field | Type | Description |\n|---|---|---|\n");
             if (form.PolymorphismOptions is { } kinds)
             {
-                page.Append(Row($"`{kinds.TypeDiscriminatorPropertyName}`", "string", "Must be the first field: " + string.Join(", ",
+                page.Append(Row($"`{kinds.TypeDiscriminatorPropertyName}`", "string", "Must come first: " + string.Join(", ",
                     kinds.DerivedTypes.Select(kind
                         => $"`{kind.TypeDiscriminator}` for {NameOf(form.Options.GetTypeInfo(kind.DerivedType))}"))));
             }

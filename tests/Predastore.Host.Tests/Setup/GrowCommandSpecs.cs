@@ -53,7 +53,7 @@ public sealed class GrowCommandSpecs : IDisposable
     {
         await RunAsync("setup --host a --disk /d1 /d2 /d3 /d4");
         await RunAsync("grow --host b c");
-        Assert.Contains("--shards 2+1 --fewer", Said);
+        Assert.Contains("--shards 2+1 --allow-reduced-redundancy", Said);
     }
 
     [Theory]

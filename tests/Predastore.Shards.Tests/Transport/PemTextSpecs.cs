@@ -58,7 +58,7 @@ public sealed class PemTextSpecs : IDisposable
     public void Swapped_cut_and_protected_files_should_be_named()
     {
         Assert.Contains("the two files may be swapped", Assert.Throws<InvalidDataException>(() => PemText.Certificates(_node.KeyPem, "a.pem")).Message);
-        Assert.Contains("cut short", Assert.Throws<InvalidDataException>(() => PemText.Certificates(_node.CertificatePem[..200], "a.pem")).Message);
+        Assert.Contains("is truncated", Assert.Throws<InvalidDataException>(() => PemText.Certificates(_node.CertificatePem[..200], "a.pem")).Message);
         Assert.Contains("the two files may be swapped", KeyRefused(_node.CertificatePem));
         Assert.Contains("protected with a password", KeyRefused("-----BEGIN ENCRYPTED PRIVATE KEY-----\nAAAA\n-----END ENCRYPTED PRIVATE KEY-----"));
     }

@@ -46,12 +46,12 @@ export async function finish() {
   // The code works once, and must not stay in the history.
   history.replaceState(null, '', `/${kept.hash ?? ''}`);
   if (answer.get('state') !== kept.state) throw new Error('This sign-in did not begin in this tab. Sign in again.');
-  if (answer.has('error')) throw new Error(`The identity provider refused the sign-in: ${answer.get('error_description') ?? answer.get('error')}`);
+  if (answer.has('error')) throw new Error(`Sign-in was refused: ${answer.get('error_description') ?? answer.get('error')}`);
   /** @type {Identity} */
   const identity = await step(
     'finish', { provider: kept.provider, verifier: kept.verifier, code: answer.get('code') ?? '', redirect });
   const claims = claimsOf(identity.token);
-  if (claims.nonce !== kept.nonce) throw new Error('The token from the identity provider belongs to another sign-in. Sign in again.');
+  if (claims.nonce !== kept.nonce) throw new Error('The ID token belongs to another sign-in. Sign in again.');
   if (identity.roles.length > 0) return identity;
   throw new Error(`None of your groups may use this store. Groups in your token: ${[claims.groups ?? 'none'].flat().join(', ')}. `
     + "An administrator allows a group with 's3d admin provider allow'.");

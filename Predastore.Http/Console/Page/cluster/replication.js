@@ -52,7 +52,7 @@ export async function replicationView(page) {
         'Register a target with s3d admin remote set. Then add a rule in the settings of a bucket.')),
     ];
   });
-  return [heading('Replication', { about: 'What has been replicated to other clusters and S3 stores, and what is still queued.' }), content];
+  return [heading('Replication', { about: 'Replication to other clusters and S3 stores, and its backlog.' }), content];
 }
 
 /** @type {(more: number, verb: string) => unknown} */
@@ -121,19 +121,19 @@ function outgoingCard(one, reload) {
   /** @type {(label: string, work: () => unknown) => unknown} */
   const action = (label, work) => button(label, work, { ariaLabel: `${label}: ${title}` });
   const verify = () => formDialog(`Verify ${title}`,
-    field('Also compare the content', 'deep', { type: 'checkbox', hint: 'Both sides then read every version, which takes longer.' }), {
+    field('Also compare the content', 'deep', { type: 'checkbox', hint: 'Slower: both sides read every version.' }), {
       action: 'Verify',
       work: (/** @type {{ deep?: string }} */ { deep }) => admin('replication/verify', { ...choice, deep: Boolean(deep) }),
       done: () => done('Verification has started.'),
     });
   const latest = comparing ?? compared;
   return card(title, [
-    one.paused > 0 && action('Resume', () => admin('replication/resume', choice).then(() => done('Replication is resumed.'))),
-    one.paused < one.buckets && action('Pause', () => admin('replication/pause', choice).then(() => done('Replication is paused. Changes are queued.'))),
+    one.paused > 0 && action('Resume', () => admin('replication/resume', choice).then(() => done('Resumed.'))),
+    one.paused < one.buckets && action('Pause', () => admin('replication/pause', choice).then(() => done('Paused.'))),
     action('Verify', verify),
     latest && latest.mended + latest.left + latest.extra > 0 && action('Findings', () => findingsDialog(title, choice)),
   ], el('div.padded.stack', {},
-    one.error && notice('bad', 'bad', el('p', {}, `Replication has been blocked since ${moment(one.errorSince)}.`), reasonOf(one.error)),
+    one.error && notice('bad', 'bad', el('p', {}, `Blocked since ${moment(one.errorSince)}.`), reasonOf(one.error)),
     facts([
       ['State', badge(one.state, TONES[one.state] ?? 'good')],
       ['Buckets', !bucket && `${number(one.buckets)}${one.paused > 0 ? `, ${number(one.paused)} paused` : ''}`],

@@ -41,16 +41,16 @@ export const replication = destinations => ({
     },
     {
       label: 'Existing objects', path: 'ExistingObjectReplication/Status', initial: 'Enabled',
-      choices: [['', 'Are not replicated'], ['Enabled', 'Are replicated']],
-      words: (/** @type {Element} */ rule) => of(rule, 'ExistingObjectReplication > Status') === 'Disabled' && 'Are not replicated',
+      choices: [['', 'Not replicated'], ['Enabled', 'Replicated']],
+      words: (/** @type {Element} */ rule) => of(rule, 'ExistingObjectReplication > Status') === 'Disabled' && 'Not replicated',
     },
     {
-      label: 'Delete markers', path: MARKERS, choices: [['Enabled', 'Are replicated'], ['Disabled', 'Are not replicated']],
-      write: writeMarkers, words: (/** @type {Element} */ rule) => isFirstForm(rule) && 'Are replicated',
+      label: 'Delete markers', path: MARKERS, choices: [['Enabled', 'Replicated'], ['Disabled', 'Not replicated']],
+      write: writeMarkers, words: (/** @type {Element} */ rule) => isFirstForm(rule) && 'Replicated',
     },
     {
       label: 'Permanent deletions', path: 'DeleteReplication/Status', hint: 'The administrators of both sides must allow them.',
-      choices: [['', 'The same choice as for delete markers'], ['Enabled', 'Are replicated'], ['Disabled', 'Are not replicated']],
+      choices: [['', 'The same choice as for delete markers'], ['Enabled', 'Replicated'], ['Disabled', 'Not replicated']],
     },
     { label: 'Priority', path: 'Priority', type: 'number', hint: 'If several rules match, the highest priority wins.' },
   ],

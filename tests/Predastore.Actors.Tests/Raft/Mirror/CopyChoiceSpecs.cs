@@ -22,7 +22,8 @@ public sealed class CopyChoiceSpecs
     public void Halves_that_have_each_run_alone_should_be_refused()
     {
         CopyStamp left = Next(0xc3, 1, 2), right = Next(0xd4, 3) with { Self = 3 };
-        Assert.Contains("while the other was offline", Assert.Throws<IdentityException>(() => Choose(0, left, null, right)).Message);
+        Assert.Contains(
+            "while the other was offline", Assert.Throws<IdentityException>(() => Choose(0, left, null, right)).Message);
         // A crash ended that change before anything was acknowledged.
         Assert.Same(right, Choose(0, left with { IsSettled = false }, null, right));
     }
