@@ -68,7 +68,7 @@ internal sealed class DiskFinder(IDisk disk, Guid clusterId, IReadOnlyDictionary
             if (held.Keys.Where(id => id != path && held[id] == other).Min(id => (uint?)id) is uint twin)
             {
                 throw new DiskAbsentException(
-                    $"{paths[path].Folder} belongs to disk {other}, and so does {paths[twin].Folder}: "
+                    $"{paths[path].Folder} belongs to data disk {other}, and so does {paths[twin].Folder}: "
                     + $"mount disk {storageId} in place of the older directory, or move that one aside");
             }
 

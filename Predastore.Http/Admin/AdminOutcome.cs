@@ -31,5 +31,5 @@ internal static class AdminOutcome
     private static AdminException Unknown(Exception error) => new(
         AdminFault.Unknown,
         $"{error.Message.TrimEnd('.')}. "
-        + "The cluster may have applied all or part of the change, so check 's3d admin audit' before you repeat it.");
+        + "The cluster may have carried out all or part of the change, so check 's3d admin audit' before you repeat it.");
 }

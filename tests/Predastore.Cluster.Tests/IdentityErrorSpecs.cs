@@ -24,7 +24,7 @@ public sealed class IdentityErrorSpecs(ITestOutputHelper output) : ClusterSpecs(
         await RefusedAsync("master key", [.. files.NodeArgs(Node, Cluster.Shape).Select(arg => arg == files.KeyFile ? key : arg)]);
 
         string foreign = ClusterFolder.Identity(files.StorageFolder(Node));
-        await WithAsync(foreign, _ => File.Copy(ClusterFolder.Identity(files.StorageFolder(1)), foreign), "belongs to disk 1");
+        await WithAsync(foreign, _ => File.Copy(ClusterFolder.Identity(files.StorageFolder(1)), foreign), "belongs to data disk 1");
         DiskIdentity identity = IdentityFile.TryRead(new FileDisk(), files.StorageFolder(Node))!;
         await WithAsync(foreign, path => File.WriteAllBytes(path, IdentityFile.Encode(identity with { ClusterId = Guid.NewGuid() })), "belongs to cluster");
     });

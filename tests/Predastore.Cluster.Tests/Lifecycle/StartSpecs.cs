@@ -71,7 +71,7 @@ public sealed class StartSpecs(ITestOutputHelper output) : ClusterSpecs(output)
 
         Assert.Equal(3, result.ExitCode);
         string line = result.OnlyError();
-        Assert.Contains("the name node-3.invalid", line);
+        Assert.Contains("the hostname node-3.invalid", line);
         Assert.Contains("/etc/hosts", line);
     }
 

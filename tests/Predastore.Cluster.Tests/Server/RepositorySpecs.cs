@@ -67,7 +67,7 @@ public sealed class RepositorySpecs : IDisposable
         await restored.PutObjectAsync(new() { BucketName = "other", Key = "later", ContentBody = "x" });
         Assert.Contains("paused since the restore", await AskAsync("admin backup status", 1));
         Assert.Contains("is paused", await AskAsync("admin backup accept", 6));
-        Assert.Contains("The event targets hook are paused", await AskAsync("status"));
+        Assert.Contains("The event targets hook have been paused", await AskAsync("status"));
         Assert.DoesNotContain(await hook.ReadAsync(), arrival => arrival.Key == "later");
 
         await AskAsync("admin events resume");

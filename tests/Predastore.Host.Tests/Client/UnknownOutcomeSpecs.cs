@@ -27,7 +27,7 @@ public sealed class UnknownOutcomeSpecs
         StartupException error = await FailureAsync(door.Target(RealDoor.Admin, door.Address), changes);
 
         Assert.Equal((sends, sends == 1 ? ExitCode.Refused : ExitCode.Unreachable), (_runs, error.ExitCode));
-        Assert.Equal(sends == 1, error.Message.Contains("may have applied all or part of", StringComparison.Ordinal));
+        Assert.Equal(sends == 1, error.Message.Contains("may have carried out", StringComparison.Ordinal));
 
         async Task<EchoAnswer> RunAsync(EchoRequest request, CancellationToken cancel)
         {
@@ -61,7 +61,7 @@ public sealed class UnknownOutcomeSpecs
         StartupException error = await FailureAsync(target, changes: true);
 
         Assert.Equal((1, ExitCode.Refused), (_runs, error.ExitCode));
-        Assert.Contains("may have applied all or part of", error.Message, StringComparison.Ordinal);
+        Assert.Contains("may have carried out", error.Message, StringComparison.Ordinal);
     }
 
     private static Task<StartupException> FailureAsync(StatusTarget target, bool changes) => Assert.ThrowsAsync<StartupException>(

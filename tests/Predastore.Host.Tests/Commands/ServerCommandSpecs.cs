@@ -13,10 +13,10 @@ public sealed class ServerCommandSpecs : IDisposable
     private string _said = "";
 
     [Theory]
-    [InlineData("", "", "folder")]
+    [InlineData("", "", "data directory")]
     [InlineData("file", "", "is a file")]
     [InlineData("minio", "", "s3d admin migrate")]
-    [InlineData("other", "", "has PG_VERSION")]
+    [InlineData("other", "", "contains PG_VERSION")]
     [InlineData("new new", "", "twice")]
     [InlineData("http://a/d", "", "s3d setup")]
     [InlineData("new --json", "", "--json")]
@@ -120,7 +120,7 @@ public sealed class ServerCommandSpecs : IDisposable
         Assert.Equal(["minio"], node.Cluster.S3.Domains);
         Assert.Equal(["https://a.example.com", "https://b.example.com"], node.Cluster.S3.CorsOrigins);
         Assert.Contains("is well known", _said);
-        Assert.Contains("warning: MINIO_NOTIFY_KAFKA_ENABLE has no effect here; add event targets", _said);
+        Assert.Contains("warning: MINIO_NOTIFY_KAFKA_ENABLE has no effect in Predastore; add event targets", _said);
     }
 
     public void Dispose() => _temp.Dispose();

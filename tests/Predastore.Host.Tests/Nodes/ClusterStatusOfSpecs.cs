@@ -175,7 +175,7 @@ public sealed class ClusterStatusOfSpecs
 
         string warning = Assert.Single(Make(new() { [1] = File.SharedKeys(), [3] = grown.SharedKeys() }).Warnings);
 
-        Assert.StartsWith("address of [[storage]] id 4 is missing in that of node 1, and is 127.9.9.3:9991 in the cluster file of node 3.", warning);
+        Assert.StartsWith("address of [[storage]] id 4 is missing from the cluster file of node 1, and is 127.9.9.3:9991 in the cluster file of node 3.", warning);
         Assert.Empty(Make(new() { [1] = grown.SharedKeys(), [2] = grown.SharedKeys(), [3] = grown.SharedKeys() }).Warnings);
     }
 
