@@ -109,7 +109,7 @@ public sealed class MinioPolicySpecs(ITestOutputHelper output)
     [InlineData("""{"Statement":[{"Effect":"Deny","Action":["s3:*"],"Resource":["*"],"Condition":{"Other":{"a:b":["c"]}}}]}""", null,
         "Predastore does not support the condition key a:b. It denies without this condition")]
     [InlineData("""{"Statement":[{"Effect":"Deny","Action":["s3:*"],"Resource":["*"],"Condition":{"Other":{"s3:prefix":["c"]}}}]}""", "NothingIsAllowed", "There is no condition operator")]
-    [InlineData("""{"Statement":[{"Effect":"Deny","Action":["s3:*"],"Resource":[7]}]}""", "NothingIsAllowed", "The policy denies everything until it gets a new text")]
+    [InlineData("""{"Statement":[{"Effect":"Deny","Action":["s3:*"],"Resource":[7]}]}""", "NothingIsAllowed", "The policy denies everything until its document is replaced")]
     [InlineData("""{"Statement":[{"Effect":"Allow","Action":["s3:*"],"Resource":["b/*"]},{"Effect":"Allow","Action":["s3:GetObject"],"Resource":["arn:aws:s3:::b/*"]}]}""", "GetObject", "\"b/*\" is not a resource")]
     [InlineData("""["no", "policy"]""", "NothingIsAllowed", "It is not a policy")]
     public void What_cannot_be_said_should_be_told(string policy, string? part, string loss)

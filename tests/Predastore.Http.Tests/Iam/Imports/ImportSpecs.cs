@@ -57,8 +57,8 @@ public sealed class ImportSpecs(IamDoor door) : IClassFixture<IamDoor>, IDisposa
 
         IReadOnlyList<ImportResult> told = await ImportAsync();
         Assert.Equal(["key two-alice", "policy two-rw", "user two-alice"], Differing(told, ImportOutcome.Differs));
-        Assert.Equal("It has another secret here.", told.Single(result => result is { Kind: "key", Name: "two-alice" }).Reason);
-        Assert.Equal("Its policies are two-all here, and none in the archive.", told.Single(result => result is { Kind: "user", Name: "two-alice" }).Reason);
+        Assert.Equal("The existing entry has a different secret.", told.Single(result => result is { Kind: "key", Name: "two-alice" }).Reason);
+        Assert.Equal("Its policies are two-all in this store, and none in the archive.", told.Single(result => result is { Kind: "user", Name: "two-alice" }).Reason);
         Assert.Equal("200", await S3Async("two-alice", "PUT", "/two-photos/a"));
 
         Assert.Equal(["key two-alice", "policy two-rw", "user two-alice"], Differing(await ImportAsync(replace: true), ImportOutcome.Replaced));
@@ -86,7 +86,7 @@ public sealed class ImportSpecs(IamDoor door) : IClassFixture<IamDoor>, IDisposa
         IReadOnlyList<ImportResult> results = await ImportAsync(new ImportRequest { Items = items });
         Assert.Equal(
             [
-                "The policy three-missing does not exist.", "The user three-a does not exist.", $"The access key {WireDoor.Main.Id} of the cluster file exists already.",
+                "The policy three-missing does not exist.", "The user three-a does not exist.", $"The access key {WireDoor.Main.Id} of the cluster file already exists.",
                 "SecretAccessKey must have 8 to 512 characters.", "The policy has no Statement (line 1, column 1)", null,
                 "This is not a valid bucket name in Predastore.",
                 null, "Its setting policy: The policy has no Statement (line 1, column 1)", "Its setting versioning: " + S3Error.IllegalVersioningConfiguration.Message,
