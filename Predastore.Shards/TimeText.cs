@@ -33,8 +33,8 @@ public static class TimeText
         => DateTimeOffset.TryParseExact(text, Formats, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out time);
 
     /// <summary>
-    /// Parses the start of a period: an age like <c>2h</c>, or a time. It also takes the free forms of .NET, which <c>--since</c> has
-    /// always taken. <see cref="TryParse"/> does not, because a mistyped snapshot number like <c>1.5</c> would pass as a date.
+    /// Parses the start of a period: an age like <c>2h</c>, or a time. It also takes the free forms of .NET, which
+    /// <c>--since</c> has always taken. <see cref="TryParse"/> does not: a mistyped snapshot number could pass as a date.
     /// </summary>
     public static bool TryParseSince(string text, DateTimeOffset now, out DateTimeOffset time)
     {

@@ -1,5 +1,6 @@
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Tracing;
+using Predastore.Shards;
 
 namespace Predastore.Actors.Client;
 
@@ -115,7 +116,7 @@ public sealed class Proposer(IMetadata metadata, SessionHolder sessions, TimePro
             {
                 inDoubt |= error.Failure == StoreFailure.Unknown;
                 await Task.Delay(backoff, time, stopping).ConfigureAwait(false);
-                backoff = backoff * 2 < BackoffMax ? backoff * 2 : BackoffMax;
+                backoff = ExponentialBackoff.Next(backoff, BackoffMin, BackoffMax);
             }
             catch (StoreException error) when (inDoubt && error.Failure != StoreFailure.Unknown)
             {

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Predastore.Actors.Client;
 using Predastore.Actors.Metadata;
+using Predastore.Shards;
 
 namespace Predastore.Actors.Events;
 
@@ -136,7 +137,7 @@ internal sealed partial class OutboxSender(string name, ILeaderRows rows, SinkOp
         return taken.Count > 0 ? taken : [waiting.Dequeue()];
     }
 
-    private void Pause() => (_pause, _pausedAt) = (TimeSpan.FromTicks(Math.Clamp(_pause.Ticks * 2, PauseMin.Ticks, PauseMax.Ticks)), time.GetTimestamp());
+    private void Pause() => (_pause, _pausedAt) = (ExponentialBackoff.Next(_pause, PauseMin, PauseMax), time.GetTimestamp());
 
     private void Fail(string error)
     {

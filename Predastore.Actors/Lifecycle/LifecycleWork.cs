@@ -40,11 +40,9 @@ internal sealed partial class LifecycleWork(MaintenanceParts parts, LifecycleClo
             return;
 
         (string fromBucket, string fromKey) = round.Cursor.Split('/', 2) is [var name, var key] ? (name, key) : ("", "");
-        string after = "";
-        QueryResult page;
-        do
+        var buckets = new Query { ListBuckets = new ListBuckets { Limit = PageRows } };
+        await foreach (QueryResult page in buckets.PagesAsync(next => parts.QueryAsync(next, cancel)).ConfigureAwait(false))
         {
-            page = await parts.QueryAsync(new Query { ListBuckets = new ListBuckets { After = after, Limit = PageRows } }, cancel).ConfigureAwait(false);
             foreach (BucketRow bucket in page.Buckets.Where(bucket => string.CompareOrdinal(bucket.Name, fromBucket) >= 0))
             {
                 // Older versions, tags and locks may still come.
@@ -59,10 +57,8 @@ internal sealed partial class LifecycleWork(MaintenanceParts parts, LifecycleClo
                 await new BucketWalk(parts, clock, bucket, rules, round, log)
                     .RunAsync(bucket.Name == fromBucket ? fromKey : "", cancel).ConfigureAwait(false);
             }
-
-            after = page.NextAfter;
         }
-        while (page.Truncated);
+
         round.Progress = null;
     }
 
@@ -196,11 +192,9 @@ internal sealed partial class LifecycleWork(MaintenanceParts parts, LifecycleClo
 
         private async Task UploadsAsync(CancellationToken cancel)
         {
-            var query = new ListUploads { Bucket = bucket.Name, Limit = PageRows };
-            QueryResult page;
-            do
+            var uploads = new Query { ListUploads = new ListUploads { Bucket = bucket.Name, Limit = PageRows } };
+            await foreach (QueryResult page in uploads.PagesAsync(next => parts.QueryAsync(next, cancel)).ConfigureAwait(false))
             {
-                page = await parts.QueryAsync(new Query { ListUploads = query.Clone() }, cancel).ConfigureAwait(false);
                 foreach (UploadRow upload in page.Entries.Select(entry => entry.Upload).OfType<UploadRow>())
                 {
                     if (!LifecycleDecider.Aborts(rules, upload, clock, _nowMs))
@@ -211,10 +205,7 @@ internal sealed partial class LifecycleWork(MaintenanceParts parts, LifecycleClo
                     await parts.Proposer.RunAsync(new Command { AbortUpload = abort }, cancel).ConfigureAwait(false);
                     _aborted++;
                 }
-
-                (query.After, query.AfterUpload) = (page.NextAfter, page.NextCursor);
             }
-            while (page.Truncated);
         }
 
         private async Task<bool> IsCurrentAsync(CancellationToken cancel)

@@ -76,11 +76,9 @@ internal sealed class Census(uint node, IMetadata metadata, IShardAccess shards,
 
     private async Task WalkRowsAsync(uint partition, CancellationToken cancel)
     {
-        ByteString after = ByteString.Empty;
-        while (true)
+        var rows = new Query { WalkData = new WalkData { Partition = partition, Limit = PageRows } };
+        await foreach (QueryResult page in rows.PagesAsync(next => QueryAsync(next, cancel)).ConfigureAwait(false))
         {
-            QueryResult page = await QueryAsync(
-                new Query { WalkData = new WalkData { Partition = partition, After = after, Limit = PageRows } }, cancel).ConfigureAwait(false);
             _rows += page.DataRows.Count;
             _narrow += page.DataRows.Count(row => !row.Copies && row.Placement.Count < cluster.Geometry.Total);
             _crowded += page.DataRows.Count(row => cluster.Spread.IsCrowded(row.Placement));
@@ -88,9 +86,6 @@ internal sealed class Census(uint node, IMetadata metadata, IShardAccess shards,
             foreach (var disk in named.GroupBy(item => item.Storage))
                 foreach (var batch in disk.Chunk(ProtocolLimits.BatchMax))
                     await LookUpAsync(disk.Key, [.. batch.Select(item => (item.Row, item.Shard))], cancel).ConfigureAwait(false);
-            if (!page.Truncated)
-                return;
-            after = page.NextCursor;
         }
     }
 

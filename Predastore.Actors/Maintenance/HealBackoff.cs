@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using Predastore.Shards;
 using Predastore.Shards.Caching;
 
 namespace Predastore.Actors.Maintenance;
@@ -41,9 +42,5 @@ internal sealed class HealBackoff(TimeProvider time)
         }
     }
 
-    private static TimeSpan PauseAfter(int failures)
-    {
-        double factor = Math.Pow(2, Math.Min(failures - FailuresFree, 20));
-        return PauseMin * factor < PauseMax ? PauseMin * factor : PauseMax;
-    }
+    private static TimeSpan PauseAfter(int failures) => ExponentialBackoff.Delay(failures - FailuresFree, PauseMin, PauseMax);
 }

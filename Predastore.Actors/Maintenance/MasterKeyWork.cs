@@ -90,18 +90,9 @@ internal sealed class MasterKeyWork(IMetadata metadata, MasterKeys masters, int 
         return (left, checkedAt ?? 0);
     }
 
-    private async IAsyncEnumerable<QueryResult> PagesAsync(uint limit, [System.Runtime.CompilerServices.EnumeratorCancellation] CancellationToken cancel)
-    {
-        ByteString after = ByteString.Empty;
-        while (true)
-        {
-            QueryResult page = await metadata.QueryAsync(new Query { WalkWrapped = new WalkWrapped { After = after, Limit = limit } }, Timeout, cancel).ConfigureAwait(false);
-            yield return page;
-            if (!page.Truncated)
-                yield break;
-            after = page.NextCursor;
-        }
-    }
+    private IAsyncEnumerable<QueryResult> PagesAsync(uint limit, CancellationToken cancel)
+        => new Query { WalkWrapped = new WalkWrapped { Limit = limit } }
+            .PagesAsync(next => metadata.QueryAsync(next, Timeout, cancel));
 
     private Task<CommandResult> ProposeAsync(Command command, CancellationToken cancel)
     {

@@ -4,6 +4,7 @@ using Predastore.Actors.Client;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Maintenance.Wire;
 using Predastore.Actors.Metadata;
+using Predastore.Shards;
 using Predastore.Shards.Crypto;
 using Predastore.Shards.Protocol;
 
@@ -102,7 +103,7 @@ internal sealed class OrphanSearch(
         }
 
         // Writes under way look like orphans for a moment. So wait longer after a search that found none.
-        if (since < parts.Settings.OrphanIntervalMoved * (1 << _fruitless))
+        if (since < ExponentialBackoff.Delay(_fruitless, parts.Settings.OrphanIntervalMoved, TimeSpan.MaxValue))
             return false;
         QueryResult now = await parts.QueryAsync(new Query { GetCluster = new GetCluster { UseOf = storageId } }, cancel)
             .ConfigureAwait(false);

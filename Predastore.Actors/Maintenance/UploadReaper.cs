@@ -1,4 +1,3 @@
-using Google.Protobuf;
 using Microsoft.Extensions.Logging;
 using Predastore.Actors.Client;
 using Predastore.Actors.Hosting;
@@ -26,23 +25,10 @@ internal static class UploadReaper
     {
         if (!await clock.MayActAsync(cancel))
             return;
-        ByteString after = ByteString.Empty;
-        QueryResult page;
-        do
+        long beforeMs = (parts.Time.GetUtcNow() - parts.Settings.AbortUploadsAfter).ToUnixTimeMilliseconds();
+        var uploads = new Query { WalkUploads = new WalkUploads { BeforeMs = beforeMs, Limit = PageRows } };
+        await foreach (QueryResult page in uploads.PagesAsync(next => parts.QueryAsync(next, cancel)))
         {
-            page = await parts.Metadata.QueryAsync(
-                new Query
-                {
-                    WalkUploads = new WalkUploads
-                    {
-                        BeforeMs = (parts.Time.GetUtcNow() - parts.Settings.AbortUploadsAfter).ToUnixTimeMilliseconds(),
-                        Limit = PageRows,
-                        After = after,
-                    },
-                },
-                MaintenanceParts.QueryTimeout,
-                cancel);
-            after = page.NextCursor;
             foreach (UploadRow upload in page.Uploads)
             {
                 QueryResult bucket = await parts.Metadata.QueryAsync(
@@ -61,6 +47,5 @@ internal static class UploadReaper
                 Log.Reaped(log, upload.Key, DateTimeOffset.FromUnixTimeMilliseconds(upload.CreatedMs));
             }
         }
-        while (page.Truncated);
     }
 }

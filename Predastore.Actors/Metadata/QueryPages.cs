@@ -1,8 +1,8 @@
 namespace Predastore.Actors.Metadata;
 
 /// <summary>
-/// Reads all pages of a metadata query. One response has a bounded number of rows, and a filtered page may even be empty, so a list
-/// is complete only after a page that is not truncated. Each page is a separate read: the pages are no snapshot.
+/// Reads all pages of a metadata query. One response has a bounded number of rows, and a filtered page may be empty, so a
+/// list is complete only after a page that is not truncated. Each page is a separate read: the pages are no snapshot.
 /// </summary>
 public static class QueryPages
 {

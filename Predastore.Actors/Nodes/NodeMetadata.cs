@@ -1,5 +1,6 @@
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Tracing;
+using Predastore.Shards;
 using Predastore.Shards.Protocol;
 
 namespace Predastore.Actors.Nodes;
@@ -52,7 +53,7 @@ internal sealed class NodeMetadata(IMetadata? local, Func<bool> localAnswers, IM
                     if (!here)
                     {
                         othersAt = time.GetElapsedTime(started) + pause;
-                        pause = pause * 2 < AskOthersAfterMax ? pause * 2 : AskOthersAfterMax;
+                        pause = ExponentialBackoff.Next(pause, LookAfter, AskOthersAfterMax);
                     }
                 }
             }

@@ -7,6 +7,7 @@ using Predastore.Actors.Raft.Bootstrap;
 using Predastore.Actors.Raft.Journal;
 using Predastore.Actors.Raft.Mirror;
 using Predastore.Actors.Raft.Repair;
+using Predastore.Shards;
 using Predastore.Shards.Disk;
 
 namespace Predastore.Actors.Nodes;
@@ -53,7 +54,8 @@ internal sealed class ReplicaScrub(
         if (Interlocked.Exchange(ref _isRequested, 0) == 1)
             return true;
         if (_fault is { } fault)
-            return time.GetElapsedTime(fault.At).TotalSeconds >= Math.Min(RetryMax.TotalSeconds, Math.Pow(3, fault.Count - 1));
+            return time.GetElapsedTime(fault.At)
+                >= ExponentialBackoff.Delay(fault.Count - 1, TimeSpan.FromSeconds(1), RetryMax, factor: 3);
         _verifiedMs ??= _file.Read().EndedMs;
         return Math.Abs(NowMs - _verifiedMs.Value)
             >= Math.Min(PeriodMax.TotalMilliseconds, settings.ScrubPeriod.TotalMilliseconds);

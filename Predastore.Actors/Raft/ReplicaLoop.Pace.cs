@@ -1,5 +1,6 @@
 using Akka.Event;
 using Predastore.Actors.Raft.Core;
+using Predastore.Shards;
 
 namespace Predastore.Actors.Raft;
 
@@ -61,7 +62,7 @@ internal sealed partial class ReplicaLoop
     {
         // If this replica still leads in the same term, nobody took over.
         bool again = _handedOverIn == _node.Term;
-        TimeSpan pause = again ? RetryPause * (1 << _failures) : HandOverPause;
+        TimeSpan pause = again ? ExponentialBackoff.Delay(_failures, RetryPause, TimeSpan.MaxValue) : HandOverPause;
         if (_handedOverAt is { } last && Now - last <= pause)
             return false;
         _failures = again ? Math.Min(_failures + 1, FailuresMax) : 0;

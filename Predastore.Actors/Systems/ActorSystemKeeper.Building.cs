@@ -7,6 +7,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Topology;
+using Predastore.Shards;
 using LogLevel = Microsoft.Extensions.Logging.LogLevel;
 
 namespace Predastore.Actors.Systems;
@@ -39,7 +40,7 @@ public sealed partial class ActorSystemKeeper
             {
                 // The seeds may have ended since, and other nodes may be up now.
                 Log.NotJoined(_log, Node, Incarnation);
-                patience = patience * 2 < JoinPatience ? patience * 2 : JoinPatience;
+                patience = ExponentialBackoff.Next(patience, RunningPatience, JoinPatience);
                 await built.System.Terminate();
             }
             else
@@ -117,7 +118,7 @@ public sealed partial class ActorSystemKeeper
         }
     }
 
-    private static TimeSpan Longer(TimeSpan backoff) => backoff * 2 < BackoffMax ? backoff * 2 : BackoffMax;
+    private static TimeSpan Longer(TimeSpan backoff) => ExponentialBackoff.Next(backoff, BackoffMin, BackoffMax);
 
     // A system whose stop was cut short is left to die alone for this long.
     private static readonly TimeSpan StopGrace = TimeSpan.FromSeconds(1);

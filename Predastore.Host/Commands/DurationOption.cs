@@ -1,24 +1,41 @@
 using System.CommandLine;
+using System.CommandLine.Parsing;
 using System.Globalization;
+using System.Numerics;
+using Predastore.Shards;
 
 namespace Predastore.Host.Commands;
 
-/// <summary>A flag that takes a time with its unit, like <c>100ms</c>.</summary>
+/// <summary>Flags that take a duration, like <c>100ms</c>. All of them use <see cref="DurationText"/>.</summary>
 internal static class DurationOption
 {
+    /// <summary>A flag of at most one day. It needs the unit, because <c>--slower 500</c> could mean ms as well as s.</summary>
     public static Option<TimeSpan?> Create(string name, string description) => new(name)
     {
         Description = description,
         HelpName = "TIME",
         CustomParser = result =>
         {
-            string text = result.Tokens[0].Value, number = text.TrimEnd('m', 's', 'h');
-            double unitMs = text[number.Length..] switch { "ms" => 1, "s" => 1000, "m" => 60_000, "h" => 3_600_000, _ => 0 };
-            if (unitMs > 0 && double.TryParse(number, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out double value)
-                && value * unitMs is >= 0 and <= TimeSpan.MillisecondsPerDay)
-                return TimeSpan.FromMilliseconds(value * unitMs);
-            result.AddError($"{name} {text} is not a time of at most 24h; write one number with ms, s, m or h, like 100ms, 1.5s, 90m or 4h");
+            string text = result.Tokens[0].Value;
+            if (DurationText.TryParse(text, out TimeSpan duration) && duration <= TimeSpan.FromDays(1))
+                return duration;
+            result.AddError($"{name} {text} is not a duration of at most 24h; write {DurationText.Syntax}");
             return null;
         },
     };
+
+    /// <summary>The parser of a flag whose value is in seconds: a bare number, or a duration with its unit.</summary>
+    /// <typeparam name="T">If it is an integer type, fractions of a second are refused.</typeparam>
+    public static T Seconds<T>(ArgumentResult result)
+        where T : struct, INumber<T>
+    {
+        string text = result.Tokens[0].Value, flag = (result.Parent as OptionResult)?.Option.Name ?? result.Argument.Name;
+        if (T.TryParse(text, CultureInfo.InvariantCulture, out T seconds))
+            return seconds;
+        bool isDuration = DurationText.TryParse(text, out TimeSpan duration);
+        seconds = T.CreateSaturating(duration.TotalSeconds);
+        if (!isDuration || double.CreateSaturating(seconds) != duration.TotalSeconds)
+            result.AddError($"{flag} {text} is not a valid duration; write whole seconds like 90, or a unit like 15m, 4h or 1d");
+        return seconds;
+    }
 }

@@ -38,6 +38,7 @@ internal sealed class GrowFinishCommand(CommandContext context, StatusTarget tar
             Description = "How many seconds to wait for the nodes.",
             HelpName = "SECONDS",
             DefaultValueFactory = _ => DefaultTimeoutSeconds,
+            CustomParser = DurationOption.Seconds<double>,
         };
         var command = new Command("finish", "Add the new nodes of a cluster file to the metadata quorum and to the ring.")
         {

@@ -79,6 +79,7 @@ internal sealed class NodeFlagOptions
         Description = "How long a stopping node keeps serving requests while /_/health/ready returns 503, so that load balancers can react. Default: "
             + $"{NodeOptions.DefaultStopGrace.TotalSeconds:0}. Overrides [s3] stop_grace_seconds.",
         HelpName = "SECONDS",
+        CustomParser = result => DurationOption.Seconds<int>(result),
     };
 
     private readonly Option<string?> _metrics = new("--metrics")

@@ -37,7 +37,7 @@ internal static class RestoreCommand
             HelpName = "FILE",
         };
         Option<string?> output = new("--out") { Description = "Make only a metadata folder, at this path.", HelpName = "DIR" };
-        Option<bool> accept = new("--accept-loss") { Description = "Do not ask: what is not in these folders is lost." };
+        Option<bool> accept = new("--accept-loss", "--yes") { Description = "Do not ask: what is not in these folders is lost." };
         Option<bool> replace = new(RestoreTarget.ReplaceFlag)
         {
             Description = "Restore over an existing store. Its metadata is set aside, and its object data is kept.",

@@ -17,6 +17,7 @@ internal static class WaitCommand
         Option<string> config = new("--config", "-c") { Description = "The cluster file.", HelpName = "FILE", Required = true };
         Option<string?> ca = new("--tls-ca", "--ca") { Description = "The cluster's CA (PEM). Default: [tls] ca of the cluster file.", HelpName = "FILE" };
         Option<double> timeout = new("--timeout") { Description = "How many seconds to wait.", HelpName = "SECONDS", DefaultValueFactory = _ => DefaultTimeoutSeconds };
+        timeout.CustomParser = DurationOption.Seconds<double>;
         Option<uint?> only = new("--node") { Description = "Wait for this node only.", HelpName = "N" };
         Option<string?> guide = new("--guide") { Description = "When all nodes are ready, print the endpoint, the credentials and commands to try. DIR is the cluster's data directory.", HelpName = "DIR" };
         command.Options.Add(config);

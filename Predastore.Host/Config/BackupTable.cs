@@ -1,5 +1,6 @@
 using System.Globalization;
 using Predastore.Http.Protocol;
+using Predastore.Shards;
 
 namespace Predastore.Host.Config;
 
@@ -82,9 +83,8 @@ public sealed record BackupTable(string Repository, TimeSpan Every, TimeSpan At)
     }
 
     private static TimeSpan EveryOf(TomlSection backup)
-        => (backup.OptionalString("every") ?? "1d") is [.. var digits, var unit and ('m' or 'h' or 'd')]
-            && ushort.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out ushort count)
-            && count * TimeSpan.FromMinutes(unit switch { 'm' => 1, 'h' => 60, _ => 1440 }) is { TotalDays: > 0 and <= 31 } every
+        => DurationText.TryParse(backup.OptionalString("every") ?? "1d", out TimeSpan every)
+            && every is { TotalMinutes: >= 1, TotalDays: <= 31 }
             ? every : throw backup.Error("every", "every must be a duration from 1m to 31d; "
                 + "write it like \"30m\", \"6h\" or \"1d\"");
 

@@ -2,6 +2,7 @@ using System.Security.Cryptography.X509Certificates;
 using Predastore.Actors.Events;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Admin.Events;
+using Predastore.Http.Outbound;
 using Predastore.Shards.Crypto;
 using Predastore.Shards.Transport;
 
@@ -44,11 +45,5 @@ internal sealed class TargetAccess
 
     /// <summary>Trusts only the target's own authorities; null if it has none, and those of the system count.</summary>
     public X509ChainPolicy? Trust()
-    {
-        if (Row.Ca.Length == 0)
-            return null;
-        var policy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck, DisableCertificateDownloads = true };
-        policy.CustomTrustStore.AddRange(PemText.Certificates(Row.Ca, "the CA"));
-        return policy;
-    }
+        => Row.Ca.Length == 0 ? null : HttpHandlers.TrustOnly(PemText.Certificates(Row.Ca, "the CA"), downloadsIssuers: false);
 }

@@ -4,6 +4,7 @@ using System.Net.Mime;
 using System.Security.Cryptography;
 using System.Text;
 using Predastore.Actors.Events;
+using Predastore.Http.Outbound;
 
 namespace Predastore.Host.Events;
 
@@ -20,11 +21,13 @@ internal sealed class WebhookSink : IEventSink
     {
         (_address, _signingKeys) = (target.Address.Servers[0], [.. KeysOf(target.Secrets.SigningKey)]);
 
-        // A redirect would turn the POST into a GET, whose success confirms nothing. New connections follow a name that has moved.
-        _http = new HttpClient(new SocketsHttpHandler
+        _http = new HttpClient(HttpHandlers.Create(new OutboundOptions
         {
-            AllowAutoRedirect = false, UseCookies = false, PooledConnectionLifetime = TimeSpan.FromMinutes(5), SslOptions = { CertificateChainPolicy = target.Trust() },
-        });
+            Proxy = ProxyUse.Environment,
+            Trust = target.Trust(),
+            UsesCookies = false,
+            ConnectionLifetime = TimeSpan.FromMinutes(5),
+        }));
         _http.DefaultRequestHeaders.UserAgent.ParseAdd(TargetAccess.ClientName);
         if (target.Secrets.Secret is { Length: > 0 } secret)
         {

@@ -70,11 +70,8 @@ internal sealed class LeaderMetrics : IDisposable
             if (_largest.Rows is { } known && _time.GetElapsedTime(_largest.At) < Fresh)
                 return known;
             UsageRow[] largest = [];
-            for (QueryResult? page = new() { Truncated = true }; page is { Truncated: true };)
-            {
-                page = _rows.Ask(new Query { ListUsage = new ListUsage { After = page.NextAfter } });
+            foreach (QueryResult? page in new Query { ListUsage = new ListUsage() }.Pages(_rows.Ask))
                 largest = page is null ? [] : [.. largest.Concat(page.Usage.Buckets).OrderByDescending(BytesOf).Take(_bucketsMax)];
-            }
 
             _largest = (_time.GetTimestamp(), largest);
             return largest;

@@ -10,9 +10,8 @@ internal static class RunningMigrations
     public static Dictionary<string, List<MigrationRow>> ByRemote(Func<Query, QueryResult?> ask)
     {
         Dictionary<string, List<MigrationRow>> moves = [];
-        for (QueryResult? page = new() { Truncated = true }; page.Truncated;)
+        foreach (QueryResult? page in new Query { ListMoves = new ListMoves { Running = true } }.Pages(ask))
         {
-            page = ask(new Query { ListMoves = new ListMoves { Running = true, After = page.NextCursor } });
             if (page?.Moves is not { } found)
                 return [];
             foreach (string remote in found.Remotes.Select(one => one.Name).Concat(found.Moves.Select(one => one.Move.Remote)))

@@ -32,10 +32,10 @@ internal sealed class RecoveryAdmin(IObjectStore store, TimeProvider time, param
         DateTimeOffset now = time.GetUtcNow();
         bool pausesLifecycle = holds.PausesJobs || rows.Counters.IsClockAhead(now.ToUnixTimeMilliseconds());
         List<string> migrations = [], lifecycle = [];
-        for (QueryResult page = new() { Truncated = pausesLifecycle }; page.Truncated;)
+        if (pausesLifecycle)
         {
-            page = await store.QueryAsync(new() { ListBuckets = new() { After = page.NextAfter, Limit = PageRows } }, cancel);
-            foreach (BucketRow bucket in page.Buckets)
+            var buckets = new Query { ListBuckets = new ListBuckets { Limit = PageRows } };
+            await foreach (BucketRow bucket in store.PagesAsync(buckets, cancel).SelectMany(page => page.Buckets))
             {
                 if (holds.PausesJobs && bucket.Move?.Phase <= MigrationPhase.CutOver)
                     migrations.Add(bucket.Name);

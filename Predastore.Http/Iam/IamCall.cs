@@ -243,15 +243,9 @@ internal sealed class IamCall(Gate gate, IamCaller caller, string action, IReadO
     public async Task<List<IdentityRow>> ReferringAsync(IdentityType kind, string id, string prefix = "")
     {
         var found = new List<IdentityRow>();
-        var query = new ListIdentities { Kind = kind, RefersTo = id, Prefix = prefix };
-        QueryResult page;
-        do
-        {
-            page = await ListAsync(query);
+        var query = new Query { ListIdentities = new ListIdentities { Kind = kind, RefersTo = id, Prefix = prefix } };
+        await foreach (QueryResult page in query.PagesAsync(next => ListAsync(next.ListIdentities)))
             found.AddRange(page.Identities);
-            query.After = page.NextAfter;
-        }
-        while (page.Truncated);
         return found;
     }
 

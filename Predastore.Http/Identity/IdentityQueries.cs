@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
 
@@ -13,18 +12,7 @@ internal static class IdentityQueries
         => (await store.QueryAsync(new Query { FindIdentities = query }, cancel)).Identities;
 
     /// <summary>All rows that a query asks for, page by page.</summary>
-    public static async IAsyncEnumerable<IdentityRow> ListIdentitiesAsync(
-        this IObjectStore store, ListIdentities query, [EnumeratorCancellation] CancellationToken cancel)
-    {
-        query = query.Clone();
-        QueryResult page;
-        do
-        {
-            page = await store.QueryAsync(new Query { ListIdentities = query }, cancel);
-            foreach (IdentityRow row in page.Identities)
-                yield return row;
-            query.After = page.NextAfter;
-        }
-        while (page.Truncated);
-    }
+    public static IAsyncEnumerable<IdentityRow> ListIdentitiesAsync(
+        this IObjectStore store, ListIdentities query, CancellationToken cancel)
+        => store.PagesAsync(new Query { ListIdentities = query }, cancel).SelectMany(page => page.Identities);
 }

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Microsoft.AspNetCore.Http;
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Objects;
 using Predastore.Http.Protocol;
 using Predastore.Http.Requests;
 using Predastore.Http.Requests.Rights;
@@ -86,15 +87,11 @@ internal static class ForceDelete
         S3Request request, string prefix, [EnumeratorCancellation] CancellationToken cancel)
     {
         var list = new ListVersions { Bucket = request.Bucket, Prefix = prefix, Limit = PageRows, AllVersions = true };
-        while (true)
+        await foreach (QueryResult page in request.Store.PagesAsync(new Query { ListVersions = list }, cancel))
         {
-            QueryResult page = await request.Store.QueryAsync(new Query { ListVersions = list }, cancel);
             StoreResults.Require(page.Code, page.Message);
             foreach (ListEntry entry in page.Entries)
                 yield return entry.Version;
-            if (!page.Truncated)
-                yield break;
-            list = new ListVersions(list) { After = page.NextAfter, AfterVersion = page.NextAfterVersion };
         }
     }
 }

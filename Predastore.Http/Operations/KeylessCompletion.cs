@@ -1,4 +1,5 @@
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Objects;
 using Predastore.Http.Requests;
 
 namespace Predastore.Http.Operations;
@@ -15,24 +16,20 @@ internal static class KeylessCompletion
     public static async Task<bool> IsAllowedAsync(S3Request request)
     {
         var kinds = new HashSet<ChecksumAlgorithm?>();
-        uint after = 0;
-        while (true)
+        var list = new Actors.Metadata.ListParts
         {
-            var list = new Actors.Metadata.ListParts
-            {
-                Bucket = request.Bucket, Key = request.Key, UploadId = Multipart.UploadId(request), After = after,
-                Limit = PageParts,
-            };
-            QueryResult page = await request.Store.QueryAsync(new Query { ListParts = list }, request.Cancel);
+            Bucket = request.Bucket, Key = request.Key, UploadId = Multipart.UploadId(request), Limit = PageParts,
+        };
+        await foreach (QueryResult page in request.Store.PagesAsync(new Query { ListParts = list }, request.Cancel))
+        {
             if (page.Upload is not { InnerSeal.Kind: InnerSealKind.InnerSealCustomer,
                 ChecksumAlgorithm: ChecksumAlgorithm.ChecksumNone })
                 return false;
 
             // ceph/s3-tests expects a refusal where parts of different kinds meet.
             kinds.UnionWith(page.Parts.Select(part => part.Row.Checksum?.Algorithm));
-            if (!page.Truncated)
-                return kinds.Count == 1;
-            after = page.Parts[^1].Row.Number;
         }
+
+        return kinds.Count == 1;
     }
 }

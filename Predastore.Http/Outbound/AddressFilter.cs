@@ -4,8 +4,8 @@ using System.Net.Sockets;
 namespace Predastore.Http.Outbound;
 
 /// <summary>
-/// Keeps a client away from some IP addresses. A name can get another address at any time, so the check is made for each connection,
-/// and the socket connects only to addresses that were checked.
+/// Keeps a client away from some IP addresses. A name can get another address at any time, so the check is made for each
+/// connection, and the socket connects only to addresses that were checked.
 /// </summary>
 public static class AddressFilter
 {

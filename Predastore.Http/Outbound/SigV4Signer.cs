@@ -12,7 +12,8 @@ public sealed class SigV4Signer(string keyId, string secret, string region)
     private volatile DailyKey _key = new("", []);
 
     /// <summary>A time as <c>x-amz-date</c> has it.</summary>
-    public static string TimestampOf(DateTimeOffset now) => now.UtcDateTime.ToString(SigV4.TimeFormat, CultureInfo.InvariantCulture);
+    public static string TimestampOf(DateTimeOffset now)
+        => now.UtcDateTime.ToString(SigV4.TimeFormat, CultureInfo.InvariantCulture);
 
     /// <summary>The access key with its scope, as <c>X-Amz-Credential</c> has it.</summary>
     public string CredentialAt(string timestamp) => $"{keyId}/{ScopeAt(timestamp)}";

@@ -1,7 +1,7 @@
-using System.Globalization;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Predastore.Http.Auth;
+using Predastore.Http.Outbound;
 using Predastore.Http.Protocol;
 using Predastore.Http.Requests;
 
@@ -96,12 +96,12 @@ public sealed class InnerDoor
 
     private string Sign(AccessKey key, InnerRequest request, HeaderDictionary headers, TimeSpan validFor)
     {
-        string time = _gate.Time.GetUtcNow().ToString(SigV4.TimeFormat, CultureInfo.InvariantCulture);
-        string scope = $"{time[..8]}/{_gate.Region}/{SigV4.Service}/{SigV4.Terminator}";
+        var signer = new SigV4Signer(key.Id, key.Secret, _gate.Region);
+        string time = SigV4Signer.TimestampOf(_gate.Time.GetUtcNow());
         string[] signed = [.. headers.Keys.Order(StringComparer.Ordinal)];
         (string Name, string? Value)[] query =
         [
-            .. request.Query, ("X-Amz-Algorithm", SigV4.Algorithm), ("X-Amz-Credential", $"{key.Id}/{scope}"),
+            .. request.Query, ("X-Amz-Algorithm", SigV4.Algorithm), ("X-Amz-Credential", signer.CredentialAt(time)),
                 ("X-Amz-Date", time),
             ("X-Amz-Expires", $"{(long)validFor.TotalSeconds}"), ("X-Amz-SignedHeaders", string.Join(';', signed)),
         ];
@@ -110,10 +110,7 @@ public sealed class InnerDoor
             + string.Join('&', query.Where(one => one.Value is not null).Select(one => $"{one.Name}={Encode(one.Value!)}"));
         string canonical = CanonicalRequest.Text(
             request.Method, RawTarget.Parse(target), headers, signed, PayloadHeader.Unsigned, '+', headers["host"].ToString());
-        string signature = SigV4.Sign(
-            SigV4.SigningKey(key.Secret, time[..8], _gate.Region, SigV4.Service),
-            SigV4.StringToSign(time, scope, CanonicalRequest.Hash(canonical, headersAsUtf8: false)));
-        return $"{target}&X-Amz-Signature={signature}";
+        return $"{target}&X-Amz-Signature={signer.SignatureOf(canonical, time)}";
     }
 
     private sealed class Exchange(MemoryStream answer) : HttpResponseFeature, IHttpRequestLifetimeFeature

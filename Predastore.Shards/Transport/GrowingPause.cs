@@ -20,8 +20,7 @@ internal sealed class GrowingPause(TimeSpan min, TimeSpan max, TimeProvider time
     public bool Fail()
     {
         if (IsOn) return false;
-        _length = HasFailed ? _length * 2 : min;
-        if (_length > max) _length = max;
+        _length = ExponentialBackoff.Next(_length, min, max);
         _since = time.GetTimestamp();
         return true;
     }

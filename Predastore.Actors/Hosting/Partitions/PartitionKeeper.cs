@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
 using Akka.Event;
 using Predastore.Actors.Hosting.Partitions.Wire;
+using Predastore.Shards;
 
 namespace Predastore.Actors.Hosting.Partitions;
 
@@ -25,12 +26,7 @@ internal sealed record PartitionTimes(TimeSpan Tick, TimeSpan Deadline, TimeSpan
     public TimeSpan UntilBeat(TimeSpan now) => (1.5 * Tick) - TimeSpan.FromTicks(now.Ticks % Math.Max(1, Tick.Ticks));
 
     /// <summary>Pause after so many failures in a row.</summary>
-    public TimeSpan After(int failures)
-    {
-        if (failures == 0) return Tick;
-        double factor = Math.Pow(2, Math.Min(failures - 1, 30));
-        return BackoffMin * factor < BackoffMax ? BackoffMin * factor : BackoffMax;
-    }
+    public TimeSpan After(int failures) => failures == 0 ? Tick : ExponentialBackoff.Delay(failures - 1, BackoffMin, BackoffMax);
 }
 
 /// <summary>

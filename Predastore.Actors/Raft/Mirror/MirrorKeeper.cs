@@ -1,3 +1,4 @@
+using Predastore.Shards;
 using Predastore.Shards.Disk;
 
 namespace Predastore.Actors.Raft.Mirror;
@@ -188,7 +189,14 @@ internal sealed class MirrorKeeper(MirrorSet set, MirrorDatabases databases, Tim
     private bool IsFree(MirrorPlace place) => !place.IsStuck && databases.States.All(state => state.Place != place);
 
     private bool IsDue(MirrorPlace place) => !_tries.TryGetValue(place, out (int Count, long At) last)
-        || time.GetElapsedTime(last.At).TotalSeconds >= Math.Min(RetryMax.TotalSeconds, Math.Pow(4, last.Count - 1) - 1);
+        || time.GetElapsedTime(last.At) >= RetryDelay(last.Count);
+
+    // 0, 3, 15, 63 seconds and so on: the first retry does not wait.
+    private static TimeSpan RetryDelay(int tries)
+    {
+        TimeSpan second = TimeSpan.FromSeconds(1);
+        return ExponentialBackoff.Delay(tries - 1, second, RetryMax + second, factor: 4) - second;
+    }
 
     private void Count(MirrorPlace place)
     {

@@ -59,6 +59,7 @@ internal sealed record AdminVerb<TRequest, TAnswer>(AdminContract<TRequest, TAns
         Option<double> timeout = new("--timeout")
         {
             Description = "How many seconds to wait for the change to complete.", HelpName = "SECONDS", DefaultValueFactory = _ => DefaultTimeoutSeconds,
+            CustomParser = DurationOption.Seconds<double>,
         };
         if (IsUnderWay is not null)
             command.Options.Add(timeout);

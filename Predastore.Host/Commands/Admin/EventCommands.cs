@@ -1,9 +1,9 @@
 using System.CommandLine;
-using System.Globalization;
 using Predastore.Host.Config;
 using Predastore.Host.Terminal;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Events;
+using Predastore.Shards;
 using Spectre.Console;
 
 namespace Predastore.Host.Commands.Admin;
@@ -51,9 +51,7 @@ internal static class EventCommands
     {
         if (text is null)
             return null;
-        if (text is [.. var digits, var unit and ('s' or 'm' or 'h' or 'd')] && ushort.TryParse(digits, CultureInfo.InvariantCulture, out ushort count))
-            return time.GetUtcNow() - (count * TimeSpan.FromSeconds(unit switch { 's' => 1, 'm' => 60, 'h' => 3600, _ => 86_400 }));
-        return DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out DateTimeOffset moment)
+        return TimeText.TryParseSince(text, time.GetUtcNow(), out DateTimeOffset moment)
             ? moment
             : throw new StartupException($"--since must be an age such as 90m or 2h, or a time such as 2027-01-31T12:00Z, and not '{text}'", ExitCode.Usage);
     }

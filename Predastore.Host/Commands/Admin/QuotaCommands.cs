@@ -26,6 +26,14 @@ internal static class QuotaCommands
             Verb = "usage",
             Options = [bucket, account, after],
             Read = flags => new UsageRequest(flags.GetValue(bucket), flags.GetValue(account), flags.GetValue(after)),
+            InSteps = async (ask, request, _) =>
+            {
+                UsageList first = await ask(request), page = first;
+                List<BucketUsage> buckets = [.. first.Buckets];
+                while (page.Next is not null)
+                    buckets.AddRange((page = await ask(request with { After = page.Next })).Buckets);
+                return first with { Buckets = buckets, Next = null };
+            },
             Show = Show,
         }.Create(context);
     }

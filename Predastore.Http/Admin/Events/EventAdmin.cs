@@ -136,9 +136,9 @@ public sealed class EventAdmin(Gate gate, SinkOpener open)
     // A bucket whose rules name the target.
     private async Task<BucketRow?> FindUserAsync(string target, IList<string> exceptAccounts, CancellationToken cancel)
     {
-        for (var page = new QueryResult { Truncated = true }; page.Truncated;)
+        var buckets = new Query { ListBuckets = new ListBuckets { Limit = MetadataQueries.RowsMax } };
+        await foreach (QueryResult page in buckets.PagesAsync(next => _rows.QueryAsync(next, cancel)))
         {
-            page = await _rows.QueryAsync(new Query { ListBuckets = new ListBuckets { After = page.NextAfter, Limit = MetadataQueries.RowsMax } }, cancel);
             if (page.Buckets.FirstOrDefault(bucket => !exceptAccounts.Contains(bucket.Owner) && bucket.Notifications?.Rules.Any(rule => rule.Target == target) == true) is { } user)
                 return user;
         }

@@ -59,12 +59,11 @@ internal sealed class AccessRepair(Gate gate, AccessRepairRequest asked, IMinioO
         foreach (string name in (asked.Buckets ?? []).Concat(asked.Replicas ?? []))
             await AclScanner.BucketAsync(gate, name, cancel);
         HashSet<string> unknown = [.. asked.Remotes ?? []];
-        for (var page = new QueryResult { Truncated = true }; page.Truncated && unknown.Count > 0;)
-        {
-            page = await _rows.QueryAsync(new Query { ListMoves = new ListMoves { After = page.NextCursor } }, cancel);
+        if (unknown.Count == 0)
+            return;
+        var migrations = new Query { ListMoves = new ListMoves() };
+        await foreach (QueryResult page in migrations.PagesAsync(next => _rows.QueryAsync(next, cancel)))
             unknown.ExceptWith(page.Moves.Moves.Select(move => move.Move.Remote));
-        }
-
         if (unknown.Count > 0)
         {
             throw new AdminException(
@@ -146,7 +145,8 @@ internal sealed class AccessRepair(Gate gate, AccessRepairRequest asked, IMinioO
     // Null for a bucket that was not migrated.
     private async Task<(string Remote, bool? IsMinio)?> SourceAsync(BucketRow bucket, CancellationToken cancel)
     {
-        MigrationPage? page = (await _rows.QueryAsync(new Query { ListMoves = new ListMoves { Bucket = bucket.Name } }, cancel)).Moves;
+        MigrationPage? page =
+            (await _rows.QueryAsync(new Query { ListMoves = new ListMoves { Bucket = bucket.Name } }, cancel)).Moves;
         if (page?.Moves.FirstOrDefault() is not { } move || move is { Cancelled: true, CutMs: 0 })
             return null;
         string name = move.Move.Remote;

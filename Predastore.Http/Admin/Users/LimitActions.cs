@@ -3,6 +3,7 @@ using System.Xml.Linq;
 using Google.Protobuf;
 using Google.Protobuf.Collections;
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Objects;
 using Predastore.Http.Iam;
 using Predastore.Http.Identity;
 using Predastore.Http.Requests;
@@ -77,16 +78,9 @@ internal static class LimitActions
                 Add("user", $"{user.Name} of {account}", user.Documents);
         }
 
-        var query = new Actors.Metadata.ListBuckets { Limit = 1000 };
-        QueryResult page;
-        do
-        {
-            page = await call.Gate.Store.QueryAsync(new Query { ListBuckets = query }, call.Cancel);
-            foreach (BucketRow bucket in page.Buckets)
-                Add("bucket", bucket.Name, bucket.Documents);
-            query.After = page.Buckets.LastOrDefault()?.Name ?? "";
-        }
-        while (page.Truncated);
+        var buckets = new Query { ListBuckets = new() { Limit = 1000 } };
+        await foreach (BucketRow bucket in call.Gate.Store.PagesAsync(buckets, call.Cancel).SelectMany(page => page.Buckets))
+            Add("bucket", bucket.Name, bucket.Documents);
         return [IamXml.List("Limits", found, limit => limit)];
 
         IAsyncEnumerable<IdentityRow> List(string account, IdentityType kind)

@@ -1,10 +1,10 @@
-using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
 using Microsoft.IdentityModel.Protocols.OpenIdConnect;
 using Microsoft.IdentityModel.Tokens;
 using Predastore.Actors.Metadata;
+using Predastore.Http.Outbound;
 using Predastore.Http.Protocol;
 
 namespace Predastore.Http.Identity.Providers;
@@ -48,7 +48,7 @@ internal static class ProviderDocuments
 
     /// <summary>A client that trusts what the provider's row says, follows no redirect, and bounds time and size.</summary>
     public static HttpClient ClientOf(IdentityRow provider)
-        => new(new SocketsHttpHandler { AllowAutoRedirect = false, SslOptions = TlsOf(provider) })
+        => new(HttpHandlers.Create(OptionsOf(provider)))
         {
             Timeout = Timeout, MaxResponseContentBufferSize = DocumentBytesMax,
         };
@@ -79,13 +79,15 @@ internal static class ProviderDocuments
         }
     }
 
-    private static SslClientAuthenticationOptions TlsOf(IdentityRow provider) => new()
+    private static OutboundOptions OptionsOf(IdentityRow provider) => new()
     {
+        Proxy = ProxyUse.Environment,
+
         // A resumed session brings no chain to judge.
-        AllowTlsResume = false,
+        ResumesTls = false,
 
         // Throws in place of answering false: the exception carries the reason.
-        RemoteCertificateValidationCallback = (_, leaf, chain, errors) =>
+        ValidateCertificate = (_, leaf, chain, errors) =>
         {
             X509Certificate2Collection sent = chain is null ? [] : [.. chain.ChainElements.Select(link => link.Certificate)];
             sent.AddRange(chain?.ChainPolicy.ExtraStore ?? []);

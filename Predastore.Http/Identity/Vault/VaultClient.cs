@@ -1,9 +1,8 @@
 using System.Net;
-using System.Net.Security;
-using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.Json.Nodes;
 using Predastore.Actors.Metadata;
+using Predastore.Http.Outbound;
 using Predastore.Http.Protocol;
 
 namespace Predastore.Http.Identity.Vault;
@@ -27,11 +26,13 @@ internal sealed class VaultClient : IDisposable
     public VaultClient(VaultSettings settings)
     {
         _settings = settings;
-        _http = new HttpClient(new SocketsHttpHandler
+        _http = new HttpClient(HttpHandlers.Create(new OutboundOptions
         {
-            AllowAutoRedirect = false, UseProxy = false, ConnectTimeout = Timeout, MaxConnectionsPerServer = ConnectionsMax,
-            SslOptions = settings.Authorities is { } authorities ? new SslClientAuthenticationOptions { CertificateChainPolicy = Trust(authorities) } : new SslClientAuthenticationOptions(),
-        }) { Timeout = Timeout, MaxResponseContentBufferSize = AnswerBytesMax };
+            Proxy = ProxyUse.None,
+            Trust = settings.Authorities is { } authorities ? HttpHandlers.TrustOnly(authorities, downloadsIssuers: true) : null,
+            ConnectTimeout = Timeout,
+            ConnectionsMax = ConnectionsMax,
+        })) { Timeout = Timeout, MaxResponseContentBufferSize = AnswerBytesMax };
     }
 
     /// <summary>True from a call for a key that failed for its token, until one succeeds or the token is found alive.</summary>
@@ -77,13 +78,6 @@ internal sealed class VaultClient : IDisposable
 
     /// <inheritdoc/>
     public void Dispose() => _http.Dispose();
-
-    private static X509ChainPolicy Trust(X509Certificate2Collection authorities)
-    {
-        var policy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
-        policy.CustomTrustStore.AddRange(authorities);
-        return policy;
-    }
 
     private async Task<JsonObject> CallAsync(string action, string name, JsonObject body)
     {

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Text.Json.Nodes;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Nodes;
+using Predastore.Actors.Objects;
 using Predastore.Http.Admin;
 using Predastore.Http.Iam;
 
@@ -97,14 +98,8 @@ internal sealed class McInfo(Func<CancellationToken, Task<ClusterStatus>> status
     {
         call.RequireNothing();
         List<(string, Usage)> all = [];
-        QueryResult page = new() { Truncated = true };
-        while (page.Truncated)
-        {
-            page = await call.Gate.Store.QueryAsync(
-                new Query { ListUsage = new ListUsage { After = page.NextAfter } }, call.Cancel);
+        await foreach (QueryResult page in call.Gate.Store.PagesAsync(new Query { ListUsage = new ListUsage() }, call.Cancel))
             all.AddRange(page.Usage?.Buckets.Select(row => (row.Bucket, row.Used)) ?? []);
-        }
-
         return all;
     }
 

@@ -40,6 +40,7 @@ internal static class IdentityVerb
                     Add(values, parameter, flag, result);
                 return new IdentityCall { Account = result.GetValue(account), Action = action, Parameters = values };
             },
+            InSteps = (ask, call, _) => IdentityPages.ReadAllAsync(ask, call),
             Show = (console, answer) =>
             {
                 show(console, answer.Result);

@@ -22,6 +22,7 @@ internal static class MigrationFinishCommand
         Option<bool> drop = CommonOptions.Switch("--drop-unreadable", "Skip the versions that cannot be read from the source.");
         Option<bool> accept = CommonOptions.Switch("--accept-mismatches", "Finish even if the verification reports mismatches.");
         Option<uint?> timeout = new("--timeout") { Description = "With --wait: fail after this time.", HelpName = "SECONDS" };
+        timeout.CustomParser = result => DurationOption.Seconds<uint>(result);
         Option<bool> json = CommonOptions.Json();
         var command = new Command("finish", MigrationActions.Finish.Description)
         {

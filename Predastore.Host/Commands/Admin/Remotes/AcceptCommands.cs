@@ -1,8 +1,8 @@
 using System.CommandLine;
-using System.Globalization;
 using Predastore.Host.Config;
 using Predastore.Host.Terminal;
 using Predastore.Http.Admin.Remotes;
+using Predastore.Shards;
 using Spectre.Console;
 using static Predastore.Host.Commands.Admin.EventTargetCommand;
 
@@ -11,8 +11,6 @@ namespace Predastore.Host.Commands.Admin.Remotes;
 /// <summary><c>s3d admin remote accept</c> and <c>revoke</c>, which run at the target of a replication.</summary>
 internal static class AcceptCommands
 {
-    private static readonly string[] TimeForms = ["yyyy-MM-dd", "yyyy-MM-dd'T'HH:mmK", "yyyy-MM-dd'T'HH:mm:ss.FFFK"];
-
     public static Command Accept(CommandContext context)
     {
         Option<string> name = Name();
@@ -58,11 +56,10 @@ internal static class AcceptCommands
     private static Option<string> Name() => Flag("--name", "NAME", "A name for the source cluster.", required: true);
 
     private static DateTimeOffset TimeOf(string text)
-        => DateTimeOffset.TryParseExact(
-            text, TimeForms, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time)
+        => TimeText.TryParse(text, out DateTimeOffset time)
             ? time
             : throw new StartupException(
-                $"--ahead-until must be a time like 2030-01-31T12:00Z, and not '{text}'", ExitCode.Usage);
+                $"--ahead-until must be {TimeText.Syntax}, and not '{text}'", ExitCode.Usage);
 
     private static void Show(IAnsiConsole console, Accepted answer)
     {

@@ -29,6 +29,7 @@ internal static class VerifyCommand
                 + "of a non-empty bucket was compared, and 6 if the comparison cannot finish.",
         };
         Option<uint?> timeout = new("--timeout") { Description = "With --wait: fail after this time.", HelpName = "SECONDS" };
+        timeout.CustomParser = result => DurationOption.Seconds<uint>(result);
         Option<bool> json = CommonOptions.Json();
         var command = new Command("verify", ReplicationActions.Verify.Description)
         {

@@ -57,6 +57,7 @@ internal static class SiteCommands
             Description = "Abort and accept writes again if the standby has not caught up after this time.",
             HelpName = "SECONDS",
             DefaultValueFactory = _ => new SiteSwitchRequest().DrainSeconds,
+            CustomParser = DurationOption.Seconds<uint>,
         };
         Option<bool> cancel = CommonOptions.Switch("--cancel", "Cancel the switchover that is in progress.");
         return SiteCommandRun.Command(context, "switchover", SiteActions.Switch, [force, seconds, cancel], async (run, flags) =>
@@ -81,6 +82,7 @@ internal static class SiteCommands
             Description = "How long to wait. The rejoin continues in the background afterwards.",
             HelpName = "SECONDS",
             DefaultValueFactory = _ => 600,
+            CustomParser = DurationOption.Seconds<uint>,
         };
         return SiteCommandRun.Command(context, "rejoin", SiteActions.Rejoin, [giveUp, timeout], async (run, flags) =>
         {
