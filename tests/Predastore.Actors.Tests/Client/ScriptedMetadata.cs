@@ -1,4 +1,6 @@
+using System.Runtime.CompilerServices;
 using Predastore.Actors.Metadata;
+using Predastore.Testing;
 
 namespace Predastore.Actors.Tests.Client;
 
@@ -35,10 +37,6 @@ internal sealed class ScriptedMetadata : IMetadata
     public Task<QueryResult> QueryAsync(Query query, TimeSpan timeout, CancellationToken cancel) => OnQuery(query);
 
     /// <summary>Waits for a condition.</summary>
-    public static async Task UntilAsync(Func<bool> holds)
-    {
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(20));
-        while (!holds())
-            await Task.Delay(5, limit.Token);
-    }
+    public static Task UntilAsync(Func<bool> holds, [CallerArgumentExpression(nameof(holds))] string what = "")
+        => Poll.UntilAsync(holds, TimeSpan.FromSeconds(20), what);
 }

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using Akka.Actor;
@@ -10,6 +9,7 @@ using Predastore.Actors.Hosting;
 using Predastore.Actors.Serialization;
 using Predastore.Actors.Systems;
 using Predastore.Shards.Transport;
+using Predastore.Testing;
 
 namespace Predastore.Actors.Tests.Hosting;
 
@@ -134,16 +134,8 @@ internal sealed class LoopbackCluster : IAsyncDisposable
     }
 
     /// <summary>Polls a condition until it holds; fails with a description after <see cref="Patience"/>.</summary>
-    public async Task Eventually(Func<bool> condition, Func<string> otherwise, TimeSpan? patience = null)
-    {
-        var watch = Stopwatch.StartNew();
-        while (!condition())
-        {
-            if (watch.Elapsed > (patience ?? Patience))
-                throw new TimeoutException(otherwise() + "\n" + string.Join('\n', Logs.Lines.TakeLast(60)));
-            await Task.Delay(20);
-        }
-    }
+    public Task Eventually(Func<bool> condition, Func<string> otherwise, TimeSpan? patience = null)
+        => Poll.UntilAsync(condition, patience ?? Patience, () => otherwise() + "\n" + string.Join('\n', Logs.Lines.TakeLast(60)));
 
     /// <summary>Asks an actor of a node until it answers. A message is lost if its link ends, or if the node has a new actor system.</summary>
     public async Task<T> AskAsync<T>(uint from, uint to, string path, object question)

@@ -3,6 +3,7 @@ using Predastore.Actors.Maintenance;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
 using Predastore.Shards.Crypto;
+using Predastore.Testing;
 
 namespace Predastore.Actors.Tests.Maintenance;
 
@@ -42,10 +43,5 @@ public sealed class HealReporterSpecs
         Assert.Equal(0u, fixture.HealBacklog());
     }
 
-    private static async Task WaitAsync(Func<bool> condition)
-    {
-        for (int i = 0; i < 1000 && !condition(); i++)
-            await Task.Delay(10);
-        Assert.True(condition());
-    }
+    private static Task WaitAsync(Func<bool> condition) => Poll.UntilAsync(condition, TimeSpan.FromSeconds(10));
 }

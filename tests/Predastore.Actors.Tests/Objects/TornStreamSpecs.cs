@@ -4,6 +4,7 @@ using Predastore.Actors.Objects;
 using Predastore.Shards;
 using Predastore.Shards.Crypto;
 using Predastore.Shards.Protocol;
+using Predastore.Testing;
 
 namespace Predastore.Actors.Tests.Objects;
 
@@ -81,12 +82,7 @@ public sealed class TornStreamSpecs
         Assert.Equal(body, await fixture.ReadAsync(staged.Row, 0, body.Length));
     }
 
-    private static async Task UntilAsync(Func<bool> holds)
-    {
-        using var limit = new CancellationTokenSource(Patience);
-        while (!holds())
-            await Task.Delay(5, limit.Token);
-    }
+    private static Task UntilAsync(Func<bool> holds) => Poll.UntilAsync(holds, Patience);
 
     /// <summary>A response whose n-th flush ignores cancellation until it is released.</summary>
     private sealed class SlowWriter(int stallAt) : PipeWriter

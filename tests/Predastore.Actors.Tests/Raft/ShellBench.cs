@@ -8,6 +8,7 @@ using Predastore.Actors.Raft.Core;
 using Predastore.Actors.Raft.Journal;
 using Predastore.Actors.Serialization;
 using Predastore.Shards.Disk;
+using Predastore.Testing;
 using Xunit;
 
 namespace Predastore.Actors.Tests.Raft;
@@ -103,12 +104,7 @@ internal sealed class ShellBench : IRaftPeers, IAsyncDisposable
         return Sent.Select(sent => sent.Message).OfType<T>().ElementAt(n);
     }
 
-    public static async Task UntilAsync(Func<bool> holds)
-    {
-        using var limit = new CancellationTokenSource(Patience);
-        while (!holds())
-            await Task.Delay(5, limit.Token);
-    }
+    public static Task UntilAsync(Func<bool> holds) => Poll.UntilAsync(holds, Patience);
 
     public void Send(uint node, IMessage message) => Sent.Enqueue((node, message));
 

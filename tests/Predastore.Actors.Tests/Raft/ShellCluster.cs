@@ -156,16 +156,8 @@ internal sealed class ShellCluster : IAsyncDisposable
     public Task CompactedAsync(ulong behind)
         => UntilAsync("compacted journals", () => Running.All(node => node.Group.Status.BaseIndex > behind));
 
-    public async Task UntilAsync(string what, Func<bool> holds)
-    {
-        long start = Stopwatch.GetTimestamp();
-        while (!holds())
-        {
-            Assert.True(Stopwatch.GetElapsedTime(start) < Patience,
-                $"no {what}: {string.Join("; ", Running.Select(node => node.Group.Status))}");
-            await Task.Delay(20);
-        }
-    }
+    public Task UntilAsync(string what, Func<bool> holds)
+        => Poll.UntilAsync(holds, Patience, () => $"{what}: {string.Join("; ", Running.Select(node => node.Group.Status))}");
 
     public async ValueTask DisposeAsync()
     {

@@ -7,6 +7,7 @@ using Google.Protobuf;
 using Predastore.Actors.Remoting;
 using Predastore.Actors.Tests.Hosting;
 using Predastore.Shards.Transport;
+using Predastore.Testing;
 using Xunit;
 
 namespace Predastore.Actors.Tests.Remoting;
@@ -256,15 +257,8 @@ public sealed class ControlAssociationSpecs : IAsyncLifetime
             else if (happened is Disassociated) _ended.TrySetResult();
         }
 
-        public async Task UntilAsync(int count)
-        {
-            var watch = Stopwatch.StartNew();
-            while (_messages.Count < count)
-            {
-                Assert.True(watch.Elapsed < LoopbackCluster.Patience, $"{_messages.Count} of {count} messages came");
-                await Task.Delay(10);
-            }
-        }
+        public Task UntilAsync(int count) => Poll.UntilAsync(
+            () => _messages.Count >= count, LoopbackCluster.Patience, () => $"{_messages.Count} of {count} messages came");
     }
 }
 

@@ -49,14 +49,7 @@ internal sealed partial class ReplicaGroup(string folder) : IAsyncDisposable
         return group;
     }
 
-    public static async Task UntilAsync(string what, Func<bool> holds)
-    {
-        for (long start = Stopwatch.GetTimestamp(); !holds(); await Task.Delay(20))
-        {
-            if (Stopwatch.GetElapsedTime(start) > Patience)
-                throw new TimeoutException($"Waited in vain for {what}.");
-        }
-    }
+    public static Task UntilAsync(string what, Func<bool> holds) => Poll.UntilAsync(holds, Patience, what);
 
     public Member Start(uint node) => _members[node] = new Member(this, node);
 

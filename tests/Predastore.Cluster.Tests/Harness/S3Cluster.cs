@@ -10,6 +10,7 @@ using Predastore.Host.Config;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Census;
 using Predastore.Http.Admin.Users;
+using Predastore.Testing;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Harness;
@@ -24,7 +25,7 @@ public sealed class S3Cluster : IAsyncDisposable
     private static readonly TimeSpan ReadyTimeout = TimeSpan.FromSeconds(TestVariables.Number("READY_SECONDS", 120));
     private static readonly TimeSpan CensusTimeout = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan CensusPoll = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
     private readonly LoopbackNetwork _network;
     private readonly S3dProcess?[] _processes;
@@ -178,21 +179,16 @@ public sealed class S3Cluster : IAsyncDisposable
                     throw new InvalidOperationException($"node {node} ended with exit code {Process(node).ExitCode}:{Environment.NewLine}{Process(node).Tail}");
                 if (Stopwatch.GetElapsedTime(started) > ReadyTimeout)
                     throw new TimeoutException($"node {node} is not ready after {ReadyTimeout.TotalSeconds} s: {answer}");
-                await Task.Delay(Poll);
+                await Task.Delay(PollInterval);
             }
         }
     }
 
     /// <summary>Polls a condition that the cluster brings about.</summary>
-    public static async Task WaitUntilAsync(Func<Task<bool>> condition, TimeSpan timeout, string what)
+    public static Task WaitUntilAsync(Func<Task<bool>> condition, TimeSpan timeout, string what)
     {
         long started = Stopwatch.GetTimestamp();
-        while (!await HoldsAsync())
-        {
-            if (Stopwatch.GetElapsedTime(started) > timeout)
-                throw new TimeoutException($"not within {timeout.TotalSeconds} s: {what}");
-            await Task.Delay(Poll);
-        }
+        return Poll.UntilAsync(HoldsAsync, timeout, what, PollInterval);
 
         async Task<bool> HoldsAsync()
         {

@@ -1,6 +1,7 @@
 using Predastore.Host.Config;
 using Predastore.Host.Setup;
 using Predastore.Host.Tests.Commands;
+using Predastore.Testing;
 using Xunit;
 
 namespace Predastore.Host.Tests.Local;
@@ -39,10 +40,14 @@ public sealed class LocalClusterSpecs : IDisposable
     private static async Task WaitForGuideAsync(CommandRunner runner)
     {
         // The guide's last line.
-        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(20));
-        while (!timeout.IsCancellationRequested && !runner.HasSaid("Ctrl-C"))
-            await Task.Delay(20);
-        runner.Stop();
+        try
+        {
+            await Poll.UntilAsync(() => runner.HasSaid("Ctrl-C"), TimeSpan.FromSeconds(20));
+        }
+        finally
+        {
+            runner.Stop();
+        }
     }
 
     [Fact]

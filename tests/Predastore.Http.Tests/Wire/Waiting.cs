@@ -1,4 +1,4 @@
-using System.Diagnostics;
+using Predastore.Testing;
 
 namespace Predastore.Http.Tests.Wire;
 
@@ -7,13 +7,5 @@ internal static class Waiting
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(20);
 
-    public static async Task UntilAsync(Func<bool> condition, string what)
-    {
-        long started = Stopwatch.GetTimestamp();
-        while (!condition())
-        {
-            Assert.True(Stopwatch.GetElapsedTime(started) < Limit, $"not within {Limit.TotalSeconds} s: {what}");
-            await Task.Delay(20);
-        }
-    }
+    public static Task UntilAsync(Func<bool> condition, string what) => Poll.UntilAsync(condition, Limit, what);
 }

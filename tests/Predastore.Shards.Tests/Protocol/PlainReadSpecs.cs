@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using Predastore.Shards.Protocol;
 using Predastore.Shards.Tests.Transport;
 using Predastore.Shards.Transport;
+using Predastore.Testing;
 using Predastore.Testing.Disk;
 using Xunit;
 
@@ -167,12 +168,7 @@ public sealed class PlainReadSpecs : IShardService, IAsyncLifetime, IDisposable
         return got[..await reading.WaitAsync(Patience)];
     }
 
-    private async Task UntilClosedAsync()
-    {
-        using var limit = new CancellationTokenSource(Patience);
-        while (Volatile.Read(ref _open) > 0)
-            await Task.Delay(5, limit.Token);
-    }
+    private Task UntilClosedAsync() => Poll.UntilAsync(() => Volatile.Read(ref _open) <= 0, Patience);
 
     private sealed class Source(PlainReadSpecs owner) : IShardSource
     {

@@ -9,6 +9,7 @@ using System.Text;
 using Predastore.Shards.Protocol;
 using Predastore.Shards.Tests.Protocol;
 using Predastore.Shards.Transport;
+using Predastore.Testing;
 using Xunit;
 
 namespace Predastore.Shards.Tests.Transport;
@@ -160,8 +161,10 @@ public sealed class ListenerNegativeSpecs
 
         // The last probes may still fill the bound of handshakes, and so long the listener closes every new connection.
         using var limit = new CancellationTokenSource(Patience);
-        while (await Record.ExceptionAsync(() => harness.Client.PingAsync(harness.Peer, limit.Token).AsTask()) is TransportException)
-            await Task.Delay(20, limit.Token);
+        await Poll.UntilAsync(
+            async () => await Record.ExceptionAsync(() => harness.Client.PingAsync(harness.Peer, limit.Token).AsTask())
+                is not TransportException,
+            Patience);
         await StillServesAsync(harness);
     }
 

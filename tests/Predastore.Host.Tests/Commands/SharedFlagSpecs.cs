@@ -1,0 +1,57 @@
+using System.CommandLine;
+using System.Globalization;
+using Predastore.Host.Commands;
+
+namespace Predastore.Host.Tests.Commands;
+
+/// <summary>Flags that many commands have take the same values in all of them.</summary>
+public sealed class SharedFlagSpecs : IDisposable
+{
+    private readonly CommandRunner _runner = new();
+
+    public void Dispose() => _runner.Dispose();
+
+    [Theory]
+    [InlineData("--timeout --drain-seconds --stop-grace", "90", 90)]
+    [InlineData("--timeout --drain-seconds --stop-grace --for --slower --slow-request", "1.5m", 90)]
+    [InlineData("--timeout --drain-seconds --stop-grace --for --slower --slow-request", "1d", 86_400)]
+    [InlineData("--for --slower --slow-request", "250ms", 0.25)]
+    public void Duration_should_mean_the_same_in_every_command(string flags, string text, double seconds)
+    {
+        RootCommand root = CommandLine.Create(_runner.Context);
+        Assert.All(flags.Split(' '), flag =>
+        {
+            (string Path, Option Option)[] uses = [.. OptionsOf(root, "").Where(use => use.Option.Name == flag)];
+            Assert.NotEmpty(uses);
+            Assert.All(uses, use =>
+            {
+                object value = root.Parse($"{use.Path} {flag} {text}").GetResult(use.Option)!.GetValueOrDefault<object>();
+                Assert.Equal(
+                    seconds, value is TimeSpan span ? span.TotalSeconds : Convert.ToDouble(value, CultureInfo.InvariantCulture));
+            });
+        });
+    }
+
+    [Theory]
+    [InlineData("wait --config none.toml --timeout soon", "--timeout soon is not a valid duration")]
+    [InlineData("admin site rejoin --timeout 1500ms", "whole seconds")]
+    [InlineData("admin site rejoin --timeout 99999d", "--timeout 99999d")]
+    [InlineData("admin trace --slower 500", "one number with ms, s, m, h or d")]
+    [InlineData("admin trace --for 2d", "at most 24h")]
+    public void Wrong_duration_should_be_refused_with_the_syntax(string words, string expected)
+        => Assert.Contains(
+            CommandLine.Create(_runner.Context).Parse(words).Errors,
+            error => error.Message.Contains(expected, StringComparison.Ordinal));
+
+    [Fact]
+    public void Yes_should_answer_the_prompt_of_a_restore_and_override_no_check()
+    {
+        Option[] options = [.. OptionsOf(CommandLine.Create(_runner.Context), "").Select(use => use.Option)];
+        Assert.Equal(["--accept-loss"], options.Where(one => one.Aliases.Contains("--yes")).Select(one => one.Name).Distinct());
+        Assert.All(options.Where(one => one.Name == "--accept-loss"), one => Assert.Contains("--yes", one.Aliases));
+    }
+
+    private static IEnumerable<(string Path, Option Option)> OptionsOf(Command command, string path)
+        => command.Options.Select(option => (path, option))
+            .Concat(command.Subcommands.SelectMany(below => OptionsOf(below, $"{path} {below.Name}")));
+}
