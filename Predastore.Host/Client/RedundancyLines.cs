@@ -1,6 +1,7 @@
 using System.Globalization;
 using Predastore.Actors.Maintenance;
 using Predastore.Http.Admin;
+using Predastore.Shards;
 
 namespace Predastore.Host.Client;
 
@@ -17,17 +18,17 @@ internal static class RedundancyLines
         {
             yield return disks == 0
                 ? "objects cannot survive the loss of a disk"
-                : $"every object survives the loss of {Count(disks, "disk")}";
+                : $"every object survives the loss of {Plural.Count(disks, "disk")}";
         }
 
         foreach (RedundancyLevel level in redundancy.Levels.Where(level => redundancy.Hosts > 1 || level.Hosts < 0))
         {
-            string objects = (redundancy.Exact ? "" : "about ") + Count(level.Objects, "object");
+            string objects = (redundancy.Exact ? "" : "about ") + Plural.Count(level.Objects, "object");
             yield return level.Hosts switch
             {
                 < 0 => $"{objects} may be unreadable now",
                 0 => $"{objects} cannot survive the loss of a host",
-                _ => $"{objects} can survive the loss of {Count(level.Hosts, "host")}",
+                _ => $"{objects} can survive the loss of {Plural.Count(level.Hosts, "host")}",
             };
         }
     }
@@ -47,16 +48,15 @@ internal static class RedundancyLines
                     CultureInfo.InvariantCulture,
                     $"{work.PerSecond:#,0.##} per second, estimated end {ends.UtcDateTime:yyyy-MM-dd HH:mm} UTC")
                 : "no estimate yet";
-            yield return $"{name}: {Count(work.Left, unit)} left, {end}";
+            yield return $"{name}: {Plural.Count(work.Left, unit)} left, {end}";
         }
 
         foreach (StorageProgress disk in maintenance.Storages)
         {
-            string progress = disk.Percent is int percent ? $"{percent} % done" : $"{Count(disk.DataRows, "object")} to move";
+            string progress = disk.Percent is int percent
+                ? $"{percent} % done"
+                : $"{Plural.Count(disk.DataRows, "object")} to move";
             yield return $"disk {disk.Storage} is {disk.Work}: {progress}";
         }
     }
-
-    public static string Count(long count, string noun)
-        => string.Create(CultureInfo.InvariantCulture, $"{count:N0} {noun}{(count == 1 ? "" : "s")}");
 }

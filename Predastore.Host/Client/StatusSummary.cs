@@ -3,8 +3,8 @@ using Predastore.Actors.Nodes;
 using Predastore.Host.Terminal;
 using Predastore.Http.Admin;
 using Predastore.Http.Protocol;
+using Predastore.Shards;
 using Spectre.Console;
-using static Predastore.Host.Client.RedundancyLines;
 
 namespace Predastore.Host.Client;
 
@@ -53,13 +53,14 @@ internal static class StatusSummary
 
     private static IEnumerable<string> Overview(ClusterStatus status)
     {
-        IEnumerable<string> versions = status.Nodes.Select(node => node.Version).OfType<string>().Prepend(status.Version);
+        // Nodes report a shorter form of the version than ClusterStatus.Version, so the two must not be mixed.
+        IEnumerable<string> versions = status.Nodes.Select(node => node.Version).OfType<string>().DefaultIfEmpty(status.Version);
         yield return $"cluster: {status.Cluster}, version {string.Join(" and ", versions.Distinct())}, "
             + $"reported by node {status.AnsweredBy}";
         yield return $"metadata: {Metadata(status.Raft)}";
         yield return $"disks: {Disks(status.Storages)}";
         yield return $"erasure coding: {status.Ring.Data}+{status.Ring.Parity} (data+parity shards)";
-        foreach (string line in Tolerance(status.Redundancy))
+        foreach (string line in RedundancyLines.Tolerance(status.Redundancy))
             yield return $"redundancy: {line}";
     }
 
@@ -85,10 +86,12 @@ internal static class StatusSummary
 
     private static IEnumerable<string> BackgroundWork(ClusterStatus status)
     {
-        foreach (string line in Progress(status.Maintenance))
+        foreach (string line in RedundancyLines.Progress(status.Maintenance))
             yield return line;
+        if (status.Storages.Select(disk => disk.Scrub?.Percent).OfType<int>().ToArray() is [_, ..] running)
+            yield return $"scrub: running on {Plural.Count(running.Length, "disk")}, {running.Sum() / running.Length} % done";
         if (status.Storages.Sum(disk => disk.Scrub?.Faults ?? 0) is > 0 and long faults)
-            yield return $"scrub: found {Count(faults, "corrupt or missing shard")}";
+            yield return $"scrub: found {Plural.Count(faults, "corrupt or missing shard")}";
         if (status.MasterKeys is { Message.Length: > 0 } keys)
             yield return keys.Message;
     }

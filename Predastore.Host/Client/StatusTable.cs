@@ -2,6 +2,7 @@ using System.Globalization;
 using Predastore.Actors.Hosting;
 using Predastore.Host.Terminal;
 using Predastore.Http.Admin;
+using Predastore.Shards;
 using Spectre.Console;
 
 namespace Predastore.Host.Client;
@@ -11,11 +12,11 @@ internal static class StatusTable
 {
     public static void Write(IAnsiConsole console, ClusterStatus status)
     {
-        console.WriteLine($"cluster ID: {ClusterId(status)}");
+        console.WriteLine($"cluster ID: {ClusterId(status)}, build of node {status.AnsweredBy}: {status.Version}");
         console.WriteLine($"Raft: term {status.Raft.Term}, commit index {status.Raft.CommitIndex}, {status.Raft.VotersReachable} of {status.Raft.Voters} voters reachable");
         string epoch = status.Ring.Epoch > 0 ? $"epoch {status.Ring.Epoch}" : "not known yet (values are from the cluster file)";
         string level = status.FeatureLevel is uint inForce ? $", feature level {inForce}" : "";
-        console.WriteLine($"ring: {epoch}, {RedundancyLines.Count(status.Sessions.Count, "writer session")}{level}");
+        console.WriteLine($"ring: {epoch}, {Plural.Count(status.Sessions.Count, "writer session")}{level}");
         console.WriteLine(
             $"heal backlog {status.Maintenance.HealBacklog}, garbage backlog {status.Maintenance.GarbageBacklog}, open multipart uploads {status.Maintenance.OpenUploads}");
         foreach (string line in ReplicationSummary.Of(status.Replication))

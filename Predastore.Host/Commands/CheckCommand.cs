@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Predastore.Host.Config;
 using Predastore.Host.Terminal;
+using Predastore.Shards;
 
 namespace Predastore.Host.Commands;
 
@@ -43,8 +44,8 @@ internal static class CheckCommand
             };
             IReadOnlyList<string> checkedFiles = [.. NodeFilesCheck.Run(file, flags, context)];
             context.Out.WriteLine(
-                $"{file.Source}: {Counted(file.Nodes.Count, "node")}, {Counted(file.Dbs.Count, "metadata replica")}, "
-                + $"{Counted(file.Storages.Count, "disk")}, "
+                $"{file.Source}: {Plural.Count(file.Nodes.Count, "node")}, {Plural.Count(file.Dbs.Count, "metadata replica")}, "
+                + $"{Plural.Count(file.Storages.Count, "disk")}, "
                 + $"RS({file.Rs.Data},{file.Rs.Parity}), digest {Convert.ToHexStringLower(file.SharedDigest())}");
             foreach (string line in checkedFiles)
                 context.Out.WriteLine(line);
@@ -52,6 +53,4 @@ internal static class CheckCommand
         }));
         return command;
     }
-
-    private static string Counted(int count, string what) => count == 1 ? $"1 {what}" : $"{count} {what}s";
 }

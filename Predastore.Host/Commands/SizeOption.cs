@@ -10,7 +10,7 @@ internal static class SizeOption
 {
     private const ulong LimitDigitsMax = 1_000_000_000_000;
 
-    /// <summary>It is 0 if it is not given.</summary>
+    /// <summary>The value is 0 if the option is missing.</summary>
     public static Option<long> Create(string name, string description) => new(name)
     {
         Description = description,

@@ -1,9 +1,9 @@
 using Predastore.Actors.Client;
 using Predastore.Actors.Maintenance;
 using Predastore.Actors.Metadata;
-using Predastore.Host.Client;
 using Predastore.Host.Config;
 using Predastore.Http.Admin;
+using Predastore.Shards;
 
 namespace Predastore.Host.Status;
 
@@ -61,7 +61,7 @@ internal static class RedundancyStatusOf
         else if (
             hosts > 1 && cluster.Shapes?.Where(rows => rows.Shape.HostsSpared < 1).Sum(rows => rows.Rows) is > 0 and long weak)
         {
-            yield return $"Losing one host may make {RedundancyLines.Count(weak, "object")} unavailable until healing, "
+            yield return $"Losing one host may make {Plural.Count(weak, "object")} unavailable until healing, "
                 + "rebalancing or re-encoding finishes: keep all hosts running.";
         }
 

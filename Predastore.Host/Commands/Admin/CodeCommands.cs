@@ -3,6 +3,7 @@ using Predastore.Host.Client;
 using Predastore.Host.Terminal;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Codes;
+using Predastore.Shards;
 using Spectre.Console;
 
 namespace Predastore.Host.Commands.Admin;
@@ -39,14 +40,14 @@ internal static class CodeCommands
     {
         console.WriteLine(
             $"New objects get {code.Data}+{code.Parity} shards. "
-            + $"They survive the loss of {RedundancyLines.Count(code.Parity, "disk")}, "
-            + $"or {code.HostsSpared} of {RedundancyLines.Count(code.Hosts, "host")}.");
+            + $"They survive the loss of {Plural.Count(code.Parity, "disk")}, "
+            + $"or {code.HostsSpared} of {Plural.Count(code.Hosts, "host")}.");
         console.WriteLine(code.ObjectsLeft switch
         {
             null => "The cluster has not yet counted how many objects use this scheme.",
             0 => "All objects use this scheme.",
             long left
-                => $"Still to be re-encoded: {RedundancyLines.Count(left, "object")} ({StatusTable.Bytes(code.BytesLeft)}). "
+                => $"Still to be re-encoded: {Plural.Count(left, "object")} ({StatusTable.Bytes(code.BytesLeft)}). "
                 + "'s3d status' shows the estimated end.",
         });
     }

@@ -53,7 +53,12 @@ internal static class PublicAccessCommands
 
     private static AdminVerb<PublicAclChange, PublicAclState> Set(TextWriter to)
     {
-        Option<string> acls = new("--acls") { Description = "What to do with public ACLs.", HelpName = "ignore|honour", Required = true };
+        Option<string> acls = new("--acls")
+        {
+            Description = "What to do with public ACLs.",
+            HelpName = "ignore|honour",
+            Required = true,
+        };
         Option<string> bucket = new("--bucket") { Description = "Only this bucket. Default: all buckets.", HelpName = "BUCKET" };
         return new(PublicAccessActions.Set)
         {
@@ -76,7 +81,7 @@ internal static class PublicAccessCommands
         Option<string[]> buckets = Names("--bucket", "This bucket came from MinIO: ignore its public ACLs and fix its policy.");
         Option<string[]> remotes = Names("--remote", "The source of the migrations from this remote was MinIO.");
         Option<string[]> replicas = Names("--replicas", "Remove the public ACLs of all replicas in this bucket.");
-        Option<string[]> policies = Names("--policy", "This policy, or this access key's policy, came from MinIO. '*' means all.");
+        Option<string[]> policies = Names("--policy", "This policy, or this key's policy, came from MinIO. '*' means all.");
         return new(PublicAccessActions.Repair)
         {
             Options = [apply, dryRun, buckets, remotes, replicas, policies],

@@ -10,6 +10,7 @@ using Predastore.Host.Config;
 using Predastore.Host.Files;
 using Predastore.Host.Restores;
 using Predastore.Host.Terminal;
+using Predastore.Shards;
 using Predastore.Shards.Crypto;
 using Spectre.Console;
 
@@ -153,7 +154,7 @@ internal static class RepositoryCommands
                 IReadOnlyList<string> faults = await check.FaultsAsync(name, cancel);
                 damaged += faults.Count > 0 ? 1 : 0;
                 context.Out.WriteLine(
-                    faults.Count > 0 ? $"Snapshot {name} has {RedundancyLines.Count(faults.Count, "damaged file")}:"
+                    faults.Count > 0 ? $"Snapshot {name} has {Plural.Count(faults.Count, "damaged file")}:"
                     : await repository.NoteAsync(name, cancel) is { IsComplete: false } note
                         ? $"Snapshot {name} is incomplete: it lacks {note.Lacks}."
                         : $"Snapshot {name} is whole.");
@@ -164,7 +165,7 @@ internal static class RepositoryCommands
             context.Out.WriteLine($"{StatusTable.Bytes(check.ReadBytes)} were read.");
             if (damaged > 0)
                 throw new StartupException(
-                    $"damage was found in {RedundancyLines.Count(damaged, "snapshot")}; "
+                    $"damage was found in {Plural.Count(damaged, "snapshot")}; "
                     + "run 's3d admin backup' once with --copy-all", ExitCode.Failed);
             SnapshotManifest last = await repository.NoteAsync(names[^1], cancel);
             long lacking = masters is null ? 0

@@ -1,10 +1,10 @@
 using System.CommandLine;
 using System.Globalization;
 using Predastore.Actors.Nodes;
-using Predastore.Host.Client;
 using Predastore.Host.Terminal;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Storages;
+using Predastore.Shards;
 using Spectre.Console;
 
 namespace Predastore.Host.Commands.Admin;
@@ -76,7 +76,7 @@ internal static class StorageCommands
         StorageEntry[] ring = [.. list.Storages.Where(storage => storage.InRing)];
         int away = ring.Count(storage => storage.Reachable == false);
         console.MarkupLineInterpolated(
-            $"ring epoch {list.Epoch}, {RedundancyLines.Count(ring.Length, "disk")}{(away > 0 ? $" ({away} unreachable)" : "")}, {list.Shards} shards per object");
+            $"ring epoch {list.Epoch}, {Plural.Count(ring.Length, "disk")}{(away > 0 ? $" ({away} unreachable)" : "")}, {list.Shards} shards per object");
         Table table = Tables.New("Disk", "Node", "Ring", "State", "Objects", "Weight", "Zone", "Host");
         foreach (StorageEntry storage in list.Storages)
             Tables.Row(table, Text(storage.Id), Text(storage.Node), storage.InRing ? "in" : "out",

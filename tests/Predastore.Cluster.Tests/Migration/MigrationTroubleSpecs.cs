@@ -142,7 +142,8 @@ public sealed class MigrationTroubleSpecs(ITestOutputHelper output)
         CommandResult start = await move.TryAsync("start --no-users --bucket history sealed taken absent");
         Assert.Equal(6, start.ExitCode);
         Assert.Matches(
-            "(?s)started \\(2\\).*absent cannot be migrated.*NoSuchBucket.*taken cannot be migrated.*has objects here", start.Output);
+            "(?s)started \\(2\\).*absent cannot be migrated.*NoSuchBucket.*taken cannot be migrated.*has objects here",
+            start.Output);
         Assert.Equal(VersionStatus.Off, (await here.GetBucketVersioningAsync("taken")).VersioningConfig.Status);
         Assert.Contains("are not cut", (await move.TryAsync("finish")).Error, StringComparison.Ordinal);
 

@@ -76,7 +76,7 @@ public sealed class StatusCommandSpecs : IDisposable
         foreach (string expected in new[]
         {
             "demo [x]", "leader is node 2", "term 7, commit index 12345, 2 of 3 voters reachable", "ring: epoch 4, 1 writer session",
-            "erasure coding: 2+1", "00112233445566778899aabbccddeeff", "version 0.1.0",
+            "erasure coding: 2+1", "00112233445566778899aabbccddeeff", "build of node 1: 0.1.0",
             "heal backlog 17", "127.0.0.2:6660", "unreachable", "follower", "12,340", "tls (libmsquic is missing)", "10.0 GiB",
             "5.0 GiB (50 %)", "1.5 KiB", "rack[1]", "! storage id 2 is unreachable",
         })

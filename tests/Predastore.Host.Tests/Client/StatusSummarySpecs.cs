@@ -27,7 +27,7 @@ public sealed class StatusSummarySpecs
 
         string[] lines = Print(status);
 
-        Assert.Equal("health: ok", lines[0]);
+        Assert.Equal(["health: ok", "", "cluster: predastore, version 0.4.0+843ac48, reported by node 1"], lines[..3]);
         Assert.True(lines.Length <= Rows && lines.All(line => line.Length <= Columns), string.Join('\n', lines));
         Assert.Contains("replication to dr: 12 buckets, current, lag 0 seconds", lines);
         Assert.DoesNotContain(lines, line => line.Contains(Idle.Name, StringComparison.Ordinal));
@@ -76,6 +76,7 @@ public sealed class StatusSummarySpecs
         string[] lines = Print(status);
 
         Assert.Contains("disks: 1 ok, 1 fenced (ID 1)", lines);
+        Assert.Contains("scrub: running on 1 disk, 5 % done", lines);
         Assert.Contains("scrub: found 2 corrupt or missing shards", lines);
         Assert.Single(lines, line => line.Contains("│ 1 of 2   │ 512.0 GiB (50 %)", StringComparison.Ordinal));
     }
@@ -85,13 +86,13 @@ public sealed class StatusSummarySpecs
         Cluster = "predastore",
         ClusterId = "00112233445566778899aabbccddeeff",
         AnsweredBy = 1,
-        Version = "0.4.0",
+        Version = "0.4.0+843ac48dea4a9496ad8b6c1dc4b1ef869968e58a",
         Raft = new RaftStatus(2, 7, 12345, 3, 3),
         Ring = new RingStatus(4, 2, 1),
         Nodes = [.. Enumerable.Range(1, 3).Select(node => new NodeStatus(
             (uint)node, $"{host}:6660", ["db", "storage", "gate"], "up", new(node == 2 ? "leader" : "follower", 7, 12345, 12345))
         {
-            Version = "0.4.0",
+            Version = "0.4.0+843ac48",
             LevelMax = 4,
             Jobs = [Idle],
         })],

@@ -27,7 +27,7 @@ internal static class MigrationCommands
         Option<bool> forceCut = CommonOptions.Switch("--force", "Cut over without checking the source's listing and settings.");
         Option<bool> forceCancel = CommonOptions.Switch(
             "--force", "Cancel even after the cutover. Clients lose the versions that have not been copied yet.");
-        return new Command("migrate", "Migrate buckets with all versions from MinIO or another S3 store, while clients keep working.")
+        return new Command("migrate", "Migrate buckets with all versions from MinIO or another S3 store, while clients work.")
         {
             Start(context),
             Verb(context, MigrationActions.Status, [status.Remote, status.Buckets],
@@ -52,7 +52,8 @@ internal static class MigrationCommands
         };
     }
 
-    public static async Task<MigrationReport> WholeReportAsync(Func<ReportRequest, Task<MigrationReport>> ask, ReportRequest first)
+    public static async Task<MigrationReport> WholeReportAsync(
+        Func<ReportRequest, Task<MigrationReport>> ask, ReportRequest first)
     {
         MigrationReport report = await ask(first);
         List<ReportLine> lines = [.. report.Lines];
@@ -133,7 +134,7 @@ internal static class MigrationCommands
     private static Command Slashes(CommandContext context)
     {
         Option<string> bucket = Flag("--bucket", "NAME", "The bucket.", required: true);
-        Option<string> leading = Flag("--leading", "drop|keep", "What to do with leading slashes. Default: only show the setting.");
+        Option<string> leading = Flag("--leading", "drop|keep", "What to do with leading slashes. Omit it to show the setting.");
         leading.AcceptOnlyFromAmong("drop", "keep");
         return new AdminVerb<SlashChange, SlashSetting>(MigrationActions.Slashes)
         {
@@ -151,6 +152,6 @@ internal static class MigrationCommands
         int bad = Array.FindIndex(lines, key => key.Contains('\0') || Encoding.UTF8.GetByteCount(key) > ResourceName.KeyBytesMax);
         return bad < 0
             ? [.. lines.Where(key => key.Length > 0).Distinct()]
-            : throw new StartupException($"{file}, line {bad + 1}: a key must be at most 1,024 bytes, without NUL", ExitCode.Usage);
+            : throw new StartupException($"{file}, line {bad + 1}: the key exceeds 1,024 bytes or contains NUL", ExitCode.Usage);
     }
 }

@@ -34,7 +34,7 @@ internal static class MigrationFinishCommand
         {
             if (flags.GetValue(timeout) is not null && !flags.GetValue(wait))
                 throw new StartupException("--timeout requires --wait", ExitCode.Usage);
-            StatusTarget whom = target.Read(flags, context);
+            StatusTarget cluster = target.Read(flags, context);
             var client = new AdminClient(context.Time);
             var choice = new MigrationChoice(flags.GetValue(which.Remote), flags.GetValue(which.Buckets));
             var finish = new MigrationFinish(choice.Remote, choice.Buckets, flags.GetValue(drop))
@@ -42,7 +42,7 @@ internal static class MigrationFinishCommand
                 AcceptMismatches = flags.GetValue(accept),
             };
             MigrationStatus status = await client.RunAsync(
-                whom, MigrationActions.Finish, finish, MigrationCommands.ChangeTimeout, cancel);
+                cluster, MigrationActions.Finish, finish, MigrationCommands.ChangeTimeout, cancel);
             if (!flags.GetValue(wait))
                 return Print(MigrationActions.Finish, status, MigrationLines.Status);
             string? failure = await WaitAsync(
@@ -55,7 +55,7 @@ internal static class MigrationFinishCommand
             return failure is null ? ExitCode.Ok : throw new StartupException(failure, ExitCode.Refused);
 
             Task<TAnswer> AskAsync<T, TAnswer>(AdminContract<T, TAnswer> action, T request)
-                => client.RunAsync(whom, action, request, AdminClient.ActionTimeout, cancel);
+                => client.RunAsync(cluster, action, request, AdminClient.ActionTimeout, cancel);
 
             ExitCode Print<T, TAnswer>(AdminContract<T, TAnswer> action, TAnswer answer, Action<CommandContext, TAnswer> show)
             {
@@ -77,7 +77,7 @@ internal static class MigrationFinishCommand
         HashSet<string> ours = [.. status.Buckets.Where(bucket => bucket.Phase != "cancelled").Select(bucket => bucket.Bucket)];
         if (ours.Count == 0)
             return "the migration was cancelled, so it cannot finish; start a new one with 's3d admin migrate start'";
-        long began = time.GetTimestamp(), answered = began, usable = began, told = began;
+        long start = time.GetTimestamp(), lastResponse = start, lastUsable = start, lastProgress = start;
         while (true)
         {
             MigratedBucket[] open = [.. status.Buckets.Where(bucket => ours.Contains(bucket.Bucket) && bucket.Phase != "done")];
@@ -90,28 +90,28 @@ internal static class MigrationFinishCommand
             string? error = open.All(bucket => bucket.Stuck || bucket.Error is not null)
                 ? open.Max(bucket => bucket.Error)
                 : null;
-            usable = error is null ? answered : usable;
-            if (time.GetElapsedTime(usable, answered) >= SourceOutageMax)
+            lastUsable = error is null ? lastResponse : lastUsable;
+            if (time.GetElapsedTime(lastUsable, lastResponse) >= SourceOutageMax)
                 return $"the migration cannot finish now. {error} It resumes automatically when the source is back";
-            if (time.GetElapsedTime(began).TotalSeconds >= seconds)
+            if (time.GetElapsedTime(start).TotalSeconds >= seconds)
             {
                 return $"the migration did not finish within {seconds} s, and continues. "
                     + $"{MigrationLines.Progress(status)} {error}".TrimEnd();
             }
 
-            if (time.GetElapsedTime(told) >= ProgressInterval)
+            if (time.GetElapsedTime(lastProgress) >= ProgressInterval)
             {
                 context.Error.WriteLine($"{MigrationLines.Progress(status)} {error}".TrimEnd());
-                told = time.GetTimestamp();
+                lastProgress = time.GetTimestamp();
             }
 
             await Task.Delay(PollInterval, time, cancel);
             try
             {
-                (status, answered) = (await ask(), time.GetTimestamp());
+                (status, lastResponse) = (await ask(), time.GetTimestamp());
             }
             catch (StartupException outage)
-                when (outage.ExitCode == ExitCode.Unreachable && time.GetElapsedTime(answered) < ClusterOutageMax)
+                when (outage.ExitCode == ExitCode.Unreachable && time.GetElapsedTime(lastResponse) < ClusterOutageMax)
             {
                 // The migration survives a restart of the nodes, so the wait does too.
             }

@@ -3,6 +3,7 @@ using Predastore.Host.Commands.Admin.Identities;
 using Predastore.Host.Terminal;
 using Predastore.Http.Admin.Migration;
 using Predastore.Http.Protocol;
+using Predastore.Shards;
 using Spectre.Console;
 
 namespace Predastore.Host.Commands.Admin.Migration;
@@ -79,12 +80,12 @@ internal static class MigrationLines
         string?[] sentences =
         [
             open.Any(one => !one.Listed) ? "The source is still being listed." : null,
-            open.Any(one => one is { Listed: true, Verifying: true }) ? "Verification against a second listing is pending." : null,
+            open.Any(one => one is { Listed: true, Verifying: true }) ? "Verification of the listing is pending." : null,
             versions == 0 ? null
-                : $"Remaining: {Count(versions, "version")} with {StatusTable.Bytes(open.Sum(one => one.BytesLeft))}.",
+                : $"Remaining: {Plural.Count(versions, "version")} with {StatusTable.Bytes(open.Sum(one => one.BytesLeft))}.",
             versions == 0 || speed == 0 ? null : $"Speed: {StatusTable.Bytes(speed)}/s.",
-            again == 0 ? null : $"Tags and locks remain to be rechecked for {Count(again, "version")}.",
-            status.SecondsLeft is > 0 and long seconds ? $"About {TimeOf(seconds)} left." : null,
+            again == 0 ? null : $"Tags and locks remain to be rechecked for {Plural.Count(again, "version")}.",
+            status.SecondsLeft is > 0 and long seconds ? $"About {DurationText.Format(seconds)} left." : null,
             limit == 0 ? null : $"Bandwidth limit: {StatusTable.Bytes(limit)}/s.",
             NextStep(open),
         ];
@@ -97,10 +98,10 @@ internal static class MigrationLines
         foreach (MigratedBucket one in report.Buckets)
         {
             to.WriteLine($"{one.Bucket} from {one.Remote}: {one.Phase}. "
-                + $"Copied: {Count(one.Versions - one.VersionsLeft, "version")} "
-                + $"with {StatusTable.Bytes(one.Bytes - one.BytesLeft)}, and {Count(one.DeleteMarkers, "delete marker")}."
-                + (one.VersionsLeft > 0 ? $" Remaining: {Count(one.VersionsLeft, "version")}." : "")
-                + (one.SizeOnly > 0 ? $" Compared by size only: {Count(one.SizeOnly, "version")}." : ""));
+                + $"Copied: {Plural.Count(one.Versions - one.VersionsLeft, "version")} "
+                + $"with {StatusTable.Bytes(one.Bytes - one.BytesLeft)}, and {Plural.Count(one.DeleteMarkers, "delete marker")}."
+                + (one.VersionsLeft > 0 ? $" Remaining: {Plural.Count(one.VersionsLeft, "version")}." : "")
+                + (one.SizeOnly > 0 ? $" Compared by size only: {Plural.Count(one.SizeOnly, "version")}." : ""));
             if (one.Verified is { } verified)
                 to.WriteLine($"  {Verification(verified)}");
             else if (one.Phase == "done")
@@ -119,7 +120,7 @@ internal static class MigrationLines
         }
 
         if (report.Buckets.Sum(one => one.Notes) - report.Lines.Count is > 0 and long unnamed)
-            to.WriteLine($"Counted but not listed, because the report is full: {Count(unnamed, "further note")}.");
+            to.WriteLine($"Counted but not listed, because the report is full: {Plural.Count(unnamed, "further note")}.");
         if (report.Buckets.Count == 0)
             to.WriteLine(None);
         else if (report.Lines.Count == 0 && report.Buckets.All(one => one.Phase == "done"))
@@ -138,21 +139,12 @@ internal static class MigrationLines
     }
 
     private static string Verification(VerifiedCounts counts)
-        => $"Verified: the source lists {Count(counts.Objects, "current object")} with {Count(counts.Bytes, "byte")}. "
-            + $"Identical in this cluster: {counts.Same:N0} with {Count(counts.SameBytes, "byte")}."
+        => $"Verified: the source lists {Plural.Count(counts.Objects, "current object")} "
+            + $"with {Plural.Count(counts.Bytes, "byte")}. "
+            + $"Identical in this cluster: {counts.Same:N0} with {Plural.Count(counts.SameBytes, "byte")}."
             + (counts.Superseded > 0 ? $" Replaced or deleted by clients since the cutover: {counts.Superseded:N0}." : "")
             + (counts.Unreadable > 0 ? $" Unreadable: {counts.Unreadable:N0}." : "")
             + (counts.Unlisted > 0 ? $" In both stores, but not listed: {counts.Unlisted:N0}." : "")
-            + (counts.Recovered > 0 ? $" Omitted by the first listing, and fetched: {Count(counts.Recovered, "version")}." : "")
+            + (counts.Recovered > 0 ? $" Found only by the second listing: {Plural.Count(counts.Recovered, "version")}." : "")
             + $" Mismatches: {counts.Mismatches:N0}.";
-
-    private static string Count(long number, string noun) => $"{number:N0} {noun}{(number == 1 ? "" : "s")}";
-
-    private static string TimeOf(long seconds) => seconds switch
-    {
-        < 120 => Count(seconds, "second"),
-        < 2 * 3600 => Count(seconds / 60, "minute"),
-        < 48 * 3600 => Count(seconds / 3600, "hour"),
-        _ => Count(seconds / (24 * 3600), "day"),
-    };
 }

@@ -71,7 +71,7 @@ internal static class AcceptCommands
             return;
         }
 
-        // Written past the console, which would break a long line that is meant to be copied.
+        // Bypass the console's word wrap, which would break a long line that is meant to be copied.
         TextWriter lines = console.Profile.Out.Writer;
         lines.WriteLine($"Secret: {answer.Secret}");
         lines.WriteLine("The secret is shown only once. Save it in a file, and run this command on the source cluster:");

@@ -12,7 +12,8 @@ internal static class ReplicationLines
     {
         ["missing"] = "These versions were missing at the destination, and are being resent",
         ["behind"] = "These versions were outdated or wrong at the destination, and are being resent",
-        ["changed"] = "These versions differ at the destination. 's3d admin replication verify --repair' repairs what it safely can",
+        ["changed"] = "These versions differ at the destination. "
+            + "'s3d admin replication verify --repair' repairs what it safely can",
         ["extra"] = "These versions exist only at the destination, and are kept",
         ["damaged"] = "The content of these versions differs, or one side cannot read it",
     };

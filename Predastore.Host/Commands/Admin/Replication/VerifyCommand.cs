@@ -43,7 +43,7 @@ internal static class VerifyCommand
             if (!waits && flags.GetValue(timeout) is not null)
                 throw new StartupException("--timeout requires --wait", ExitCode.Usage);
             var choice = new ReplicationChoice(flags.GetValue(bucket), flags.GetValue(remote));
-            (StatusTarget whom, var client) = (target.Read(flags, context), new AdminClient(context.Time));
+            (StatusTarget cluster, var client) = (target.Read(flags, context), new AdminClient(context.Time));
             ReplicationReport report = await CompareAsync(flags.GetValue(repair));
             bool hasFailed = waits && report.Outgoing.Any(IsIncomplete);
             if (waits && flags.GetValue(repair) && report.Outgoing.Sum(one => one.Compared?.Mended) is > 0 and long sent)
@@ -62,12 +62,12 @@ internal static class VerifyCommand
             return hasFailed ? ExitCode.Failed : ExitCode.Ok;
 
             Task<ReplicationReport> StatusAsync()
-                => client.RunAsync(whom, ReplicationActions.Status, choice, AdminClient.ActionTimeout, cancel);
+                => client.RunAsync(cluster, ReplicationActions.Status, choice, AdminClient.ActionTimeout, cancel);
 
             async Task<ReplicationReport> CompareAsync(bool repairs)
             {
                 ReplicationReport begun = await client.RunAsync(
-                    whom, ReplicationActions.Verify,
+                    cluster, ReplicationActions.Verify,
                     new ReplicationCheck(choice.Bucket, choice.Remote, flags.GetValue(deep), repairs),
                     ReplicationCommands.ChangeTimeout, cancel);
                 return waits ? await WaitAsync(StatusAsync, begun, flags.GetValue(timeout), context, cancel) : begun;
@@ -86,34 +86,34 @@ internal static class VerifyCommand
         CancellationToken cancel)
     {
         TimeProvider time = context.Time;
-        DateTimeOffset began = time.GetUtcNow(), answered = began, usable = began, told = began;
+        DateTimeOffset start = time.GetUtcNow(), lastResponse = start, lastUsable = start, lastProgress = start;
         while (report.Outgoing.Where(one => one.Comparing is not null).ToArray() is [_, ..] open)
         {
-            // In a sum, the other buckets may still be compared.
+            // An entry may cover several buckets, and those that are not paused may still be compared.
             if (open.All(one => one.Paused >= one.Comparing!.Buckets))
                 throw Stopped("replication is paused. It continues after 's3d admin replication resume'");
             if (open.Any(one => one.Paused + one.Blocked < one.Comparing!.Buckets))
-                usable = answered;
-            else if (answered - usable >= RemoteOutageMax
+                lastUsable = lastResponse;
+            else if (lastResponse - lastUsable >= RemoteOutageMax
                 && open.First(one => one.Blocked > 0) is { Error: { } error } blocked)
                 throw Stopped($"{blocked.Remote} cannot be used ({Reason(error).TrimEnd('.')}). It resumes automatically");
 
             string progress = $"{Count(open.Sum(one => one.Comparing!.Versions), "version")} compared so far";
-            if ((time.GetUtcNow() - began).TotalSeconds >= seconds)
+            if ((time.GetUtcNow() - start).TotalSeconds >= seconds)
                 throw Stopped($"it takes more than {seconds} s. It continues, with {progress}");
-            if (time.GetUtcNow() - told >= ProgressInterval)
+            if (time.GetUtcNow() - lastProgress >= ProgressInterval)
             {
-                told = time.GetUtcNow();
+                lastProgress = time.GetUtcNow();
                 context.Error.WriteLine($"The comparison is running, with {progress}.");
             }
 
             await Task.Delay(PollInterval, time, cancel);
             try
             {
-                (report, answered) = (await ask(), time.GetUtcNow());
+                (report, lastResponse) = (await ask(), time.GetUtcNow());
             }
             catch (StartupException outage)
-                when (outage.ExitCode == ExitCode.Unreachable && time.GetUtcNow() - answered < ClusterOutageMax)
+                when (outage.ExitCode == ExitCode.Unreachable && time.GetUtcNow() - lastResponse < ClusterOutageMax)
             {
                 // The comparison survives a restart of the nodes, so the wait does too.
             }
@@ -128,11 +128,11 @@ internal static class VerifyCommand
     private static async Task DrainAsync(
         Func<Task<ReplicationReport>> ask, ReplicationReport report, uint? seconds, TimeProvider time, CancellationToken cancel)
     {
-        DateTimeOffset began = time.GetUtcNow();
+        DateTimeOffset start = time.GetUtcNow();
         while (report.Outgoing.Any(one => one is { State: "sending" or "listing", Compared: { Mended: > 0, Ended: { } ended } }
             && !(one.CompleteUntil >= ended)))
         {
-            if ((time.GetUtcNow() - began).TotalSeconds >= seconds)
+            if ((time.GetUtcNow() - start).TotalSeconds >= seconds)
                 throw new StartupException($"the repairs were not sent within {seconds} s, and continue", ExitCode.Refused);
             await Task.Delay(PollInterval, time, cancel);
             report = await ask();

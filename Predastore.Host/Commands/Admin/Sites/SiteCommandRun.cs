@@ -9,8 +9,8 @@ using Predastore.Http.Admin.Sites;
 
 namespace Predastore.Host.Commands.Admin.Sites;
 
-/// <summary>One run of a <c>s3d admin site</c> command. Most send several requests: they confirm first, or poll afterwards.</summary>
-internal sealed class SiteCommandRun(CommandContext context, StatusTarget whom, bool isJson, CancellationToken cancel)
+/// <summary>One run of a <c>s3d admin site</c> command. Most send several requests, to confirm or to poll.</summary>
+internal sealed class SiteCommandRun(CommandContext context, StatusTarget cluster, bool isJson, CancellationToken cancel)
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250), ProgressInterval = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan ChangeTimeout = TimeSpan.FromMinutes(3);
@@ -37,20 +37,20 @@ internal sealed class SiteCommandRun(CommandContext context, StatusTarget whom, 
     }
 
     public Task<TAnswer> AskAsync<T, TAnswer>(AdminContract<T, TAnswer> action, T request)
-        => _client.RunAsync(whom, action, request, action.Changes ? ChangeTimeout : AdminClient.ActionTimeout, cancel);
+        => _client.RunAsync(cluster, action, request, action.Changes ? ChangeTimeout : AdminClient.ActionTimeout, cancel);
 
     public Task<SiteStatus> StatusAsync() => AskAsync(SiteActions.Status, new NoArguments());
 
     /// <summary>Polls the status until the operation is no longer in progress, or the time is up.</summary>
     public async Task<SiteStatus> WaitAsync(SiteStatus status, Func<SiteStatus, bool> isInProgress, uint seconds)
     {
-        long began = context.Time.GetTimestamp(), told = began;
-        while (isInProgress(status) && context.Time.GetElapsedTime(began).TotalSeconds < seconds)
+        long start = context.Time.GetTimestamp(), lastProgress = start;
+        while (isInProgress(status) && context.Time.GetElapsedTime(start).TotalSeconds < seconds)
         {
-            if (context.Time.GetElapsedTime(told) >= ProgressInterval)
+            if (context.Time.GetElapsedTime(lastProgress) >= ProgressInterval)
             {
                 context.Error.WriteLine($"Still in progress. {status.Problem}".TrimEnd());
-                told = context.Time.GetTimestamp();
+                lastProgress = context.Time.GetTimestamp();
             }
 
             await Task.Delay(PollInterval, context.Time, cancel);

@@ -11,7 +11,8 @@ namespace Predastore.Host.Commands.Admin.Sites;
 /// <summary><c>s3d admin site</c>.</summary>
 internal static class SiteCommands
 {
-    public static Command Create(CommandContext context) => new("site", "Manage a standby site: switchover, failover and failback.")
+    public static Command Create(CommandContext context)
+        => new("site", "Manage a standby site: switchover, failover and failback.")
     {
         SiteCommandRun.Command(context, "status", SiteActions.Status, [], async (run, _) => run.Print(await run.StatusAsync())),
         Join(context),
