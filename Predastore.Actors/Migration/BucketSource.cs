@@ -1,21 +1,24 @@
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Remotes;
 
 namespace Predastore.Actors.Migration;
 
-/// <summary>A bucket that is being moved in, as one query has seen it, and its old store.</summary>
-internal sealed record BucketSource(BucketRow Bucket, MigrationRow Move, IMigrationSource Old)
+/// <summary>A migrating bucket as one metadata query saw it, with the client for its source.</summary>
+internal sealed record BucketSource(BucketRow Bucket, MigrationRow Migration, IMigrationSource Client)
 {
-    /// <summary>True if clients had stopped writing to the old store before this was read.</summary>
-    public bool IsCut => Move.Move.Phase != MigrationPhase.Copying;
+    public MigrationPhase Phase => Migration.Move.Phase;
 
-    /// <summary>Where the walk after the cut goes on; null if all keys are settled.</summary>
-    public MigrationNeed? Gap { get; init; }
+    /// <summary>True if clients had stopped writing to the source before this was read.</summary>
+    public bool IsCutOver => Phase != MigrationPhase.Copying;
+
+    /// <summary>Where the scan continues after the cutover; null once all keys are reconciled.</summary>
+    public MigrationNeed? NextUnreconciled { get; init; }
 
     /// <summary>True if a verification follows, which finds the keys that an unsorted listing skips.</summary>
-    public bool IsVerified { get; init; }
+    public bool WillBeVerified { get; init; }
 
-    /// <summary>For the one version that a client has brought it for.</summary>
+    /// <summary>The SSE-C key that a client supplied for the one version being fetched.</summary>
     public ClientKey? Key { get; init; }
 
-    public SourceVersion NameOf(ListedVersion version) => new(Bucket.Name, version, Bucket.ObjectLock) { Key = Key };
+    public SourceVersion VersionOf(ListedVersion version) => new(Bucket.Name, version, Bucket.ObjectLock) { Key = Key };
 }

@@ -1,12 +1,13 @@
 using System.Security.Cryptography;
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Remotes;
 using Predastore.Shards;
 
 namespace Predastore.Actors.Migration;
 
 /// <summary>
-/// Bytes of the old store on their way in. It fails unless there are exactly as many as promised, and hashes them.
+/// A body read from the source. Reading fails unless it has exactly the expected size, and hashes the bytes on the way.
 /// </summary>
 internal sealed class CheckedBody(Stream body, long size, ChecksumAlgorithm algorithm, bool hashes = true) : ForwardStream
 {
@@ -22,7 +23,8 @@ internal sealed class CheckedBody(Stream body, long size, ChecksumAlgorithm algo
         {
             throw new RemoteStoreException(
                 RemoteStoreFault.Unreadable,
-                $"The old store promised {size} bytes, and sent {(_read > size ? "more" : _read)}. Check the object there.");
+                $"The source announced {size} bytes, but sent {(_read > size ? "more" : _read)}. Check the object in the "
+                + "source.");
         }
 
         _md5?.AppendData(buffer.Span[..count]);
@@ -30,7 +32,7 @@ internal sealed class CheckedBody(Stream body, long size, ChecksumAlgorithm algo
         return count;
     }
 
-    /// <summary>Size, MD5 and checksum of all bytes; once, at the end.</summary>
+    /// <summary>The size, MD5 and checksum of the body. Call it once, after the last read.</summary>
     public PartRow Finish() => new()
     {
         Size = (ulong)size,

@@ -1,40 +1,48 @@
 using Google.Protobuf;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Remotes;
 
 namespace Predastore.Actors.Migration;
 
 /// <summary>
-/// Fetches in the background what imported versions still lack. A version that fails waits alone, and is tried for ever.
+/// The background job that copies data. The scan imports only metadata, and leaves a pending fetch for each version whose data or
+/// headers are missing. A version that fails backs off on its own and is retried indefinitely, so it never blocks the others.
 /// </summary>
-internal sealed class FetchWorker(MigrationMetadata rows, VersionFetcher filler, TimeProvider time)
+internal sealed class FetchWorker(MigrationMetadata metadata, VersionFetcher fetcher, TimeProvider time)
 {
-    private const string Failed = "The copy failed.";
-    private const int AtOnceMax = 16;
+    // Stored in the migration's row, where a later pass recognizes its own error by this prefix.
+    private const string CopyFailed = "The copy failed.";
+    private const int ConcurrencyMax = 16;
     private const uint PageRows = 128;
-    private static readonly TimeSpan LookAfter = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan LimitRecheckInterval = TimeSpan.FromSeconds(1);
 
-    private readonly Dictionary<string, TokenBucket> _limits = [];
+    private readonly Dictionary<string, TokenBucket> _throttles = [];
 
-    /// <summary>Goes once over what each move owes.</summary>
+    /// <summary>Makes one pass over the pending fetches of each migration.</summary>
     public async Task RunAsync(JobRound round)
     {
-        await foreach (MigrationRow move in rows.RunningAsync(round.Cancel).ConfigureAwait(false))
+        await foreach (MigrationRow migration in metadata.RunningAsync(round.Cancel).ConfigureAwait(false))
         {
-            // Rows come first, so that clients can turn to this cluster early.
-            if (move.Scans == 0 || move.Move.Phase > MigrationPhase.CutOver)
+            // The first scan goes first, so that clients can switch to this cluster early.
+            if (migration.Scans == 0 || migration.Move.Phase > MigrationPhase.CutOver)
                 continue;
-            round.Progress = new JobProgress($"at bucket {move.Bucket}");
-            if (!await rows.WatchAsync(move, Failed, () => PassAsync(move, round.Cancel), round.Cancel).ConfigureAwait(false))
-                round.Fault = $"the old store does not give the objects of {move.Bucket}; 's3d admin move status' says why";
+            round.Progress = new JobProgress($"copying bucket {migration.Bucket}");
+            bool isUsable = await metadata.RunAndRecordErrorAsync(
+                migration, CopyFailed, () => FetchPendingAsync(migration, round.Cancel), round.Cancel).ConfigureAwait(false);
+            if (!isUsable)
+            {
+                round.Fault = $"cannot read the objects of {migration.Bucket} from the source; "
+                    + "'s3d admin migrate status' shows why";
+            }
         }
 
         round.Progress = null;
     }
 
-    private async Task PassAsync(MigrationRow move, CancellationToken cancel)
+    private async Task FetchPendingAsync(MigrationRow migration, CancellationToken cancel)
     {
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        using var stopWaiting = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         List<Task> running = [];
         try
         {
@@ -42,92 +50,97 @@ internal sealed class FetchWorker(MigrationMetadata rows, VersionFetcher filler,
             ByteString after = ByteString.Empty;
             do
             {
-                var owed = new ListPendingFetches { Bucket = move.Bucket, After = after, Limit = PageRows };
-                page = await rows.Store.QueryAsync(new Query { ListPendingFetches = owed }, cancel).ConfigureAwait(false);
-                if (rows.SourceOf(page) is not { Move.Move.Phase: <= MigrationPhase.CutOver } source)
+                var query = new ListPendingFetches { Bucket = migration.Bucket, After = after, Limit = PageRows };
+                page = await metadata.Store.QueryAsync(new Query { ListPendingFetches = query }, cancel).ConfigureAwait(false);
+                if (metadata.SourceOf(page) is not { Phase: <= MigrationPhase.CutOver } source)
                     return;
                 long nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
-                foreach ((ListEntry entry, PendingFetch state) in page.Entries.Zip(page.Moves.PendingFetches)
-                    .Where(one => one.Second.NextMs <= nowMs || one.Second.Asks != source.Move.Asks))
+                foreach ((ListEntry entry, PendingFetch pending) in page.Entries.Zip(page.Moves.PendingFetches))
                 {
-                    await LeaveAsync(running, AtOnceMax - 1).ConfigureAwait(false);
-                    running.Add(OneAsync(source, entry.Version, state, ending.Token, cancel));
+                    // Each "finish" request retries all failing versions at once, whatever their backoff.
+                    if (pending.NextMs > nowMs && pending.Asks == source.Migration.Asks)
+                        continue;
+                    await WaitUntilAtMostAsync(running, ConcurrencyMax - 1).ConfigureAwait(false);
+                    running.Add(FetchVersionAsync(source, entry.Version, pending, stopWaiting.Token, cancel));
                 }
 
-                // A long pass must not show the error of the one before until its end.
-                if (page.Truncated && running.Count == AtOnceMax && move.Error.StartsWith(Failed, StringComparison.Ordinal))
+                // The source works again. End a long pass early, so that the status stops showing the error of the previous pass.
+                if (page.Truncated && running.Count == ConcurrencyMax
+                    && migration.Error.StartsWith(CopyFailed, StringComparison.Ordinal))
                 {
-                    await LeaveAsync(running, 0).ConfigureAwait(false);
+                    await WaitUntilAtMostAsync(running, 0).ConfigureAwait(false);
                     return;
                 }
 
                 after = page.NextCursor;
             }
             while (page.Truncated);
-            await LeaveAsync(running, 0).ConfigureAwait(false);
+            await WaitUntilAtMostAsync(running, 0).ConfigureAwait(false);
         }
         finally
         {
-            // What waits for the limit gives up. What is under way may still succeed.
-            ending.Cancel();
+            // Fetches that are waiting for bandwidth give up. Those in flight may still succeed.
+            stopWaiting.Cancel();
             await Task.WhenAll(running).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
-    private static async Task LeaveAsync(List<Task> running, int count)
+    private static async Task WaitUntilAtMostAsync(List<Task> running, int count)
     {
         while (running.Count > count)
         {
-            Task ended = await Task.WhenAny(running).ConfigureAwait(false);
-            running.Remove(ended);
-            await ended.ConfigureAwait(false);
+            Task completed = await Task.WhenAny(running).ConfigureAwait(false);
+            running.Remove(completed);
+            await completed.ConfigureAwait(false);
         }
     }
 
-    private async Task OneAsync(
-        BucketSource source, VersionRow row, PendingFetch owed, CancellationToken ending, CancellationToken cancel)
+    private async Task FetchVersionAsync(
+        BucketSource source, VersionRow row, PendingFetch pending, CancellationToken stopWaiting, CancellationToken cancel)
     {
         ListedVersion listed = ListedVersion.Of(row);
         try
         {
-            await (row.Remote is null
-                ? filler.ReadHeadersAsync(source, listed, cancel)
-                : filler.FillAsync(source, listed, bytes => PaceAsync(source, bytes, ending), cancel)).ConfigureAwait(false);
+            Task fetch = row.Remote is null
+                ? fetcher.ReadHeadersAsync(source, listed, cancel)
+                : fetcher.FetchDataAsync(source, listed, bytes => ThrottleAsync(source, bytes, stopWaiting), cancel);
+            await fetch.ConfigureAwait(false);
         }
-        catch (RemoteStoreException fault) when (fault.Fault != RemoteStoreFault.Unusable)
+        catch (RemoteStoreException error) when (error.Fault != RemoteStoreFault.Unusable)
         {
-            // Until all keys are settled, the walk removes what is gone.
-            if (fault.Fault != RemoteStoreFault.Gone || source.Move.Reconciled)
-                await filler.FailAsync(source, listed, owed, fault.Message, cancel).ConfigureAwait(false);
+            // Until all keys are reconciled, the scan removes a version that is gone, so it is no failure.
+            if (error.Fault != RemoteStoreFault.Gone || source.Migration.Reconciled)
+                await fetcher.RecordFailureAsync(source, listed, pending, error.Message, cancel).ConfigureAwait(false);
         }
     }
 
-    // The limit is read again while a read waits, so that a higher one holds at once.
-    private async Task PaceAsync(BucketSource source, long bytes, CancellationToken cancel)
+    // All buckets of a remote share one limit. It is read again during a long wait, so that raising it takes effect at once.
+    private async Task ThrottleAsync(BucketSource source, long bytes, CancellationToken cancel)
     {
-        TokenBucket? limit;
-        lock (_limits)
+        TokenBucket? throttle;
+        lock (_throttles)
         {
-            if (!_limits.TryGetValue(source.Move.Move.Remote, out limit))
-                _limits[source.Move.Move.Remote] = limit = new TokenBucket(time);
+            if (!_throttles.TryGetValue(source.Migration.Move.Remote, out throttle))
+                _throttles[source.Migration.Move.Remote] = throttle = new TokenBucket(time);
         }
 
-        for (MigrationRow? move = source.Move; move is { BytesPerSecond: > 0, Move.Phase: <= MigrationPhase.CutOver };)
+        MigrationRow? migration = source.Migration;
+        while (migration is { BytesPerSecond: > 0, Move.Phase: <= MigrationPhase.CutOver })
         {
             TimeSpan wait;
-            lock (limit)
+            lock (throttle)
             {
-                if ((wait = limit.Take(0, move.BytesPerSecond)) == TimeSpan.Zero)
+                if ((wait = throttle.Take(0, migration.BytesPerSecond)) == TimeSpan.Zero)
                 {
-                    limit.Take(bytes, move.BytesPerSecond);
+                    throttle.Take(bytes, migration.BytesPerSecond);
                     return;
                 }
             }
 
-            await Task.Delay(wait < LookAfter ? wait + TimeSpan.FromMilliseconds(1) : LookAfter, time, cancel)
-                .ConfigureAwait(false);
-            if (wait >= LookAfter)
-                move = (await rows.FindAsync(source.Bucket.Name, cancel).ConfigureAwait(false))?.Move;
+            TimeSpan delay = wait < LimitRecheckInterval ? wait + TimeSpan.FromMilliseconds(1) : LimitRecheckInterval;
+            await Task.Delay(delay, time, cancel).ConfigureAwait(false);
+            if (wait >= LimitRecheckInterval)
+                migration = (await metadata.FindAsync(source.Bucket.Name, cancel).ConfigureAwait(false))?.Migration;
         }
     }
 }

@@ -1,42 +1,52 @@
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Remotes;
 
 namespace Predastore.Actors.Migration;
 
 /// <summary>
-/// One step of the walk: compares a page of the old store's listing with the rows, and merges the difference. Any number of steps
-/// may run at once, on any nodes. Thread-safe.
+/// <para>One step of the scan: compares a page of the source's listing with the local metadata, and merges the difference.</para>
+/// <para>
+/// The source keeps changing, its listings may omit keys, and any number of steps may run at once on any nodes. The invariant is
+/// that a version is removed only if the source really lacks it: the local rows are read before the listing, and a removal is
+/// confirmed by a request for that key alone. The state machine refuses a merge whose rows or phase have changed, and the caller
+/// then repeats the step. Thread-safe.
+/// </para>
 /// </summary>
-internal sealed class KeyScan(MigrationMetadata rows)
+internal sealed class KeyScan(MigrationMetadata metadata)
 {
-    /// <summary>Versions of a page.</summary>
+    /// <summary>Versions per page.</summary>
     public const int PageRows = 1000;
 
-    /// <summary>An entry of the log holds 256 KiB.</summary>
+    /// <summary>Keeps a command below the 256 KiB that a Raft log entry holds.</summary>
     public const int CommandBytesMax = 192 << 10;
 
-    /// <summary>Single keys that are asked for at once.</summary>
+    /// <summary>How many single keys are requested from the source concurrently.</summary>
     public const int KeysAtOnce = 8;
 
-    /// <summary>Compares the first keys of a prefix behind a marker.</summary>
-    /// <returns>The range that was compared; null if somebody else was faster, and the step must be done again.</returns>
+    /// <summary>Versions in the first page when only one key is of interest.</summary>
+    public const int KeyPageRows = 100;
+
+    /// <summary>Compares the first page of keys that have a prefix and follow a marker.</summary>
+    /// <returns>The range that was compared; null if a concurrent step won, and this one must be repeated.</returns>
     public async Task<KeyRange?> StepAsync(BucketSource source, ScanPage page, CancellationToken cancel)
     {
         // The rows are read first. So a row that the listing lacks is really gone, and was not added by a later listing.
-        WholeKeys<VersionRow> here = await ReadRowsAsync(source, page.Prefix, page.After, page.Limit, cancel)
+        WholeKeys<VersionRow> local = await ReadRowsAsync(source, page.Prefix, page.After, page.Limit, cancel)
             .ConfigureAwait(false);
-        WholeKeys<ListedVersion> there = await SourceListing.ReadAsync(source, page.Prefix, page.After, page.Limit, cancel)
+        WholeKeys<ListedVersion> remote = await SourceListing.ReadAsync(source, page.Prefix, page.After, page.Limit, cancel)
             .ConfigureAwait(false);
-        string? last = here.Last is null || (there.Last is not null && KeyRange.Compare(there.Last, here.Last) < 0)
-            ? there.Last
-            : here.Last;
 
-        MergeListing merge = MergeOf(
-            source, !source.IsCut ? MergeMode.MergeFollow : page.Checks ? MergeMode.MergeCheck : MergeMode.MergeSettle);
-        ILookup<string, ListedVersion> listed = there.Versions.ToLookup(one => one.Key);
-        ILookup<string, VersionRow> imported = here.Versions.Where(row => Stamp.IsImported(row.Position))
+        // Only the range that both pages cover can be compared. Null stands for the end of the prefix.
+        string? lastKey = local.Last is null || (remote.Last is not null && KeyRange.Compare(remote.Last, local.Last) < 0)
+            ? remote.Last
+            : local.Last;
+
+        MergeListing merge = NewMerge(source, ModeOf(source, page));
+        ILookup<string, ListedVersion> listed = remote.Versions.ToLookup(version => version.Key);
+        ILookup<string, VersionRow> imported = local.Versions.Where(row => Stamp.IsImported(row.Position))
             .ToLookup(row => row.Key);
-        foreach (string[] keys in listed.Select(one => one.Key).Union(imported.Select(one => one.Key))
-            .Where(key => last is null || KeyRange.Compare(key, last) <= 0).Chunk(KeysAtOnce))
+        foreach (string[] keys in listed.Select(version => version.Key).Union(imported.Select(version => version.Key))
+            .Where(key => lastKey is null || KeyRange.Compare(key, lastKey) <= 0).Chunk(KeysAtOnce))
         {
             MergeListing[] changes = await Task.WhenAll(
                 keys.Select(key => CompareAsync(source, merge.Mode, [.. listed[key]], [.. imported[key]], cancel)))
@@ -44,63 +54,73 @@ internal sealed class KeyScan(MigrationMetadata rows)
             merge.Found.AddRange(changes.SelectMany(change => change.Found));
             merge.Gone.AddRange(changes.SelectMany(change => change.Gone));
 
-            // A hidden key that came before the cut may have changed since, and the listing does not tell.
+            // An unlisted key that was imported before the cutover may have changed since, and no listing would show that.
             foreach (string key in keys)
             {
                 if (merge.Mode == MergeMode.MergeSettle && !listed.Contains(key) && imported[key].Any(row => row.Unlisted)
-                    && !await ProbeAsync(source, key, keepsMiss: true, cancel).ConfigureAwait(false))
+                    && !await ProbeAsync(source, key, recordsAbsence: true, cancel).ConfigureAwait(false))
                     return null;
             }
         }
 
         KeyRange range = KeyRange.Of(
-            KeyRange.StartOf(page.Prefix, page.After), last is null ? KeyRange.BehindAll(page.Prefix) : KeyRange.Behind(last));
+            KeyRange.StartOf(page.Prefix, page.After),
+            lastKey is null ? KeyRange.BehindAll(page.Prefix) : KeyRange.Behind(lastKey));
         merge.Settles = merge.Mode == MergeMode.MergeSettle ? range : null;
-        merge.Step = page.MovesCursor ? new ScanStep { From = page.After, To = last ?? "" } : null;
+        merge.Step = page.AdvancesCursor ? new ScanStep { From = page.After, To = lastKey ?? "" } : null;
         return await ProposeAsync(merge, cancel).ConfigureAwait(false) ? range : null;
     }
 
-    /// <summary>Asks for a key that no listing shows. False if that must be done again.</summary>
+    /// <summary>Looks up a key that no listing shows. Returns false if the lookup must be repeated.</summary>
     /// <param name="source">The bucket.</param>
     /// <param name="key">The key.</param>
-    /// <param name="keepsMiss">True to store also that there is no such key. A mere read must leave no row.</param>
-    /// <param name="cancel">Ends it.</param>
-    public async Task<bool> ProbeAsync(BucketSource source, string key, bool keepsMiss, CancellationToken cancel)
+    /// <param name="recordsAbsence">
+    /// True to also record that the key does not exist. A mere read must not leave a row behind.
+    /// </param>
+    /// <param name="cancel">Cancels the lookup.</param>
+    public async Task<bool> ProbeAsync(BucketSource source, string key, bool recordsAbsence, CancellationToken cancel)
     {
-        WholeKeys<VersionRow> here = await ReadRowsAsync(source, key, "", 100, cancel).ConfigureAwait(false);
-        ListedVersion? current = await source.Old.FindAsync(source.Bucket.Name, key, cancel).ConfigureAwait(false);
-        MergeListing merge = MergeOf(source, MergeMode.MergeProbe);
+        WholeKeys<VersionRow> local = await ReadRowsAsync(source, key, "", KeyPageRows, cancel).ConfigureAwait(false);
+        ListedVersion? current = await source.Client.FindAsync(source.Bucket.Name, key, cancel).ConfigureAwait(false);
+        MergeListing merge = NewMerge(source, MergeMode.MergeProbe);
         VersionOrder.CompareCurrent(
-            current, here.Versions.FindAll(row => row.Key == key && Stamp.IsImported(row.Position)), merge);
-        if (source.IsCut && (keepsMiss || current is not null || merge.Gone.Count > 0))
+            current, local.Versions.FindAll(row => row.Key == key && Stamp.IsImported(row.Position)), merge);
+        if (source.IsCutOver && (recordsAbsence || current is not null || merge.Gone.Count > 0))
             merge.Probed = key;
         return await ProposeAsync(merge, cancel).ConfigureAwait(false);
     }
 
-    /// <summary>Adds the versions of one key that the rows lack. False if that must be done again.</summary>
-    /// <param name="source">The bucket. After the cutover, all its keys must be settled.</param>
-    /// <param name="seen">The key, as a second listing has shown it.</param>
-    /// <param name="cancel">Ends it.</param>
-    public async Task<bool> FetchAsync(BucketSource source, ListedVersion seen, CancellationToken cancel)
+    /// <summary>Imports the missing versions of one key, and removes none. Returns false if this must be repeated.</summary>
+    /// <param name="source">The bucket. After the cutover, all its keys must be reconciled.</param>
+    /// <param name="seen">The key, as a verification listing showed it.</param>
+    /// <param name="cancel">Cancels the import.</param>
+    public async Task<bool> ImportKeyAsync(BucketSource source, ListedVersion seen, CancellationToken cancel)
     {
-        WholeKeys<VersionRow> here = await ReadRowsAsync(source, seen.Key, "", 100, cancel).ConfigureAwait(false);
-        List<VersionRow> imported = here.Versions.FindAll(row => row.Key == seen.Key && Stamp.IsImported(row.Position));
+        WholeKeys<VersionRow> local = await ReadRowsAsync(source, seen.Key, "", KeyPageRows, cancel).ConfigureAwait(false);
+        List<VersionRow> imported = local.Versions.FindAll(row => row.Key == seen.Key && Stamp.IsImported(row.Position));
         List<ListedVersion> listed = await SourceListing.ReadKeyAsync(source, seen.Key, cancel).ConfigureAwait(false);
         if (listed.Count == 0 && imported.Count == 0
-            && await source.Old.FindAsync(source.Bucket.Name, seen.Key, cancel).ConfigureAwait(false) is { } current)
+            && await source.Client.FindAsync(source.Bucket.Name, seen.Key, cancel).ConfigureAwait(false) is { } current)
         {
-            // A HEAD request tells whole seconds only.
+            // A HEAD response has only whole seconds, so the time of the listing is better.
             current.ModifiedMs = current.HasSameContent(seen) ? seen.ModifiedMs : current.ModifiedMs;
             listed.Add(current);
         }
 
-        MergeListing merge = MergeOf(source, source.IsCut ? MergeMode.MergeVerify : MergeMode.MergeFollow);
+        MergeListing merge = NewMerge(source, source.IsCutOver ? MergeMode.MergeVerify : MergeMode.MergeFollow);
         VersionOrder.Compare(listed, imported, merge);
         merge.Gone.Clear();
         return await ProposeAsync(merge, cancel).ConfigureAwait(false);
     }
 
-    // Some stores omit keys where a page ends, so a row is removed only if a request for its key alone agrees.
+    private static MergeMode ModeOf(BucketSource source, ScanPage page)
+    {
+        if (!source.IsCutOver)
+            return MergeMode.MergeFollow;
+        return page.FindsLateWrites ? MergeMode.MergeCheck : MergeMode.MergeSettle;
+    }
+
+    // Some stores omit keys at a page boundary, so a row is removed only if a request for its key alone confirms it.
     private static async Task<MergeListing> CompareAsync(
         BucketSource source, MergeMode mode, List<ListedVersion> listed, List<VersionRow> imported, CancellationToken cancel)
     {
@@ -109,10 +129,10 @@ internal sealed class KeyScan(MigrationMetadata rows)
         if (change.Gone.Count == 0)
             return change;
         ListedVersion newest = ListedVersion.Of(imported[0]);
-        List<ListedVersion> alone = await SourceListing.ReadKeyAsync(source, newest.Key, cancel).ConfigureAwait(false);
+        List<ListedVersion> confirmed = await SourceListing.ReadKeyAsync(source, newest.Key, cancel).ConfigureAwait(false);
         change = new MergeListing { Mode = mode };
-        if (alone.Count + listed.Count > 0 || !await MayBeCurrentAsync(source, newest, cancel).ConfigureAwait(false))
-            VersionOrder.Compare(alone.Count > 0 ? alone : listed, imported, change);
+        if (confirmed.Count + listed.Count > 0 || !await MayBeCurrentAsync(source, newest, cancel).ConfigureAwait(false))
+            VersionOrder.Compare(confirmed.Count > 0 ? confirmed : listed, imported, change);
         return change;
     }
 
@@ -120,18 +140,18 @@ internal sealed class KeyScan(MigrationMetadata rows)
     {
         try
         {
-            return await source.Old.FindAsync(source.Bucket.Name, version.Key, cancel).ConfigureAwait(false) is { } current
+            return await source.Client.FindAsync(source.Bucket.Name, version.Key, cancel).ConfigureAwait(false) is { } current
                 && current.Id == version.Id && current.HasSameContent(version);
         }
-        catch (RemoteStoreException fault) when (fault.Fault != RemoteStoreFault.Unusable)
+        catch (RemoteStoreException error) when (error.Fault != RemoteStoreFault.Unusable)
         {
-            // The source has not said that it is gone. The verification reports the key.
+            // The source has not confirmed that it is gone. The verification reports the key.
             return true;
         }
     }
 
-    private static MergeListing MergeOf(BucketSource source, MergeMode mode)
-        => new() { Bucket = source.Bucket.Name, Move = source.Move.Move.Id, Mode = mode };
+    private static MergeListing NewMerge(BucketSource source, MergeMode mode)
+        => new() { Bucket = source.Bucket.Name, Move = source.Migration.Move.Id, Mode = mode };
 
     private async Task<WholeKeys<VersionRow>> ReadRowsAsync(
         BucketSource source, string prefix, string after, int limit, CancellationToken cancel)
@@ -148,10 +168,11 @@ internal sealed class KeyScan(MigrationMetadata rows)
         };
         while (true)
         {
-            QueryResult page = await rows.PeekAsync(new Query { ListVersions = query.Clone() }, cancel).ConfigureAwait(false);
+            QueryResult page = await metadata.QueryLocalAsync(new Query { ListVersions = query.Clone() }, cancel)
+                .ConfigureAwait(false);
 
-            // What clients write here has no bound, so of that only the key is kept. A version that is replaced between two
-            // pages comes twice.
+            // Clients may have written any number of local versions, so only one row per key is kept of those. A version that is
+            // replaced between two pages appears twice.
             found.AddRange(page.Entries.Select(entry => entry.Version)
                 .Where(row => seen.Add((row.Key, Stamp.IsImported(row.Position) ? VersionId.Format(row) : null))));
             if (!page.Truncated)
@@ -162,43 +183,46 @@ internal sealed class KeyScan(MigrationMetadata rows)
         }
     }
 
-    // What is new goes first, so that a key that has changed is never missing. Only the last command settles the range.
-    private async Task<bool> ProposeAsync(MergeListing all, CancellationToken cancel)
+    // Splits a merge into commands that fit into the log. New versions go first, so that a changed key is never missing. Only the
+    // last command marks the range as reconciled.
+    private async Task<bool> ProposeAsync(MergeListing merge, CancellationToken cancel)
     {
-        if (all is { Found.Count: 0, Gone.Count: 0, Settles: null, Step: null, Probed: "" })
+        if (merge is { Found.Count: 0, Gone.Count: 0, Settles: null, Step: null, Probed: "" })
             return true;
-        MergeListing part = Empty();
+        MergeListing command = NewCommand();
         int bytes = 0;
-        foreach ((int place, ListedVersion one) in all.Found.Concat(all.Gone).Index())
+        foreach ((int index, ListedVersion version) in merge.Found.Concat(merge.Gone).Index())
         {
-            (place < all.Found.Count ? part.Found : part.Gone).Add(one);
-            if ((bytes += one.CalculateSize() + 4) < CommandBytesMax)
+            (index < merge.Found.Count ? command.Found : command.Gone).Add(version);
+            if ((bytes += version.CalculateSize() + 4) < CommandBytesMax)
                 continue;
-            if (!await RunAsync(part).ConfigureAwait(false))
+            if (!await ExecuteAsync(command).ConfigureAwait(false))
                 return false;
-            (part, bytes) = (Empty(), 0);
+            (command, bytes) = (NewCommand(), 0);
         }
 
-        (part.Settles, part.Step) = (all.Settles, all.Step);
-        return await RunAsync(part).ConfigureAwait(false);
+        (command.Settles, command.Step) = (merge.Settles, merge.Step);
+        return await ExecuteAsync(command).ConfigureAwait(false);
 
-        MergeListing Empty() => new() { Bucket = all.Bucket, Move = all.Move, Mode = all.Mode, Probed = all.Probed };
+        MergeListing NewCommand() => new() { Bucket = merge.Bucket, Move = merge.Move, Mode = merge.Mode, Probed = merge.Probed };
 
-        async Task<bool> RunAsync(MergeListing merge)
+        async Task<bool> ExecuteAsync(MergeListing next)
             => MigrationMetadata.Applied(
-                await rows.Store.ExecuteAsync(new Command { MergeListing = merge }, cancel).ConfigureAwait(false));
+                await metadata.Store.ExecuteAsync(new Command { MergeListing = next }, cancel).ConfigureAwait(false));
     }
 }
 
-/// <summary>What one step of the walk compares.</summary>
-/// <param name="Prefix">Of all keys.</param>
-/// <param name="After">The key behind which it begins.</param>
-/// <param name="Limit">Of versions that are asked for at once.</param>
+/// <summary>The keys that one step of the scan compares.</summary>
+/// <param name="Prefix">Only keys with this prefix are compared.</param>
+/// <param name="After">The step starts after this key.</param>
+/// <param name="Limit">The number of versions per request.</param>
 internal sealed record ScanPage(string Prefix, string After, int Limit)
 {
-    /// <summary>True for the walk in the background, whose place is stored.</summary>
-    public bool MovesCursor { get; init; }
+    /// <summary>True for the background scan, whose cursor is persisted.</summary>
+    public bool AdvancesCursor { get; init; }
 
-    /// <summary>True for the walk that ends a move.</summary>
-    public bool Checks { get; init; }
+    /// <summary>
+    /// True for the scan before the end of a migration, which looks for writes to the source after the cutover.
+    /// </summary>
+    public bool FindsLateWrites { get; init; }
 }

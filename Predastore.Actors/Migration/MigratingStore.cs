@@ -1,19 +1,26 @@
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
+using Predastore.Actors.Remotes;
 
 namespace Predastore.Actors.Migration;
 
 /// <summary>
-/// The store as clients see it while buckets move in. Where the metadata says that it does not know yet, this asks the old store
-/// and tries again. Requests to other buckets pass through. Thread-safe.
+/// <para>
+/// The object store as clients see it while buckets are being migrated. Requests to other buckets pass straight through.
+/// </para>
+/// <para>
+/// The metadata of a migrating bucket is incomplete, so a missing row does not prove that an object does not exist. The state
+/// machine responds to such a request with <see cref="ResultCode.ResultMoving"/> and a list of what it needs. This class imports
+/// that from the source and retries. So a client gets a complete result or an error, but never a false 404. Thread-safe.
+/// </para>
 /// </summary>
-internal sealed class MigratingStore(IObjectStore store, ReadThrough old) : IObjectStore, IMigratingStore
+internal sealed class MigratingStore(IObjectStore store, ReadThrough readThrough) : IObjectStore, IMigratingStore
 {
     private const int GroupPageRows = 200;
     private const int RangesMax = 200;
 
-    // Then a listing ends its page with what it has. The next page goes on there.
-    private static readonly TimeSpan PageMax = TimeSpan.FromSeconds(5);
+    // After this time a listing returns a truncated page with what it has. The next page continues from there.
+    private static readonly TimeSpan ListingPageTimeMax = TimeSpan.FromSeconds(5);
 
     public uint FeatureLevel => store.FeatureLevel;
 
@@ -22,11 +29,12 @@ internal sealed class MigratingStore(IObjectStore store, ReadThrough old) : IObj
     public async Task<QueryResult> QueryAsync(Query query, IMigrationSourceGuard? guard, CancellationToken cancel)
     {
         QueryResult result = await store.QueryAsync(query, cancel).ConfigureAwait(false);
-        if (IsAnswer(query, result))
+        if (IsComplete(query, result))
             return result;
         if (guard is not null && query.GetVersion is { } version)
             await guard.AdmitAsync(version, result).ConfigureAwait(false);
-        return await old.WithinAsync(limit => AskAsync(query, result, limit), cancel).ConfigureAwait(false);
+        return await readThrough.RunLimitedAsync(deadline => CompleteQueryAsync(query, result, deadline), cancel)
+            .ConfigureAwait(false);
     }
 
     public Task<IObjectReader> OpenAsync(GetVersion query, CancellationToken cancel) => OpenAsync(query, null, cancel);
@@ -39,23 +47,25 @@ internal sealed class MigratingStore(IObjectStore store, ReadThrough old) : IObj
         await reader.DisposeAsync().ConfigureAwait(false);
         if (guard is not null)
             await guard.AdmitAsync(query, reader.Version).ConfigureAwait(false);
-        return await old.WithinAsync(limit => OpenMovingAsync(query, reader.Version, needsBytes: false, limit), cancel)
+        return await readThrough.RunLimitedAsync(
+            deadline => OpenMigratingAsync(query, reader.Version, needsBytes: false, deadline), cancel)
             .ConfigureAwait(false);
     }
 
     public async Task<CommandResult> ExecuteAsync(Command command, CancellationToken cancel)
     {
         CommandResult result = await store.ExecuteAsync(command, cancel).ConfigureAwait(false);
-        return Require(
-            result.Moves is { Needs.Count: > 0 } ? await old.WithinAsync(RepeatAsync, cancel).ConfigureAwait(false) : result);
+        if (result.Moves is { Needs.Count: > 0 })
+            result = await readThrough.RunLimitedAsync(RetryAsync, cancel).ConfigureAwait(false);
+        return RequireAccepted(result);
 
-        async Task<CommandResult> RepeatAsync(CancellationToken limit)
+        async Task<CommandResult> RetryAsync(CancellationToken deadline)
         {
             string bucket = command.DeleteVersions?.Bucket ?? command.UpdateVersion?.Bucket ?? command.CompleteUpload?.Bucket
                 ?? command.PutVersion.Bucket;
-            while (result.Moves is { Needs.Count: > 0 } moves)
+            while (result.Moves is { Needs.Count: > 0 } migrations)
             {
-                await old.MeetAsync(bucket, moves.Needs, null, 0, limit).ConfigureAwait(false);
+                await readThrough.ResolveNeedsAsync(bucket, migrations.Needs, null, 0, deadline).ConfigureAwait(false);
                 result = await store.ExecuteAsync(command, cancel).ConfigureAwait(false);
             }
 
@@ -66,14 +76,14 @@ internal sealed class MigratingStore(IObjectStore store, ReadThrough old) : IObj
     public async Task<IStagedObject> StageAsync(BucketRow bucket, Stream body, long sizeHint, CancellationToken cancel)
     {
         IStagedObject staged = await store.StageAsync(bucket, body, sizeHint, cancel).ConfigureAwait(false);
-        return bucket.Move is null ? staged : new MovingStaged(staged);
+        return bucket.Move is null ? staged : new StagedInMigration(staged);
     }
 
     public async Task<CommandResult> PutAsync(IStagedObject staged, PutVersion put, CancellationToken cancel)
     {
-        if (staged is MovingStaged)
-            await PrepareAsync(put, cancel).ConfigureAwait(false);
-        return Require(await store.PutAsync(Inner(staged), put, cancel).ConfigureAwait(false));
+        if (staged is StagedInMigration)
+            await ReconcileConditionalWriteAsync(put, cancel).ConfigureAwait(false);
+        return RequireAccepted(await store.PutAsync(Inner(staged), put, cancel).ConfigureAwait(false));
     }
 
     public Task<CommandResult> PutPartAsync(IStagedObject staged, PutPart put, CancellationToken cancel)
@@ -82,58 +92,65 @@ internal sealed class MigratingStore(IObjectStore store, ReadThrough old) : IObj
     public async Task<CommandResult> CopyAsync(IObjectReader source, BucketRow target, PutVersion put, CancellationToken cancel)
     {
         if (target.Move is not null)
-            await PrepareAsync(put, cancel).ConfigureAwait(false);
-        await using IObjectReader? filled = source is RemoteReader remote
-            ? await remote.OpenFilledAsync(cancel).ConfigureAwait(false)
+            await ReconcileConditionalWriteAsync(put, cancel).ConfigureAwait(false);
+        await using IObjectReader? fetched = source is RemoteReader remote
+            ? await remote.OpenLocalAsync(cancel).ConfigureAwait(false)
             : null;
-        return Require(await store.CopyAsync(filled ?? source, target, put, cancel).ConfigureAwait(false));
+        return RequireAccepted(await store.CopyAsync(fetched ?? source, target, put, cancel).ConfigureAwait(false));
     }
 
     public Task FetchAsync(GetVersion query, ClientKey key, CancellationToken cancel)
-        => old.WithinAsync(limit => old.FillAsync(query, key, limit), cancel);
+        => readThrough.RunLimitedAsync(deadline => readThrough.FetchDataAsync(query, key, deadline), cancel);
 
-    private static IStagedObject Inner(IStagedObject staged) => (staged as MovingStaged)?.Inner ?? staged;
+    private static IStagedObject Inner(IStagedObject staged) => (staged as StagedInMigration)?.Inner ?? staged;
 
-    private static CommandResult Require(CommandResult result) => result.Code != ResultCode.ResultMoving
+    private static CommandResult RequireAccepted(CommandResult result) => result.Code != ResultCode.ResultMoving
         ? result
-        : throw new StoreException(StoreFailure.Unavailable, "A client writes to a bucket whose move is not cut.")
+        : throw new StoreException(StoreFailure.Unavailable, "A client wrote to a migrating bucket before the cutover.")
         {
             Advice = result.Moves.Needs.Count > 0
-                ? ReadThrough.NotComeYet
-                : "This bucket is being moved in, and takes writes only after 's3d admin move cut'. "
-                    + "Until then, write to the old store.",
+                ? ReadThrough.NotCopiedYet
+                : "This bucket is being migrated, and accepts writes only after 's3d admin migrate cutover'. Until then, write "
+                    + "to the source.",
         };
 
     private static bool NeedsParts(Query query, QueryResult result)
         => result.Version is { Remote: not null, Parts: > 0 }
             && (query.ListVersionParts is { Limit: > 0 } || query.GetVersion is { PartNumber: > 0 });
 
-    private static bool IsAnswer(Query query, QueryResult result)
+    private static bool IsComplete(Query query, QueryResult result)
         => result.Code != ResultCode.ResultMoving && !NeedsParts(query, result);
 
-    private async Task<QueryResult> AskAsync(Query query, QueryResult result, CancellationToken cancel)
+    private async Task<QueryResult> CompleteQueryAsync(Query query, QueryResult result, CancellationToken cancel)
     {
         query = new Query(query) { Walked = new Walked() };
-        int pageRows = query.ListVersions is not { } list ? 0 : list.Delimiter.Length > 0 ? GroupPageRows : KeyScan.PageRows;
-        for (long began = old.Time.GetTimestamp(); ; result = await store.QueryAsync(query, cancel).ConfigureAwait(false))
+        int pageRows = query.ListVersions switch
+        {
+            null => 0,
+            { Delimiter.Length: > 0 } => GroupPageRows,
+            _ => KeyScan.PageRows,
+        };
+        long started = readThrough.Time.GetTimestamp();
+        for (; ; result = await store.QueryAsync(query, cancel).ConfigureAwait(false))
         {
             cancel.ThrowIfCancellationRequested();
             if (result.Code == ResultCode.ResultMoving)
             {
                 if (result.Entries.Count > 0
-                    && (old.Time.GetElapsedTime(began) > PageMax || query.Walked.Ranges.Count > RangesMax))
+                    && (readThrough.Time.GetElapsedTime(started) > ListingPageTimeMax || query.Walked.Ranges.Count > RangesMax))
                     return new QueryResult(result) { Code = ResultCode.ResultOk, Truncated = true, Moves = null };
-                await old.MeetAsync(result.Bucket.Name, result.Moves.Needs, query.Walked, pageRows, cancel).ConfigureAwait(false);
+                await readThrough.ResolveNeedsAsync(result.Bucket.Name, result.Moves.Needs, query.Walked, pageRows, cancel)
+                    .ConfigureAwait(false);
             }
             else if (NeedsParts(query, result))
             {
-                await old.FillAsync(result, cancel).ConfigureAwait(false);
+                await readThrough.FetchDataAsync(result, cancel).ConfigureAwait(false);
             }
             else if (result is { Code: ResultCode.ResultNoSuchKey, Bucket.Move.Phase: MigrationPhase.Copying }
-                && !await old.IsMissingAsync(result.Bucket.Name, query.GetVersion?.Key ?? query.ListVersionParts.Key, cancel)
-                    .ConfigureAwait(false))
+                && !await readThrough.IsMissingAsync(
+                    result.Bucket.Name, query.GetVersion?.Key ?? query.ListVersionParts.Key, cancel).ConfigureAwait(false))
             {
-                // The old store has changed meanwhile, or a slow walk has brought a delete marker back.
+                // The source has changed in the meantime, or a slow scan has brought back a delete marker. Compare again.
                 query.Walked = new Walked();
             }
             else
@@ -143,64 +160,65 @@ internal sealed class MigratingStore(IObjectStore store, ReadThrough old) : IObj
         }
     }
 
-    private async Task<IObjectReader> OpenMovingAsync(
+    private async Task<IObjectReader> OpenMigratingAsync(
         GetVersion query, QueryResult found, bool needsBytes, CancellationToken cancel)
     {
-        var asked = new Query { GetVersion = new GetVersion(query) { WithData = true } };
+        var withData = new Query { GetVersion = new GetVersion(query) { WithData = true } };
         while (true)
         {
-            found = await AskAsync(asked, found, cancel).ConfigureAwait(false);
+            found = await CompleteQueryAsync(withData, found, cancel).ConfigureAwait(false);
             if (found.Version is { Remote: not null } && needsBytes)
             {
-                await old.FillAsync(found, cancel).ConfigureAwait(false);
+                await readThrough.FetchDataAsync(found, cancel).ConfigureAwait(false);
             }
             else if (found.Code != ResultCode.ResultOk || found.Version.Remote is not null)
             {
-                return new RemoteReader(old, found, limit => OpenFilledAsync(found, limit));
+                return new RemoteReader(readThrough, found, deadline => OpenLocalAsync(found, deadline));
             }
             else
             {
-                // The rows of the bytes must be read under the reader's hold.
-                var named = new GetVersion(query) { VersionId = VersionId.Format(found.Version), Known = true };
-                IObjectReader reader = await store.OpenAsync(named, cancel).ConfigureAwait(false);
+                // The data is local. Its location must be read under the reader's hold, so open the same version again.
+                var byVersionId = new GetVersion(query) { VersionId = VersionId.Format(found.Version), Known = true };
+                IObjectReader reader = await store.OpenAsync(byVersionId, cancel).ConfigureAwait(false);
                 if (reader.Version.Version is { Remote: null } row && row.Position.Equals(found.Version.Position))
                     return reader;
                 await reader.DisposeAsync().ConfigureAwait(false);
             }
 
-            found = await store.QueryAsync(asked, cancel).ConfigureAwait(false);
+            found = await store.QueryAsync(withData, cancel).ConfigureAwait(false);
         }
     }
 
-    private async Task<IObjectReader> OpenFilledAsync(QueryResult found, CancellationToken cancel)
+    private async Task<IObjectReader> OpenLocalAsync(QueryResult found, CancellationToken cancel)
     {
-        var named =
+        var byVersionId =
             new GetVersion { Bucket = found.Bucket.Name, Key = found.Version.Key, VersionId = VersionId.Format(found.Version) };
-        IObjectReader reader = await old.WithinAsync(limit => OpenMovingAsync(named, found, needsBytes: true, limit), cancel)
+        IObjectReader reader = await readThrough
+            .RunLimitedAsync(deadline => OpenMigratingAsync(byVersionId, found, needsBytes: true, deadline), cancel)
             .ConfigureAwait(false);
         if (reader.Version.Code == ResultCode.ResultOk && reader.Version.Version.Position.Equals(found.Version.Position))
             return reader;
         await reader.DisposeAsync().ConfigureAwait(false);
-        throw new StoreException(StoreFailure.Unavailable, "The version was replaced while its bytes were fetched.");
+        throw new StoreException(StoreFailure.Unavailable, "The version was replaced while its data was being fetched.");
     }
 
-    // A refused write loses its shards and cannot be repeated, so its key is settled before.
-    private async Task PrepareAsync(PutVersion put, CancellationToken cancel)
+    // A refused write loses its shards and cannot be retried, so the key of a conditional write is reconciled beforehand.
+    private async Task ReconcileConditionalWriteAsync(PutVersion put, CancellationToken cancel)
     {
         if (put.Preconditions is null)
             return;
         var query = new Query { GetVersion = new GetVersion { Bucket = put.Bucket, Key = put.Version.Key } };
-        await old.WithinAsync(
-            async limit =>
+        await readThrough.RunLimitedAsync(
+            async deadline =>
             {
-                while (await store.QueryAsync(query, limit).ConfigureAwait(false)
+                while (await store.QueryAsync(query, deadline).ConfigureAwait(false)
                     is { Moves.Needs: [{ Headers: null } need], Bucket.Move.Phase: MigrationPhase.CutOver })
-                    await old.MeetAsync(put.Bucket, [need], null, 0, limit).ConfigureAwait(false);
+                    await readThrough.ResolveNeedsAsync(put.Bucket, [need], null, 0, deadline).ConfigureAwait(false);
             },
             cancel).ConfigureAwait(false);
     }
 
-    private sealed record MovingStaged(IStagedObject Inner) : IStagedObject
+    private sealed record StagedInMigration(IStagedObject Inner) : IStagedObject
     {
         public long Size => Inner.Size;
 

@@ -2,18 +2,19 @@ using System.Runtime.CompilerServices;
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
+using Predastore.Actors.Remotes;
 
 namespace Predastore.Actors.Migration;
 
-/// <summary>Reads and changes the rows of moves, and keeps one client for each remote. Thread-safe.</summary>
+/// <summary>Reads and changes the metadata of migrations, and caches one source client for each remote. Thread-safe.</summary>
 internal sealed class MigrationMetadata(IObjectStore store, Func<RemoteRow, IMigrationSource> open)
 {
-    private readonly Dictionary<string, (RemoteRow Row, IMigrationSource Old)> _opened = [];
+    private readonly Dictionary<string, (RemoteRow Row, IMigrationSource Client)> _clients = [];
 
     public IObjectStore Store => store;
 
-    /// <summary>The rows as they are, whatever the old store may still bring.</summary>
-    public Task<QueryResult> PeekAsync(Query query, CancellationToken cancel)
+    /// <summary>Queries the local rows as they are, without waiting for what the source may still add.</summary>
+    public Task<QueryResult> QueryLocalAsync(Query query, CancellationToken cancel)
     {
         query.Walked = new Walked { All = true };
         return store.QueryAsync(query, cancel);
@@ -29,23 +30,23 @@ internal sealed class MigrationMetadata(IObjectStore store, Func<RemoteRow, IMig
 
             // A migration that was cancelled or finished needs no source, so it ends even while the others are paused.
             bool isPaused = page.Holds is { PausesJobs: true };
-            foreach (MigrationRow move in page.Moves.Moves.Where(move => !isPaused || move.Move.Phase > MigrationPhase.CutOver))
-                yield return move;
+            foreach (MigrationRow row in page.Moves.Moves.Where(row => !isPaused || row.Move.Phase > MigrationPhase.CutOver))
+                yield return row;
             if (!page.Truncated)
                 yield break;
             after = page.NextCursor;
         }
     }
 
-    /// <summary>Null if the bucket needs no old store.</summary>
+    /// <summary>The migration of a bucket; null if the bucket does not depend on a source.</summary>
     public async Task<BucketSource?> FindAsync(string bucket, CancellationToken cancel)
         => SourceOf(
             await store.QueryAsync(new Query { ListMoves = new ListMoves { Bucket = bucket } }, cancel).ConfigureAwait(false));
 
-    /// <summary>As above, from the answer of a query about the move.</summary>
+    /// <summary>Like <see cref="FindAsync"/>, from the result of a query about the migration.</summary>
     public BucketSource? SourceOf(QueryResult found)
     {
-        if (found.Bucket is not { Move: { } move } bucket)
+        if (found.Bucket is not { Move: { } migration } bucket)
             return null;
 
         // The source may have been emptied since the backup, and following it would delete the only copies.
@@ -53,57 +54,62 @@ internal sealed class MigrationMetadata(IObjectStore store, Func<RemoteRow, IMig
         {
             throw new StoreException(StoreFailure.Unavailable, $"The migration of {bucket.Name} is paused.")
             {
-                Advice = "This request needs the source of a migration that is paused after a restore. Ask the administrator.",
+                Advice = "This request needs the source of a migration that was paused by a restore. Contact the administrator.",
             };
         }
 
-        RemoteRow remote = found.Moves.Remotes.First(one => one.Name == move.Remote);
-        lock (_opened)
+        RemoteRow remote = found.Moves.Remotes.First(one => one.Name == migration.Remote);
+        lock (_clients)
         {
-            if (!_opened.TryGetValue(remote.Name, out (RemoteRow Row, IMigrationSource Old) known) || !known.Row.Equals(remote))
-                _opened[remote.Name] = known = (remote, open(remote));
+            if (!_clients.TryGetValue(remote.Name, out (RemoteRow Row, IMigrationSource Client) cached)
+                || !cached.Row.Equals(remote))
+                _clients[remote.Name] = cached = (remote, open(remote));
             MigrationRow row = found.Moves.Moves[0];
-            return new BucketSource(bucket, row, row.CurrentOnly ? known.Old.CurrentOnly() : known.Old)
+            return new BucketSource(bucket, row, row.CurrentOnly ? cached.Client.CurrentOnly() : cached.Client)
             {
-                Gap = found.Moves.Needs.FirstOrDefault(),
-                IsVerified = store.FeatureLevel >= Feature.VerifiedMoves,
+                NextUnreconciled = found.Moves.Needs.FirstOrDefault(),
+                WillBeVerified = store.FeatureLevel >= Feature.VerifiedMoves,
             };
         }
     }
 
-    /// <summary>Runs work on a move, and keeps in its row why the old store cannot be used. False if it cannot.</summary>
-    /// <param name="move">The move.</param>
-    /// <param name="failed">How the error begins. Work that succeeds removes only an error of its own.</param>
+    /// <summary>
+    /// Runs work for a migration, and records in its row why the source cannot be used. Returns false in that case.
+    /// </summary>
+    /// <param name="migration">The migration.</param>
+    /// <param name="errorPrefix">Marks the errors of this kind of work. Success clears only an error with this prefix.</param>
     /// <param name="work">The work.</param>
-    /// <param name="cancel">Ends the change of the row.</param>
-    public async Task<bool> WatchAsync(MigrationRow move, string failed, Func<Task> work, CancellationToken cancel)
+    /// <param name="cancel">Cancels the update of the row.</param>
+    public async Task<bool> RunAndRecordErrorAsync(
+        MigrationRow migration, string errorPrefix, Func<Task> work, CancellationToken cancel)
     {
         string error = "";
         try
         {
             await work().ConfigureAwait(false);
         }
-        catch (RemoteStoreException fault)
+        catch (RemoteStoreException failure)
         {
-            error = $"{failed} {fault.Message}";
+            error = $"{errorPrefix} {failure.Message}";
         }
 
-        // While both kinds of work fail, the first error stays.
-        if (error != move.Error && (move.Error.Length == 0 || move.Error.StartsWith(failed, StringComparison.Ordinal)))
-            await ChangeAsync(new ChangeMove { Bucket = move.Bucket, Error = error }, cancel).ConfigureAwait(false);
+        // While both the scan and the copy fail, the first error stays.
+        if (error != migration.Error
+            && (migration.Error.Length == 0 || migration.Error.StartsWith(errorPrefix, StringComparison.Ordinal)))
+            await ChangeAsync(new ChangeMove { Bucket = migration.Bucket, Error = error }, cancel).ConfigureAwait(false);
         return error.Length == 0;
     }
 
     public Task<CommandResult> ChangeAsync(ChangeMove change, CancellationToken cancel)
         => store.ExecuteAsync(new Command { ChangeMove = change }, cancel);
 
-    /// <summary>False if the command has met rows that somebody else has changed meanwhile.</summary>
-    /// <exception cref="StoreException">It was refused for another reason.</exception>
+    /// <summary>False if the command lost against a concurrent change of its rows.</summary>
+    /// <exception cref="StoreException">The command was refused for another reason.</exception>
     public static bool Applied(CommandResult result) => result.Code switch
     {
         ResultCode.ResultOk => result.Moves is not { Again: true },
         ResultCode.ResultConflict or ResultCode.ResultNoSuchBucket => false,
         _ => throw new StoreException(
-            StoreFailure.Unavailable, $"The metadata refused a step of a move: {result.Code} {result.Message}"),
+            StoreFailure.Unavailable, $"The state machine refused a migration step: {result.Code} {result.Message}"),
     };
 }

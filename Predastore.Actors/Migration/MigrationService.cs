@@ -4,32 +4,40 @@ using Predastore.Actors.Objects;
 
 namespace Predastore.Actors.Migration;
 
-/// <summary>The parts of a node that move buckets in from other stores.</summary>
+/// <summary>
+/// <para>Builds the migration components of a node. Start reading here.</para>
+/// <para>
+/// A migration imports the metadata of a bucket first (<see cref="ScanWorker"/>) and its data later (<see cref="FetchWorker"/>),
+/// while <see cref="MigratingStore"/> serves clients from both stores. Before the cutover the source is authoritative and the
+/// bucket is read-only. After it, each key is compared with the source once more ("reconciled"), and from then on this cluster is
+/// authoritative. All progress is replicated metadata, so any node can continue.
+/// </para>
+/// </summary>
 public sealed class MigrationService
 {
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(2);
 
-    /// <summary>Builds the parts.</summary>
+    /// <summary>Builds the components.</summary>
     /// <param name="store">The store of this node.</param>
-    /// <param name="open">Makes the client of a remote that is new or has changed.</param>
+    /// <param name="open">Creates the client for a new or changed remote.</param>
     /// <param name="time">The clock.</param>
     public MigrationService(IObjectStore store, Func<RemoteRow, IMigrationSource> open, TimeProvider time)
     {
-        var rows = new MigrationMetadata(store, open);
-        var walk = new KeyScan(rows);
-        var filler = new VersionFetcher(rows, time);
-        Store = new MigratingStore(store, new ReadThrough(rows, walk, filler, time));
+        var metadata = new MigrationMetadata(store, open);
+        var scan = new KeyScan(metadata);
+        var fetcher = new VersionFetcher(metadata, time);
+        Store = new MigratingStore(store, new ReadThrough(metadata, scan, fetcher, time));
         Jobs =
         [
-            JobOf("walk of moves", new ScanWorker(rows, walk, time).RunAsync),
-            JobOf("copy of moves", new FetchWorker(rows, filler, time).RunAsync),
+            JobOf("walk of moves", new ScanWorker(metadata, scan, time).RunAsync),
+            JobOf("copy of moves", new FetchWorker(metadata, fetcher, time).RunAsync),
         ];
     }
 
-    /// <summary>The store for requests of clients.</summary>
+    /// <summary>The store for client requests.</summary>
     public IObjectStore Store { get; }
 
-    /// <summary>The jobs, for a node with a replica.</summary>
+    /// <summary>The background jobs, for a node with a metadata replica.</summary>
     public IReadOnlyList<Job> Jobs { get; }
 
     private static Job JobOf(string name, Func<JobRound, Task> round)

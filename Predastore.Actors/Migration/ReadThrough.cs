@@ -1,126 +1,137 @@
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
+using Predastore.Actors.Remotes;
 using Predastore.Shards.Protocol;
 
 namespace Predastore.Actors.Migration;
 
 /// <summary>
-/// Asks the old store for what a client's request needs now. If that fails, the client gets 503 and never 404. Thread-safe.
+/// Fetches from the source what a client request needs right now, with bounded time and concurrency. If that fails, the client
+/// gets 503 and never 404. Thread-safe.
 /// </summary>
-internal sealed class ReadThrough(MigrationMetadata rows, KeyScan walk, VersionFetcher filler, TimeProvider time)
+internal sealed class ReadThrough(MigrationMetadata metadata, KeyScan scan, VersionFetcher fetcher, TimeProvider time)
 {
-    public const string NotComeYet = "This bucket is being moved in, and what the request needs has not come yet. Try again.";
+    public const string NotCopiedYet = "This bucket is being migrated, and the request needs data that has not been copied yet. "
+        + "Try again.";
 
     private const int RequestsMax = 128;
-    private const int FillsMax = 8;
-    private const int KeyPageRows = 100;
-    private static readonly TimeSpan RequestMax = TimeSpan.FromSeconds(25);
-    private static readonly TimeSpan FillPause = TimeSpan.FromMilliseconds(200);
+    private const int FetchesMax = 8;
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(25);
+    private static readonly TimeSpan FetchRetryDelay = TimeSpan.FromMilliseconds(200);
 
     private readonly Permits _requests = new(RequestsMax);
-    private readonly Dictionary<(ulong Bucket, string Key, ulong Stamp), Task> _fills = [];
+    private readonly Dictionary<(ulong Bucket, string Key, ulong Stamp), Task> _fetches = [];
 
     public TimeProvider Time => time;
 
-    /// <summary>What a client is told of a fault of the old store. Only administrators see the store's own words.</summary>
-    public static StoreException Refusal(RemoteStoreException fault) => new(StoreFailure.Unavailable, fault.Message, fault)
+    /// <summary>
+    /// Converts an error of the source into one for the client. Only administrators see the source's own message.
+    /// </summary>
+    public static StoreException Refusal(RemoteStoreException error) => new(StoreFailure.Unavailable, error.Message, error)
     {
-        Advice = "This bucket is being moved in, and " + fault.Fault switch
+        Advice = "This bucket is being migrated, and " + error.Fault switch
         {
-            RemoteStoreFault.Unusable => "the old store does not answer. Try again later.",
-            RemoteStoreFault.NeedsKey => "this version needs the key of its client. After the cut, read it once with that key.",
-            _ => "the old store does not give this version. Ask the administrator.",
+            RemoteStoreFault.Unusable => "the source does not respond. Try again later.",
+            RemoteStoreFault.NeedsKey => "this version needs its SSE-C key. After the cutover, read it once with that key.",
+            _ => "this version cannot be read from the source. Contact the administrator.",
         },
     };
 
-    /// <summary>Runs the part of a request that needs the old store, within its time.</summary>
-    public async Task<T> WithinAsync<T>(Func<CancellationToken, Task<T>> work, CancellationToken cancel)
+    /// <summary>Runs the part of a request that needs the source, under the concurrency limit and the timeout.</summary>
+    public async Task<T> RunLimitedAsync<T>(Func<CancellationToken, Task<T>> work, CancellationToken cancel)
     {
-        using var limit = new Deadline(RequestMax, time, cancel);
+        using var deadline = new Deadline(RequestTimeout, time, cancel);
         try
         {
-            using IDisposable permit = await _requests.TakeAsync(1, limit.Token).ConfigureAwait(false);
-            return await work(limit.Token).ConfigureAwait(false);
+            using IDisposable permit = await _requests.TakeAsync(1, deadline.Token).ConfigureAwait(false);
+            return await work(deadline.Token).ConfigureAwait(false);
         }
-        catch (RemoteStoreException fault)
+        catch (RemoteStoreException error)
         {
-            throw Refusal(fault);
+            throw Refusal(error);
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
-            throw new StoreException(StoreFailure.Busy, "The old store is too slow for a request that needs it.")
+            throw new StoreException(StoreFailure.Busy, "The source of the migration did not respond in time.")
             {
-                Advice = NotComeYet,
+                Advice = NotCopiedYet,
             };
         }
     }
 
-    /// <summary>As above, without a result.</summary>
-    public Task WithinAsync(Func<CancellationToken, Task> work, CancellationToken cancel) => WithinAsync(
-        async limit =>
+    /// <summary>The same, for work without a result.</summary>
+    public Task RunLimitedAsync(Func<CancellationToken, Task> work, CancellationToken cancel) => RunLimitedAsync(
+        async deadline =>
         {
-            await work(limit).ConfigureAwait(false);
+            await work(deadline).ConfigureAwait(false);
             return true;
         },
         cancel);
 
-    /// <summary>Meets needs, and notes that in <paramref name="walked"/>.</summary>
-    /// <param name="bucket">Its name.</param>
-    /// <param name="needs">As a query or command has answered.</param>
-    /// <param name="walked">Of a query; null for a command, which relies on rows alone.</param>
-    /// <param name="pageRows">Of a walk; 0 for one key.</param>
-    /// <param name="cancel">Ends it.</param>
-    public async Task MeetAsync(
-        string bucket, IEnumerable<MigrationNeed> needs, Walked? walked, int pageRows, CancellationToken cancel)
+    /// <summary>
+    /// Imports what the state machine needs, and records in <paramref name="compared"/> what has been compared.
+    /// </summary>
+    /// <param name="bucket">The bucket name.</param>
+    /// <param name="needs">From the result of a query or command.</param>
+    /// <param name="compared">Sent with the retry of a query; null for a command, which relies on the rows alone.</param>
+    /// <param name="pageRows">The page size for a listing; 0 if only one key is needed.</param>
+    /// <param name="cancel">Cancels the import.</param>
+    public async Task ResolveNeedsAsync(
+        string bucket, IEnumerable<MigrationNeed> needs, Walked? compared, int pageRows, CancellationToken cancel)
     {
-        if (await rows.FindAsync(bucket, cancel).ConfigureAwait(false) is { } source)
-            await Task.WhenAll(needs.Select(need => MeetAsync(source, need, walked, pageRows, cancel))).ConfigureAwait(false);
+        if (await metadata.FindAsync(bucket, cancel).ConfigureAwait(false) is { } source)
+            await Task.WhenAll(needs.Select(need => ResolveNeedsAsync(source, need, compared, pageRows, cancel)))
+                .ConfigureAwait(false);
     }
 
-    /// <summary>True if the bucket is not cut, and the old store lacks the key too.</summary>
+    /// <summary>True if the bucket has not been cut over, and the source lacks the key too.</summary>
     public async Task<bool> IsMissingAsync(string bucket, string key, CancellationToken cancel)
-        => await rows.FindAsync(bucket, cancel).ConfigureAwait(false) is { IsCut: false } source
-            && await source.Old.FindAsync(bucket, key, cancel).ConfigureAwait(false) is null or { DeleteMarker: true };
+        => await metadata.FindAsync(bucket, cancel).ConfigureAwait(false) is { IsCutOver: false } source
+            && await source.Client.FindAsync(bucket, key, cancel).ConfigureAwait(false) is null or { DeleteMarker: true };
 
-    /// <summary>A range of a remote version, straight from the old store; null if the move has ended.</summary>
+    /// <summary>Streams a range of a version straight from the source. Returns null if the migration has ended.</summary>
     public async Task<Stream?> ReadAsync(QueryResult found, long offset, long length, CancellationToken cancel)
     {
-        if (await rows.FindAsync(found.Bucket.Name, cancel).ConfigureAwait(false) is not { } source)
+        if (await metadata.FindAsync(found.Bucket.Name, cancel).ConfigureAwait(false) is not { } source)
             return null;
         ListedVersion listed = ListedVersion.Of(found.Version);
-        Stream body = await source.Old.ReadAsync(source.NameOf(listed), offset, length, cancel).ConfigureAwait(false);
+        Stream body = await source.Client.ReadAsync(source.VersionOf(listed), offset, length, cancel).ConfigureAwait(false);
 
-        // What is read once is often read again. Under a byte limit it keeps its turn.
-        if (source.Move.BytesPerSecond == 0)
-            _ = BeginFill(source, listed);
+        // What is read once is often read again, so fetch it now. Under a bandwidth limit it waits for the background job.
+        if (source.Migration.BytesPerSecond == 0)
+            _ = StartFetch(source, listed);
         return new CheckedBody(body, length, ChecksumAlgorithm.ChecksumNone, hashes: false);
     }
 
     /// <summary>
-    /// Fetches the bytes of a remote version, or waits a moment for whoever does. That goes on if the client gives up.
+    /// Fetches the data of a version or joins a running fetch, and only pauses if too many are running. The fetch continues if
+    /// the client gives up.
     /// </summary>
-    public async Task FillAsync(QueryResult found, CancellationToken cancel)
+    public async Task FetchDataAsync(QueryResult found, CancellationToken cancel)
     {
-        if (await rows.FindAsync(found.Bucket.Name, cancel).ConfigureAwait(false) is not { } source)
+        if (await metadata.FindAsync(found.Bucket.Name, cancel).ConfigureAwait(false) is not { } source)
             return;
-        await (BeginFill(source, ListedVersion.Of(found.Version)) ?? Task.Delay(FillPause, time, cancel)).WaitAsync(cancel)
-            .ConfigureAwait(false);
+        Task fetch = StartFetch(source, ListedVersion.Of(found.Version)) ?? Task.Delay(FetchRetryDelay, time, cancel);
+        await fetch.WaitAsync(cancel).ConfigureAwait(false);
     }
 
-    /// <summary>As above, with the key of a client. Only after the cut, because nobody could read the headers again.</summary>
-    public async Task FillAsync(GetVersion query, ClientKey key, CancellationToken cancel)
+    /// <summary>
+    /// Fetches a version with a client's SSE-C key, and disposes the key. This works only after the cutover, because the headers
+    /// of an earlier fetch would have to be read again, which needs the key.
+    /// </summary>
+    public async Task FetchDataAsync(GetVersion query, ClientKey key, CancellationToken cancel)
     {
         ClientKey? unused = key;
         try
         {
-            var named = new GetVersion(query) { WithData = true, PartNumber = 0 };
-            QueryResult found = await rows.PeekAsync(new Query { GetVersion = named }, cancel).ConfigureAwait(false);
+            var withData = new GetVersion(query) { WithData = true, PartNumber = 0 };
+            QueryResult found = await metadata.QueryLocalAsync(new Query { GetVersion = withData }, cancel).ConfigureAwait(false);
             if (found.Version?.Remote is null
-                || await rows.FindAsync(query.Bucket, cancel).ConfigureAwait(false) is not { IsCut: true } source)
+                || await metadata.FindAsync(query.Bucket, cancel).ConfigureAwait(false) is not { IsCutOver: true } source)
                 return;
             unused = null;
-            await (BeginFill(source with { Key = key }, ListedVersion.Of(found.Version)) ?? Task.CompletedTask).WaitAsync(cancel)
-                .ConfigureAwait(false);
+            if (StartFetch(source with { Key = key }, ListedVersion.Of(found.Version)) is { } fetch)
+                await fetch.WaitAsync(cancel).ConfigureAwait(false);
         }
         finally
         {
@@ -128,20 +139,20 @@ internal sealed class ReadThrough(MigrationMetadata rows, KeyScan walk, VersionF
         }
     }
 
-    // Null if too many are running. A fault is met again by the job, which reports it.
-    private Task? BeginFill(BucketSource source, ListedVersion listed)
+    // Returns null if too many fetches are running. Errors are dropped: the background job hits them again, and reports them.
+    private Task? StartFetch(BucketSource source, ListedVersion listed)
     {
-        lock (_fills)
+        lock (_fetches)
         {
-            foreach (var ended in _fills.Where(one => one.Value.IsCompleted).ToList())
+            foreach (var completed in _fetches.Where(one => one.Value.IsCompleted).ToList())
             {
-                _ = ended.Value.Exception;
-                _fills.Remove(ended.Key);
+                _ = completed.Value.Exception;
+                _fetches.Remove(completed.Key);
             }
 
-            (ulong, string, ulong) name = (source.Bucket.Id, listed.Key, listed.Stamp);
-            if (!_fills.TryGetValue(name, out Task? running) && _fills.Count < FillsMax)
-                return _fills[name] = RunAsync();
+            (ulong, string, ulong) id = (source.Bucket.Id, listed.Key, listed.Stamp);
+            if (!_fetches.TryGetValue(id, out Task? running) && _fetches.Count < FetchesMax)
+                return _fetches[id] = RunAsync();
             source.Key?.Dispose();
             return running;
         }
@@ -149,36 +160,38 @@ internal sealed class ReadThrough(MigrationMetadata rows, KeyScan walk, VersionF
         async Task RunAsync()
         {
             using ClientKey? key = source.Key;
-            await filler.FillAsync(source, listed, static _ => Task.CompletedTask, CancellationToken.None).ConfigureAwait(false);
+            await fetcher.FetchDataAsync(source, listed, static _ => Task.CompletedTask, CancellationToken.None)
+                .ConfigureAwait(false);
         }
     }
 
-    private async Task MeetAsync(BucketSource source, MigrationNeed need, Walked? walked, int pageRows, CancellationToken cancel)
+    private async Task ResolveNeedsAsync(
+        BucketSource source, MigrationNeed need, Walked? compared, int pageRows, CancellationToken cancel)
     {
         if (need.Headers is { } listed)
         {
             try
             {
-                await filler.ReadHeadersAsync(source, listed, cancel).ConfigureAwait(false);
+                await fetcher.ReadHeadersAsync(source, listed, cancel).ConfigureAwait(false);
             }
-            catch (RemoteStoreException fault) when (fault.Fault == RemoteStoreFault.Gone && walked is { Ranges.Count: > 0 })
+            catch (RemoteStoreException error) when (error.Fault == RemoteStoreFault.Gone && compared is { Ranges.Count: > 0 })
             {
-                // A client of the old store has just replaced it.
-                walked.Ranges.Clear();
-                walked.Probed = false;
+                // A client of the source has just replaced the version, so the key must be compared again.
+                compared.Ranges.Clear();
+                compared.Probed = false;
             }
         }
         else if (need.Probe.Length > 0)
         {
-            if (await walk.ProbeAsync(source, need.Probe, keepsMiss: walked is null, cancel).ConfigureAwait(false)
-                && walked is not null)
-                walked.Probed = true;
+            if (await scan.ProbeAsync(source, need.Probe, recordsAbsence: compared is null, cancel).ConfigureAwait(false)
+                && compared is not null)
+                compared.Probed = true;
         }
         else
         {
-            var page = new ScanPage(need.Prefix, need.After, pageRows > 0 ? pageRows : KeyPageRows);
-            if (await walk.StepAsync(source, page, cancel).ConfigureAwait(false) is { } range && !source.IsCut)
-                walked?.Ranges.Add(range);
+            var page = new ScanPage(need.Prefix, need.After, pageRows > 0 ? pageRows : KeyScan.KeyPageRows);
+            if (await scan.StepAsync(source, page, cancel).ConfigureAwait(false) is { } range && !source.IsCutOver)
+                compared?.Ranges.Add(range);
         }
     }
 }

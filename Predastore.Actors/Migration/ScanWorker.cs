@@ -4,80 +4,90 @@ using Predastore.Actors.Metadata;
 namespace Predastore.Actors.Migration;
 
 /// <summary>
-/// The walk in the background: again and again before the cut, once over what is not settled after it, and as the check at the
-/// end. The verification takes turns with it. Its place is in the rows, so any node can go on.
+/// The background job that keeps the metadata of migrating buckets in step with their sources. Before the cutover it scans the
+/// source repeatedly. After the cutover it scans the unreconciled keys once. Before the end it scans for late writes. It also
+/// runs the verification, and cleans up after a migration. Its cursor is persisted, so any node can continue.
 /// </summary>
-internal sealed class ScanWorker(MigrationMetadata rows, KeyScan walk, TimeProvider time)
+internal sealed class ScanWorker(MigrationMetadata metadata, KeyScan scan, TimeProvider time)
 {
-    // Of one bucket, before the next one has its turn.
+    // Steps for one bucket before the job continues with the next bucket.
     private const int StepsMax = 20;
     private const long PauseMinMs = 5000;
 
-    private readonly MigrationVerifier _verifier = new(rows, walk);
+    private readonly MigrationVerifier _verifier = new(metadata, scan);
 
-    /// <summary>Gives each move a turn.</summary>
+    /// <summary>Runs a bounded number of steps for each migration.</summary>
     public async Task RunAsync(JobRound round)
     {
-        int moves = 0;
-        await foreach (MigrationRow move in rows.RunningAsync(round.Cancel).ConfigureAwait(false))
+        int count = 0;
+        await foreach (MigrationRow migration in metadata.RunningAsync(round.Cancel).ConfigureAwait(false))
         {
-            moves++;
-            if (move is { Verification: null, Move.Phase: <= MigrationPhase.CutOver }
-                && rows.Store.FeatureLevel >= Feature.VerifiedMoves)
-                await _verifier.RequireAsync(move, round.Cancel).ConfigureAwait(false);
-            if (move.Move.Phase >= MigrationPhase.Dropping)
+            count++;
+            if (migration is { Verification: null, Move.Phase: <= MigrationPhase.CutOver }
+                && metadata.Store.FeatureLevel >= Feature.VerifiedMoves)
+                await _verifier.RequireAsync(migration, round.Cancel).ConfigureAwait(false);
+            if (migration.Move.Phase >= MigrationPhase.Dropping)
             {
-                await rows.ChangeAsync(new ChangeMove { Bucket = move.Bucket, Sweep = KeyScan.PageRows }, round.Cancel)
-                    .ConfigureAwait(false);
+                var sweep = new ChangeMove { Bucket = migration.Bucket, Sweep = KeyScan.PageRows };
+                await metadata.ChangeAsync(sweep, round.Cancel).ConfigureAwait(false);
                 round.Pause = TimeSpan.Zero;
             }
-            else if (IsDue(move)
-                && !await rows.WatchAsync(move, MigrationRow.ListingFailed, () => TurnAsync(move.Bucket, round), round.Cancel)
-                    .ConfigureAwait(false))
+            else if (HasWork(migration) && !await metadata.RunAndRecordErrorAsync(
+                migration, MigrationRow.ListingFailed, () => RunStepsAsync(migration.Bucket, round), round.Cancel)
+                .ConfigureAwait(false))
             {
-                round.Fault = $"the old store does not list the bucket {move.Bucket}; 's3d admin move status' says why";
+                round.Fault = $"cannot list the bucket {migration.Bucket} in the source; 's3d admin migrate status' shows why";
             }
         }
 
-        round.Progress = moves == 0 ? null : new JobProgress($"{moves} buckets are being moved in");
+        round.Progress = count == 0 ? null : new JobProgress($"buckets being migrated: {count}");
     }
 
-    private bool IsDue(MigrationRow move)
+    private bool HasWork(MigrationRow migration)
     {
-        if (MigrationVerifier.IsDue(move))
+        if (MigrationVerifier.IsReady(migration))
             return true;
 
-        // A millisecond for each version keeps the repeated walks to a fraction of the old store's time.
-        bool hasRested = time.GetUtcNow().ToUnixTimeMilliseconds() - move.ScannedMs is var idleMs
-            && (idleMs < 0 || idleMs >= Math.Max(PauseMinMs, move.Versions + move.Markers));
-        if (move.Move.Phase == MigrationPhase.Copying)
-            return move.Cursor.Length > 0 || hasRested;
-        return !move.Reconciled
-            || (move.Finish && move.OnlyFailuresAreLeft
-                && (move.Cursor.Length > 0 || move.CleanChecks == 0 || move.CanEnd || hasRested));
+        // A pause of one millisecond per version keeps the repeated scans to a fraction of the source's time.
+        long idleMs = time.GetUtcNow().ToUnixTimeMilliseconds() - migration.ScannedMs;
+        bool isPauseOver = idleMs < 0 || idleMs >= Math.Max(PauseMinMs, migration.Versions + migration.Markers);
+        bool isMidScan = migration.Cursor.Length > 0;
+        if (migration.Move.Phase == MigrationPhase.Copying)
+            return isMidScan || isPauseOver;
+        if (!migration.Reconciled)
+            return true;
+
+        // Only the check for late writes is left. It starts after "finish", once everything readable has been copied.
+        return migration.Finish && migration.OnlyFailuresAreLeft
+            && (isMidScan || migration.CleanChecks == 0 || migration.CanEnd || isPauseOver);
     }
 
-    private async Task TurnAsync(string bucket, JobRound round)
+    private async Task RunStepsAsync(string bucket, JobRound round)
     {
         for (int steps = 0; steps < StepsMax; steps++)
         {
-            BucketSource? source = await rows.FindAsync(bucket, round.Cancel).ConfigureAwait(false);
-            if (source is not { Move.Move.Phase: <= MigrationPhase.CutOver } || !IsDue(source.Move))
+            BucketSource? source = await metadata.FindAsync(bucket, round.Cancel).ConfigureAwait(false);
+            if (source is not { Phase: <= MigrationPhase.CutOver } || !HasWork(source.Migration))
                 return;
-            if (MigrationVerifier.IsDue(source.Move))
+            if (MigrationVerifier.IsReady(source.Migration))
             {
                 await _verifier.StepAsync(source, round.Cancel).ConfigureAwait(false);
                 continue;
             }
 
-            // The level may have risen since the round began, and this step could end the migration.
-            if (source is { IsVerified: true, Move.Verification: null })
+            // The feature level may have risen since the round began, and this step could end the migration without a
+            // verification.
+            if (source is { WillBeVerified: true, Migration.Verification: null })
                 return;
-            ScanPage page = source.Gap is { } gap
-                ? new ScanPage("", gap.After, KeyScan.PageRows)
-                : new ScanPage("", source.Move.Cursor, KeyScan.PageRows) { MovesCursor = true, Checks = source.IsCut };
-            KeyRange? done = await walk.StepAsync(source, page, round.Cancel).ConfigureAwait(false);
-            if (page.MovesCursor && done is not null && done.To.Span.SequenceEqual(KeyRange.BehindAll("")))
+            ScanPage page = source.NextUnreconciled is { } unreconciled
+                ? new ScanPage("", unreconciled.After, KeyScan.PageRows)
+                : new ScanPage("", source.Migration.Cursor, KeyScan.PageRows)
+                {
+                    AdvancesCursor = true,
+                    FindsLateWrites = source.IsCutOver,
+                };
+            KeyRange? compared = await scan.StepAsync(source, page, round.Cancel).ConfigureAwait(false);
+            if (page.AdvancesCursor && compared is not null && compared.To.Span.SequenceEqual(KeyRange.BehindAll("")))
                 return;
         }
 

@@ -3,48 +3,51 @@ using Predastore.Actors.Replication;
 
 namespace Predastore.Actors.Sites;
 
-/// <summary>A copy of the other site has its key and its cluster id. These checks keep such a caller from doing harm.</summary>
-internal sealed class CallerChecks(SiteParts parts, SiteView view, CancellationToken cancel)
+/// <summary>
+/// A clone or restored copy of the other site has the same replication key and cluster ID, so authentication cannot tell it from
+/// the real site. These checks keep such a caller from deposing the primary or deleting the last copy of a bucket.
+/// </summary>
+internal sealed class CallerChecks(SiteContext context, SiteView view, CancellationToken cancel)
 {
-    // Shorter than the time for which the caller waits.
-    private static readonly TimeSpan CallBackMax = TimeSpan.FromSeconds(2);
+    // Shorter than the caller's own timeout.
+    private static readonly TimeSpan CallbackTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>Refuses to be deposed while the site at the configured address is still the standby.</summary>
     public async Task RequireNoCloneAsync(SiteState caller)
     {
-        if (!view.Row.Leads || view.IsQuiet || view.Row.RoleAfter(caller) != SiteRole.SiteFormer)
+        if (!view.Row.Leads || view.IsIsolated || view.Row.RoleAfter(caller) != SiteRole.SiteFormer)
             return;
 
-        using var limit = new CancellationTokenSource(CallBackMax, parts.Time);
+        using var timeout = new CancellationTokenSource(CallbackTimeout, context.Time);
         try
         {
-            SiteState real = (await parts.CallAsync(view, view.Page.Remote, new SiteCall(), limit.Token).ConfigureAwait(false))
-                .State;
-            if (view.Row.Knows(real) && real.Role == SiteRole.SiteStandby && real.Era == view.Row.Era)
+            SiteState configured =
+                (await context.CallAsync(view, view.Page.Remote, new SiteCall(), timeout.Token).ConfigureAwait(false)).State;
+            if (view.Row.Knows(configured) && configured.Role == SiteRole.SiteStandby && configured.Era == view.Row.Era)
             {
                 throw new SiteException(
-                    $"The standby at {view.Address} was not promoted, so this site is a copy of it. "
-                    + "Run 's3d admin site leave' here.");
+                    $"The standby at {view.Address} was not promoted, so this site is a clone of it. Run 's3d admin site leave' "
+                    + "on this site.");
             }
         }
         catch (Exception error) when (error is ReplicationException or OperationCanceledException)
         {
-            // The network may be cut in one direction, and two primaries are worse than a needless failover.
+            // The network may be partitioned in one direction, and two primaries are worse than a needless failover.
         }
     }
 
-    /// <summary>False if the settings could drop buckets that only this standby still has.</summary>
-    public async Task<bool> MayTakeAsync(SiteCall call)
+    /// <summary>False if applying the settings could drop buckets that only this standby still has.</summary>
+    public async Task<bool> MayApplySettingsAsync(SiteCall call)
     {
-        const string Advice = "Run 's3d admin site promote' and 's3d admin site rejoin' at the standby.";
+        const string Advice = "Run 's3d admin site failover' and 's3d admin site rejoin' on the standby.";
         if (!call.TracksHistory && view.Page.History.Any(row => row.Inbound && row.Token.Origin == call.From.Origin))
             throw new SiteException($"The primary was rolled back to a time before its upgrade. {Advice}");
         if (view.Row.Continues(call.Settings) || view.KnowsOrigin(call.From.Origin))
             return true;
-        if (!view.HasLevel)
+        if (!view.DetectsRollbacks)
             throw new SiteException($"The primary was restored, and the standby may have newer data. {Advice}");
 
-        await parts.ChangeAsync(view, new ChangeSite { Resign = true }, cancel).ConfigureAwait(false);
+        await context.ChangeAsync(view, new ChangeSite { Resign = true }, cancel).ConfigureAwait(false);
         return false;
     }
 }

@@ -4,109 +4,124 @@ using Predastore.Shards;
 
 namespace Predastore.Actors.Sites;
 
-/// <summary>Sends the settings of a primary, and tells the standby how far it is. One run at a time. Thread-safe.</summary>
-internal sealed class SettingsSender(SiteParts parts)
+/// <summary>
+/// <para>
+/// Replicates the settings of a primary (buckets, identities and quotas), and reports the recovery point to the standby.
+/// </para>
+/// <para>
+/// The primary numbers each change. The standby stages pages of changes and applies them together with the last page, so it only
+/// ever has a state that the primary once had. A change stays unconfirmed until then. If the standby's state is not one that
+/// these changes build on, all settings are sent again. Only one run is active at a time. Thread-safe.
+/// </para>
+/// </summary>
+internal sealed class SettingsSender(SiteContext context)
 {
-    private const int MissesMax = 4;
-    private static readonly TimeSpan Beat = TimeSpan.FromSeconds(1);
+    private const int StallsMax = 4;
+    private static readonly TimeSpan HeartbeatInterval = TimeSpan.FromSeconds(1);
 
-    // Of two copies of a site, the one that makes the next token continues. So an idle primary keeps ahead of its snapshots.
+    // Of two copies of a site, the one that creates the next history token wins. So even an idle primary advances its token, to
+    // stay ahead of its own snapshots.
     private static readonly TimeSpan TokenAgeMax = TimeSpan.FromSeconds(10);
 
     private readonly Lock _lock = new();
     private Task<SiteState?> _running = Task.FromResult<SiteState?>(null);
-    private long? _beatAt, _advancedAt;
+    private long? _lastHeartbeat, _lastTokenAdvance;
     private HistorySource? _history;
 
-    // The last read whose settings the standby has.
-    private volatile SiteView? _sent;
+    // The latest view whose settings the standby has.
+    private volatile SiteView? _lastReplicated;
 
-    /// <summary>Runs once, or waits for the run that is under way.</summary>
-    /// <returns>The state of the standby; null if there was nothing to tell.</returns>
-    /// <exception cref="ReplicationException">The standby does not take them.</exception>
+    /// <summary>Starts a run, or joins the one in progress.</summary>
+    /// <returns>The state of the standby; null if there was nothing to send.</returns>
+    /// <exception cref="ReplicationException">The standby does not accept the settings.</exception>
     public Task<SiteState?> SendAsync(CancellationToken cancel)
     {
         Task<SiteState?> running;
         lock (_lock)
         {
-            // Others wait for the run too, so one caller must not cancel it. Each of its steps has a timeout.
+            // Other callers wait for the same run, so one of them must not cancel it. Each of its steps has a timeout.
             running = _running.IsCompleted ? _running = RunAsync(CancellationToken.None) : _running;
         }
 
         return running.WaitAsync(cancel);
     }
 
-    /// <summary>Returns when the standby has all settings that were made up to a log index.</summary>
-    /// <exception cref="ReplicationException">The standby does not take them.</exception>
-    /// <returns>The era of that index.</returns>
-    public async Task<ulong> ReachAsync(ulong index, CancellationToken cancel)
+    /// <summary>Returns once the standby has all settings up to a Raft log index.</summary>
+    /// <exception cref="ReplicationException">The standby does not accept the settings.</exception>
+    /// <returns>The site epoch at that index.</returns>
+    public async Task<ulong> WaitForIndexAsync(ulong index, CancellationToken cancel)
     {
-        SiteView? sent;
-        while ((sent = _sent) is null || sent.Result.ReadIndex < index)
+        SiteView? replicated;
+        while ((replicated = _lastReplicated) is null || replicated.Result.ReadIndex < index)
             await SendAsync(cancel).ConfigureAwait(false);
 
-        return index >= sent.Row.LeadsFrom ? sent.Row.Era : throw new ReplicationException(ReplicationFaultKind.Role, "The era has changed.");
+        return index >= replicated.Row.LeadsFrom
+            ? replicated.Row.Era
+            : throw new ReplicationException(ReplicationFaultKind.Role, "The site epoch has changed.");
     }
 
     private static void RequireSending(SiteView view)
     {
-        if (view is not { Row: { Leads: true, Rejoin: RejoinPhase.RejoinNone }, IsRestored: false, IsQuiet: false })
-            throw new ReplicationException(ReplicationFaultKind.Role, "This site has no standby now. 's3d admin site status' says why.");
+        if (view is not { Row: { Leads: true, Rejoin: RejoinPhase.RejoinNone }, IsRestored: false, IsIsolated: false })
+            throw new ReplicationException(
+                ReplicationFaultKind.Role, "This site currently has no standby. 's3d admin site status' shows why.");
     }
 
     private async Task<SiteState?> RunAsync(CancellationToken cancel)
     {
-        bool beats = _beatAt is not { } last || parts.Time.GetElapsedTime(last) >= Beat;
-        var query = new GetSite { Settings = true, Progress = beats };
-        for (int misses = 0; misses < MissesMax;)
+        bool sendsHeartbeat = _lastHeartbeat is not { } last || context.Time.GetElapsedTime(last) >= HeartbeatInterval;
+        var query = new GetSite { Settings = true, Progress = sendsHeartbeat };
+        for (int stalls = 0; stalls < StallsMax;)
         {
-            SiteView view = await parts.ReadAsync(query.Clone(), cancel).ConfigureAwait(false);
+            SiteView view = await context.ReadAsync(query.Clone(), cancel).ConfigureAwait(false);
             RequireSending(view);
             if (!view.Row.HasUnconfirmed)
             {
-                _sent = view;
-                if (!beats && view.Row.Role == SiteRole.SitePrimary)
+                _lastReplicated = view;
+                if (!sendsHeartbeat && view.Row.Role == SiteRole.SitePrimary)
                     return null;
             }
 
             await CompareHistoryAsync(view, cancel).ConfigureAwait(false);
             SettingsPage page = view.Page.Settings;
-            SiteState peer = await SendAsync(view, page, cancel).ConfigureAwait(false);
+            SiteState peer = await SendPageAsync(view, page, cancel).ConfigureAwait(false);
             SettingsMark? staged = peer.Origin == view.Row.PeerOrigin && view.Row.Holds(peer.Staged) ? peer.Staged : null;
             if (staged is not null && page.Last && view.Row.Holds(peer.Settings) && peer.Settings.Number >= page.Until)
             {
                 var confirm = new ConfirmSettings { Mark = peer.Settings, ReadMs = view.ReadMs };
                 if (view.Row.HasUnconfirmed)
-                    await parts.ChangeAsync(view, new ChangeSite { Confirm = confirm }, cancel).ConfigureAwait(false);
+                    await context.ChangeAsync(view, new ChangeSite { Confirm = confirm }, cancel).ConfigureAwait(false);
 
-                _sent = view;
-                _beatAt = beats ? parts.Time.GetTimestamp() : _beatAt;
+                _lastReplicated = view;
+                _lastHeartbeat = sendsHeartbeat ? context.Time.GetTimestamp() : _lastHeartbeat;
                 return peer;
             }
 
-            misses += staged?.Number > page.After ? 0 : 1;
-            await GoOnAsync(view, peer, staged, query, cancel).ConfigureAwait(false);
+            if (staged is null || staged.Number <= page.After)
+                stalls++;
+            await PrepareNextPageAsync(view, peer, staged, query, cancel).ConfigureAwait(false);
         }
 
-        throw new ReplicationException(ReplicationFaultKind.Unreachable, "The standby does not take the settings.");
+        throw new ReplicationException(ReplicationFaultKind.Unreachable, "The standby does not accept the settings.");
     }
 
     private async Task CompareHistoryAsync(SiteView view, CancellationToken cancel)
     {
         if (!view.Page.Remote.Equals(_history?.Remote))
-            _history = parts.HistoryOf(view);
+            _history = context.HistoryOf(view);
 
-        if (!view.Row.HasUnconfirmed && _advancedAt is { } last && parts.Time.GetElapsedTime(last) < TokenAgeMax)
+        if (!view.Row.HasUnconfirmed && _lastTokenAdvance is { } last && context.Time.GetElapsedTime(last) < TokenAgeMax)
         {
             await _history!.VerifyAsync(view.Origin, cancel).ConfigureAwait(false);
             return;
         }
 
-        await _history!.BeforeSendingAsync(view.Read, cancel).ConfigureAwait(false);
-        _advancedAt = parts.Time.GetTimestamp();
+        await _history!.BeforeSendingAsync(view.ReadPosition, cancel).ConfigureAwait(false);
+        _lastTokenAdvance = context.Time.GetTimestamp();
     }
 
-    private async Task GoOnAsync(SiteView view, SiteState peer, SettingsMark? staged, GetSite query, CancellationToken cancel)
+    private async Task PrepareNextPageAsync(
+        SiteView view, SiteState peer, SettingsMark? staged, GetSite query, CancellationToken cancel)
     {
         if (staged is not null)
         {
@@ -114,23 +129,24 @@ internal sealed class SettingsSender(SiteParts parts)
             return;
         }
 
-        // The standby has something that the changes here do not build on.
+        // The standby has a state that these changes do not build on.
         query.ClearAfter();
         if (!Planted.Has(PlantedBug.RollbackNotDetected))
-            await parts.RequireNotAheadAsync(peer, cancel).ConfigureAwait(false);
+            await context.RequireNotAheadAsync(peer, cancel).ConfigureAwait(false);
 
-        await parts.ResendAsync(view, peer, cancel).ConfigureAwait(false);
+        await context.ResendAsync(view, peer, cancel).ConfigureAwait(false);
     }
 
-    private async Task<SiteState> SendAsync(SiteView view, SettingsPage page, CancellationToken cancel)
+    private async Task<SiteState> SendPageAsync(SiteView view, SettingsPage page, CancellationToken cancel)
     {
-        using (var secrets = new SiteSecrets(parts.Masters, view.Page.Remote.Secret))
+        using (var secrets = new SiteSecrets(context.Masters, view.Page.Remote.Secret))
             secrets.Export(page.Items);
 
-        (page.UntilMs, page.Origin) = (view.ObjectsUntilMs ?? 0, view.Row.PeerOrigin);
-        SiteState peer = (await parts.CallAsync(view, new SiteCall { Settings = page }, cancel).ConfigureAwait(false)).State;
+        (page.UntilMs, page.Origin) = (view.ObjectsRecoveryPointMs ?? 0, view.Row.PeerOrigin);
+        SiteState peer = (await context.CallAsync(view, new SiteCall { Settings = page }, cancel).ConfigureAwait(false)).State;
         return peer.Role == SiteRole.SiteStandby && peer.Era == view.Row.Era
             ? peer
-            : throw new ReplicationException(ReplicationFaultKind.Role, $"Its role is {SiteView.NameOf(peer.Role)}, in era {peer.Era}.");
+            : throw new ReplicationException(
+                ReplicationFaultKind.Role, $"Its role is {SiteView.NameOf(peer.Role)}, in site epoch {peer.Era}.");
     }
 }

@@ -4,67 +4,74 @@ using Predastore.Actors.Replication;
 namespace Predastore.Actors.Sites;
 
 /// <summary>
-/// Calls the other site. Each call and each answer tells role and era, so a deposed primary learns it from any.
+/// Calls the other site. Every request and response carries the role and the site epoch of its sender, so a deposed primary finds
+/// out from any exchange.
 /// </summary>
 internal static class SiteClient
 {
-    private static readonly TimeSpan ShortCall = TimeSpan.FromSeconds(5), LongCall = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan ShortTimeout = TimeSpan.FromSeconds(5), LongTimeout = TimeSpan.FromMinutes(2);
 
-    /// <summary>Calls the site that this one has joined, and heeds its state.</summary>
-    /// <exception cref="ReplicationException">It does not answer, refuses, or is another cluster by now.</exception>
-    public static async Task<SiteResponse> CallAsync(this SiteParts parts, SiteView view, SiteCall call, CancellationToken cancel)
+    /// <summary>Calls the joined site, and updates this site's role from the response.</summary>
+    /// <exception cref="ReplicationException">It does not respond, refuses, or is a different cluster by now.</exception>
+    public static async Task<SiteResponse> CallAsync(
+        this SiteContext context, SiteView view, SiteCall call, CancellationToken cancel)
     {
-        if (view.IsQuiet)
-            throw new ReplicationException(ReplicationFaultKind.Role, RecoveryWarnings.Quiet);
+        if (view.IsIsolated)
+            throw new ReplicationException(ReplicationFaultKind.Role, RecoveryWarnings.Isolated);
 
-        SiteResponse answer = await parts.CallAsync(view, view.Page.Remote, call, cancel).ConfigureAwait(false);
-        if (answer.State.ClusterId != view.Row.PeerCluster || answer.State.Role == SiteRole.SiteNone)
+        SiteResponse response = await context.CallAsync(view, view.Page.Remote, call, cancel).ConfigureAwait(false);
+        if (response.State.ClusterId != view.Row.PeerCluster || response.State.Role == SiteRole.SiteNone)
         {
             throw new ReplicationException(
-                ReplicationFaultKind.Role, $"The cluster at {view.Address} has left, or is a new one. Run 's3d admin site leave' here.");
+                ReplicationFaultKind.Role,
+                $"The cluster at {view.Address} has left the pair, or is a new cluster. "
+                + "Run 's3d admin site leave' on this site.");
         }
 
-        await parts.MeetAsync(view, answer.State, cancel).ConfigureAwait(false);
-        return answer;
+        await context.ApplyPeerStateAsync(view, response.State, cancel).ConfigureAwait(false);
+        return response;
     }
 
-    /// <summary>Calls any remote.</summary>
-    /// <exception cref="ReplicationException">It does not answer, or refuses.</exception>
+    /// <summary>Calls any remote, without changing this site's role.</summary>
+    /// <exception cref="ReplicationException">It does not respond, or refuses.</exception>
     public static async Task<SiteResponse> CallAsync(
-        this SiteParts parts, SiteView view, RemoteRow remote, SiteCall call, CancellationToken cancel)
+        this SiteContext context, SiteView view, RemoteRow remote, SiteCall call, CancellationToken cancel)
     {
-        (call.From, call.TracksHistory) = (view.State, view.HasLevel);
+        (call.From, call.TracksHistory) = (view.State, view.DetectsRollbacks);
         foreach (Setting setting in call.Settings?.Items ?? [])
             call.From.Level = Math.Max(call.From.Level, setting.Level);
         bool isShort = call is { CallCase: SiteCall.CallOneofCase.None } or { Settings.Items.Count: 0 };
-        using var limit = new CancellationTokenSource(isShort ? ShortCall : LongCall, parts.Time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancel, limit.Token);
-        ReplicationResponse answer;
+        using var timeout = new CancellationTokenSource(isShort ? ShortTimeout : LongTimeout, context.Time);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancel, timeout.Token);
+        ReplicationResponse response;
         try
         {
-            answer = await parts.Open(remote).CallAsync(new ReplicationRequest { Site = call }, null, either.Token)
+            response = await context.Open(remote).CallAsync(new ReplicationRequest { Site = call }, null, linked.Token)
                 .ConfigureAwait(false);
         }
         catch (OperationCanceledException error) when (!cancel.IsCancellationRequested)
         {
-            throw new ReplicationException(ReplicationFaultKind.Unreachable, $"{remote.Address} does not answer in time.", error);
+            throw new ReplicationException(
+                ReplicationFaultKind.Unreachable, $"{remote.Address} did not respond in time.", error);
         }
 
-        return answer switch
+        return response switch
         {
             { Error: { } refusal } => throw new ReplicationException(refusal),
             { Site: { State: not null } site } => site,
-            _ => throw new ReplicationException(ReplicationFaultKind.Unsupported, $"{remote.Address} does not know sites. Upgrade it."),
+            _ => throw new ReplicationException(
+                ReplicationFaultKind.Unsupported, $"{remote.Address} does not support standby sites. Upgrade it."),
         };
     }
 
-    /// <returns>True if the row has changed.</returns>
-    public static async Task<bool> MeetAsync(this SiteParts parts, SiteView view, SiteState peer, CancellationToken cancel)
+    /// <summary>Changes this site's role if the state of the other site requires it. Returns true if it did.</summary>
+    public static async Task<bool> ApplyPeerStateAsync(
+        this SiteContext context, SiteView view, SiteState peer, CancellationToken cancel)
     {
         if (view.Row.RoleAfter(peer) is null)
             return false;
 
-        await parts.ChangeAsync(view, new ChangeSite { Meet = peer }, cancel).ConfigureAwait(false);
+        await context.ChangeAsync(view, new ChangeSite { Meet = peer }, cancel).ConfigureAwait(false);
         return true;
     }
 }

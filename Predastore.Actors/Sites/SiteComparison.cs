@@ -5,18 +5,18 @@ using Predastore.Actors.Replication;
 namespace Predastore.Actors.Sites;
 
 /// <summary>
-/// Compares the root keys and settings of this node with those of the other site. Nodes of one site can differ, so each node
-/// asks for itself. What it finds is stored, because a standby must still warn when its primary is gone. Only keyed hashes
-/// travel, and only to the configured address. Thread-safe.
+/// Compares the root keys and configuration of this node with those of the other site, so that a difference does not first show
+/// after a failover. The nodes of one site can differ, so each node compares for itself. Findings are persisted, because a
+/// standby must still warn when its primary is gone. Only keyed hashes are sent, and only to the configured address. Thread-safe.
 /// </summary>
-public sealed class SiteComparison(SiteParts parts)
+public sealed class SiteComparison(SiteContext context)
 {
-    // A node confirms what it has found. If it stops, as when it is removed, the others drop its finding.
-    private const long ConfirmMs = 30_000, ForgetMs = 120_000;
+    // A node refreshes its finding. If it stops, for example because it was removed, the others let the finding expire.
+    private const long RefreshMs = 30_000, ExpiryMs = 120_000;
 
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(5), FirstPause = TimeSpan.FromSeconds(1);
 
-    /// <summary>It runs on every node. Like all calls to the other site, it waits during a safety hold.</summary>
+    /// <summary>Runs on every node. Like all calls to the other site, it pauses during a safety hold.</summary>
     public Job Job => new(
         "comparison with the other site", JobEffects.ContactsOthers | JobEffects.PausesItself, Pause, RoundAsync)
     {
@@ -25,59 +25,59 @@ public sealed class SiteComparison(SiteParts parts)
     };
 
     /// <summary>The settings of this node as keyed hashes.</summary>
-    internal IEnumerable<Pair> Marks(SiteSecrets secrets)
-        => parts.Facts().Select(fact => new Pair { Name = fact.Key, Value = secrets.MarkOf(fact.Value) });
+    internal IEnumerable<Pair> FactHashes(SiteSecrets secrets)
+        => context.Facts().Select(fact => new Pair { Name = fact.Key, Value = secrets.HashOf(fact.Value) });
 
-    /// <summary>The names of the settings that only one of the nodes has, or that have different values.</summary>
+    /// <summary>The names of the settings that only one of the two nodes has, or whose values differ.</summary>
     internal string[] Differing(IEnumerable<Pair> theirs, SiteSecrets secrets)
     {
-        HashSet<Pair> differing = [.. Marks(secrets)];
+        HashSet<Pair> differing = [.. FactHashes(secrets)];
         differing.SymmetricExceptWith(theirs);
         return [.. differing.Select(fact => fact.Name).Distinct().Order(StringComparer.Ordinal)];
     }
 
-    /// <summary>Compares now.</summary>
+    /// <summary>Runs a comparison now.</summary>
     /// <param name="view">This site.</param>
-    /// <param name="accepts">True if the present differences are intended. Accounts must never differ.</param>
-    /// <param name="cancel">Ends the wait.</param>
+    /// <param name="accepts">True if the current differences are intended. Accounts must never differ.</param>
+    /// <param name="cancel">Cancels the comparison.</param>
     /// <returns>What differs between any nodes of the sites; null if one of the sites cannot compare yet.</returns>
     /// <exception cref="ReplicationException">The other site does not respond.</exception>
     internal async Task<SiteDifference?> CompareAsync(SiteView view, bool accepts, CancellationToken cancel)
     {
-        if (!CanCompare(view) || view.IsQuiet || view.IsRestored)
+        if (!CanCompare(view) || view.IsIsolated || view.IsRestored)
             return null;
 
         var call = new FactsCall { Found = { FoundByOthers(view) }, Accepts = accepts };
-        using (var secrets = new SiteSecrets(parts.Masters, view.Page.Remote.Secret))
-            call.Facts.AddRange(Marks(secrets));
+        using (var secrets = new SiteSecrets(context.Masters, view.Page.Remote.Secret))
+            call.Facts.AddRange(FactHashes(secrets));
 
-        SiteResponse answer = await parts.CallAsync(view, view.Page.Remote, new SiteCall { Compare = call }, cancel)
+        SiteResponse response = await context.CallAsync(view, view.Page.Remote, new SiteCall { Compare = call }, cancel)
             .ConfigureAwait(false);
-        if (answer.Compared is not { } compared || !view.Row.Knows(answer.State))
+        if (response.Compared is not { } compared || !view.Row.Knows(response.State))
             return null;
 
         string[] accepted = await AcceptAsync(view, compared.Differing, accepts, cancel).ConfigureAwait(false);
-        await StoreAsync(view, parts.Node, compared.Differing.Except(accepted), cancel).ConfigureAwait(false);
+        await StoreAsync(view, context.Node, compared.Differing.Except(accepted), cancel).ConfigureAwait(false);
         string[] outdated =
         [
-            .. view.Flags.Differences.Keys.Except([parts.Node, SiteDifference.Accepted])
-                .Where(slot => Math.Abs(view.ReadMs - SiteDifference.In(view, slot).SeenMs) > ForgetMs),
+            .. view.Flags.Differences.Keys.Except([context.Node, SiteDifference.Accepted])
+                .Where(slot => Math.Abs(view.ReadMs - SiteDifference.In(view, slot).SeenMs) > ExpiryMs),
         ];
         foreach (string slot in outdated)
             await StoreAsync(view, slot, [], cancel).ConfigureAwait(false);
 
-        SiteDifference others = SiteDifference.All(view, [parts.Node, SiteDifference.OfPeer, .. outdated]);
+        SiteDifference others = SiteDifference.All(view, [context.Node, SiteDifference.OfPeer, .. outdated]);
         return SiteDifference.Of(view.ReadMs, compared.Differing.Concat(compared.Found).Concat(others.Names).Except(accepted));
     }
 
-    /// <summary>Responds to a node of the other site. Null below the feature level, and for a stranger.</summary>
+    /// <summary>Responds to a node of the other site. Returns null below the feature level, and for an unknown caller.</summary>
     internal async Task<FactsResponse?> AnswerAsync(SiteView view, ReplicationKeyRow key, SiteCall call, CancellationToken cancel)
     {
         if (!CanCompare(view) || !view.Row.Knows(call.From))
             return null;
 
         string[] differing;
-        using (var secrets = new SiteSecrets(parts.Masters, key.Secret))
+        using (var secrets = new SiteSecrets(context.Masters, key.Secret))
             differing = Differing(call.Compare.Facts, secrets);
 
         string[] accepted = await AcceptAsync(view, differing, call.Compare.Accepts, cancel).ConfigureAwait(false);
@@ -89,15 +89,15 @@ public sealed class SiteComparison(SiteParts parts)
     private static bool CanCompare(SiteView view) => view is { Row.Role: not SiteRole.SiteNone, Page.Remote: not null }
         && view.Result.Cluster.FeatureLevel >= Feature.SiteComparison;
 
-    // Without what the other site has reported, which would otherwise go back and forth for ever.
-    private string[] FoundByOthers(SiteView view) => SiteDifference.All(view, SiteDifference.OfPeer, parts.Node).Names;
+    // Excludes what the other site has reported, which would otherwise be echoed back and forth forever.
+    private string[] FoundByOthers(SiteView view) => SiteDifference.All(view, SiteDifference.OfPeer, context.Node).Names;
 
     private async Task RoundAsync(JobRound round)
     {
-        if (parts.Store.FeatureLevel < Feature.SiteComparison)
+        if (context.Store.FeatureLevel < Feature.SiteComparison)
             return;
 
-        SiteView view = await parts.ReadAsync(new GetSite(), round.Cancel).ConfigureAwait(false);
+        SiteView view = await context.ReadAsync(new GetSite(), round.Cancel).ConfigureAwait(false);
         if (view.Row.Role != SiteRole.SiteNone)
         {
             await CompareAsync(view, accepts: false, round.Cancel).ConfigureAwait(false);
@@ -108,11 +108,11 @@ public sealed class SiteComparison(SiteParts parts)
             await StoreAsync(view, slot, [], round.Cancel).ConfigureAwait(false);
     }
 
-    // A setting that has become equal is no longer accepted, so its next change warns again.
+    // A setting that has become equal is no longer accepted, so its next difference warns again.
     private async Task<string[]> AcceptAsync(SiteView view, IEnumerable<string> differing, bool accepts, CancellationToken cancel)
     {
         string[] accepted = accepts
-            ? [.. differing.Where(name => !SiteParts.IsAccount(name))]
+            ? [.. differing.Where(name => !SiteContext.IsAccount(name))]
             : [.. SiteDifference.In(view, SiteDifference.Accepted).Names.Intersect(differing)];
         await StoreAsync(view, SiteDifference.Accepted, accepted, cancel).ConfigureAwait(false);
         return accepted;
@@ -120,10 +120,11 @@ public sealed class SiteComparison(SiteParts parts)
 
     private Task StoreAsync(SiteView view, string slot, IEnumerable<string> names, CancellationToken cancel)
     {
-        (SiteDifference stored, SiteDifference now) = (SiteDifference.In(view, slot), SiteDifference.Of(view.ReadMs, names));
-        bool isOld = now.Names.Length > 0 && slot != SiteDifference.Accepted && Math.Abs(now.SeenMs - stored.SeenMs) > ConfirmMs;
-        return isOld || !now.Names.SequenceEqual(stored.Names)
-            ? parts.SetAsync(ReplicationFlags.DifferencesPrefix + slot, now.Text, cancel)
+        (SiteDifference stored, SiteDifference current) = (SiteDifference.In(view, slot), SiteDifference.Of(view.ReadMs, names));
+        bool needsRefresh = current.Names.Length > 0 && slot != SiteDifference.Accepted
+            && Math.Abs(current.SeenMs - stored.SeenMs) > RefreshMs;
+        return needsRefresh || !current.Names.SequenceEqual(stored.Names)
+            ? context.SetFlagAsync(ReplicationFlags.DifferencesPrefix + slot, current.Text, cancel)
             : Task.CompletedTask;
     }
 }

@@ -1,4 +1,4 @@
 namespace Predastore.Actors.Sites;
 
-/// <summary>A step of a site is refused. The message says why, for administrators.</summary>
+/// <summary>A site operation was refused. The message tells the administrator why.</summary>
 public sealed class SiteException(string message) : Exception(message);

@@ -4,71 +4,75 @@ using Predastore.Actors.Metadata;
 
 namespace Predastore.Actors.Sites;
 
-/// <content>The side of the primary in a rejoin: it judges the writes of the former primary, and keeps the account.</content>
+/// <content>The primary's side of a rejoin: it classifies the writes of the former primary, and keeps the report.</content>
 public sealed partial class SiteReceiver
 {
     private const int BucketNameCharsMax = 63;
 
     private async Task RejoinAsync(
-        SiteView view, ReplicationKeyRow key, SiteCall call, SiteSecrets secrets, SiteResponse answer, CancellationToken cancel)
+        SiteView view, ReplicationKeyRow key, SiteCall call, SiteSecrets secrets, SiteResponse response, CancellationToken cancel)
     {
         if (view.Row is not { Role: SiteRole.SitePrimary, Rejoin: RejoinPhase.RejoinOpen }
             || call.From.Role != SiteRole.SiteFormer)
             throw new SiteException(
-                "No rejoin is under way. An administrator begins one with 's3d admin site rejoin' at the primary.");
+                "No rejoin is in progress. Start one with 's3d admin site rejoin' on the primary.");
 
         if (call.Notes is { } notes)
         {
-            await parts.ChangeAsync(view, new ChangeSite { Notes = notes }, cancel).ConfigureAwait(false);
+            await context.ChangeAsync(view, new ChangeSite { Notes = notes }, cancel).ConfigureAwait(false);
         }
         else if (call.Seal is { } seal)
         {
-            answer.Seal = await parts.Keys.ImportAsync(seal, key, cancel).ConfigureAwait(false);
+            response.Seal = await context.Keys.ImportAsync(seal, key, cancel).ConfigureAwait(false);
         }
         else if (call.Changed is { } changed)
         {
             secrets.Import(changed.Items);
-            foreach (Setting[] some in changed.Items.Chunk(RejoinWork.NotesMax))
+            foreach (Setting[] batch in changed.Items.Chunk(RejoinPass.NotesMax))
             {
-                SitePage found = (await parts.ReadAsync(new GetSite { Compare = { some } }, cancel).ConfigureAwait(false)).Page;
-                var take = new TakeNotes { Items = { found.Notes }, Scans = { found.Scans } };
-                await parts.ChangeAsync(view, new ChangeSite { Notes = take }, cancel).ConfigureAwait(false);
+                SitePage found =
+                    (await context.ReadAsync(new GetSite { Compare = { batch } }, cancel).ConfigureAwait(false)).Page;
+                var takeNotes = new TakeNotes { Items = { found.Notes }, Scans = { found.Scans } };
+                await context.ChangeAsync(view, new ChangeSite { Notes = takeNotes }, cancel).ConfigureAwait(false);
             }
         }
-        else if (call.Judge.Bucket is { } theirs)
+        else if (call.Judge.Bucket is { } formerBucket)
         {
-            SitePage found = (await parts.ReadAsync(new GetSite { Judge = call.Judge }, cancel).ConfigureAwait(false)).Page;
-            answer.Verdicts.AddRange(found.Notes);
-            answer.Bucket = found.Bucket is null ? null : RejoinWork.Outline(found.Bucket);
+            SitePage found = (await context.ReadAsync(new GetSite { Judge = call.Judge }, cancel).ConfigureAwait(false)).Page;
+            response.Verdicts.AddRange(found.Notes);
+            response.Bucket = found.Bucket is null ? null : RejoinPass.SummaryOf(found.Bucket);
             if (found.Notes.Any(note => note.Kind == SiteNoteKind.SiteNoteLostAndFound))
-                answer.LostAndFound = RejoinWork.Outline(await LostAndFoundAsync(view, theirs, cancel).ConfigureAwait(false));
+                response.LostAndFound =
+                    RejoinPass.SummaryOf(await LostAndFoundAsync(view, formerBucket, cancel).ConfigureAwait(false));
         }
     }
 
-    // One for each bucket and era, so that keys, version ids and locks stay. Only the administrator's account owns it, because
-    // the policy of the bucket that it stands for does not hold there.
-    private async Task<BucketRow> LostAndFoundAsync(SiteView view, BucketRow theirs, CancellationToken cancel)
+    // There is one lost-and-found bucket for each bucket and site epoch, so that keys, version IDs and locks can be kept. The
+    // administrator's account owns it, because the policy of the original bucket does not apply to it.
+    private async Task<BucketRow> LostAndFoundAsync(SiteView view, BucketRow formerBucket, CancellationToken cancel)
     {
-        byte[] hash = SHA256.HashData(Encoding.UTF8.GetBytes($"{view.Row.Era} {theirs.Uid?.Index} {theirs.Uid?.Place}"));
-        string plain = string.Concat(
-            theirs.Name.Select(one => char.IsAsciiLetterLower(one) || char.IsAsciiDigit(one) ? one : '-'));
-        string name = $"lost-found-{plain}", end = $"-{Convert.ToHexStringLower(hash, 0, 4)}";
-        name = name[..Math.Min(name.Length, BucketNameCharsMax - end.Length)] + end;
+        byte[] hash =
+            SHA256.HashData(Encoding.UTF8.GetBytes($"{view.Row.Era} {formerBucket.Uid?.Index} {formerBucket.Uid?.Place}"));
+        string sanitized = string.Concat(
+            formerBucket.Name.Select(one => char.IsAsciiLetterLower(one) || char.IsAsciiDigit(one) ? one : '-'));
+        string name = $"lost-found-{sanitized}", suffix = $"-{Convert.ToHexStringLower(hash, 0, 4)}";
+        name = name[..Math.Min(name.Length, BucketNameCharsMax - suffix.Length)] + suffix;
 
         var create = new CreateBucket
         {
             Name = name,
-            Owner = parts.Administrator,
+            Owner = context.Administrator,
             Region = view.Result.Cluster.Region,
-            ObjectLock = theirs.ObjectLock,
+            ObjectLock = formerBucket.ObjectLock,
         };
-        CommandResult made = await parts.Store.ExecuteAsync(new Command { CreateBucket = create }, cancel).ConfigureAwait(false);
-        if (made.Code is not (ResultCode.ResultOk or ResultCode.ResultBucketOwnedByYou))
-            throw new SiteException($"The primary cannot make the bucket {name}: {made.Code} {made.Message}");
-        if (made.Bucket.Versioning != Versioning.Off || theirs.Versioning == Versioning.Off)
-            return made.Bucket;
+        CommandResult created = await context.Store.ExecuteAsync(new Command { CreateBucket = create }, cancel)
+            .ConfigureAwait(false);
+        if (created.Code is not (ResultCode.ResultOk or ResultCode.ResultBucketOwnedByYou))
+            throw new SiteException($"The primary cannot create the bucket {name}: {created.Code} {created.Message}");
+        if (created.Bucket.Versioning != Versioning.Off || formerBucket.Versioning == Versioning.Off)
+            return created.Bucket;
 
         var update = new UpdateBucket { Name = name, Versioning = Versioning.Enabled };
-        return (await parts.RunAsync(new Command { UpdateBucket = update }, cancel).ConfigureAwait(false)).Bucket;
+        return (await context.RunAsync(new Command { UpdateBucket = update }, cancel).ConfigureAwait(false)).Bucket;
     }
 }

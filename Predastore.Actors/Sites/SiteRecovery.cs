@@ -3,93 +3,112 @@ using Predastore.Actors.Replication;
 
 namespace Predastore.Actors.Sites;
 
-/// <summary>The steps that follow when one of the two sites was restored or rolled back.</summary>
+/// <summary>
+/// What a site does after it or the other site was restored, rolled back or cloned. Replication assumes that neither site goes
+/// back in time. If one does, its old state must never overwrite newer data: a rolled-back primary stops sending, and a
+/// rolled-back standby receives everything again.
+/// </summary>
 internal static class SiteRecovery
 {
-    public static HistorySource HistoryOf(this SiteParts parts, SiteView view) => view.IsQuiet
-        ? throw new ReplicationException(ReplicationFaultKind.Role, RecoveryWarnings.Quiet)
-        : new(parts.Store, view.Page.Remote, parts.Open(view.Page.Remote), parts.Time);
+    public static HistorySource HistoryOf(this SiteContext context, SiteView view) => view.IsIsolated
+        ? throw new ReplicationException(ReplicationFaultKind.Role, RecoveryWarnings.Isolated)
+        : new(context.Store, view.Page.Remote, context.Open(view.Page.Remote), context.Time);
 
-    /// <summary>Lets a site under a safety hold call the other one.</summary>
-    public static Task AllowContactAsync(this SiteParts parts, SiteView view, CancellationToken cancel) => view.IsQuiet
-        ? parts.SetAsync(ReplicationFlags.ContactName, ReplicationFlags.IdOfHold(view.Result), cancel)
+    /// <summary>Allows a site under a safety hold to contact the other site.</summary>
+    public static Task AllowContactAsync(this SiteContext context, SiteView view, CancellationToken cancel) => view.IsIsolated
+        ? context.SetFlagAsync(ReplicationFlags.ContactName, ReplicationFlags.IdOfHold(view.Result), cancel)
         : Task.CompletedTask;
 
-    /// <summary>Stops a primary that has forgotten settings which its standby has. It needs no feature level.</summary>
+    /// <summary>
+    /// Stops a primary that has lost settings which its standby already has. This works at every feature level.
+    /// </summary>
     /// <exception cref="ReplicationException">The standby is ahead.</exception>
-    public static async Task RequireNotAheadAsync(this SiteParts parts, SiteState peer, CancellationToken cancel)
+    public static async Task RequireNotAheadAsync(this SiteContext context, SiteState peer, CancellationToken cancel)
     {
         // Read after the response, because another leader may have sent more meanwhile.
-        SiteView view = await parts.ReadAsync(new GetSite(), cancel).ConfigureAwait(false);
-        if (view is not { IsRestored: false, Row: { Leads: true, Rejoin: RejoinPhase.RejoinNone, Settings: var own } }
-            || view.Row.Era != peer.Era || peer.Staged is not { Series: { } series } theirs)
+        SiteView view = await context.ReadAsync(new GetSite(), cancel).ConfigureAwait(false);
+        if (view is not { IsRestored: false, Row: { Leads: true, Rejoin: RejoinPhase.RejoinNone, Settings: var ownMark } }
+            || view.Row.Era != peer.Era || peer.Staged is not { Series: { } series } peerMark)
             return;
 
         uint level = view.Result.Cluster.FeatureLevel;
-        bool isAhead = series.Equals(own.Series)
-            ? theirs.Number > own.Number
-            : series.Place == view.Origin && Stamp.IsBelow(own.Series, series);
+        bool isAhead = series.Equals(ownMark.Series)
+            ? peerMark.Number > ownMark.Number
+            : series.Place == view.Origin && Stamp.IsBelow(ownMark.Series, series);
         if (!isAhead)
             return;
 
         const string Reason = "the standby has seen a later state of this site, which was rolled back or cloned";
         if (level < Feature.RollbackDetection)
-            await parts.SetAsync(ReplicationFlags.OutdatedName, view.OriginText, cancel).ConfigureAwait(false);
+            await context.SetFlagAsync(ReplicationFlags.OutdatedName, view.OriginText, cancel).ConfigureAwait(false);
         foreach (Command command in SafetyHolds.AfterRollback(Reason, level, view.Origin, withDisks: true))
-            await parts.RunAsync(command, cancel).ConfigureAwait(false);
+            await context.RunAsync(command, cancel).ConfigureAwait(false);
 
-        throw new ReplicationException(ReplicationFaultKind.Role, $"Nothing is sent, because {Reason}.");
+        throw new ReplicationException(ReplicationFaultKind.Role, $"Nothing is replicated, because {Reason}.");
     }
 
-    /// <summary>Begins to send all settings. An outdated standby also gets all versions, and is compared.</summary>
-    public static async Task ResendAsync(this SiteParts parts, SiteView view, SiteState peer, CancellationToken cancel)
+    /// <summary>
+    /// Starts sending all settings again. A standby that was rolled back also gets all versions, and is compared.
+    /// </summary>
+    public static async Task ResendAsync(this SiteContext context, SiteView view, SiteState peer, CancellationToken cancel)
     {
         SiteRow row = view.Row;
-        bool isBehind = row is { Whole: false, Rejoin: RejoinPhase.RejoinNone } && (peer.Staged?.Series is not { } series
-            || (series.Equals(row.Settings.Series)
-                ? peer.Staged.Number < row.Confirmed
-                : Stamp.IsBelow(series, row.Settings.Series)));
-        bool isRestored = isBehind || peer.Origin != row.PeerOrigin;
+        bool isRestored = HasLostSettings(row, peer) || peer.Origin != row.PeerOrigin;
         if (isRestored || (view.IsStandbyUnverified && row.Rejoin != RejoinPhase.RejoinNone))
         {
             if (row.Role == SiteRole.SiteDraining)
             {
-                await parts.ChangeAsync(view, new ChangeSite { GiveUp = "The standby was restored or rolled back." }, cancel)
+                await context.ChangeAsync(view, new ChangeSite { GiveUp = "The standby was restored or rolled back." }, cancel)
                     .ConfigureAwait(false);
             }
 
-            await parts.ChangeLinksAsync(new ChangeLink { Rescan = isRestored, Check = new StreamComparison() }, cancel)
+            await context.ChangeStreamsAsync(new ChangeLink { Rescan = isRestored, Check = new StreamComparison() }, cancel)
                 .ConfigureAwait(false);
-            await parts.SetAsync(ReplicationFlags.UnverifiedName, "1", cancel).ConfigureAwait(false);
+            await context.SetFlagAsync(ReplicationFlags.UnverifiedName, "1", cancel).ConfigureAwait(false);
         }
 
-        await parts.ChangeAsync(view, new ChangeSite { Resend = new ResendSite { Peer = peer } }, cancel).ConfigureAwait(false);
+        await context.ChangeAsync(view, new ChangeSite { Resend = new ResendSite { Peer = peer } }, cancel).ConfigureAwait(false);
     }
 
     /// <summary>Removes the flags that have served their purpose.</summary>
-    public static async Task ClearFlagsAsync(this SiteParts parts, SiteView view, CancellationToken cancel)
+    public static async Task ClearFlagsAsync(this SiteContext context, SiteView view, CancellationToken cancel)
     {
-        if (view.Flags.Contact.Length > 0 && !view.IsHeld)
-            await parts.SetAsync(ReplicationFlags.ContactName, "", cancel).ConfigureAwait(false);
+        if (view.Flags.Contact.Length > 0 && !view.IsOnSafetyHold)
+            await context.SetFlagAsync(ReplicationFlags.ContactName, "", cancel).ConfigureAwait(false);
         if (view.Flags.Outdated.Length > 0 && view.Row is { Role: SiteRole.SiteNone } or { Follows: true, Settings: not null })
-            await parts.SetAsync(ReplicationFlags.OutdatedName, "", cancel).ConfigureAwait(false);
+            await context.SetFlagAsync(ReplicationFlags.OutdatedName, "", cancel).ConfigureAwait(false);
         if (view.Flags.Unverified.Length > 0
-            && await parts.ReadAsync(new GetSite { Progress = true }, cancel).ConfigureAwait(false)
+            && await context.ReadAsync(new GetSite { Progress = true }, cancel).ConfigureAwait(false)
                 is { Row.Leads: false } or { Progress: { Comparing: 0, Extra: 0 } })
-            await parts.SetAsync(ReplicationFlags.UnverifiedName, "", cancel).ConfigureAwait(false);
+            await context.SetFlagAsync(ReplicationFlags.UnverifiedName, "", cancel).ConfigureAwait(false);
     }
 
-    /// <summary>Changes the links of all buckets to the other site.</summary>
-    public static async Task ChangeLinksAsync(this SiteParts parts, ChangeLink change, CancellationToken cancel)
+    /// <summary>Applies a change to the replication streams of all buckets to the other site.</summary>
+    public static async Task ChangeStreamsAsync(this SiteContext context, ChangeLink change, CancellationToken cancel)
     {
-        (List<ReplicationStreamRow> links, _) = await ReplicationHolds.ListAsync(parts.Store, cancel).ConfigureAwait(false);
-        foreach (ReplicationStreamRow link in links.Where(link => link is { Site: true, State: ReplicationStreamState.Active }))
+        (List<ReplicationStreamRow> streams, _) = await ReplicationHolds.ListAsync(context.Store, cancel).ConfigureAwait(false);
+        foreach (ReplicationStreamRow stream in streams.Where(IsActiveSiteStream))
         {
-            await parts.Store.ExecuteAsync(new Command { ChangeLink = new ChangeLink(change) { Link = link.Id } }, cancel)
+            await context.Store.ExecuteAsync(new Command { ChangeLink = new ChangeLink(change) { Link = stream.Id } }, cancel)
                 .ConfigureAwait(false);
         }
     }
 
-    public static Task SetAsync(this SiteParts parts, string flag, string value, CancellationToken cancel)
-        => parts.RunAsync(ReplicationFlags.Set(flag, value), cancel);
+    public static bool IsActiveSiteStream(ReplicationStreamRow stream)
+        => stream is { Site: true, State: ReplicationStreamState.Active };
+
+    public static Task SetFlagAsync(this SiteContext context, string flag, string value, CancellationToken cancel)
+        => context.RunAsync(ReplicationFlags.Set(flag, value), cancel);
+
+    // True if the standby lacks settings that it had confirmed.
+    private static bool HasLostSettings(SiteRow row, SiteState standby)
+    {
+        if (row is not { Whole: false, Rejoin: RejoinPhase.RejoinNone })
+            return false;
+        if (standby.Staged?.Series is not { } series)
+            return true;
+        return series.Equals(row.Settings.Series)
+            ? standby.Staged.Number < row.Confirmed
+            : Stamp.IsBelow(series, row.Settings.Series);
+    }
 }

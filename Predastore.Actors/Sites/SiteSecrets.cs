@@ -8,48 +8,50 @@ using Predastore.Shards.Crypto;
 namespace Predastore.Actors.Sites;
 
 /// <summary>
-/// Secrets on their way between two sites, which have different master keys. They travel under a key that is derived from the
-/// secret of the link key. Members throw <see cref="ReplicationException"/> if a secret cannot be unwrapped.
+/// Rewraps secrets for transfer between two sites, which have different master keys. In transit they are encrypted with a key
+/// derived from the secret of the replication key. Members throw <see cref="ReplicationException"/> if a secret cannot be
+/// unwrapped.
 /// </summary>
 internal sealed class SiteSecrets : IDisposable
 {
     private readonly MasterKeys _masters;
     private readonly KeyWrap _wrap;
 
-    /// <param name="masters">Of this site.</param>
-    /// <param name="linkSecret">As the row of the remote or of the link key has it.</param>
-    public SiteSecrets(MasterKeys masters, ByteString linkSecret)
+    /// <param name="masters">The master keys of this site.</param>
+    /// <param name="replicationSecret">Wrapped, as stored in the row of the remote or of the replication key.</param>
+    public SiteSecrets(MasterKeys masters, ByteString replicationSecret)
     {
         _masters = masters;
-        _wrap = With(
-            () => masters.UnwrapSecret(linkSecret.Span), plain => new KeyWrap(SHA256.HashData(plain), "predastore/1/site"));
+        _wrap = UsePlaintext(
+            () => masters.UnwrapSecret(replicationSecret.Span),
+            plain => new KeyWrap(SHA256.HashData(plain), "predastore/1/site"));
     }
 
     public ByteString Export(ByteString stored)
-        => With(() => _masters.UnwrapSecret(stored.Span), plain => ByteString.CopyFrom(_wrap.Wrap(plain)));
+        => UsePlaintext(() => _masters.UnwrapSecret(stored.Span), plain => ByteString.CopyFrom(_wrap.Wrap(plain)));
 
     public ByteString Import(ByteString sent)
-        => With(() => Unwrap(sent), plain => ByteString.CopyFrom(_masters.WrapSecret(plain)));
+        => UsePlaintext(() => Unwrap(sent), plain => ByteString.CopyFrom(_masters.WrapSecret(plain)));
 
-    public void Export(IEnumerable<Setting> settings) => Change(settings, Export);
+    public void Export(IEnumerable<Setting> settings) => Rewrap(settings, Export);
 
-    public void Import(IEnumerable<Setting> settings) => Change(settings, Import);
+    public void Import(IEnumerable<Setting> settings) => Rewrap(settings, Import);
 
-    /// <summary>The same at both sites for the same text. Nobody else can test a guess with it.</summary>
-    public string MarkOf(string text) => Convert.ToBase64String(_wrap.Wrap(SHA256.HashData(Encoding.UTF8.GetBytes(text))));
+    /// <summary>A keyed hash that is equal on both sites for the same text. Nobody else can use it to test a guess.</summary>
+    public string HashOf(string text) => Convert.ToBase64String(_wrap.Wrap(SHA256.HashData(Encoding.UTF8.GetBytes(text))));
 
     public void Dispose() => _wrap.Dispose();
 
-    private static void Change(IEnumerable<Setting> settings, Func<ByteString, ByteString> change)
+    private static void Rewrap(IEnumerable<Setting> settings, Func<ByteString, ByteString> rewrap)
     {
         foreach (Setting setting in settings)
         {
             if (setting.Identity is { Secret.IsEmpty: false } row)
-                row.Secret = change(row.Secret);
+                row.Secret = rewrap(row.Secret);
         }
     }
 
-    private static T With<T>(Func<byte[]> unwrap, Func<byte[], T> use)
+    private static T UsePlaintext<T>(Func<byte[]> unwrap, Func<byte[], T> use)
     {
         byte[] plain = [];
         try

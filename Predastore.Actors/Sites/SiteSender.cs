@@ -6,132 +6,149 @@ using Predastore.Shards;
 namespace Predastore.Actors.Sites;
 
 /// <summary>
-/// Does what the role of this site asks for. Each step ends in a row, so another leader goes on where this one stopped.
+/// The background job that carries out the role of this site: a primary sends its settings, a switchover drains the backlog and
+/// hands over, and a former primary rejoins. Each step is committed to the site's row, so a new leader continues where the old
+/// one stopped.
 /// </summary>
-public sealed class SiteSender(SiteParts parts)
+public sealed class SiteSender(SiteContext context)
 {
-    // A revoked key waits this long at most before it is sent.
-    private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(200);
-    private static readonly TimeSpan Hurry = TimeSpan.FromMilliseconds(50), Calm = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan Idle = TimeSpan.FromSeconds(2);
+    // The longest that a revoked key waits before it is sent.
+    private static readonly TimeSpan PollPause = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan BusyPause = TimeSpan.FromMilliseconds(50), NormalPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan UnpairedPause = TimeSpan.FromSeconds(2);
 
-    private readonly SettingsSender _settings = new(parts);
+    private readonly SettingsSender _settings = new(context);
 
-    /// <summary>It runs on the leader of each site.</summary>
+    /// <summary>Runs on the Raft leader of each site.</summary>
     public Job Job => new(
-        "work of the site", JobEffects.DeletesData | JobEffects.ContactsOthers | JobEffects.PausesItself, Idle, RoundAsync)
+        "work of the site", JobEffects.DeletesData | JobEffects.ContactsOthers | JobEffects.PausesItself,
+        UnpairedPause, RoundAsync)
     {
         Place = JobPlace.Leader,
-        FirstPause = Poll,
+        FirstPause = PollPause,
         Tolerates = error => error is StoreException or SiteException,
     };
 
-    /// <summary>The same target, but settings go ahead of the objects of a site.</summary>
-    public IReplicationTarget Ahead(IReplicationTarget target) => new SettingsAhead(_settings, target);
+    /// <summary>Wraps a target so that settings reach the standby before the objects that follow them.</summary>
+    public IReplicationTarget WithSettingsFirst(IReplicationTarget target) => new SettingsFirstTarget(_settings, target);
 
     private async Task RoundAsync(JobRound round)
     {
-        if (parts.Store.FeatureLevel < Feature.Sites)
+        if (context.Store.FeatureLevel < Feature.Sites)
             return;
 
-        SiteView view = await parts.ReadAsync(new GetSite(), round.Cancel).ConfigureAwait(false);
-        round.Pause = view.Row.Role == SiteRole.SiteNone ? Idle : Calm;
-        string? problem;
+        SiteView view = await context.ReadAsync(new GetSite(), round.Cancel).ConfigureAwait(false);
+        round.Pause = view.Row.Role == SiteRole.SiteNone ? UnpairedPause : NormalPause;
+        PeerHealth health;
         try
         {
-            problem = await StepAsync(view, round).ConfigureAwait(false);
+            health = await StepAsync(view, round).ConfigureAwait(false);
         }
         catch (ReplicationException error)
         {
-            problem = round.Fault = error.Error.Text;
+            round.Fault = error.Error.Text;
+            health = PeerHealth.Of(error.Error.Text);
         }
 
-        if (problem is not null && problem != view.Row.Problem)
-            await parts.ChangeAsync(view, new ChangeSite { Problem = problem }, round.Cancel).ConfigureAwait(false);
+        if (health.IsKnown && health.Problem != view.Row.Problem)
+            await context.ChangeAsync(view, new ChangeSite { Problem = health.Problem }, round.Cancel).ConfigureAwait(false);
 
-        await parts.ClearFlagsAsync(view, round.Cancel).ConfigureAwait(false);
-        await SweepAsync(view, round).ConfigureAwait(false);
+        await context.ClearFlagsAsync(view, round.Cancel).ConfigureAwait(false);
+        await SweepDroppedBucketAsync(view, round).ConfigureAwait(false);
     }
 
-    // Returns the problem of the other site: empty for none, and null if it was not asked.
-    private async Task<string?> StepAsync(SiteView view, JobRound round) => view.Row switch
+    private async Task<PeerHealth> StepAsync(SiteView view, JobRound round) => view.Row switch
     {
         { Role: SiteRole.SiteDraining } => await DrainAsync(view, round).ConfigureAwait(false),
-        _ when view.IsQuiet => view.Row.Rejoin == RejoinPhase.RejoinOpen ? RecoveryWarnings.Quiet : "",
+        { Rejoin: RejoinPhase.RejoinOpen } when view.IsIsolated => PeerHealth.Of(RecoveryWarnings.Isolated),
+        _ when view.IsIsolated => PeerHealth.NoProblem,
         { Role: SiteRole.SitePrimary } when view.IsRestored || view.Row.Rejoin != RejoinPhase.RejoinNone
             => await AwaitStandbyAsync(view, round).ConfigureAwait(false),
-        { Role: SiteRole.SitePrimary } => await LeadAsync(round).ConfigureAwait(false),
+        { Role: SiteRole.SitePrimary } => await SendSettingsAsync(round).ConfigureAwait(false),
         { Role: SiteRole.SiteHandingOver } => await HandOverAsync(view, round).ConfigureAwait(false),
-        { Role: SiteRole.SiteFormer } => await new RejoinWork(parts, round.Cancel).RunAsync(view).ConfigureAwait(false),
-        _ => null,
+        { Role: SiteRole.SiteFormer }
+            => PeerHealth.Of(await new RejoinPass(context, round.Cancel).RunAsync(view).ConfigureAwait(false)),
+        _ => PeerHealth.Unknown,
     };
 
-    private async Task<string?> LeadAsync(JobRound round)
+    private async Task<PeerHealth> SendSettingsAsync(JobRound round)
     {
         SiteState? peer = await _settings.SendAsync(round.Cancel).ConfigureAwait(false);
-        round.Pause = Poll;
-        return peer is null ? null : "";
+        round.Pause = PollPause;
+        return peer is null ? PeerHealth.Unknown : PeerHealth.NoProblem;
     }
 
-    private async Task<string?> AwaitStandbyAsync(SiteView view, JobRound round)
+    private async Task<PeerHealth> AwaitStandbyAsync(SiteView view, JobRound round)
     {
-        SiteState peer = (await parts.CallAsync(view, new SiteCall(), round.Cancel).ConfigureAwait(false)).State;
+        SiteState peer = (await context.CallAsync(view, new SiteCall(), round.Cancel).ConfigureAwait(false)).State;
         if (!view.IsRestored && peer.Role == SiteRole.SiteStandby && peer.Era == view.Row.Era)
         {
-            await parts.ResendAsync(view, peer, round.Cancel).ConfigureAwait(false);
-            round.Pause = Hurry;
+            await context.ResendAsync(view, peer, round.Cancel).ConfigureAwait(false);
+            round.Pause = BusyPause;
         }
 
-        return view.Row.Rejoin == RejoinPhase.RejoinOpen ? peer.Problem : "";
+        return view.Row.Rejoin == RejoinPhase.RejoinOpen ? PeerHealth.Of(peer.Problem) : PeerHealth.NoProblem;
     }
 
-    private async Task<string?> DrainAsync(SiteView view, JobRound round)
+    private async Task<PeerHealth> DrainAsync(SiteView view, JobRound round)
     {
-        round.Pause = Hurry;
-        view = await parts.ReadAsync(new GetSite { Progress = true }, round.Cancel).ConfigureAwait(false);
+        round.Pause = BusyPause;
+        view = await context.ReadAsync(new GetSite { Progress = true }, round.Cancel).ConfigureAwait(false);
         if (view.ReadMs >= view.Row.DrainUntilMs)
         {
-            string why = view.Row.Problem.Length > 0 ? view.Row.Problem : $"{view.Progress.Backlog} versions were still to be sent.";
-            await parts.ChangeAsync(view, new ChangeSite { GiveUp = $"Its time was over. {why}" }, round.Cancel)
+            string reason = view.Row.Problem.Length > 0
+                ? view.Row.Problem
+                : $"{view.Progress.Backlog} versions were still to be sent.";
+            await context.ChangeAsync(view, new ChangeSite { GiveUp = $"It timed out. {reason}" }, round.Cancel)
                 .ConfigureAwait(false);
-            return null;
+            return PeerHealth.Unknown;
         }
 
-        // A call may take minutes, and writes must not stay refused for longer than the switch allows.
-        TimeSpan left = TimeSpan.FromMilliseconds(view.Row.DrainUntilMs - view.ReadMs);
+        // A call may take minutes, and writes must not stay paused for longer than the switchover allows.
+        TimeSpan remaining = TimeSpan.FromMilliseconds(view.Row.DrainUntilMs - view.ReadMs);
         SiteState? peer;
         try
         {
-            peer = await _settings.SendAsync(round.Cancel).WaitAsync(left, parts.Time, round.Cancel).ConfigureAwait(false);
+            peer = await _settings.SendAsync(round.Cancel).WaitAsync(remaining, context.Time, round.Cancel).ConfigureAwait(false);
         }
         catch (TimeoutException)
         {
-            return $"{view.Address} does not answer in time.";
+            return PeerHealth.Of($"{view.Address} did not respond in time.");
         }
 
         if (peer is null)
-            return null;
+            return PeerHealth.Unknown;
 
         if (view.Progress is { Backlog: 0, Scanning: 0 } || Planted.Has(PlantedBug.SwitchNotDrained))
-            await parts.ChangeAsync(view, new ChangeSite { StepDown = peer }, round.Cancel).ConfigureAwait(false);
+            await context.ChangeAsync(view, new ChangeSite { StepDown = peer }, round.Cancel).ConfigureAwait(false);
 
-        return "";
+        return PeerHealth.NoProblem;
     }
 
-    private async Task<string?> HandOverAsync(SiteView view, JobRound round)
+    private async Task<PeerHealth> HandOverAsync(SiteView view, JobRound round)
     {
-        round.Pause = Poll;
-        await parts.HistoryOf(view).BeforeSendingAsync(view.Read, round.Cancel).ConfigureAwait(false);
-        await parts.CallAsync(view, new SiteCall { HandOver = true }, round.Cancel).ConfigureAwait(false);
-        return "";
+        round.Pause = PollPause;
+        await context.HistoryOf(view).BeforeSendingAsync(view.ReadPosition, round.Cancel).ConfigureAwait(false);
+        await context.CallAsync(view, new SiteCall { HandOver = true }, round.Cancel).ConfigureAwait(false);
+        return PeerHealth.NoProblem;
     }
 
-    private async Task SweepAsync(SiteView view, JobRound round)
+    private async Task SweepDroppedBucketAsync(SiteView view, JobRound round)
     {
-        if (view.IsHeld || view.Page.Dropped is not { } dropped || dropped.NextMs > view.ReadMs)
+        if (view.IsOnSafetyHold || view.Page.Dropped is not { } dropped || dropped.NextMs > view.ReadMs)
             return;
 
-        await parts.ChangeAsync(view, new ChangeSite { Sweep = dropped.BucketId }, round.Cancel).ConfigureAwait(false);
-        round.Pause = round.Fault is null ? Hurry : round.Pause;
+        await context.ChangeAsync(view, new ChangeSite { Sweep = dropped.BucketId }, round.Cancel).ConfigureAwait(false);
+        round.Pause = round.Fault is null ? BusyPause : round.Pause;
+    }
+
+    /// <summary>What a step has learned about the other site. If it is unknown, the recorded problem stays.</summary>
+    private readonly record struct PeerHealth(bool IsKnown, string Problem)
+    {
+        public static PeerHealth Unknown => new(false, "");
+
+        public static PeerHealth NoProblem => new(true, "");
+
+        public static PeerHealth Of(string problem) => new(true, problem);
     }
 }

@@ -18,7 +18,7 @@ using Predastore.Http.Console;
 using Predastore.Http.Identity;
 using Predastore.Http.Identity.Vault;
 using Predastore.Http.Logs;
-using Predastore.Http.Remotes;
+using Predastore.Http.Migration;
 using Predastore.Http.Server;
 using Predastore.Http.Sites;
 using Predastore.Shards.Metrics;
@@ -69,7 +69,8 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
         _status = new NodeStatusSource(_file, node);
         _certificate = options.Certificate is { } files ? new PublicCertificate(files) : null;
         _buckets = new FileBuckets(options, node.Store, () => node.IsReady, _log);
-        _mover = new MigrationService(node.Store, row => RemoteStore.Open(row, node.Masters.Keys, TimeProvider.System), TimeProvider.System);
+        _mover = new MigrationService(
+            node.Store, row => RemoteMigrationSource.Open(row, node.Masters.Keys, TimeProvider.System), TimeProvider.System);
     }
 
     public NodeOptions Options { get; }

@@ -8,7 +8,6 @@ using Predastore.Http.Admin.Quotas;
 using Predastore.Http.Admin.Users;
 using Predastore.Http.Console;
 using Predastore.Http.Migration;
-using Predastore.Http.Remotes;
 using Predastore.Http.Replication;
 using Predastore.Http.Requests;
 using Predastore.Http.Sites;

@@ -17,8 +17,8 @@ internal static class SiteFacts
         };
         foreach (AuthEntry auth in file.Auths)
         {
-            facts[SiteParts.AccountFact + auth.AccountId] = auth.CanonicalId;
-            facts[SiteParts.RootKeyFact + auth.AccessKeyId] = $"{auth.AccountId} {auth.IsAdmin} {auth.SecretAccessKey}";
+            facts[SiteContext.AccountFact + auth.AccountId] = auth.CanonicalId;
+            facts[SiteContext.RootKeyFact + auth.AccessKeyId] = $"{auth.AccountId} {auth.IsAdmin} {auth.SecretAccessKey}";
         }
 
         return facts;

@@ -1,7 +1,7 @@
 using System.Text;
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
-using Predastore.Actors.Migration;
+using Predastore.Actors.Remotes;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Migration;
 using Predastore.Http.Admin.Users;
@@ -12,59 +12,56 @@ using Predastore.Http.Requests;
 
 namespace Predastore.Http.Migration;
 
-/// <summary>The actions of the area <c>move</c>. The leader's jobs do the work that they ask for.</summary>
-/// <param name="gate">Its store asks the old store where a read needs that.</param>
-/// <param name="firstAccount">It gets the buckets if no other account is named.</param>
+/// <summary>The <c>move/*</c> admin actions. They only change metadata, and the jobs of the leader then do the work.</summary>
+/// <param name="gate">Its store reads through to the source where needed.</param>
+/// <param name="firstAccount">The default owner of migrated buckets.</param>
 public sealed class MigrationAdmin(Gate gate, string firstAccount)
 {
-    private const int LinesMax = 1000, KeysMax = 1000, RequestsAtOnce = 8, NamesShownMax = 20;
+    private const int ReportEntriesMax = 1000, KeysMax = 1000, RequestsAtOnce = 8;
 
-    private readonly RemoteMetadataRows _moves = new(gate);
+    private readonly MigrationRecords _records = new(gate);
 
     private long NowMs => gate.Time.GetUtcNow().ToUnixTimeMilliseconds();
 
-    /// <summary>Its actions.</summary>
+    /// <summary>The actions, for the admin endpoint to register.</summary>
     public IEnumerable<AdminAction> Actions() =>
     [
         MigrationActions.Start.By(StartAsync),
-        MigrationActions.Status.By((asked, cancel) => StatusAsync(asked.Remote, asked.Buckets, [], cancel)),
+        MigrationActions.Status.By((request, cancel) => StatusAsync(request.Remote, request.Buckets, [], cancel)),
         MigrationActions.Limit.By(LimitAsync),
         MigrationActions.Keys.By(KeysAsync),
-        MigrationActions.Cut.By(CutAsync),
+        MigrationActions.Cut.By(CutoverAsync),
         MigrationActions.Finish.By(FinishAsync),
         MigrationActions.Cancel.By(CancelAsync),
         MigrationActions.Report.By(ReportAsync),
         MigrationActions.Slashes.By(SlashesAsync),
     ];
 
-    internal static string Names(IReadOnlyCollection<string> names)
-        => string.Join(", ", names.Take(NamesShownMax).Select(RemoteResponse.Quote))
-            + (names.Count > NamesShownMax ? $" and {names.Count - NamesShownMax} more" : "");
-
-    private static async Task<List<TAnswer>> AskAllAsync<T, TAnswer>(IEnumerable<T> all, Func<T, Task<TAnswer>> ask)
+    private static async Task<List<TResult>> InBatchesAsync<T, TResult>(IEnumerable<T> all, Func<T, Task<TResult>> call)
     {
-        List<TAnswer> answers = [];
-        foreach (T[] some in all.Chunk(RequestsAtOnce))
-            answers.AddRange(await Task.WhenAll(some.Select(ask)));
-        return answers;
+        List<TResult> results = [];
+        foreach (T[] batch in all.Chunk(RequestsAtOnce))
+            results.AddRange(await Task.WhenAll(batch.Select(call)));
+        return results;
     }
 
     private async Task<MigrationStatus> StatusAsync(
         string? remote, IReadOnlyList<string>? buckets, IReadOnlyList<string> warnings, CancellationToken cancel)
-        => MigrationViews.StatusOf(await _moves.ChosenAsync(remote, buckets, cancel), NowMs, warnings);
+        => MigrationViews.StatusOf(await _records.SelectAsync(remote, buckets, cancel), NowMs, warnings);
 
-    // A change names its remote, so that nobody cuts or cancels all moves by a slip.
-    private async Task<MigrationRow[]> ChangedAsync(string? remote, IReadOnlyList<string>? buckets, CancellationToken cancel)
+    // A change must name its remote, so that nobody cuts over or cancels all migrations by accident.
+    private async Task<MigrationRow[]> SelectForChangeAsync(
+        string? remote, IReadOnlyList<string>? buckets, CancellationToken cancel)
     {
         if (remote is null)
             throw new AdminException(AdminFault.Invalid, "The name of the remote is missing.");
-        return await _moves.ChosenAsync(remote, buckets, cancel) is { Length: > 0 } moves
-            ? moves
+        return await _records.SelectAsync(remote, buckets, cancel) is { Length: > 0 } migrations
+            ? migrations
             : throw new AdminException(
-                AdminFault.NotFound, $"There is no move from {remote}. Begin one with 's3d admin move start'.");
+                AdminFault.NotFound, $"There is no migration from {remote}. Start one with 's3d admin migrate start'.");
     }
 
-    // The jobs would not carry the change out.
+    // While jobs are paused, nothing would carry out the change.
     private async Task RequireResumedAsync(CancellationToken cancel)
     {
         if (await gate.Store.QueryAsync(new() { GetCluster = new GetCluster() }, cancel) is { Holds: { PausesJobs: true } holds })
@@ -79,203 +76,227 @@ public sealed class MigrationAdmin(Gate gate, string firstAccount)
         if (isUsed && gate.Store.FeatureLevel < Feature.VerifiedMoves)
         {
             throw new AdminException(
-                AdminFault.Refused, $"Older nodes do not know {flag}. Finish the upgrade with 's3d admin upgrade finish'.");
+                AdminFault.Refused, $"Older nodes do not support {flag}. Finish the upgrade with 's3d admin upgrade finish'.");
         }
     }
 
-    private async Task<MigrationStarted> StartAsync(MigrationStart asked, AdminCaller caller, CancellationToken cancel)
+    private async Task<MigrationStarted> StartAsync(MigrationStart request, AdminCaller caller, CancellationToken cancel)
     {
         await RequireResumedAsync(cancel);
-        if (asked.BytesPerSecond < 0 || asked.Buckets?.Any(string.IsNullOrEmpty) == true)
+        if (request.BytesPerSecond < 0 || request.Buckets?.Any(string.IsNullOrEmpty) == true)
             throw new AdminException(AdminFault.Invalid, "The limit must not be negative, and each bucket needs a name.");
-        if (asked is { NoUsers: true, RootUser: not null })
-            throw new AdminException(AdminFault.Invalid, "--root-user is about users, and --no-users leaves them behind.");
-        RequireLevel(asked.CurrentOnly, "--current-only");
-        using RemoteStore store = await _moves.OpenAsync(asked.Remote, cancel);
-        string account = asked.Account ?? firstAccount;
-        await _moves.Rows.RequireAccountAsync(account, cancel);
+        if (request is { NoUsers: true, RootUser: not null })
+            throw new AdminException(AdminFault.Invalid, "--root-user cannot be combined with --no-users.");
+        RequireLevel(request.CurrentOnly, "--current-only");
+        using RemoteStore store = await _records.OpenSourceAsync(request.Remote, cancel);
+        string account = request.Account ?? firstAccount;
+        await _records.Rows.RequireAccountAsync(account, cancel);
         return await RemoteMetadataRows.AskAsync(
-            () => new MigrationStarter(gate, asked, account, store).RunAsync(caller, cancel), "No move has begun.");
+            () => new MigrationStarter(gate, request, account, store).RunAsync(caller, cancel), "No migration was started.");
     }
 
-    private async Task<MigrationStatus> LimitAsync(MigrationLimit asked, CancellationToken cancel)
+    private async Task<MigrationStatus> LimitAsync(MigrationLimit request, CancellationToken cancel)
     {
-        if (asked.BytesPerSecond is not (>= 0 and long limit))
-            throw new AdminException(AdminFault.Invalid, "Give the bytes a second, or 0 for no limit.");
-        MigrationRow[] running = [.. (await ChangedAsync(asked.Remote, null, cancel)).Where(RemoteMetadataRows.IsRunning)];
+        if (request.BytesPerSecond is not (>= 0 and long limit))
+            throw new AdminException(AdminFault.Invalid, "Give the bandwidth limit in bytes per second, or 0 for no limit.");
+        MigrationRow[] running = [.. (await SelectForChangeAsync(request.Remote, null, cancel))
+            .Where(RemoteMetadataRows.IsRunning)];
         if (running.Length == 0)
-            throw new AdminException(AdminFault.Refused, $"All moves from {asked.Remote} have ended.");
-        foreach (MigrationRow move in running.Where(move => move.BytesPerSecond != (ulong)limit))
-            await _moves.ChangeAsync(new ChangeMove { Bucket = move.Bucket, BytesPerSecond = (ulong)limit }, "LimitMove", cancel);
-        return await StatusAsync(asked.Remote, null, [], cancel);
+            throw new AdminException(AdminFault.Refused, $"All migrations from {request.Remote} have ended.");
+        foreach (MigrationRow migration in running.Where(migration => migration.BytesPerSecond != (ulong)limit))
+            await _records.ChangeAsync(
+                new ChangeMove { Bucket = migration.Bucket, BytesPerSecond = (ulong)limit }, "LimitMove", cancel);
+        return await StatusAsync(request.Remote, null, [], cancel);
     }
 
-    private async Task<KeysFound> KeysAsync(MigrationKeys asked, CancellationToken cancel)
+    private async Task<KeysFound> KeysAsync(MigrationKeys request, CancellationToken cancel)
     {
-        if (asked is not { Bucket: { } bucket, Keys: { Count: > 0 and <= KeysMax } keys })
+        if (request is not { Bucket: { } bucket, Keys: { Count: > 0 and <= KeysMax } keys })
             throw new AdminException(AdminFault.Invalid, $"Give a bucket, and 1 to {KeysMax} keys.");
         if (keys.Any(key => string.IsNullOrEmpty(key) || key.Contains('\0')
             || Encoding.UTF8.GetByteCount(key) > ResourceName.KeyBytesMax))
-            throw new AdminException(AdminFault.Invalid, $"A key has 1 to {ResourceName.KeyBytesMax} bytes, and no NUL.");
-        if (await _moves.BucketAsync(bucket, cancel) is not { Move.Phase: <= MigrationPhase.CutOver })
+            throw new AdminException(AdminFault.Invalid,
+                $"A key must be 1 to {ResourceName.KeyBytesMax} bytes long, without NUL characters.");
+        if (await _records.BucketAsync(bucket, cancel) is not { Move.Phase: <= MigrationPhase.CutOver })
             throw new AdminException(
-                AdminFault.Refused, $"The bucket {bucket} is in no running move, so no key can come any more.");
-        List<QueryResult> results = await AskAllAsync(
+                AdminFault.Refused, $"The bucket {bucket} has no running migration, so no more keys can be fetched.");
+        List<QueryResult> results = await InBatchesAsync(
             keys, key => gate.Store.QueryAsync(new Query { GetVersion = new GetVersion { Bucket = bucket, Key = key } }, cancel));
         string[] missing = [.. keys.Where((_, at) => results[at].Code != ResultCode.ResultOk)];
         return new KeysFound(keys.Count - missing.Length, missing);
     }
 
-    private async Task<MigrationStatus> CutAsync(MigrationCutover asked, CancellationToken cancel)
+    private async Task<MigrationStatus> CutoverAsync(MigrationCutover request, CancellationToken cancel)
     {
         await RequireResumedAsync(cancel);
-        MigrationRow[] moves = await ChangedAsync(asked.Remote, asked.Buckets, cancel);
-        MigrationRow[] uncut = [.. moves.Where(move => move.Move.Phase == MigrationPhase.Copying)];
-        string[] buckets = [.. uncut.Select(move => move.Bucket)];
-        string[] stuck =
-            [.. uncut.Where(move => move.Error.StartsWith(MigrationRow.ListingFailed, StringComparison.Ordinal))
-                .Select(move => move.Bucket)];
-        List<string> warnings = stuck.Length == 0
+        MigrationRow[] migrations = await SelectForChangeAsync(request.Remote, request.Buckets, cancel);
+        MigrationRow[] copying = [.. migrations.Where(migration => migration.Move.Phase == MigrationPhase.Copying)];
+        string[] buckets = [.. copying.Select(migration => migration.Bucket)];
+        string[] unlistable =
+            [.. copying.Where(migration => migration.Error.StartsWith(MigrationRow.ListingFailed, StringComparison.Ordinal))
+                .Select(migration => migration.Bucket)];
+        List<string> warnings = unlistable.Length == 0
             ? []
-            : [$"The last listing of these buckets failed: {Names(stuck)}. Clients get 503 for keys that cannot be listed."];
-        if (buckets.Length > 0 && !asked.Force)
-        {
-            using RemoteStore store = await _moves.OpenAsync(asked.Remote, cancel);
-            var old = new RemoteBuckets(store.Line);
-            List<Dictionary<string, string>> states = await RemoteMetadataRows.AskAsync(
-                () => AskAllAsync(buckets, bucket => old.StateAsync(bucket, cancel)),
-                "Nothing was cut. --force cuts without the old store, but reads fail until it is back.");
-            await RemoteMetadataRows.AskAsync(
-                () => AskAllAsync(uncut, move => (move.CurrentOnly ? store.CurrentOnly() : store)
-                    .ListAsync(move.Bucket, "", move.Cursor, null, KeysMax, cancel)),
-                "Nothing was cut, because clients would get 503 for the keys that cannot be listed. --force cuts all the same.");
-            if (await LeftBehindAsync(old, asked.Remote!, cancel) is { } warning)
-                warnings.Add(warning);
-            warnings.AddRange(await StaleKeysAsync(old, buckets[0], cancel));
-            foreach ((string name, Dictionary<string, string> state) in buckets.Zip(states))
-            {
-                if (await _moves.BucketAsync(name, cancel) is not { } bucket)
-                    continue;
-                if (BucketAlignment.KeepsDefaultRetention(bucket, state))
-                    warnings.Add($"Bucket {name}: {BucketAlignment.DefaultRetentionKept}");
-                List<ImportResult> losses = await BucketAlignment.ApplyAsync(gate, bucket, state, replace: false, cancel);
-                await _moves.NoteAsync(name, losses, cancel);
-            }
-        }
+            : [$"The last listing of these buckets failed: {RemoteResponse.QuoteAll(unlistable)}. "
+                + "Clients get 503 for keys that cannot be listed."];
 
+        if (buckets.Length > 0 && !request.Force)
+            warnings.AddRange(await PrepareCutoverAsync(request.Remote!, copying, cancel));
         foreach (string bucket in buckets)
-            await _moves.ChangeAsync(new ChangeMove { Bucket = bucket, Cut = true }, "CutMove", cancel);
-        return await StatusAsync(asked.Remote, asked.Buckets, warnings, cancel);
+            await _records.ChangeAsync(new ChangeMove { Bucket = bucket, Cut = true }, "CutMove", cancel);
+        return await StatusAsync(request.Remote, request.Buckets, warnings, cancel);
     }
 
-    private async Task<string[]> StaleKeysAsync(RemoteBuckets old, string bucket, CancellationToken cancel)
+    // Checks that the source can still be listed, and copies its versioning and Object Lock one last time. Returns warnings.
+    private async Task<List<string>> PrepareCutoverAsync(string remote, MigrationRow[] migrations, CancellationToken cancel)
+    {
+        string[] buckets = [.. migrations.Select(migration => migration.Bucket)];
+        using RemoteStore store = await _records.OpenSourceAsync(remote, cancel);
+        var settings = new SourceSettings(store.Line);
+        List<Dictionary<string, string>> states = await RemoteMetadataRows.AskAsync(
+            () => InBatchesAsync(buckets, bucket => settings.VersioningAndLockAsync(bucket, cancel)),
+            "No bucket was cut over. --force cuts over without the source, but reads fail until the source is back.");
+        await RemoteMetadataRows.AskAsync(
+            () => InBatchesAsync(migrations, migration => (migration.CurrentOnly ? store.CurrentOnly() : store)
+                .ListAsync(migration.Bucket, "", migration.Cursor, null, KeysMax, cancel)),
+            "No bucket was cut over, because clients would get 503 for keys that cannot be listed. --force cuts over anyway.");
+
+        List<string> warnings = [];
+        if (await UnmigratedBucketsWarningAsync(new RemoteBuckets(store.Line), remote, cancel) is { } warning)
+            warnings.Add(warning);
+        warnings.AddRange(await StaleKeyWarningsAsync(settings, buckets[0], cancel));
+        foreach ((string name, Dictionary<string, string> state) in buckets.Zip(states))
+        {
+            if (await _records.BucketAsync(name, cancel) is not { } bucket)
+                continue;
+            if (BucketAlignment.KeepsDefaultRetention(bucket, state))
+                warnings.Add($"Bucket {name}: {BucketAlignment.DefaultRetentionKept}");
+            List<ImportResult> losses = await BucketAlignment.ApplyAsync(gate, bucket, state, replace: false, cancel);
+            await _records.ReportLossesAsync(name, losses, cancel);
+        }
+
+        return warnings;
+    }
+
+    private async Task<string[]> StaleKeyWarningsAsync(SourceSettings source, string bucket, CancellationToken cancel)
     {
         try
         {
-            return await _moves.BucketAsync(bucket, cancel) is { } row && await old.IsMinioAsync(bucket, cancel)
-                ? await StaleKeys.WarningsAsync(gate.Store, row.Owner, await old.UsersOfMinioAsync(null, cancel), cancel)
+            return await _records.BucketAsync(bucket, cancel) is { } row && await source.IsMinioAsync(bucket, cancel)
+                ? await StaleKeys.WarningsAsync(gate.Store, row.Owner, await source.ExportMinioUsersAsync(null, cancel), cancel)
                 : [];
         }
         catch (Exception error) when (error is RemoteStoreException or MinioArchiveException)
         {
-            return [$"The keys here were not compared with those of the old store. {error.Message}"];
+            return [$"The access keys of this cluster were not compared with those of the source. {error.Message}"];
         }
     }
 
-    private async Task<string?> LeftBehindAsync(RemoteBuckets old, string remote, CancellationToken cancel)
+    private async Task<string?> UnmigratedBucketsWarningAsync(RemoteBuckets source, string remote, CancellationToken cancel)
     {
         try
         {
-            IEnumerable<string> moved =
-                (await _moves.ChosenAsync(remote, null, cancel)).Where(move => !move.Cancelled).Select(move => move.Bucket);
-            string[] others = [.. (await old.ListAsync(cancel)).Keys.Except(moved)];
+            IEnumerable<string> migrated =
+                (await _records.SelectAsync(remote, null, cancel)).Where(migration => !migration.Cancelled)
+                    .Select(migration => migration.Bucket);
+            string[] others = [.. (await source.ListAsync(cancel)).Keys.Except(migrated)];
             return others.Length == 0 ? null
-                : $"The old store has buckets that are not in the move: {Names(others)}. 's3d admin move start' adds them.";
+                : $"The source has buckets that are not being migrated: {RemoteResponse.QuoteAll(others)}. "
+                    + "'s3d admin migrate start' adds them.";
         }
         catch (RemoteStoreException error)
         {
-            return $"The old store may have buckets that are not in the move. {error.Message}";
+            return $"The source may have buckets that are not being migrated. {error.Message}";
         }
     }
 
-    private async Task<MigrationStatus> FinishAsync(MigrationFinish asked, CancellationToken cancel)
+    private async Task<MigrationStatus> FinishAsync(MigrationFinish request, CancellationToken cancel)
     {
         await RequireResumedAsync(cancel);
-        RequireLevel(asked.AcceptMismatches, "--accept-mismatches");
-        MigrationRow[] running = [.. (await ChangedAsync(asked.Remote, asked.Buckets, cancel)).Where(RemoteMetadataRows.IsRunning)];
-        string[] uncut = [.. running.Where(move => move.Move.Phase == MigrationPhase.Copying).Select(move => move.Bucket)];
-        if (uncut.Length > 0)
+        RequireLevel(request.AcceptMismatches, "--accept-mismatches");
+        MigrationRow[] running = [.. (await SelectForChangeAsync(request.Remote, request.Buckets, cancel))
+            .Where(RemoteMetadataRows.IsRunning)];
+        string[] copying = [.. running.Where(migration => migration.Move.Phase == MigrationPhase.Copying)
+            .Select(migration => migration.Bucket)];
+        if (copying.Length > 0)
         {
             throw new AdminException(AdminFault.Refused,
-                $"These buckets are not cut: {Names(uncut)}. Stop the writes to the old store, and run 's3d admin move cut'.");
+                $"These buckets have not been cut over: {RemoteResponse.QuoteAll(copying)}. "
+                + "Stop all writes to the source, and run 's3d admin migrate cutover'.");
         }
 
-        foreach (MigrationRow move in running)
+        foreach (MigrationRow migration in running)
         {
-            var finish = new ChangeMove { Bucket = move.Bucket, Finish = true };
-            (finish.Drop, finish.Accept) = (asked.DropUnreadable, asked.AcceptMismatches);
+            var finish = new ChangeMove { Bucket = migration.Bucket, Finish = true };
+            (finish.Drop, finish.Accept) = (request.DropUnreadable, request.AcceptMismatches);
             string action = $"FinishMove{(finish.Drop ? "AndDrop" : "")}{(finish.Accept ? "AndAccept" : "")}";
-            await _moves.ChangeAsync(finish, action, cancel);
+            await _records.ChangeAsync(finish, action, cancel);
         }
 
-        return await StatusAsync(asked.Remote, asked.Buckets, [], cancel);
+        return await StatusAsync(request.Remote, request.Buckets, [], cancel);
     }
 
-    private async Task<MigrationStatus> CancelAsync(MigrationCancel asked, CancellationToken cancel)
+    private async Task<MigrationStatus> CancelAsync(MigrationCancel request, CancellationToken cancel)
     {
-        MigrationRow[] running = [.. (await ChangedAsync(asked.Remote, asked.Buckets, cancel)).Where(RemoteMetadataRows.IsRunning)];
-        string[] cut = [.. running.Where(move => move.Move.Phase == MigrationPhase.CutOver).Select(move => move.Bucket)];
-        if (cut.Length > 0 && !asked.Force)
+        MigrationRow[] running = [.. (await SelectForChangeAsync(request.Remote, request.Buckets, cancel))
+            .Where(RemoteMetadataRows.IsRunning)];
+        string[] cutOver = [.. running.Where(migration => migration.Move.Phase == MigrationPhase.CutOver)
+            .Select(migration => migration.Bucket)];
+        if (cutOver.Length > 0 && !request.Force)
         {
             throw new AdminException(AdminFault.Refused,
-                $"Clients already use these buckets here: {Names(cut)}. They would lose every version that has not come yet. "
-                + "Use 's3d admin move finish', or add --force.");
+                $"Clients already use these buckets on this cluster: {RemoteResponse.QuoteAll(cutOver)}. They would lose every "
+                + "version that has not been copied yet. Use 's3d admin migrate finish', or add --force.");
         }
 
-        foreach (MigrationRow move in running)
-            await _moves.ChangeAsync(new ChangeMove { Bucket = move.Bucket, Cancel = true }, "CancelMove", cancel);
-        return await StatusAsync(asked.Remote, asked.Buckets, [], cancel);
+        foreach (MigrationRow migration in running)
+            await _records.ChangeAsync(new ChangeMove { Bucket = migration.Bucket, Cancel = true }, "CancelMove", cancel);
+        return await StatusAsync(request.Remote, request.Buckets, [], cancel);
     }
 
-    private async Task<SlashSetting> SlashesAsync(SlashChange asked, CancellationToken cancel)
+    private async Task<SlashSetting> SlashesAsync(SlashChange request, CancellationToken cancel)
     {
-        if (asked.Bucket is not { Length: > 0 } name)
+        if (request.Bucket is not { Length: > 0 } name)
             throw new AdminException(AdminFault.Invalid, "The name of the bucket is missing.");
-        BucketRow bucket = await _moves.BucketAsync(name, cancel)
+        BucketRow bucket = await _records.BucketAsync(name, cancel)
             ?? throw new AdminException(AdminFault.NotFound, $"There is no bucket {name}.");
-        if (asked.Drop is not { } drops || drops == bucket.DropsLeadingSlashes)
+        if (request.Drop is not { } drops || drops == bucket.DropsLeadingSlashes)
             return new SlashSetting(name, bucket.DropsLeadingSlashes);
         var list = new ListVersions { Bucket = name, Prefix = "/", AllVersions = true, Limit = 1 };
-        if (drops && await _moves.Rows.QueryAsync(new Query { ListVersions = list }, cancel) is { Entries: [var first, ..] })
+        if (drops && await _records.Rows.QueryAsync(new Query { ListVersions = list }, cancel) is { Entries: [var first, ..] })
         {
             throw new AdminException(AdminFault.Refused,
-                $"The bucket has keys such as '{RemoteResponse.Quote(first.Version.Key)}', which no client could reach any more. "
+                $"The bucket has keys such as '{RemoteResponse.Quote(first.Version.Key)}', which would become unreachable. "
                 + "Rename or delete them first, with all their versions.");
         }
 
-        await _moves.SetSlashesAsync(name, drops, cancel);
+        await _records.SetSlashesAsync(name, drops, cancel);
         return new SlashSetting(name, drops);
     }
 
-    // The cursor is a bucket, and the cursor of its notes in hex.
-    private async Task<MigrationReport> ReportAsync(ReportRequest asked, CancellationToken cancel)
+    // The cursor is "BUCKET:HEX", where HEX is the position within the report of that bucket.
+    private async Task<MigrationReport> ReportAsync(ReportRequest request, CancellationToken cancel)
     {
-        if ((asked.After ?? ":").Split(':') is not [var first, var hex] || hex.Length % 2 != 0 || !hex.All(char.IsAsciiHexDigit))
-            throw new AdminException(AdminFault.Invalid, "'after' must be 'next' of the page before.");
-        MigrationRow[] moves = await _moves.ChosenAsync(asked.Remote, asked.Buckets, cancel);
-        MigratedBucket[] buckets = asked.After is null ? [.. moves.Select(move => MigrationViews.BucketOf(move, NowMs))] : [];
-        List<ReportLine> lines = [];
-        foreach (MigrationRow move in moves.Where(move => move.Notes > 0 && string.CompareOrdinal(move.Bucket, first) >= 0))
+        if ((request.After ?? ":").Split(':') is not [var first, var hex] || hex.Length % 2 != 0
+            || !hex.All(char.IsAsciiHexDigit))
+            throw new AdminException(AdminFault.Invalid, "'after' must be the value of 'next' from the previous page.");
+        MigrationRow[] migrations = await _records.SelectAsync(request.Remote, request.Buckets, cancel);
+        MigratedBucket[] buckets =
+            request.After is null ? [.. migrations.Select(migration => MigrationViews.BucketOf(migration, NowMs))] : [];
+        List<ReportLine> entries = [];
+        foreach (MigrationRow migration in migrations
+            .Where(row => row.Notes > 0 && string.CompareOrdinal(row.Bucket, first) >= 0))
         {
-            if (lines.Count == LinesMax)
-                return new MigrationReport(buckets, lines, $"{move.Bucket}:");
-            ByteString after = ByteString.CopyFrom(move.Bucket == first ? Convert.FromHexString(hex) : []);
-            QueryResult page = await _moves.NotesAsync(move.Bucket, after, LinesMax - lines.Count, cancel);
-            lines.AddRange(page.Moves?.Notes.Select(note => MigrationViews.LineOf(move.Bucket, note)) ?? []);
+            if (entries.Count == ReportEntriesMax)
+                return new MigrationReport(buckets, entries, $"{migration.Bucket}:");
+            ByteString after = ByteString.CopyFrom(migration.Bucket == first ? Convert.FromHexString(hex) : []);
+            QueryResult page = await _records.ReadReportAsync(migration.Bucket, after, ReportEntriesMax - entries.Count, cancel);
+            entries.AddRange(page.Moves?.Notes.Select(note => MigrationViews.EntryOf(migration.Bucket, note)) ?? []);
             if (page.Truncated)
-                return new MigrationReport(buckets, lines, $"{move.Bucket}:{Convert.ToHexStringLower(page.NextCursor.Span)}");
+                return new MigrationReport(
+                    buckets, entries, $"{migration.Bucket}:{Convert.ToHexStringLower(page.NextCursor.Span)}");
         }
 
-        return new MigrationReport(buckets, lines, null);
+        return new MigrationReport(buckets, entries, null);
     }
 }

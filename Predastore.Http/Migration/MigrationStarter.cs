@@ -1,5 +1,5 @@
 using Predastore.Actors.Metadata;
-using Predastore.Actors.Migration;
+using Predastore.Actors.Remotes;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Imports;
 using Predastore.Http.Admin.Migration;
@@ -11,49 +11,56 @@ using Predastore.Http.Requests;
 
 namespace Predastore.Http.Migration;
 
-/// <summary>One run of <c>move/start</c>. Each step can be repeated, so a run that broke off is simply run again.</summary>
-internal sealed class MigrationStarter(Gate gate, MigrationStart asked, string account, RemoteStore store)
+/// <summary>
+/// One run of <c>move/start</c>: imports the users, creates each bucket with the settings of the source, and starts its
+/// migration. Every step is idempotent, so an interrupted run is simply repeated.
+/// </summary>
+internal sealed class MigrationStarter(Gate gate, MigrationStart request, string account, RemoteStore store)
 {
     private const int ItemsAtOnce = 100;
-    private const string KeepsSlashes = "MinIO drops the leading slashes of keys, so a program that asks for '/a' finds nothing "
-        + "here. Finish the upgrade of this cluster, and run 's3d admin move slashes --bucket NAME --leading drop'.";
+    private const string SlashesNotDropped =
+        "MinIO drops the leading slashes of keys, so a client that requests '/a' finds nothing "
+        + "on this cluster. Finish the upgrade, and run 's3d admin migrate slashes --bucket NAME --leading drop'.";
 
-    private readonly RemoteMetadataRows _moves = new(gate);
-    private readonly RemoteBuckets _old = new(store.Line);
+    private readonly MigrationRecords _records = new(gate);
+    private readonly SourceSettings _settings = new(store.Line);
     private readonly List<string> _started = [], _known = [];
     private readonly List<RefusedBucket> _refused = [];
     private readonly List<ImportResult> _imported = [];
     private string[] _warnings = [];
     private bool _isMinio;
 
-    private IMigrationSource Source => asked.CurrentOnly ? store.CurrentOnly() : store;
+    private RemoteStore Source => request.CurrentOnly ? store.CurrentOnly() : store;
 
-    /// <exception cref="RemoteStoreException">The old store cannot be used, and no bucket was made.</exception>
+    /// <exception cref="RemoteStoreException">The source cannot be used, and no bucket was created.</exception>
     public async Task<MigrationStarted> RunAsync(AdminCaller caller, CancellationToken cancel)
     {
-        SortedDictionary<string, long> buckets = asked.Buckets is { Count: > 0 } named
+        SortedDictionary<string, long> buckets = request.Buckets is { Count: > 0 } named
             ? new(named.Distinct().ToDictionary(name => name, _ => 0L), StringComparer.Ordinal)
-            : await _old.ListAsync(cancel);
-        _isMinio = await _old.IsMinioAsync(buckets.Keys.FirstOrDefault(ResourceName.IsValidBucket), cancel);
-        if (!_isMinio && asked.RootUser is not null)
-            throw new AdminException(AdminFault.Invalid, $"--root-user is for a MinIO, and the remote {asked.Remote} is none.");
-        MigrationRow[] before = await _moves.ChosenAsync(asked.Remote, null, cancel);
+            : await new RemoteBuckets(store.Line).ListAsync(cancel);
+        _isMinio = await _settings.IsMinioAsync(buckets.Keys.FirstOrDefault(ResourceName.IsValidBucket), cancel);
+        if (!_isMinio && request.RootUser is not null)
+            throw new AdminException(AdminFault.Invalid,
+                $"--root-user applies only to MinIO, and the remote {request.Remote} is not MinIO.");
+        MigrationRow[] existing = await _records.SelectAsync(request.Remote, null, cancel);
 
-        // A key that was revoked here after a cut must not come back with the next bucket.
-        bool keepsUsers = !asked.NoUsers && !asked.Replace && before.Any(move => move is { CutMs: > 0, Cancelled: false });
-        List<ImportResult> users = asked.NoUsers || keepsUsers || await NamesNoBucketAsync(cancel)
+        // An access key that was revoked on this cluster after a cutover must not come back with the next bucket.
+        bool skipsUsers = !request.NoUsers && !request.Replace
+            && existing.Any(migration => migration is { CutMs: > 0, Cancelled: false });
+        List<ImportResult> users = request.NoUsers || skipsUsers || await NamesNoBucketAsync(cancel)
             ? []
-            : await UsersAsync(caller, compareKeys: before.Length > 0, cancel);
+            : await ImportUsersAsync(caller, compareKeys: existing.Length > 0, cancel);
         _imported.AddRange(users);
-        ulong limit = (ulong?)asked.BytesPerSecond ?? before.FirstOrDefault(RemoteMetadataRows.IsRunning)?.BytesPerSecond ?? 0;
-        Dictionary<string, MigrationRow> known = before
-            .Where(move => move is not { Cancelled: true, Move.Phase: MigrationPhase.Done })
-            .ToDictionary(move => move.Bucket);
-        foreach ((string name, long madeMs) in buckets)
+        ulong limit = (ulong?)request.BytesPerSecond
+            ?? existing.FirstOrDefault(RemoteMetadataRows.IsRunning)?.BytesPerSecond ?? 0;
+        Dictionary<string, MigrationRow> byBucket = existing
+            .Where(migration => migration is not { Cancelled: true, Move.Phase: MigrationPhase.Done })
+            .ToDictionary(migration => migration.Bucket);
+        foreach ((string name, long createdMs) in buckets)
         {
             try
             {
-                await BeginAsync(name, madeMs, known.GetValueOrDefault(name), limit, cancel);
+                await StartBucketAsync(name, createdMs, byBucket.GetValueOrDefault(name), limit, cancel);
             }
             catch (Exception error) when (error is RemoteStoreException or AdminException { Fault: AdminFault.Refused })
             {
@@ -61,29 +68,31 @@ internal sealed class MigrationStarter(Gate gate, MigrationStart asked, string a
 
                 // Otherwise each further bucket would wait for its own timeout.
                 await RemoteMetadataRows.AskAsync(
-                    () => _old.IsMinioAsync(null, cancel), "Run the command again: it goes on with the rest.");
+                    () => _settings.IsMinioAsync(null, cancel), "Run the command again to continue with the remaining buckets.");
             }
         }
 
-        MigrationRow[] running = [.. (await _moves.ChosenAsync(asked.Remote, null, cancel)).Where(RemoteMetadataRows.IsRunning)];
-        foreach (MigrationRow move in running.Where(move => move.BytesPerSecond != limit))
-            await _moves.ChangeAsync(new ChangeMove { Bucket = move.Bucket, BytesPerSecond = limit }, "LimitMove", cancel);
+        MigrationRow[] running = [.. (await _records.SelectAsync(request.Remote, null, cancel))
+            .Where(RemoteMetadataRows.IsRunning)];
+        foreach (MigrationRow migration in running.Where(migration => migration.BytesPerSecond != limit))
+            await _records.ChangeAsync(new ChangeMove { Bucket = migration.Bucket, BytesPerSecond = limit }, "LimitMove", cancel);
 
-        // Only buckets have reports, so the oldest move keeps the notes about users.
-        if (running.MinBy(move => move.Move.Id) is { } oldest)
-            await _moves.NoteAsync(oldest.Bucket, users, cancel);
-        string[] warnings = keepsUsers && _isMinio
-            ? ["Clients already work here, so no user was taken. --replace makes the users as the old store has them."]
+        // Only buckets have reports, so the report of the oldest migration holds the entries about users.
+        if (running.MinBy(migration => migration.Move.Id) is { } oldest)
+            await _records.ReportLossesAsync(oldest.Bucket, users, cancel);
+        string[] warnings = skipsUsers && _isMinio
+            ? ["Clients already use this cluster, so no users were imported. "
+                + "--replace overwrites the users with those of the source."]
             : _warnings;
         return new MigrationStarted(_started, _known, _refused, _imported, warnings);
     }
 
-    private static AdminException Refusal(string why) => new(AdminFault.Refused, why);
+    private static AdminException Refusal(string reason) => new(AdminFault.Refused, reason);
 
-    // A mistyped name begins no move, so it must not bring the users either.
+    // A mistyped bucket name starts no migration, so it must not import the users either.
     private async Task<bool> NamesNoBucketAsync(CancellationToken cancel)
     {
-        foreach (string name in (asked.Buckets ?? []).Where(ResourceName.IsValidBucket))
+        foreach (string name in (request.Buckets ?? []).Where(ResourceName.IsValidBucket))
         {
             try
             {
@@ -92,27 +101,27 @@ internal sealed class MigrationStarter(Gate gate, MigrationStart asked, string a
             }
             catch (RemoteStoreException)
             {
-                // The bucket is refused later, with the reason. If the whole store is away, stop now.
-                await _old.IsMinioAsync(null, cancel);
+                // The bucket is refused later, with the reason. If the whole source is offline, this throws.
+                await _settings.IsMinioAsync(null, cancel);
             }
         }
 
-        return asked.Buckets is { Count: > 0 };
+        return request.Buckets is { Count: > 0 };
     }
 
-    private async Task<List<ImportResult>> UsersAsync(AdminCaller caller, bool compareKeys, CancellationToken cancel)
+    private async Task<List<ImportResult>> ImportUsersAsync(AdminCaller caller, bool compareKeys, CancellationToken cancel)
     {
         try
         {
             if (!_isMinio)
-                return [Lost("Only those of a MinIO can be read. Make them with 's3d admin user add'.")];
-            MinioImport import = await _old.UsersOfMinioAsync(asked.RootUser, cancel);
+                return [Lost("Users can be imported only from MinIO. Create them with 's3d admin user add'.")];
+            MinioImport import = await _settings.ExportMinioUsersAsync(request.RootUser, cancel);
             var identities = new IdentityAdmin(gate, account);
             List<ImportResult> results = [];
             foreach (ImportedItem[] items in import.Items.Chunk(ItemsAtOnce))
             {
-                var request = new ImportRequest { Replace = asked.Replace, Items = items };
-                results.AddRange((await identities.ImportAsync(request, caller, cancel)).Results);
+                var batch = new ImportRequest { Replace = request.Replace, Items = items };
+                results.AddRange((await identities.ImportAsync(batch, caller, cancel)).Results);
             }
 
             if (compareKeys)
@@ -124,90 +133,106 @@ internal sealed class MigrationStarter(Gate gate, MigrationStart asked, string a
             return [Lost(error.Message)];
         }
 
-        ImportResult Lost(string why) => new("users", $"of {asked.Remote}", ImportOutcome.Lost, why);
+        ImportResult Lost(string reason) => new("users", $"of {request.Remote}", ImportOutcome.Lost, reason);
     }
 
-    private async Task BeginAsync(string name, long madeMs, MigrationRow? move, ulong limit, CancellationToken cancel)
+    private async Task StartBucketAsync(
+        string name, long createdMs, MigrationRow? migration, ulong limit, CancellationToken cancel)
     {
-        if (move is { Cancelled: true })
-            throw Refusal("Its move was cancelled, and has not ended yet. Run the command again in a moment.");
+        if (migration is { Cancelled: true })
+            throw Refusal("Its migration was cancelled and is still being cleaned up. Run the command again in a moment.");
 
-        if (asked.CurrentOnly && move is { CurrentOnly: false, Move.Phase: <= MigrationPhase.CutOver })
-            throw Refusal("Its migration takes all versions. For --current-only, cancel it, empty the bucket, and start again.");
+        if (request.CurrentOnly && migration is { CurrentOnly: false, Move.Phase: <= MigrationPhase.CutOver })
+            throw Refusal("Its migration copies all versions. For --current-only, cancel it, empty the bucket, and start again.");
 
-        // After the cut, the settings here are the ones that count.
-        if (move is { Move.Phase: not MigrationPhase.Copying })
+        // After the cutover, the settings on this cluster are authoritative.
+        if (migration is { Move.Phase: not MigrationPhase.Copying })
         {
             _known.Add(name);
             return;
         }
 
         if (!ResourceName.IsValidBucket(name) || ReservedBuckets.Has(name))
-            throw Refusal("No bucket here can have this name. Copy its objects to another bucket with a program such as rclone.");
-        BucketRow? here = await _moves.BucketAsync(name, cancel);
-        if (here is not null && move is null)
-            await RequireFreeAsync(here, madeMs, cancel);
-        await (move is { CurrentOnly: true } ? store.CurrentOnly() : Source).ListAsync(name, "", "", null, 1, cancel);
-        Dictionary<string, string> state = await _old.StateAsync(name, cancel);
+            throw Refusal(
+                "This cluster does not allow this bucket name. Copy the objects to another bucket with a tool such as rclone.");
+        BucketRow? local = await _records.BucketAsync(name, cancel);
+        if (local is not null && migration is null)
+            await RequireUsableAsync(local, createdMs, cancel);
+        await (migration is { CurrentOnly: true } ? store.CurrentOnly() : Source).ListAsync(name, "", "", null, 1, cancel);
+        Dictionary<string, string> state = await _settings.VersioningAndLockAsync(name, cancel);
         List<ImportResult> results = [];
         ImportedBucket item = await SettingsAsync(name, results, cancel) with { IgnoresPublicAcls = _isMinio };
 
-        // A bucket without any setting may be that of a run which broke off.
-        bool replace = asked.Replace || (move is null && here is { Documents: { Count: 0 }, Tags: [], Quota: null });
-        var import = new BucketImport(gate, move is null ? account : here!.Owner, dryRun: false, replace);
+        // A bucket without any settings may be left over from an interrupted run.
+        bool replace = request.Replace || (migration is null && local is { Documents: { Count: 0 }, Tags: [], Quota: null });
+        var import = new BucketImport(gate, migration is null ? account : local!.Owner, dryRun: false, replace);
         results.InsertRange(0, await import.RunAsync(item, cancel));
-        here = await _moves.BucketAsync(name, cancel) ?? throw Refusal(results[0].Reason ?? "Somebody has deleted the bucket.");
-        if (move is null && here.Owner != account)
+        local = await _records.BucketAsync(name, cancel) ?? throw Refusal(results[0].Reason ?? "The bucket was just deleted.");
+        if (migration is null && local.Owner != account)
             throw Refusal(results[0].Reason!);
-        results.AddRange(await BucketAlignment.ApplyAsync(gate, here, state, asked.Replace, cancel));
-        if (state.ContainsKey("object-lock") && await _moves.BucketAsync(name, cancel) is not { ObjectLock: true })
-            throw Refusal($"The bucket here does not take object lock, so its locks would be lost. {results[^1].Reason}");
+        results.AddRange(await BucketAlignment.ApplyAsync(gate, local, state, request.Replace, cancel));
+        if (state.ContainsKey("object-lock") && await _records.BucketAsync(name, cancel) is not { ObjectLock: true })
+            throw Refusal($"Object Lock cannot be enabled on the bucket, so its locks would be lost. {results[^1].Reason}");
 
-        if (move is null)
+        if (migration is null)
+            results.AddRange(await RecordStartAsync(item, limit, cancel));
+        (migration is null ? _started : _known).Add(name);
+        _imported.AddRange(results);
+        await _records.ReportLossesAsync(name, results, cancel);
+    }
+
+    // Returns what this migration will not carry over.
+    private async Task<List<ImportResult>> RecordStartAsync(ImportedBucket bucket, ulong limit, CancellationToken cancel)
+    {
+        List<ImportResult> losses = [];
+        if (_isMinio && gate.Store.FeatureLevel >= Feature.LeadingSlashes)
+            await _records.SetSlashesAsync(bucket.Name, drops: true, cancel);
+        else if (_isMinio)
+            losses.Add(ImportResult.Of(bucket, ImportOutcome.Lost, SlashesNotDropped));
+        var start = new ChangeMove
         {
-            if (_isMinio && gate.Store.FeatureLevel >= Feature.LeadingSlashes)
-                await _moves.SetSlashesAsync(name, drops: true, cancel);
-            else if (_isMinio)
-                results.Add(ImportResult.Of(item, ImportOutcome.Lost, KeepsSlashes));
-            var start =
-                new ChangeMove { Bucket = name, Start = asked.Remote, BytesPerSecond = limit, CurrentOnly = asked.CurrentOnly };
-            await _moves.ChangeAsync(start, "StartMove", cancel);
-            if (asked.CurrentOnly)
-            {
-                results.Add(ImportResult.Of(item, ImportOutcome.Lost,
-                    "Only its current objects migrate. Older versions, delete markers and version ids stay behind."));
-            }
+            Bucket = bucket.Name,
+            Start = request.Remote,
+            BytesPerSecond = limit,
+            CurrentOnly = request.CurrentOnly,
+        };
+        await _records.ChangeAsync(start, "StartMove", cancel);
+        if (request.CurrentOnly)
+        {
+            losses.Add(ImportResult.Of(bucket, ImportOutcome.Lost,
+                "Only its current objects are migrated, without older versions, delete markers and version IDs."));
         }
 
-        (move is null ? _started : _known).Add(name);
-        _imported.AddRange(results);
-        await _moves.NoteAsync(name, results, cancel);
+        return losses;
     }
 
-    // Before any setting is changed.
-    private async Task RequireFreeAsync(BucketRow here, long madeMs, CancellationToken cancel)
+    // Checks a bucket that already exists on this cluster, before any of its settings is changed.
+    private async Task RequireUsableAsync(BucketRow local, long createdMs, CancellationToken cancel)
     {
-        if (here.Move is not null)
-            throw Refusal($"The bucket is being moved in from {here.Move.Remote}.");
-        if (here.Owner != account)
+        if (local.Move is not null)
+            throw Refusal($"The bucket is already being migrated from {local.Move.Remote}.");
+        if (local.Owner != account)
             throw Refusal(
-                $"Account {here.Owner} has a bucket of this name. Name that account with --account, or delete the bucket.");
-        if (!_isMinio && here.DropsLeadingSlashes)
-            throw Refusal($"The bucket drops leading slashes. Run 's3d admin move slashes --bucket {here.Name} --leading keep'.");
-        if (!_isMinio && madeMs == here.CreatedMs / 1000 * 1000)
+                $"Account {local.Owner} has a bucket of this name. Select that account with --account, or delete the bucket.");
+        if (!_isMinio && local.DropsLeadingSlashes)
             throw Refusal(
-                "The remote seems to be this cluster: the bucket was made at the same time in both. Check its address.");
-        var query = new Query { ListVersions = new ListVersions { Bucket = here.Name, AllVersions = true, Limit = 1 } };
-        if ((await _moves.Rows.QueryAsync(query, cancel)).Entries.Count > 0)
-            throw Refusal("The bucket has objects here already. A move needs an empty bucket, so move them to another one.");
+                $"The bucket drops leading slashes. Run 's3d admin migrate slashes --bucket {local.Name} --leading keep'.");
+        if (!_isMinio && createdMs == local.CreatedMs / 1000 * 1000)
+            throw Refusal(
+                "The remote seems to be this cluster: both report the same creation time for the bucket. Check its address.");
+        var query = new Query { ListVersions = new ListVersions { Bucket = local.Name, AllVersions = true, Limit = 1 } };
+        if ((await _records.Rows.QueryAsync(query, cancel)).Entries.Count > 0)
+            throw Refusal(
+                "The bucket already has objects on this cluster. "
+                + "A migration needs an empty bucket, so move them to another bucket.");
     }
 
-    // Without versioning and object lock.
+    // All settings except versioning and Object Lock, which BucketAlignment copies.
     private async Task<ImportedBucket> SettingsAsync(string name, List<ImportResult> losses, CancellationToken cancel)
     {
         try
         {
-            if (_isMinio && await _old.SettingsOfMinioAsync(name, cancel) is { Items: [ImportedBucket item] } import
+            if (_isMinio && await _settings.ExportMinioSettingsAsync(name, cancel) is { Items: [ImportedBucket item] } import
                 && item.Name == name)
             {
                 losses.AddRange(import.Losses);
@@ -217,11 +242,11 @@ internal sealed class MigrationStarter(Gate gate, MigrationStart asked, string a
         }
         catch (MinioArchiveException error)
         {
-            Lose($"Its quota, if it has one, stays behind. {error.Message}");
+            ReportLoss($"Its quota, if it has one, was not migrated. {error.Message}");
         }
 
-        return await _old.SettingsAsync(name, Lose, cancel);
+        return await _settings.SettingsAsync(name, ReportLoss, cancel);
 
-        void Lose(string why) => losses.Add(new ImportResult("bucket", name, ImportOutcome.Lost, why));
+        void ReportLoss(string reason) => losses.Add(new ImportResult("bucket", name, ImportOutcome.Lost, reason));
     }
 }

@@ -1,19 +1,22 @@
-using Predastore.Actors.Migration;
+using Predastore.Actors.Remotes;
 
 namespace Predastore.Http.Remotes;
 
-/// <summary>Exactly so many bytes of a version. If the connection breaks, it asks for the rest.</summary>
-/// <remarks>A response without a Content-Length must end exactly there, or the last read fails.</remarks>
-/// <param name="line">For the timeout of each read.</param>
-/// <param name="answer">Its body begins with the first byte.</param>
-/// <param name="length">Of all.</param>
-/// <param name="resume">Asks for what follows so many bytes.</param>
+/// <summary>A response body of a known length. If the connection breaks, it requests the remaining bytes.</summary>
+/// <remarks>A response without Content-Length must end at exactly that length, or the last read fails.</remarks>
+/// <param name="connection">Supplies the timeout of each read.</param>
+/// <param name="response">A response whose body starts with the first byte.</param>
+/// <param name="length">The total number of bytes.</param>
+/// <param name="resume">Requests the bytes that follow the given number of bytes.</param>
 internal sealed class RemoteBody(
-    RemoteConnection line, RemoteResponse answer, long length, Func<long, CancellationToken, Task<RemoteResponse>> resume) : Stream
+    RemoteConnection connection, RemoteResponse response, long length,
+    Func<long, CancellationToken, Task<RemoteResponse>> resume) : Stream
 {
-    private RemoteResponse _answer = answer;
-    private Stream? _from;
-    private long _done;
+    private const int ConnectionBroken = -1;
+
+    private RemoteResponse _response = response;
+    private Stream? _stream;
+    private long _position;
 
     public override bool CanRead => true;
 
@@ -23,37 +26,38 @@ internal sealed class RemoteBody(
 
     public override long Length => length;
 
-    public override long Position { get => _done; set => throw new NotSupportedException(); }
+    public override long Position { get => _position; set => throw new NotSupportedException(); }
 
-    private bool HasNoLength => _answer["Content-Length"] is null;
+    private bool HasNoLength => _response["Content-Length"] is null;
 
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
-        if (_done == length || buffer.IsEmpty)
+        if (_position == length || buffer.IsEmpty)
             return 0;
-        buffer = buffer[..(int)Math.Min(buffer.Length, length - _done)];
+        buffer = buffer[..(int)Math.Min(buffer.Length, length - _position)];
         for (int tries = 1; ; tries++)
         {
-            int count = await TryAsync(buffer, cancellationToken);
+            int count = await TryReadAsync(buffer, cancellationToken);
             if (count > 0)
             {
-                if (_done + count == length && HasNoLength && await TryAsync(new byte[1], cancellationToken) != 0)
-                    throw OtherSize("more");
-                _done += count;
+                if (_position + count == length && HasNoLength && await TryReadAsync(new byte[1], cancellationToken) != 0)
+                    throw SizeMismatch("more");
+                _position += count;
                 return count;
             }
 
             if (count == 0 && HasNoLength)
-                throw OtherSize($"{_done:N0}");
+                throw SizeMismatch($"{_position:N0}");
             if (tries == RemoteConnection.TriesMax)
             {
                 throw new RemoteStoreException(
                     RemoteStoreFault.Unreadable,
-                    $"The old store stops after {_done:N0} of {length:N0} bytes. The version may be damaged there.");
+                    $"The remote stopped sending after {_position:N0} of {length:N0} bytes. Its copy of the version may be "
+                    + "corrupted.");
             }
 
-            _answer.Dispose();
-            (_answer, _from) = (await resume(_done, cancellationToken), null);
+            _response.Dispose();
+            (_response, _stream) = (await resume(_position, cancellationToken), null);
         }
     }
 
@@ -75,31 +79,31 @@ internal sealed class RemoteBody(
     protected override void Dispose(bool disposing)
     {
         if (disposing)
-            _answer.Dispose();
+            _response.Dispose();
         base.Dispose(disposing);
     }
 
-    private RemoteStoreException OtherSize(string sent) => new(
+    private RemoteStoreException SizeMismatch(string sent) => new(
         RemoteStoreFault.Unreadable,
-        $"The source should send {length:N0} bytes, and sends {sent}. It, or a proxy, may decompress this version.");
+        $"The remote should send {length:N0} bytes, but sent {sent}. The remote or a proxy may be decompressing this version.");
 
-    // 0 if the body has ended, and -1 if it has broken.
-    private async ValueTask<int> TryAsync(Memory<byte> buffer, CancellationToken cancel)
+    // Returns 0 at the end of the body.
+    private async ValueTask<int> TryReadAsync(Memory<byte> buffer, CancellationToken cancel)
     {
-        using var limit = new CancellationTokenSource(line.Patience, line.Time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancel, limit.Token);
+        using var timeout = new CancellationTokenSource(connection.Patience, connection.Time);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancel, timeout.Token);
         try
         {
-            _from ??= await _answer.Content.ReadAsStreamAsync(either.Token);
-            return await _from.ReadAsync(buffer, either.Token);
+            _stream ??= await _response.Content.ReadAsStreamAsync(linked.Token);
+            return await _stream.ReadAsync(buffer, linked.Token);
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
-            throw line.TooSlow();
+            throw connection.TooSlow();
         }
         catch (Exception error) when (error is IOException or HttpRequestException)
         {
-            return -1;
+            return ConnectionBroken;
         }
     }
 }

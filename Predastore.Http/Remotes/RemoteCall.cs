@@ -3,12 +3,13 @@ using Predastore.Http.Protocol;
 namespace Predastore.Http.Remotes;
 
 /// <summary>
-/// A request to another store. <see cref="RemoteConnection"/> sends it as a GET or a HEAD, so a move cannot write there.
+/// An unsigned request to a remote. <see cref="RemoteConnection"/> sends it only as GET or HEAD, so a migration cannot modify its
+/// source.
 /// </summary>
-/// <param name="Path">Encoded already. It is sent as it is, with its dots and double slashes.</param>
+/// <param name="Path">Already percent-encoded. It is sent unchanged, including dot segments and double slashes.</param>
 internal sealed record RemoteCall(string Path)
 {
-    /// <summary>The bucket with which the path begins; null for a request about the whole store.</summary>
+    /// <summary>The bucket at the start of the path; null for a request about the whole store.</summary>
     public string? Bucket { get; private init; }
 
     public bool IsHead { get; init; }
@@ -16,16 +17,16 @@ internal sealed record RemoteCall(string Path)
     /// <summary>True to accept the content encodings that an object may be stored in.</summary>
     public bool AcceptsEncodings { get; init; }
 
-    /// <summary>A parameter whose value is null is left out.</summary>
+    /// <summary>Parameters whose value is null are omitted.</summary>
     public IReadOnlyList<(string Name, string? Value)> Query { get; init; } = [];
 
-    /// <summary>With names in lower case.</summary>
+    /// <summary>Header names must be in lower case.</summary>
     public IReadOnlyList<(string Name, string Value)> Headers { get; init; } = [];
 
-    /// <summary>Of a body that is read at once; 0 leaves it to the caller.</summary>
+    /// <summary>The largest body that is buffered. With 0, the caller streams the body.</summary>
     public int BytesMax { get; init; } = 256 << 10;
 
-    /// <summary>Sorted and encoded, as a signature needs it.</summary>
+    /// <summary>The canonical query string for the signature: sorted and encoded.</summary>
     public string QueryText => string.Join('&', Query
         .Where(one => one.Value is not null)
         .OrderBy(one => one.Name, StringComparer.Ordinal)

@@ -1,15 +1,15 @@
 using System.Net;
 using Predastore.Actors.Metadata;
-using Predastore.Actors.Migration;
+using Predastore.Actors.Remotes;
 using Predastore.Http.Auth;
 
 namespace Predastore.Http.Remotes;
 
-/// <summary>Sends requests that read another store, and repeats those that meet a passing fault. Thread-safe.</summary>
+/// <summary>Sends read requests to a remote, and retries transient failures. Thread-safe.</summary>
 internal sealed class RemoteConnection(RemoteRow row, RemoteSecrets secrets, TimeProvider time, Func<IPAddress, bool> isRefused)
     : IDisposable
 {
-    /// <summary>Of one request, and of one piece of a body.</summary>
+    /// <summary>Attempts for one request, and for one read of a body.</summary>
     public const int TriesMax = 3;
 
     private const int ErrorBytesMax = 64 << 10;
@@ -17,39 +17,41 @@ internal sealed class RemoteConnection(RemoteRow row, RemoteSecrets secrets, Tim
     private readonly HttpMessageInvoker _http = new(RemoteSockets.HandlerOf(row, secrets, isRefused));
     private readonly RemoteSigner _signer = new(row, secrets, time);
 
-    /// <summary>For an answer, and for each read of a body that is left to the caller.</summary>
+    /// <summary>The timeout for a response, and for each read of a streamed body.</summary>
     public TimeSpan Patience { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>Before the second try. The third waits four times as long.</summary>
+    /// <summary>The delay before the second attempt. The third attempt waits four times as long.</summary>
     public TimeSpan Pause { get; init; } = TimeSpan.FromMilliseconds(100);
 
     public TimeProvider Time => time;
 
     public bool IsPlain => row.IsPlain;
 
-    /// <returns>The answer, whatever its status.</returns>
-    /// <exception cref="RemoteStoreException">There is none.</exception>
+    /// <returns>The response, whatever its status.</returns>
+    /// <exception cref="RemoteStoreException">
+    /// The remote did not respond, or the proxy credentials or session token were rejected.
+    /// </exception>
     public async Task<RemoteResponse> SendAsync(RemoteCall call, CancellationToken cancel)
     {
         for (int tries = 1; ; tries++)
         {
-            using var limit = new CancellationTokenSource(Patience, time);
-            using var either = CancellationTokenSource.CreateLinkedTokenSource(cancel, limit.Token);
+            using var timeout = new CancellationTokenSource(Patience, time);
+            using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancel, timeout.Token);
             try
             {
-                RemoteResponse answer = await TryAsync(call, either.Token);
+                RemoteResponse response = await SendOnceAsync(call, linked.Token);
 
-                // These say nothing about what was asked for. A caller must not take them for a setting that cannot be read.
-                if (answer.Status == 407 || (!call.IsHead && RefusesToken(answer)))
-                    throw Refusal(answer, "respond");
-                if (tries == TriesMax || answer.Status is not (408 or 429 or 500 or 502 or 503 or 504))
-                    return answer;
+                // These errors say nothing about the resource. A caller must not mistake them for an unreadable setting.
+                if (response.Status == 407 || (!call.IsHead && RejectsSessionToken(response)))
+                    throw Refusal(response, "respond");
+                if (tries == TriesMax || response.Status is not (408 or 429 or 500 or 502 or 503 or 504))
+                    return response;
             }
             catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
             {
-                throw limit.IsCancellationRequested
+                throw timeout.IsCancellationRequested
                     ? TooSlow()
-                    : Unusable("takes no connection. Check the store and the network");
+                    : Unusable("does not accept connections. Check the store and the network");
             }
             catch (Exception error) when (error is HttpRequestException or IOException)
             {
@@ -61,37 +63,43 @@ internal sealed class RemoteConnection(RemoteRow row, RemoteSecrets secrets, Tim
         }
     }
 
-    /// <summary>A fault of the whole store. The words follow its name.</summary>
-    public RemoteStoreException Unusable(string words, Exception? inner = null)
-        => new(RemoteStoreFault.Unusable, $"The remote {row.Name} at {row.Address} {words}.", inner);
+    /// <summary>
+    /// An error that affects the whole remote. <paramref name="problem"/> continues "The remote NAME at ADDRESS".
+    /// </summary>
+    public RemoteStoreException Unusable(string problem, Exception? inner = null)
+        => new(RemoteStoreFault.Unusable, $"The remote {row.Name} at {row.Address} {problem}.", inner);
 
     public RemoteStoreException TooSlow()
-        => Unusable($"is too slow: it has not answered within {Patience.TotalSeconds:0.#} s. Check its load and the network");
+        => Unusable($"is too slow: it did not respond within {Patience.TotalSeconds:0.#} s. Check its load and the network");
 
-    /// <summary>The fault for an answer that refuses something.</summary>
-    /// <param name="answer">With an error.</param>
-    /// <param name="what">Such as "list the bucket photos".</param>
-    public RemoteStoreException Refusal(RemoteResponse answer, string what) => Unusable(answer switch
+    /// <summary>Turns an error response into an exception that says what to do.</summary>
+    /// <param name="response">The error response.</param>
+    /// <param name="action">What was attempted, such as "list the bucket photos".</param>
+    public RemoteStoreException Refusal(RemoteResponse response, string action) => Unusable(response switch
     {
         { Status: 407 } => $"is behind a proxy that responds with 407. {ProxyRoute.CredentialsAdvice}",
-        _ when RefusesToken(answer) => $"refuses the session token of the key {row.KeyId}, which "
-            + $"{(answer.Code.Contains("Expired", StringComparison.Ordinal) ? "has expired" : "has expired or is wrong")}: "
-            + $"{answer.Words}. Give new credentials with 's3d admin remote set --name {row.Name} --key-id ID "
+        _ when RejectsSessionToken(response) => $"rejects the session token of the access key {row.KeyId}, which "
+            + $"{(response.Code.Contains("Expired", StringComparison.Ordinal) ? "has expired" : "has expired or is wrong")}: "
+            + $"{response.Words}. Set new credentials with 's3d admin remote set --name {row.Name} --key-id ID "
             + "--secret-file FILE --session-token-file FILE'",
         { Code: "InvalidAccessKeyId" or "SignatureDoesNotMatch" or "InvalidToken" or "ExpiredToken" } or { Status: 401 }
-            => $"refuses the key {row.KeyId}: {answer.Words}. Give a valid key and secret with 's3d admin remote set'",
-        { Code: "RequestTimeTooSkewed" } => $"has another time than this node: {answer.Words}. Set both clocks",
+            => $"rejects the access key {row.KeyId}: {response.Words}. Set a valid key and secret with 's3d admin remote set'",
+        { Code: "RequestTimeTooSkewed" }
+            => $"has a clock that differs from this node's: {response.Words}. Synchronize both clocks",
         { Code: "AuthorizationHeaderMalformed" or "InvalidRegion" or "PermanentRedirect" }
-            => $"does not take the region {row.Region}: {answer.Words}. Correct --region and --address of 's3d admin remote set'",
+            => $"rejects the region {row.Region}: {response.Words}. Correct --region and --address of 's3d admin remote set'",
         { Status: >= 300 and < 400 }
-            => $"answers {answer.Words}, and nodes follow no redirect. Give the final address with 's3d admin remote set'",
-        { Status: 403 } => $"refuses the key {row.KeyId} the right to {what}: {answer.Words}. Check the key and its rights",
-        { Status: >= 500 and not 501 } => $"fails to {what}: {answer.Words}. Look at its log",
-        { Code: "" } => $"answers {answer.Words}, which is no answer of S3. Check that this is the port of its S3 API",
-        _ => $"does not {what}: {answer.Words}",
+            => $"responds with {response.Words}, but redirects are not followed. "
+                + "Set the final address with 's3d admin remote set'",
+        { Status: 403 }
+            => $"denies the access key {row.KeyId} permission to {action}: {response.Words}. Check the key and its permissions",
+        { Status: >= 500 and not 501 } => $"failed to {action}: {response.Words}. Check its log",
+        { Code: "" }
+            => $"responds with {response.Words}, which is not an S3 response. Check that this is the port of its S3 API",
+        _ => $"refused to {action}: {response.Words}",
     });
 
-    /// <summary>A whole body; null if it is too long.</summary>
+    /// <summary>Buffers a whole body. Returns null if it is larger than <paramref name="bytesMax"/>.</summary>
     public static async Task<byte[]?> ReadAsync(HttpContent content, int bytesMax, CancellationToken cancel)
     {
         try
@@ -107,15 +115,15 @@ internal sealed class RemoteConnection(RemoteRow row, RemoteSecrets secrets, Tim
 
     public void Dispose() => _http.Dispose();
 
-    // MinIO forgets a temporary key when it expires.
-    private bool RefusesToken(RemoteResponse answer) => secrets.SessionToken.Length > 0 && answer is
+    // MinIO forgets a temporary key when it expires, and then responds with InvalidAccessKeyId.
+    private bool RejectsSessionToken(RemoteResponse response) => secrets.SessionToken.Length > 0 && response is
     {
         IsOk: false,
         Code: "ExpiredToken" or "SecurityTokenExpired" or "TokenRefreshRequired" or "InvalidToken" or "InvalidTokenId"
             or "InvalidSecurityToken" or "InvalidAccessKeyId",
     };
 
-    private async Task<RemoteResponse> TryAsync(RemoteCall call, CancellationToken cancel)
+    private async Task<RemoteResponse> SendOnceAsync(RemoteCall call, CancellationToken cancel)
     {
         using HttpRequestMessage request = _signer.Sign(call.IsHead ? HttpMethod.Head : HttpMethod.Get, call, SigV4.EmptySha256);
 

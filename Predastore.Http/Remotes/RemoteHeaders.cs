@@ -1,62 +1,66 @@
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
-using Predastore.Actors.Migration;
+using Predastore.Actors.Remotes;
 using Predastore.Http.Protocol;
 
 namespace Predastore.Http.Remotes;
 
-/// <summary>Reads what the headers of an object say of it. Tags and locks may need requests of their own.</summary>
+/// <summary>
+/// Converts the response headers of an object into version metadata. Tags and locks may need separate requests.
+/// </summary>
 internal static class RemoteHeaders
 {
     private const string MetaPrefix = "x-amz-meta-";
     private const int DigestBytesMin = 4, DigestBytesMax = 64, KeyNameBytesMax = 2048;
 
-    public static SourceObject Read(RemoteResponse answer, ulong size)
+    public static SourceObject Read(RemoteResponse response, ulong size)
     {
         var row = new VersionRow { Size = size, Attributes = new Attributes() };
         List<string> losses = [];
-        foreach ((string name, string value) in answer.Headers)
+        foreach ((string name, string value) in response.Headers)
         {
-            // The gate could not send it back, so the object could never be read.
-            if (value.Any(letter => letter is < ' ' and not '\t' or '\x7F'))
-                losses.Add($"Its header {RemoteResponse.Quote(name)} has a control character, and was left out.");
+            // The S3 gateway could not send such a header back, so the object could never be read.
+            if (value.Any(character => character is < ' ' and not '\t' or '\x7F'))
+                losses.Add($"Its header {RemoteResponse.Quote(name)} contains a control character and was omitted.");
             else if (name.StartsWith(MetaPrefix, StringComparison.Ordinal))
                 row.Attributes.UserMetadata.Add(new Pair { Name = name[MetaPrefix.Length..], Value = value });
             else if (name.StartsWith(ChecksumNames.HeaderPrefix, StringComparison.Ordinal) && name != "x-amz-checksum-type")
-                TakeChecksum(name[ChecksumNames.HeaderPrefix.Length..], value);
+                SetChecksum(name[ChecksumNames.HeaderPrefix.Length..], value);
             else
-                Take(row.Attributes, name, value);
+                SetAttribute(row.Attributes, name, value);
         }
 
-        bool hasKmsKey = answer["x-amz-server-side-encryption"]?.StartsWith("aws:kms", StringComparison.Ordinal) == true;
+        bool hasKmsKey = response["x-amz-server-side-encryption"]?.StartsWith("aws:kms", StringComparison.Ordinal) == true;
         if (hasKmsKey)
         {
-            string key = answer["x-amz-server-side-encryption-aws-kms-key-id"] ?? "";
+            string key = response["x-amz-server-side-encryption-aws-kms-key-id"] ?? "";
             row.OldKmsKey = key.Length > 0 && RemoteListing.IsPlain(key, KeyNameBytesMax) ? key : "unknown";
-            losses.Add($"It was encrypted with the KMS key {row.OldKmsKey}. Here the keys of the cluster encrypt it.");
+            losses.Add($"It was encrypted with the KMS key {row.OldKmsKey}. This cluster encrypts it with its own keys.");
         }
 
-        if (answer["x-amz-missing-meta"] is { } missing and not "0")
-            losses.Add($"The old store cannot send {RemoteResponse.Quote(missing)} entries of its metadata.");
-        bool hasClientKey = answer["x-amz-server-side-encryption-customer-algorithm"] is not null;
+        if (response["x-amz-missing-meta"] is { } missing and not "0")
+            losses.Add($"The source cannot return {RemoteResponse.Quote(missing)} entries of its user metadata.");
+        bool hasClientKey = response["x-amz-server-side-encryption-customer-algorithm"] is not null;
         return new SourceObject(row) { HasOpaqueEtag = hasKmsKey || hasClientKey, Loss = string.Join(' ', losses) };
 
-        void TakeChecksum(string name, string value)
+        void SetChecksum(string name, string value)
         {
             if (ChecksumNames.TryParse(name, out ChecksumAlgorithm algorithm) && ChecksumOf(algorithm, value) is { } checksum)
             {
-                if (answer["x-amz-checksum-type"] == "COMPOSITE")
+                if (response["x-amz-checksum-type"] == "COMPOSITE")
                     checksum.Type = ChecksumType.ChecksumComposite;
                 row.Checksum ??= checksum;
             }
             else if (name is not ("algorithm" or "mode"))
             {
-                losses.Add($"Its checksum {RemoteResponse.Quote(name)} cannot be read here, and was left out.");
+                losses.Add($"Its checksum {RemoteResponse.Quote(name)} is invalid or unsupported, and was omitted.");
             }
         }
     }
 
-    /// <summary>Reads base64, which has "-N" behind it if it is of N parts. Null if it is no checksum.</summary>
+    /// <summary>
+    /// Parses a Base64 checksum. The suffix "-N" marks a composite checksum of N parts. Returns null if it is invalid.
+    /// </summary>
     public static Checksum? ChecksumOf(ChecksumAlgorithm algorithm, string text)
     {
         string[] pieces = text.Split('-', 2);
@@ -71,7 +75,7 @@ internal static class RemoteHeaders
         };
     }
 
-    private static void Take(Attributes attributes, string name, string value) => _ = name switch
+    private static void SetAttribute(Attributes attributes, string name, string value) => _ = name switch
     {
         "content-type" => attributes.ContentType = value,
         "cache-control" => attributes.CacheControl = value,

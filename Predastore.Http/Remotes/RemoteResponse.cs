@@ -5,12 +5,12 @@ using XmlNode = Predastore.Http.Protocol.XmlNode;
 
 namespace Predastore.Http.Remotes;
 
-/// <summary>What another store has answered. Only an answer whose body is left to the caller must be disposed.</summary>
+/// <summary>A response from a remote. It needs disposing only if the caller streams its body.</summary>
 /// <param name="message">Its status and headers.</param>
-/// <param name="body">Null if it is too large, or left to the caller.</param>
+/// <param name="body">The buffered body; null if it is too large, or if the caller streams it.</param>
 internal sealed class RemoteResponse(HttpResponseMessage message, byte[]? body) : IDisposable
 {
-    private const int QuoteCharsMax = 200;
+    private const int QuoteCharsMax = 200, QuotedNamesMax = 20;
 
     public int Status => (int)message.StatusCode;
 
@@ -23,22 +23,24 @@ internal sealed class RemoteResponse(HttpResponseMessage message, byte[]? body) 
     /// <summary>Null unless the body is XML.</summary>
     public XmlNode? Document => field ??= body is { Length: > 0 } ? DocumentOf(body) : null;
 
-    /// <summary>The error code of S3; empty if there is none, as in the answers of a proxy.</summary>
+    /// <summary>The S3 error code; empty if there is none, as in the responses of a proxy.</summary>
     public string Code => (Document is { Name: "Error" } error ? error.TextOf("Code") : this["x-minio-error-code"]) ?? "";
 
-    /// <summary>True if the store does not have the operation.</summary>
+    /// <summary>True if the store does not implement the operation.</summary>
     public bool IsUnsupported => Status is 501 or 405 || Code is "NotImplemented" or "XNotImplemented";
 
-    /// <summary>A proxy may put its own name into <c>Server</c>. The other header is in the errors of HEAD.</summary>
+    /// <summary>
+    /// A proxy may overwrite <c>Server</c>, so this also checks the header that MinIO adds to failed HEAD requests.
+    /// </summary>
     public bool IsOfMinio
         => this["Server"]?.StartsWith("MinIO", StringComparison.OrdinalIgnoreCase) == true
             || this["x-minio-error-code"] is not null;
 
-    /// <summary>Status, code and message, for a line to an administrator.</summary>
+    /// <summary>Status, error code and message, for error messages.</summary>
     public string Words => $"{Status} {Quote(Code.Length > 0 ? Code : message.ReasonPhrase ?? "")}".TrimEnd()
         + (Document?.TextOf("Message") is { Length: > 0 } text ? $" ({Quote(text).TrimEnd('.')})" : "");
 
-    /// <summary>With names in lower case, and values as they came.</summary>
+    /// <summary>All headers, with names in lower case and values unchanged.</summary>
     public IEnumerable<(string Name, string Value)> Headers => message.Headers.NonValidated
         .Concat(message.Content.Headers.NonValidated)
         .Select(header => (header.Key.ToLowerInvariant(), string.Join(',', header.Value)));
@@ -49,10 +51,17 @@ internal sealed class RemoteResponse(HttpResponseMessage message, byte[]? body) 
             ? string.Join(',', values)
             : null;
 
-    /// <summary>Makes a text of the other store short and harmless.</summary>
+    /// <summary>Shortens untrusted text and removes its control characters.</summary>
     public static string Quote(string text) => SafeText.Line(string.Concat(text.EnumerateRunes().Take(QuoteCharsMax)));
 
-    /// <summary>Reads XML whatever its root is, because stores name some roots as they like. Null if it is no XML.</summary>
+    /// <summary>Quotes the first few names, and counts the rest.</summary>
+    public static string QuoteAll(IReadOnlyCollection<string> names)
+        => string.Join(", ", names.Take(QuotedNamesMax).Select(Quote))
+            + (names.Count > QuotedNamesMax ? $" and {names.Count - QuotedNamesMax} more" : "");
+
+    /// <summary>
+    /// Parses XML with any root element, because some stores use their own names for it. Returns null if it is not XML.
+    /// </summary>
     public static XmlNode? DocumentOf(byte[] bytes)
     {
         try

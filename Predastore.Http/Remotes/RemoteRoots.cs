@@ -4,14 +4,14 @@ using Predastore.Http.Protocol;
 namespace Predastore.Http.Remotes;
 
 /// <summary>
-/// Recognises the documents of another store by their children. SDKs ignore the name of the root, so some stores use their own,
-/// such as <c>GetBucketVersioningResponse</c>.
+/// Identifies the XML documents of a remote by their child elements. SDKs ignore the name of the root element, so some stores use
+/// their own, such as <c>GetBucketVersioningResponse</c>.
 /// </summary>
 internal static class RemoteRoots
 {
     private const string Versioning = "VersioningConfiguration";
 
-    // The first row whose children are all there decides.
+    // The first entry whose children are all present wins.
     private static readonly (string Root, string[] Children)[] Kinds =
     [
         ("Error", ["Code", "Message"]),
@@ -32,7 +32,7 @@ internal static class RemoteRoots
 
     private static readonly FrozenSet<string> Known = [Versioning, "LegalHold", .. Kinds.Select(kind => kind.Root)];
 
-    /// <summary>The name that S3 gives this document; its own if nothing tells.</summary>
+    /// <summary>The root element name that S3 uses for this document; its own name if it is not recognized.</summary>
     public static string NameOf(XmlNode root)
     {
         if (Known.Contains(root.Name))
@@ -44,7 +44,7 @@ internal static class RemoteRoots
             "Enabled" or "Suspended" => Versioning,
             "ON" or "OFF" => "LegalHold",
 
-            // A bucket that never had versioning gives a document without a status.
+            // A bucket that never had versioning returns a document without a status.
             null or "" when root.Name.Contains("Versioning", StringComparison.Ordinal) => Versioning,
             _ => RootNames.Proper(root.Name),
         };

@@ -5,7 +5,9 @@ using Predastore.Shards.Crypto;
 
 namespace Predastore.Http.Remotes;
 
-/// <summary>The decrypted secrets of a remote. It is no record, so that no log can print them.</summary>
+/// <summary>
+/// The decrypted secrets of a remote. This is not a record, so that <c>ToString</c> cannot leak them into a log.
+/// </summary>
 internal sealed class RemoteSecrets(string key, string sessionToken = "", string proxyCredentials = "")
 {
     /// <summary>The secret access key.</summary>

@@ -1,17 +1,20 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using Predastore.Actors.Metadata;
-using Predastore.Actors.Migration;
+using Predastore.Actors.Remotes;
 using Predastore.Http.Protocol;
 using Predastore.Shards.Crypto;
 
 namespace Predastore.Http.Remotes;
 
-/// <summary>Another S3 store, read over HTTP. This file lists it. Thread-safe.</summary>
-public sealed partial class RemoteStore : IMigrationSource, IDisposable
+/// <summary>
+/// A read-only client for another S3 store, which hides the quirks of the common implementations. This file lists buckets, and
+/// the other two read versions and their parts. Thread-safe.
+/// </summary>
+public sealed partial class RemoteStore : IDisposable
 {
     internal const int PageBytesMax = 8 << 20;
-    internal const string CurrentOnlyAdvice = "migrate only the current objects with 's3d admin move start --current-only'";
+    internal const string CurrentOnlyAdvice = "migrate only the current objects with 's3d admin migrate start --current-only'";
 
     private const int PageEntriesMax = 1000;
     private const string EmptyEtag = "d41d8cd98f00b204e9800998ecf8427e";
@@ -20,23 +23,23 @@ public sealed partial class RemoteStore : IMigrationSource, IDisposable
 
     private RemoteStore? _currentOnly;
 
-    internal RemoteStore(RemoteConnection line) => Line = line;
+    internal RemoteStore(RemoteConnection connection) => Line = connection;
 
     internal RemoteConnection Line { get; }
 
-    /// <summary>True for the source of a migration, which verifies that an unsorted listing has skipped nothing.</summary>
-    internal bool TakesAnyOrder { get; init; }
+    /// <summary>True for the source of a migration, whose verification finds the keys that an unsorted listing skips.</summary>
+    internal bool AllowsUnsortedListings { get; init; }
 
     private bool IsCurrentOnly { get; init; }
 
-    /// <summary>Connects only when it is asked something.</summary>
+    /// <summary>Creates a client. It connects on the first request.</summary>
     /// <exception cref="RemoteStoreException">This node cannot unwrap the secret.</exception>
     public static RemoteStore Open(RemoteRow row, MasterKeys masters, TimeProvider time)
     {
         try
         {
-            var line = new RemoteConnection(row, RemoteSecrets.Of(row, masters), time, RemoteSockets.IsLinkLocal);
-            return new RemoteStore(line) { TakesAnyOrder = true };
+            var connection = new RemoteConnection(row, RemoteSecrets.Of(row, masters), time, RemoteSockets.IsLinkLocal);
+            return new RemoteStore(connection) { AllowsUnsortedListings = true };
         }
         catch (KeyUnwrapException error)
         {
@@ -45,34 +48,44 @@ public sealed partial class RemoteStore : IMigrationSource, IDisposable
         }
     }
 
-    /// <inheritdoc/>
+    /// <summary>
+    /// One page of versions and delete markers. Without ListObjectVersions, objects are listed as null versions.
+    /// </summary>
+    /// <param name="bucket">The bucket name.</param>
+    /// <param name="prefix">Only keys with this prefix are listed.</param>
+    /// <param name="after">The page starts after this key; empty to start at the first key.</param>
+    /// <param name="next"><see cref="SourcePage.Next"/> of the previous page. It overrides <paramref name="after"/>.</param>
+    /// <param name="limit">The maximum number of entries.</param>
+    /// <param name="cancel">Cancels the request.</param>
     public async Task<SourcePage> ListAsync(
         string bucket, string prefix, string after, object? next, int limit, CancellationToken cancel)
     {
-        Place place = next as Place ?? new Place(prefix, after, null);
+        ListingPosition position = next as ListingPosition ?? new ListingPosition(prefix, after, null);
 
         // MinIO refuses a marker that lacks the prefix.
-        bool isWithin = place.After.Length > 0 && place.After.StartsWith(prefix, StringComparison.Ordinal);
-        if (!isWithin && KeyRange.Compare(place.After, prefix) > 0)
+        bool markerHasPrefix = position.After.Length > 0 && position.After.StartsWith(prefix, StringComparison.Ordinal);
+        if (!markerHasPrefix && KeyRange.Compare(position.After, prefix) > 0)
             return new SourcePage([], null);
-        RemoteResponse answer = await PageAsync(bucket, place, isWithin ? place.After : null, limit, cancel);
-        if (IsBadName(answer) && next is null)
+        RemoteResponse response = await RequestPageAsync(
+            bucket, position, markerHasPrefix ? position.After : null, limit, cancel);
+        if (IsBadName(response) && next is null)
         {
-            // MinIO refuses "//", "." and ".." in prefixes and markers. Ask for more, and leave out what is not wanted.
-            if (prefix[SoundLength(prefix)..] is not ("" or "." or ".."))
+            // MinIO rejects "//", "." and ".." in prefixes and markers. List a wider range, and filter the result.
+            if (prefix[ValidPrefixLength(prefix)..] is not ("" or "." or ".."))
                 return new SourcePage([], null);
-            place = place with { Prefix = prefix[..SoundLength(prefix)] };
-            string start = place.After[..SoundLength(place.After)].TrimEnd('/');
-            answer = await PageAsync(bucket, place, start.Length > place.Prefix.Length && isWithin ? start : null, limit, cancel);
+            position = position with { Prefix = prefix[..ValidPrefixLength(prefix)] };
+            string start = position.After[..ValidPrefixLength(position.After)].TrimEnd('/');
+            response = await RequestPageAsync(
+                bucket, position, start.Length > position.Prefix.Length && markerHasPrefix ? start : null, limit, cancel);
         }
 
-        RemoteListing listing = await ListingOfAsync(answer, bucket, place.Prefix, allowsMarker: false, cancel);
-        if (listing.Next is not null && listing.Next == place.Markers)
-            throw SamePage(bucket);
-        bool isBeyond = listing.Versions is [.., var last] && !HasPrefix(last) && KeyRange.Compare(last.Key, prefix) > 0;
+        RemoteListing listing = await ParseListingAsync(response, bucket, position.Prefix, allowsMarker: false, cancel);
+        if (listing.Next is not null && listing.Next == position.Markers)
+            throw RepeatedPage(bucket);
+        bool isPastPrefix = listing.Versions is [.., var last] && !HasPrefix(last) && KeyRange.Compare(last.Key, prefix) > 0;
         return new SourcePage(
-            [.. listing.Versions.Where(one => HasPrefix(one) && KeyRange.Compare(one.Key, place.After) > 0)],
-            listing.Next is null || isBeyond ? null : place with { Markers = listing.Next })
+            [.. listing.Versions.Where(one => HasPrefix(one) && KeyRange.Compare(one.Key, position.After) > 0)],
+            listing.Next is null || isPastPrefix ? null : position with { Markers = listing.Next })
         {
             WasUnsorted = listing.WasUnsorted,
         };
@@ -80,49 +93,39 @@ public sealed partial class RemoteStore : IMigrationSource, IDisposable
         bool HasPrefix(ListedVersion one) => one.Key.StartsWith(prefix, StringComparison.Ordinal);
     }
 
-    /// <inheritdoc/>
-    public async Task<SecondPage> ListAgainAsync(string bucket, bool history, string cursor, CancellationToken cancel)
-    {
-        var listing = new SecondListing(this, bucket);
-        bool hasVersions = await HasVersionsAsync(bucket, cancel);
-        return !history ? await listing.CurrentAsync(cursor, hasVersions, cancel)
-            : hasVersions ? await listing.HistoryAsync(cursor, cancel)
-            : new SecondPage([], "");
-    }
+    /// <summary>A view of the same store with only its current objects, and without version IDs.</summary>
+    public RemoteStore CurrentOnly()
+        => _currentOnly ??= new RemoteStore(Line) { IsCurrentOnly = true, AllowsUnsortedListings = AllowsUnsortedListings };
 
-    /// <inheritdoc/>
-    public IMigrationSource CurrentOnly()
-        => _currentOnly ??= new RemoteStore(Line) { IsCurrentOnly = true, TakesAnyOrder = TakesAnyOrder };
-
-    /// <inheritdoc/>
+    /// <summary>The current version or delete marker of a key, read without a listing; null if there is none.</summary>
     public async Task<ListedVersion?> FindAsync(string bucket, string key, CancellationToken cancel)
     {
-        RemoteResponse answer = await StoredAsync(RemoteCall.Of(bucket, key) with { IsHead = true }, null, cancel);
-        bool isMarker = answer.Status == 404 && answer["x-amz-delete-marker"] == "true";
+        RemoteResponse response = await SendForStoredBytesAsync(RemoteCall.Of(bucket, key) with { IsHead = true }, null, cancel);
+        bool isMarker = response.Status == 404 && response["x-amz-delete-marker"] == "true";
 
-        // SeaweedFS answers for the name of a directory with an empty ETag.
-        if ((isMarker && IsCurrentOnly) || (answer.IsOk && answer["ETag"] == "\"\"" && SizeOf(answer) == 0))
+        // SeaweedFS responds to the name of a directory with an empty ETag.
+        if ((isMarker && IsCurrentOnly) || (response.IsOk && response["ETag"] == "\"\"" && SizeOf(response) == 0))
             return null;
-        if (!answer.IsOk && !isMarker)
-            return answer.Code == "NoSuchKey" || IsBadName(answer)
+        if (!response.IsOk && !isMarker)
+            return response.Code == "NoSuchKey" || IsBadName(response)
                 ? null
-                : throw await FaultAsync(answer, bucket, "read", cancel);
+                : throw await ClassifyErrorAsync(response, bucket, "read", cancel);
         var found = new ListedVersion
         {
             Key = key,
-            Id = !IsCurrentOnly && answer["x-amz-version-id"] is { Length: > 0 } id ? id : VersionId.Null,
+            Id = !IsCurrentOnly && response["x-amz-version-id"] is { Length: > 0 } id ? id : VersionId.Null,
             DeleteMarker = isMarker,
-            Size = isMarker ? 0 : SizeOf(answer) ?? throw Unreadable("The old store does not tell the size of this version."),
-            Etag = isMarker ? "" : ETags.Bare(answer["ETag"] ?? ""),
-            StorageClass = answer["x-amz-storage-class"] is { } name and not "STANDARD" ? name : "",
+            Size = isMarker ? 0 : SizeOf(response) ?? throw Unreadable("The remote does not report the size of this version."),
+            Etag = isMarker ? "" : ETags.Bare(response["ETag"] ?? ""),
+            StorageClass = response["x-amz-storage-class"] is { } name and not "STANDARD" ? name : "",
 
-            // MinIO tells no time of a delete marker.
-            ModifiedMs = HttpDate.TryParse(answer["Last-Modified"], out long ms) ? Math.Max(0, ms)
+            // MinIO reports no time for a delete marker.
+            ModifiedMs = HttpDate.TryParse(response["Last-Modified"], out long ms) ? Math.Max(0, ms)
                 : Line.Time.GetUtcNow().ToUnixTimeMilliseconds(),
         };
         return RemoteListing.HasPlainNames(found)
             ? found
-            : throw Unreadable("The id, ETag or storage class of this version is too long, or no ASCII.");
+            : throw Unreadable("The version ID, ETag or storage class of this version is too long or not ASCII.");
     }
 
     /// <inheritdoc/>
@@ -132,40 +135,40 @@ public sealed partial class RemoteStore : IMigrationSource, IDisposable
         Line.Dispose();
     }
 
-    internal static bool IsBadName(RemoteResponse answer)
-        => answer.Code is "XMinioInvalidObjectName" or "XMinioInvalidResourceName" or "KeyTooLongError";
+    internal static bool IsBadName(RemoteResponse response)
+        => response.Code is "XMinioInvalidObjectName" or "XMinioInvalidResourceName" or "KeyTooLongError";
 
-    internal async Task<RemoteListing> ListingOfAsync(
-        RemoteResponse answer, string bucket, string prefix, bool allowsMarker, CancellationToken cancel)
+    internal async Task<RemoteListing> ParseListingAsync(
+        RemoteResponse response, string bucket, string prefix, bool allowsMarker, CancellationToken cancel)
     {
         RemoteListing listing;
         try
         {
-            listing = answer.IsOk
-                ? RemoteListing.Read(answer.Document, prefix, allowsMarker)
-                : throw Line.Refusal(answer, $"list the bucket {bucket}");
-            if (listing.WasUnsorted && !TakesAnyOrder)
+            listing = response.IsOk
+                ? RemoteListing.Read(response.Document, prefix, allowsMarker)
+                : throw Line.Refusal(response, $"list the bucket {bucket}");
+            if (listing.WasUnsorted && !AllowsUnsortedListings)
                 throw new InvalidDataException("its keys are out of order");
         }
         catch (InvalidDataException error)
         {
-            throw Untrusted(bucket, error);
+            throw InvalidListing(bucket, error);
         }
 
-        foreach (ListedVersion[] some in listing.Versions.Where(one => one is { DeleteMarker: false, Etag: "" })
+        foreach (ListedVersion[] batch in listing.Versions.Where(one => one is { DeleteMarker: false, Etag: "" })
             .Chunk(HeadsAtOnce))
-            await Task.WhenAll(some.Select(one => AddEtagAsync(bucket, one, cancel)));
+            await Task.WhenAll(batch.Select(one => AddEtagAsync(bucket, one, cancel)));
         return listing;
     }
 
-    internal RemoteStoreException Untrusted(string bucket, InvalidDataException error)
-        => Line.Unusable($"sends a listing of the bucket {bucket} that cannot be trusted: {error.Message}", error);
+    internal RemoteStoreException InvalidListing(string bucket, InvalidDataException error)
+        => Line.Unusable($"returns an invalid listing of the bucket {bucket}: {error.Message}", error);
 
-    internal RemoteStoreException SamePage(string bucket)
-        => Line.Unusable($"sends the same page of the bucket {bucket} again and again. Look at its log");
+    internal RemoteStoreException RepeatedPage(string bucket)
+        => Line.Unusable($"keeps returning the same page of the bucket {bucket}. Check its log");
 
-    // The length of the text before the first name between slashes that is empty, "." or "..".
-    private static int SoundLength(string text)
+    // The length of the text before its first path segment that is empty, "." or "..".
+    private static int ValidPrefixLength(string text)
     {
         int at = 0;
         foreach (string name in text.Split('/'))
@@ -178,7 +181,7 @@ public sealed partial class RemoteStore : IMigrationSource, IDisposable
         return text.Length;
     }
 
-    // SeaweedFS lists empty objects without an ETag. If a version cannot be read, its copy reports why.
+    // SeaweedFS lists empty objects without an ETag. If a version cannot be read, the error is reported when it is fetched.
     private async Task AddEtagAsync(string bucket, ListedVersion listed, CancellationToken cancel)
     {
         if (listed.Size == 0)
@@ -188,54 +191,55 @@ public sealed partial class RemoteStore : IMigrationSource, IDisposable
         }
 
         RemoteCall call = RemoteCall.Of(bucket, listed.Key).With("versionId", listed.IsNull ? null : listed.Id);
-        RemoteResponse answer = await Line.SendAsync(call with { IsHead = true }, cancel);
-        if (answer.Status is 408 or 429 or >= 500)
-            throw Line.Refusal(answer, $"read an object of the bucket {bucket}");
-        if (answer.IsOk && ETags.Bare(answer["ETag"] ?? "") is var etag
+        RemoteResponse response = await Line.SendAsync(call with { IsHead = true }, cancel);
+        if (response.Status is 408 or 429 or >= 500)
+            throw Line.Refusal(response, $"read an object of the bucket {bucket}");
+        if (response.IsOk && ETags.Bare(response["ETag"] ?? "") is var etag
             && RemoteListing.HasPlainNames(new ListedVersion { Etag = etag }))
             listed.Etag = etag;
     }
 
-    // After a restart a version may be asked for before a listing.
-    private async Task<bool> HasVersionsAsync(string bucket, CancellationToken cancel)
+    // After a restart, a version may be read before the bucket has been listed.
+    internal async Task<bool> HasVersionsAsync(string bucket, CancellationToken cancel)
     {
         if (!IsCurrentOnly && !_hasVersions.ContainsKey(bucket))
             await ListAsync(bucket, "", "", null, 1, cancel);
         return !IsCurrentOnly && _hasVersions.GetValueOrDefault(bucket, true);
     }
 
-    private async Task<RemoteResponse> PageAsync(string bucket, Place place, string? start, int limit, CancellationToken cancel)
+    private async Task<RemoteResponse> RequestPageAsync(
+        string bucket, ListingPosition position, string? start, int limit, CancellationToken cancel)
     {
         RemoteCall call = (RemoteCall.Of(bucket) with { BytesMax = PageBytesMax })
             .With("encoding-type", "url")
-            .With("prefix", place.Prefix.Length > 0 ? place.Prefix : null)
+            .With("prefix", position.Prefix.Length > 0 ? position.Prefix : null)
             .With("max-keys", Math.Clamp(limit, 1, PageEntriesMax).ToString(CultureInfo.InvariantCulture));
         if (!IsCurrentOnly && _hasVersions.GetValueOrDefault(bucket, true))
         {
-            RemoteCall all = call.With("versions").With("key-marker", place.Markers?.Key ?? start);
-            RemoteResponse answer = await Line.SendAsync(all.With("version-id-marker", place.Markers?.Version), cancel);
-            if (answer.Document?.Name == RemoteListing.OfVersions)
+            RemoteCall all = call.With("versions").With("key-marker", position.Markers?.Key ?? start);
+            RemoteResponse response = await Line.SendAsync(all.With("version-id-marker", position.Markers?.Version), cancel);
+            if (response.Document?.Name == RemoteListing.OfVersions)
                 _hasVersions[bucket] = true;
-            if (!answer.IsUnsupported && answer.Document?.Name != RemoteListing.OfObjects)
-                return answer;
+            if (!response.IsUnsupported && response.Document?.Name != RemoteListing.OfObjects)
+                return response;
 
-            // A list of the current objects would silently lose the history.
+            // Falling back to ListObjectsV2 for a versioned bucket would silently lose its history.
             RemoteResponse versioning = await Line.SendAsync(RemoteCall.Of(bucket).With("versioning"), cancel);
             bool isOff = versioning.IsUnsupported
                 || (versioning is { IsOk: true, Document: { } state } && state["Status"] is null);
             if (!isOff || _hasVersions.GetValueOrDefault(bucket))
             {
-                string why = answer.IsOk ? "it answers in another form than S3" : answer.Words;
-                throw Line.Unusable($"does not list the versions of the bucket {bucket}: {why}. You can {CurrentOnlyAdvice}");
+                string reason = response.IsOk ? "its response is not an S3 version listing" : response.Words;
+                throw Line.Unusable($"does not list the versions of the bucket {bucket}: {reason}. You can {CurrentOnlyAdvice}");
             }
 
             _hasVersions[bucket] = false;
         }
 
-        call = place.Markers is null ? call.With("start-after", start) : call.With("continuation-token", place.Markers.Key);
+        call = position.Markers is null ? call.With("start-after", start) : call.With("continuation-token", position.Markers.Key);
         return await Line.SendAsync(call.With("list-type", "2"), cancel);
     }
 
-    // Prefix is the one that the store is asked for.
-    private sealed record Place(string Prefix, string After, PageMarkers? Markers);
+    // Prefix is the one sent to the store, which may be shorter than the caller's.
+    private sealed record ListingPosition(string Prefix, string After, PageMarkers? Markers);
 }

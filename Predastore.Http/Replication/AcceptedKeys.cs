@@ -5,7 +5,6 @@ using Predastore.Actors.Metadata;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Remotes;
 using Predastore.Http.Admin.Replication;
-using Predastore.Http.Migration;
 using Predastore.Http.Remotes;
 using Predastore.Http.Requests;
 
@@ -63,7 +62,7 @@ internal sealed class AcceptedKeys(Gate gate)
             row.Deletes = asked.Deletes || asked.Site;
         }
 
-        string use = row.Site ? "site" : $"buckets {MigrationAdmin.Names([.. row.Buckets])}";
+        string use = row.Site ? "site" : $"buckets {RemoteResponse.QuoteAll([.. row.Buckets])}";
         string target = $"key {row.Name} {row.Id}{(row.Deletes ? " deletes" : "")} {use}";
         await _rows.ChangeAsync(new Command { PutLinkKey = row }, "AcceptRemote", target, cancel);
         return new Accepted(ViewOf(row, all), secret);

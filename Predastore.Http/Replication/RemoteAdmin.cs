@@ -3,7 +3,6 @@ using Predastore.Actors.Metadata;
 using Predastore.Actors.Replication;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Remotes;
-using Predastore.Http.Migration;
 using Predastore.Http.Remotes;
 using Predastore.Http.Requests;
 
@@ -95,7 +94,7 @@ public sealed class RemoteAdmin(Gate gate)
         // A move follows the listings of its remote, so another store at the new address would empty the bucket.
         if (!keepsLine && !asked.SkipTest)
             await (row.Merges ? TestLinkAsync(row, asked.Bucket, cancel) : TestStoreAsync(row, asked.Bucket ?? moving, cancel));
-        string allowed = MigrationAdmin.Names([.. row.Allows.Select(one => $"{one.Account}:{one.Pattern}")]);
+        string allowed = RemoteResponse.QuoteAll([.. row.Allows.Select(one => $"{one.Account}:{one.Pattern}")]);
         string use = (row.Deletes ? " deletes" : "") + (allowed.Length > 0 ? $" allow {allowed}" : "");
         use += row.Proxy is null ? "" : $" proxy {row.Proxy.Address}";
         var command = new Command { PutRemote = row };

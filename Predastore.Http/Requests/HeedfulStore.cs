@@ -1,6 +1,7 @@
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Migration;
 using Predastore.Actors.Objects;
+using Predastore.Actors.Remotes;
 using Predastore.Http.Requests.Encryption;
 using Predastore.Http.Requests.Rights;
 

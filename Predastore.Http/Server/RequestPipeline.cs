@@ -100,7 +100,7 @@ internal sealed class RequestPipeline
             {
                 record.Operation = "Iam";
                 if (_site is not null)
-                    await _site.RequireAskedAsync(http.RequestAborted);
+                    await _site.AwaitStartupCheckAsync(http.RequestAborted);
 
                 await _identity.HandleAsync(http, target, id);
             }
@@ -158,7 +158,7 @@ internal sealed class RequestPipeline
         record?.Operation = request.Route.Name;
         await RequireReadyAsync(http.RequestAborted);
         if (_site is not null && !HttpMethods.IsGet(http.Request.Method) && !HttpMethods.IsHead(http.Request.Method))
-            await _site.RequireAskedAsync(http.RequestAborted);
+            await _site.AwaitStartupCheckAsync(http.RequestAborted);
 
         await OperationTable.RunAsync(request);
     }

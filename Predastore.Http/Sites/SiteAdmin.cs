@@ -10,7 +10,7 @@ using Predastore.Http.Requests;
 
 namespace Predastore.Http.Sites;
 
-/// <summary>The actions of the area <c>site</c>.</summary>
+/// <summary>The <c>site/*</c> admin actions.</summary>
 public sealed class SiteAdmin(Gate gate, SiteOptions options)
 {
     private static readonly TimeSpan ComparisonWaitMax = TimeSpan.FromSeconds(20), Poll = TimeSpan.FromMilliseconds(250);
@@ -18,18 +18,18 @@ public sealed class SiteAdmin(Gate gate, SiteOptions options)
     private readonly AdminRows _rows = new(gate, Feature.Sites, "second site");
     private readonly SiteControl _control = new(options.PartsOf(gate));
 
-    /// <summary>Its actions.</summary>
+    /// <summary>The actions, for the admin endpoint to register.</summary>
     public IEnumerable<AdminAction> Actions() =>
     [
         SiteActions.Status.By(cancel => RunAsync(() => Task.CompletedTask, cancel)),
-        SiteActions.Join.By((asked, cancel) => RunAsync(() => JoinAsync(asked, cancel), cancel)),
-        SiteActions.Switch.By((asked, cancel) => RunAsync(
-            () => asked.Cancel
+        SiteActions.Join.By((request, cancel) => RunAsync(() => JoinAsync(request, cancel), cancel)),
+        SiteActions.Switch.By((request, cancel) => RunAsync(
+            () => request.Cancel
                 ? _control.CancelSwitchAsync(cancel)
-                : SwitchAsync(new SiteSwitch(asked.Force, asked.DrainSeconds), cancel),
+                : SwitchAsync(new SwitchoverOptions(request.Force, request.DrainSeconds), cancel),
             cancel)),
         SiteActions.Promote.By(cancel => RunAsync(() => _control.PromoteAsync(cancel), cancel)),
-        SiteActions.Rejoin.By((asked, cancel) => RunAsync(() => _control.RejoinAsync(asked.GiveUp, cancel), cancel)),
+        SiteActions.Rejoin.By((request, cancel) => RunAsync(() => _control.RejoinAsync(request.GiveUp, cancel), cancel)),
         SiteActions.Report.By(ReportAsync),
         SiteActions.Leave.By(cancel => RunAsync(() => _control.LeaveAsync(cancel), cancel)),
     ];
@@ -52,60 +52,62 @@ public sealed class SiteAdmin(Gate gate, SiteOptions options)
         return SiteStatus.Of(view) with { HealthCheck = options.Address()?.GetLeftPart(UriPartial.Authority) + path };
     }
 
-    // Writes continue during this wait.
-    private async Task SwitchAsync(SiteSwitch asked, CancellationToken cancel)
+    // Gives a running comparison with the standby time to finish. Writes continue during this wait.
+    private async Task SwitchAsync(SwitchoverOptions request, CancellationToken cancel)
     {
-        long began = gate.Time.GetTimestamp();
-        while (!asked.Force && gate.Time.GetElapsedTime(began) < ComparisonWaitMax
+        long started = gate.Time.GetTimestamp();
+        while (!request.Force && gate.Time.GetElapsedTime(started) < ComparisonWaitMax
             && (await _control.ReadAsync(cancel)).IsComparing)
             await Task.Delay(Poll, gate.Time, cancel);
 
-        await _control.SwitchAsync(asked, cancel);
+        await _control.SwitchAsync(request, cancel);
     }
 
     private Task<QueryResult> RequireLevelAsync(CancellationToken cancel)
         => _rows.QueryAsync(new Query { GetSite = new GetSite() }, cancel);
 
-    private async Task JoinAsync(SiteJoin asked, CancellationToken cancel)
+    private async Task JoinAsync(SiteJoin request, CancellationToken cancel)
     {
-        string remote = asked.Remote ?? throw new AdminException(AdminFault.Invalid, "The name of the remote is missing.");
-        string? address = asked.Address ?? options.Address()?.GetLeftPart(UriPartial.Authority);
+        string remote = request.Remote ?? throw new AdminException(AdminFault.Invalid, "The name of the remote is missing.");
+        string? address = request.Address ?? options.Address()?.GetLeftPart(UriPartial.Authority);
         bool isPlain = address?.StartsWith("http:", StringComparison.OrdinalIgnoreCase) == true;
 
-        // The join puts the real key in.
-        var back = new RemoteChange(SiteControl.WayBack, address, KeyId: "none", Secret: "none")
+        // The join replaces these placeholders with the replication key that it issues.
+        var returnRemote = new RemoteChange(SiteControl.ReturnRemoteName, address, KeyId: "none", Secret: "none")
         {
-            Ca = asked.Ca ?? (isPlain ? null : options.Authority()),
+            Ca = request.Ca ?? (isPlain ? null : options.Authority()),
             Region = gate.Region,
-            PlainHttp = asked.PlainHttp,
-            Proxy = asked.Proxy,
+            PlainHttp = request.PlainHttp,
+            Proxy = request.Proxy,
         };
         RemoteRow row;
         try
         {
-            row = RemoteRows.Read(back, gate.Masters);
+            row = RemoteRows.Read(returnRemote, gate.Masters);
         }
-        catch (AdminException wrong)
+        catch (AdminException error)
         {
-            throw new AdminException(wrong.Fault, $"The standby needs a way back to this cluster (--address). {wrong.Message}");
+            throw new AdminException(error.Fault,
+                $"The standby needs an address at which it can reach this cluster (--address). {error.Message}");
         }
 
-        RemoteRows.SetOptions(row, back, row, gate.Masters);
+        RemoteRows.SetOptions(row, returnRemote, row, gate.Masters);
         await RemoteAdmin.RequireLevelAsync(gate, row, cancel);
-        await _control.JoinAsync(remote, row, asked.AllowDifferences, cancel);
+        await _control.JoinAsync(remote, row, request.AllowDifferences, cancel);
     }
 
-    private async Task<RejoinReport> ReportAsync(RejoinReportRequest asked, CancellationToken cancel)
+    private async Task<RejoinReport> ReportAsync(RejoinReportRequest request, CancellationToken cancel)
     {
         await RequireLevelAsync(cancel);
-        byte[] after = new byte[asked.After?.Length ?? 0];
-        if (!Convert.TryFromBase64String(asked.After ?? "", after, out int length))
-            throw new AdminException(AdminFault.Invalid, "After must be the value of next in the page before.");
+        byte[] after = new byte[request.After?.Length ?? 0];
+        if (!Convert.TryFromBase64String(request.After ?? "", after, out int length))
+            throw new AdminException(AdminFault.Invalid, "'after' must be the value of 'next' from the previous page.");
 
         SiteView view = await _control.NotesAsync(ByteString.CopyFrom(after, 0, length), cancel);
         return view.Row.Noted.Count > 0
             ? RejoinReport.Of(view)
             : throw new AdminException(
-                AdminFault.NotFound, "This site has no report. The primary at which a rejoin was run keeps it.");
+                AdminFault.NotFound,
+                "This site has no rejoin report. The report is kept by the primary on which the rejoin was run.");
     }
 }

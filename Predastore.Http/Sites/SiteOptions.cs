@@ -6,24 +6,25 @@ using Predastore.Http.Requests;
 
 namespace Predastore.Http.Sites;
 
-/// <summary>What a node knows of its site from the cluster file.</summary>
-/// <param name="Store">The cluster.</param>
-/// <param name="Facts">What both sites must have alike, by name.</param>
+/// <summary>The site-related configuration of a node, from the cluster file.</summary>
+/// <param name="Store">The store of this cluster.</param>
+/// <param name="Facts">The settings that must be equal on both sites, by name.</param>
 /// <param name="Administrator">The account that owns lost-and-found buckets.</param>
 public sealed record SiteOptions(IReplicationStore Store, Func<IReadOnlyDictionary<string, string>> Facts, string Administrator)
 {
-    /// <summary>Where the other site reaches this one, unless an administrator says otherwise.</summary>
+    /// <summary>The default address at which the other site reaches this one.</summary>
     public Func<Uri?> Address { get; init; } = static () => null;
 
-    /// <summary>The CA of the certificate at that address, in PEM; null for the authorities of the system.</summary>
+    /// <summary>The CA of the certificate at that address, in PEM format; null for the system's trusted CAs.</summary>
     public Func<string?> Authority { get; init; } = static () => null;
 
-    /// <summary>The number of this node.</summary>
+    /// <summary>The ID of this node.</summary>
     public uint Node { get; init; } = 1;
 
-    internal SiteParts PartsOf(Gate gate)
-        => new(Store, gate.Masters, new ReplicationKeyring(gate.Keyring, gate.Masters), new ReplicationPeers(gate.Masters, gate.Time).Of,
-            gate.Time)
+    internal SiteContext PartsOf(Gate gate)
+        => new(
+            Store, gate.Masters, new ReplicationKeyring(gate.Keyring, gate.Masters),
+            new ReplicationPeers(gate.Masters, gate.Time).Of, gate.Time)
         {
             Facts = Facts,
             Node = Node.ToString(CultureInfo.InvariantCulture),

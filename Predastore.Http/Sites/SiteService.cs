@@ -6,87 +6,96 @@ using Predastore.Http.Requests;
 
 namespace Predastore.Http.Sites;
 
-/// <summary>A node's part in a pair of sites. Thread-safe.</summary>
+/// <summary>
+/// Connects a node's S3 gateway to its site: the background jobs, calls from the other site, the early refusal of writes on a
+/// standby, and the health check for load balancers. Thread-safe.
+/// </summary>
 public sealed class SiteService
 {
     private static readonly TimeSpan ReadyPoll = TimeSpan.FromMilliseconds(100), RolePoll = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(5);
 
-    private readonly SiteParts _parts;
+    private readonly SiteContext _context;
     private readonly SiteReceiver _receiver;
-    private readonly SiteStart _start;
+    private readonly SiteStartupCheck _startupCheck;
     private volatile bool _wasReadOnly;
 
-    internal SiteService(SiteParts parts) => (_parts, _receiver, _start, Sender) = (parts, new(parts), new(parts), new(parts));
+    internal SiteService(SiteContext context)
+        => (_context, _receiver, _startupCheck, Sender) = (context, new(context), new(context), new(context));
 
     public SiteSender Sender { get; }
 
     /// <inheritdoc cref="SiteComparison.Job"/>
-    public Job ComparisonJob => new SiteComparison(_parts).Job;
+    public Job ComparisonJob => new SiteComparison(_context).Job;
 
     /// <summary>
-    /// Asks the other site as soon as the node is ready, so that no client has to wait for that. It then watches the role.
+    /// Runs the startup check as soon as the node is ready, so that no client has to wait for it, and then polls the site's role.
     /// </summary>
     public Job WatchJob(Func<bool> isReady) => new("watch of the site's role", JobEffects.None, RolePoll, async round =>
     {
         if (isReady())
         {
-            await _start.AskAsync(round.Cancel);
-            await LookAsync(round.Cancel);
+            await _startupCheck.EnsureDoneAsync(round.Cancel);
+            await RefreshRoleAsync(round.Cancel);
         }
         else
         {
-            round.Pause = _start.HasAsked ? RolePoll : ReadyPoll;
+            round.Pause = _startupCheck.IsDone ? RolePoll : ReadyPoll;
         }
     })
     { FirstPause = ReadyPoll, Tolerates = error => error is StoreException };
 
-    internal Task<ReplicationResponse> AnswerAsync(ReplicationKeyRow key, ReplicationRequest request, Stream _, CancellationToken cancel)
+    internal Task<ReplicationResponse> AnswerAsync(
+        ReplicationKeyRow key, ReplicationRequest request, Stream _, CancellationToken cancel)
         => _receiver.AnswerAsync(key, request.Site, cancel);
 
-    /// <summary>Holds a write back while this node, which has just started, may belong to a deposed primary.</summary>
-    internal async ValueTask RequireAskedAsync(CancellationToken cancel)
+    /// <summary>Holds a write until the startup check is done, because this node may belong to a deposed primary.</summary>
+    internal async ValueTask AwaitStartupCheckAsync(CancellationToken cancel)
     {
-        if (_start.HasAsked)
+        if (_startupCheck.IsDone)
             return;
 
         try
         {
-            await _start.AskAsync(cancel).WaitAsync(WaitMax, _parts.Time, cancel);
+            await _startupCheck.EnsureDoneAsync(cancel).WaitAsync(WaitMax, _context.Time, cancel);
         }
         catch (TimeoutException)
         {
             throw StoreResults.ErrorOf(
                 ResultCode.ResultReadOnly,
-                "This node has just started. It asks the other site "
-                + $"for up to {SiteStart.Patience.TotalSeconds} s before it takes writes.");
+                $"This node has just started. It checks with the other site for up to "
+                + $"{SiteStartupCheck.Timeout.TotalSeconds} s before it accepts writes.");
         }
     }
 
     /// <summary>
-    /// Saves a client a useless upload; the metadata decides again at the commit. It asks only if the site was read-only when
-    /// last seen, so a primary pays nothing, and a promoted site takes writes at once. Call it after the check of rights,
-    /// because the refusal names the other site.
+    /// Refuses a write to a read-only site before the client uploads its body. The state machine checks again at the commit. The
+    /// role is read only if the site was read-only when last seen, so a primary pays nothing, and a promoted site accepts writes
+    /// at once. Call this after authorization, because the error names the other site.
     /// </summary>
     internal async ValueTask RefuseEarlyAsync(CancellationToken cancel)
     {
-        if (_wasReadOnly && await LookAsync(cancel) is { WhyReadOnly: { } why })
-            throw StoreResults.ErrorOf(ResultCode.ResultReadOnly, why);
+        if (_wasReadOnly && await RefreshRoleAsync(cancel) is { WhyReadOnly: { } reason })
+            throw StoreResults.ErrorOf(ResultCode.ResultReadOnly, reason);
     }
 
-    /// <summary>True if clients should write here now. A restored primary may be older than its standby.</summary>
-    /// <param name="sites">Cluster ids, separated by commas. With them a wiped site or a test copy wants no clients.</param>
-    /// <param name="cancel">Ends the wait.</param>
+    /// <summary>
+    /// True if a load balancer should send clients to this site. A restored primary may be older than its standby.
+    /// </summary>
+    /// <param name="sites">Comma-separated cluster IDs. If they are given, a wiped site or a test copy reports false.</param>
+    /// <param name="cancel">Cancels the wait.</param>
     internal async Task<bool> WantsClientsAsync(string? sites, CancellationToken cancel)
     {
         try
         {
-            if (!_start.HasAsked)
+            if (!_startupCheck.IsDone)
                 return false;
 
-            SiteView? view = await LookAsync(cancel).WaitAsync(WaitMax, _parts.Time, cancel);
-            return view is null or { Row.TakesWrites: true, IsRestored: false } && (sites is null
-                || (view is { IsQuiet: false } && sites.Split(',').Contains(view.Id, StringComparer.OrdinalIgnoreCase)));
+            SiteView? view = await RefreshRoleAsync(cancel).WaitAsync(WaitMax, _context.Time, cancel);
+            if (view is not (null or { Row.TakesWrites: true, IsRestored: false }))
+                return false;
+            return sites is null
+                || (view is { IsIsolated: false } && sites.Split(',').Contains(view.Id, StringComparer.OrdinalIgnoreCase));
         }
         catch (Exception error) when (error is StoreException or TimeoutException)
         {
@@ -94,12 +103,12 @@ public sealed class SiteService
         }
     }
 
-    private async Task<SiteView?> LookAsync(CancellationToken cancel)
+    private async Task<SiteView?> RefreshRoleAsync(CancellationToken cancel)
     {
-        if (_parts.Store.FeatureLevel < Feature.Sites)
+        if (_context.Store.FeatureLevel < Feature.Sites)
             return null;
 
-        SiteView view = await _parts.ReadAsync(new GetSite(), cancel);
+        SiteView view = await _context.ReadAsync(new GetSite(), cancel);
         _wasReadOnly = !view.Row.TakesWrites;
         return view;
     }

@@ -1,5 +1,5 @@
 using Predastore.Actors.Metadata;
-using Predastore.Actors.Migration;
+using Predastore.Actors.Remotes;
 
 namespace Predastore.Actors.Replication.S3;
 

@@ -1,6 +1,6 @@
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
-using Predastore.Actors.Migration;
+using Predastore.Actors.Remotes;
 
 namespace Predastore.Actors.Replication.S3;
 

@@ -1,7 +1,7 @@
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Metadata.Storage;
-using Predastore.Actors.Migration;
+using Predastore.Actors.Remotes;
 
 namespace Predastore.Actors.Replication.S3;
 

@@ -3,36 +3,36 @@ using Predastore.Http.Admin.Remotes;
 
 namespace Predastore.Http.Admin.Migration;
 
-/// <summary>Moves buckets in from another store.</summary>
+/// <summary>Migrates buckets from another S3 store.</summary>
 public static class MigrationActions
 {
     public static readonly AdminContract<MigrationStart, MigrationStarted> Start = new(
         "move/start", AdminEffect.Converges, MigrationJson.Default.MigrationStart, MigrationJson.Default.MigrationStarted,
-        "Make the buckets of another store here, and begin to move their versions in. A repeat adds what is new.");
+        "Create the buckets of another S3 store on this cluster, and start migrating them. Run it again to add new buckets.");
 
     public static readonly AdminContract<MigrationChoice, MigrationStatus> Status = new(
         "move/status", AdminEffect.Reads, MigrationJson.Default.MigrationChoice, MigrationJson.Default.MigrationStatus,
-        "Show how far the moves are.");
+        "Show the progress of migrations.");
 
     public static readonly AdminContract<MigrationLimit, MigrationStatus> Limit = new(
         "move/limit", AdminEffect.Converges, MigrationJson.Default.MigrationLimit, MigrationJson.Default.MigrationStatus,
-        "Change how many bytes a second the move reads from another store.");
+        "Change the bandwidth limit for migrating from a remote.");
 
     public static readonly AdminContract<MigrationKeys, KeysFound> Keys = new(
         "move/keys", AdminEffect.Reads, MigrationJson.Default.MigrationKeys, MigrationJson.Default.KeysFound,
-        "Ask for keys that the old store hides from its listings. Like any read, this brings them into the move.");
+        "Add keys to a migration that the source hides from its listings, by reading them.");
 
     public static readonly AdminContract<MigrationCutover, MigrationStatus> Cut = new(
         "move/cut", AdminEffect.Converges, MigrationJson.Default.MigrationCutover, MigrationJson.Default.MigrationStatus,
-        "Let clients write here. Stop all writes to the old store first.");
+        "Cut over: let clients write to this cluster. Stop all writes to the source first.");
 
     public static readonly AdminContract<MigrationFinish, MigrationStatus> Finish = new(
         "move/finish", AdminEffect.Converges, MigrationJson.Default.MigrationFinish, MigrationJson.Default.MigrationStatus,
-        "End the move as soon as all bytes are here, and a second listing of the source shows no difference.");
+        "End the migration once all data is copied and a second listing of the source shows no difference.");
 
     public static readonly AdminContract<MigrationCancel, MigrationStatus> Cancel = new(
         "move/cancel", AdminEffect.Converges, MigrationJson.Default.MigrationCancel, MigrationJson.Default.MigrationStatus,
-        "End the move at once. The versions whose bytes have not come are removed here.");
+        "End the migration at once. Versions whose data has not been copied are removed from this cluster.");
 
     public static readonly AdminContract<SlashChange, SlashSetting> Slashes = new(
         "move/slashes", AdminEffect.Converges, MigrationJson.Default.SlashChange, MigrationJson.Default.SlashSetting,
@@ -40,10 +40,10 @@ public static class MigrationActions
 
     public static readonly AdminContract<ReportRequest, MigrationReport> Report = new(
         "move/report", AdminEffect.Reads, MigrationJson.Default.ReportRequest, MigrationJson.Default.MigrationReport,
-        "Show what has moved, and everything that did not carry over.");
+        "Show what was migrated, and everything that could not be.");
 }
 
-/// <summary>The JSON form of what the actions for remotes and moves take and give, made without reflection.</summary>
+/// <summary>Source-generated JSON serialization for the remote and migration actions.</summary>
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, WriteIndented = true)]
 [JsonSerializable(typeof(NoArguments))]
 [JsonSerializable(typeof(RemoteChange))]

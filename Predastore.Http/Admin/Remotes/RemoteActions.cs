@@ -3,120 +3,119 @@ using Predastore.Http.Admin.Migration;
 
 namespace Predastore.Http.Admin.Remotes;
 
-/// <summary>The other S3 stores that the cluster may use, and the keys of clusters that replicate to it.</summary>
+/// <summary>Remotes (other S3 stores that this cluster may use), and the keys of clusters that replicate to this one.</summary>
 public static class RemoteActions
 {
     public static readonly AdminContract<RemoteChange, RemoteList> Set = new(
         "remote/set", AdminEffect.Converges, MigrationJson.Default.RemoteChange, MigrationJson.Default.RemoteList,
-        "Enter another S3 store, or change its address, its key or who may replicate to it. The node tests a key first.");
+        "Register another S3 store, or change its address, its access key or who may replicate to it. A new key is tested "
+        + "first.");
 
     public static readonly AdminContract<NoArguments, RemoteList> List = new(
         "remote/list", AdminEffect.Reads, MigrationJson.Default.NoArguments, MigrationJson.Default.RemoteList,
-        "Show the other stores, and the keys of clusters that may replicate to this one.");
+        "List the remotes, and the keys of clusters that may replicate to this one.");
 
     public static readonly AdminContract<RemoteName, RemoteList> Remove = new(
         "remote/remove", AdminEffect.Changes, MigrationJson.Default.RemoteName, MigrationJson.Default.RemoteList,
-        "Forget another store and its key. No move and no replication may need it.");
+        "Remove a remote and its access key. It must not be in use by a migration or by replication.");
 
     public static readonly AdminContract<Acceptance, Accepted> Accept = new(
         "remote/accept", AdminEffect.Changes, MigrationJson.Default.Acceptance, MigrationJson.Default.Accepted,
-        "Issue a key with which another Predastore replicates to this one, or change what such a key may do.");
+        "Issue a replication key with which another Predastore cluster replicates to this one, or change its permissions.");
 
     public static readonly AdminContract<RemoteName, RemoteList> Revoke = new(
         "remote/revoke", AdminEffect.Changes, MigrationJson.Default.RemoteName, MigrationJson.Default.RemoteList,
-        "End a key that was issued for replication. What has arrived stays.");
+        "Revoke a replication key. Data that was already replicated is kept.");
 }
 
 /// <summary>
-/// Another store. An address replaces key, region and CA too. A key without an address replaces only the key, its secret
-/// and its session token.
+/// The settings of a remote. A new address also replaces the access key, region and CA. A key without an address replaces only
+/// the access key, its secret and its session token.
 /// </summary>
 /// <param name="Address">Scheme, host and port of its S3 API.</param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record RemoteChange(string? Name = null, string? Address = null, string? KeyId = null, string? Secret = null)
 {
-    /// <summary>Without it, us-east-1.</summary>
+    /// <summary>Default: us-east-1.</summary>
     public string? Region { get; init; }
 
-    /// <summary>The CA of its certificate, in PEM. Without it, the authorities of the system count.</summary>
+    /// <summary>The CA of its certificate, in PEM format. Default: the system's trusted CAs.</summary>
     public string? Ca { get; init; }
 
-    /// <summary>True to allow an address with <c>http</c>.</summary>
+    /// <summary>True to allow an <c>http</c> address.</summary>
     public bool PlainHttp { get; init; }
 
-    /// <summary>The session token of a temporary key.</summary>
+    /// <summary>The session token of temporary credentials.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? SessionToken { get; init; }
 
-    /// <summary>True to put the bucket into the host name. Without it, that stays as it is; at first it is in the path.</summary>
+    /// <summary>True for virtual-hosted-style requests. Default: unchanged, and path-style for a new remote.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public bool? VirtualHost { get; init; }
 
-    /// <summary>True to accept the charges of Requester Pays buckets. Without it, that stays as it is.</summary>
+    /// <summary>True to accept the charges of Requester Pays buckets. Default: unchanged.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public bool? RequesterPays { get; init; }
 
-    /// <summary>The proxy through which the nodes reach it. Without it, that stays as it is; at first there is none.</summary>
+    /// <summary>The proxy through which the nodes reach it. Default: unchanged, and none for a new remote.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ProxyChange? Proxy { get; init; }
 
-    /// <summary>The test lists this bucket. Without it, the test lists the buckets.</summary>
+    /// <summary>Test the key by listing this bucket. Default: the test lists all buckets.</summary>
     public string? Bucket { get; init; }
 
-    /// <summary>True to store it untested.</summary>
+    /// <summary>True to save the remote without testing it.</summary>
     public bool SkipTest { get; init; }
 
-    /// <summary>Who may replicate to it, in place of those before. Without it they stay; at first nobody may.</summary>
+    /// <summary>Who may replicate to it. Replaces the previous list. Default: unchanged, and nobody for a new remote.</summary>
     public IReadOnlyList<Allowance>? Allow { get; init; }
 
-    /// <summary>
-    /// True if rules may send deletions for ever there. Without it, that stays as it is; at first they may not.
-    /// </summary>
+    /// <summary>True if rules may replicate permanent deletions to it. Default: unchanged, and false for a new remote.</summary>
     public bool? Deletes { get; init; }
 
-    /// <summary>The most that replication sends there; 0 for no limit. Without it, the limit stays.</summary>
+    /// <summary>The bandwidth limit for replication to it; 0 means no limit. Default: unchanged.</summary>
     public long? BytesPerSecond { get; init; }
 
-    /// <summary>Without the secret, for whoever logs it.</summary>
+    /// <summary>Omits the secret, so that it cannot reach a log.</summary>
     public override string ToString() => $"remote {Name}";
 }
 
 /// <summary>The HTTP proxy of a remote.</summary>
 /// <param name="Address">Scheme, host and port, or <c>none</c> to connect directly.</param>
 /// <param name="Credentials"><c>USER:PASSWORD</c>, for Basic authentication.</param>
-/// <param name="Ca">The CA of a proxy with HTTPS, in PEM. The default is the authorities of the system.</param>
+/// <param name="Ca">The CA of an HTTPS proxy, in PEM format. Default: the system's trusted CAs.</param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record ProxyChange(string? Address = null, string? Credentials = null, string? Ca = null)
 {
-    /// <summary>Without the credentials, for whoever logs it.</summary>
+    /// <summary>Omits the credentials, so that they cannot reach a log.</summary>
     public override string ToString() => "proxy";
 }
 
-/// <summary>Lets the buckets of an account replicate to some buckets of another store.</summary>
-/// <param name="Account">Id of an account here.</param>
-/// <param name="Pattern">Names of buckets there; <c>*</c> stands for any text.</param>
+/// <summary>Allows the buckets of an account to replicate to matching buckets of a remote.</summary>
+/// <param name="Account">The ID of an account of this cluster.</param>
+/// <param name="Pattern">A pattern for bucket names in the remote; <c>*</c> matches any text.</param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record Allowance(string? Account = null, string? Pattern = null);
 
-/// <summary>Names another store, or an issued key.</summary>
+/// <summary>The name of a remote, or of a replication key.</summary>
 public sealed record RemoteName(string? Name = null);
 
-/// <summary>All other stores, and all keys that were issued for replication.</summary>
+/// <summary>All remotes, and all replication keys that this cluster has issued.</summary>
 public sealed record RemoteList(IReadOnlyList<KnownRemote> Remotes, IReadOnlyList<AcceptedKey> Accepted);
 
-/// <summary>Another store, without its secret.</summary>
-/// <param name="OwnCa">False if the authorities of the system count.</param>
+/// <summary>A remote, without its secret.</summary>
+/// <param name="OwnCa">False if the system's trusted CAs are used.</param>
 /// <param name="Allow">Who may replicate to it.</param>
-/// <param name="Deletes">True if rules may send deletions for ever there.</param>
-/// <param name="BytesPerSecond">The most that replication sends there; 0 for no limit.</param>
+/// <param name="Deletes">True if rules may replicate permanent deletions to it.</param>
+/// <param name="BytesPerSecond">The bandwidth limit for replication to it; 0 means no limit.</param>
 public sealed record KnownRemote(
     string Name, string Address, string Region, string KeyId, bool OwnCa,
     IReadOnlyList<Allowance> Allow, bool Deletes, long BytesPerSecond)
 {
-    /// <summary>True if its key is temporary.</summary>
+    /// <summary>True if it uses temporary credentials.</summary>
     public bool HasSessionToken { get; init; }
 
-    /// <summary>True if requests name the bucket in the host name.</summary>
+    /// <summary>True if requests are virtual-hosted-style.</summary>
     public bool VirtualHost { get; init; }
 
     /// <summary>True if requests accept the charges of Requester Pays buckets.</summary>

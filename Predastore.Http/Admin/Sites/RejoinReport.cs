@@ -3,18 +3,18 @@ using Predastore.Actors.Sites;
 
 namespace Predastore.Http.Admin.Sites;
 
-/// <summary>What became of the changes that a former primary had not sent.</summary>
+/// <summary>What a rejoin did with the changes that the former primary had not replicated.</summary>
 /// <param name="Done">False while the rejoin runs.</param>
-/// <param name="RevokedKeys">Access keys that it had revoked, and that still work.</param>
-/// <param name="Settings">Its other changes of settings. None is applied.</param>
-/// <param name="Merged">Versions that are now at the primary.</param>
-/// <param name="Arrived">Deletions that the primary had already.</param>
-/// <param name="LostAndFound">Versions that have no place at the primary, and went into a lost-and-found bucket.</param>
-/// <param name="Undone">Deletions and delete markers that do not count.</param>
-/// <param name="DeletedSince">Versions that had arrived, and were deleted at the primary.</param>
-/// <param name="GivenUp">Versions that could not be brought.</param>
-/// <param name="Notes">A page of the changes: revoked keys, other settings, and then writes.</param>
-/// <param name="Next">Asks for the next page; null after the last.</param>
+/// <param name="RevokedKeys">Access keys that the former primary had revoked, and that still work.</param>
+/// <param name="Settings">Its other changes to settings. None of them is applied.</param>
+/// <param name="Merged">Versions that were merged into the primary.</param>
+/// <param name="Arrived">Deletions that the primary already had.</param>
+/// <param name="LostAndFound">Versions that could not be merged, and were copied to a lost-and-found bucket.</param>
+/// <param name="Undone">Deletions and delete markers that were discarded.</param>
+/// <param name="DeletedSince">Versions that had been replicated, and were later deleted on the primary.</param>
+/// <param name="GivenUp">Versions that could not be transferred.</param>
+/// <param name="Notes">A page of the changes: first revoked keys, then other settings, then writes.</param>
+/// <param name="Next">The cursor of the next page; null on the last page.</param>
 public sealed record RejoinReport(
     bool Done, long RevokedKeys, long Settings, long Merged, long Arrived, long LostAndFound, long Undone, long DeletedSince,
     long GivenUp, IReadOnlyList<RejoinNote> Notes, string? Next)
@@ -40,8 +40,8 @@ public sealed record RejoinReport(
 
 /// <summary>One change of the former primary.</summary>
 /// <param name="Kind">revoked-key, setting, merged, arrived, lost-and-found, undone, deleted-since or given-up.</param>
-/// <param name="Bucket">Of a write, or the bucket whose settings were changed.</param>
-/// <param name="Key">Of a write, or the name of an identity or a quota.</param>
-/// <param name="VersionId">Of a write.</param>
-/// <param name="Text">Says more.</param>
+/// <param name="Bucket">The bucket of a write, or the bucket whose settings were changed.</param>
+/// <param name="Key">The object key of a write, or the name of an identity or a quota.</param>
+/// <param name="VersionId">The version ID of a write.</param>
+/// <param name="Text">Details.</param>
 public sealed record RejoinNote(string Kind, string? Bucket, string? Key, string? VersionId, string? Text);

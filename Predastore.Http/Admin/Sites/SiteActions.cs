@@ -8,23 +8,25 @@ public static class SiteActions
 {
     public static readonly AdminContract<NoArguments, SiteStatus> Status = new(
         "site/status", AdminEffect.Reads, NoArguments.Form, SiteJson.Default.SiteStatus,
-        "Show the role of this site, and up to which time the standby has everything.");
+        "Show the role of this site and the recovery point of the standby.");
 
     public static readonly AdminContract<SiteJoin, SiteStatus> Join = new(
         "site/join", AdminEffect.Converges, SiteJson.Default.SiteJoin, SiteJson.Default.SiteStatus,
-        "Make an empty cluster the standby of this one. It gets all buckets, users, keys and settings.");
+        "Make an empty cluster the standby of this one. It receives all buckets, users, access keys and settings.");
 
     public static readonly AdminContract<SiteSwitchRequest, SiteStatus> Switch = new(
         "site/switch", AdminEffect.Changes, SiteJson.Default.SiteSwitchRequest, SiteJson.Default.SiteStatus,
-        "At the primary: pause writes, send what is left, and let the standby take over. Nothing is lost.");
+        "Planned switchover, run on the primary: pause writes, replicate the backlog, and let the standby take over. No data is "
+        + "lost.");
 
     public static readonly AdminContract<NoArguments, SiteStatus> Promote = new(
         "site/promote", AdminEffect.Converges, NoArguments.Form, SiteJson.Default.SiteStatus,
-        "At the standby: take over from a primary that is gone. Its last writes may be missing.");
+        "Failover, run on the standby: take over from a failed primary. Its most recent writes may be missing.");
 
     public static readonly AdminContract<SiteRejoin, SiteStatus> Rejoin = new(
         "site/rejoin", AdminEffect.Converges, SiteJson.Default.SiteRejoin, SiteJson.Default.SiteStatus,
-        "At a promoted site: take the writes that never arrived from the former primary, and make that the standby.");
+        "After a failover, run on the new primary: merge the unreplicated writes of the former primary, and make it the "
+        + "standby.");
 
     public static readonly AdminContract<RejoinReportRequest, RejoinReport> Report = new(
         "site/report", AdminEffect.Reads, SiteJson.Default.RejoinReportRequest, SiteJson.Default.RejoinReport,
@@ -32,16 +34,17 @@ public static class SiteActions
 
     public static readonly AdminContract<NoArguments, SiteStatus> Leave = new(
         "site/leave", AdminEffect.Converges, NoArguments.Form, SiteJson.Default.SiteStatus,
-        "Make this site a cluster of its own, which keeps its data and takes writes. The other site is not asked.");
+        "Make this site an independent cluster that keeps its data and accepts writes. The other site is not contacted.");
 }
 
-/// <summary>Names the standby, and the way back.</summary>
-/// <param name="Remote">The standby. Its key comes from <c>remote accept --site</c> there.</param>
-/// <param name="Address">Where the standby reaches this cluster. The default is its public URL, or this node.</param>
-/// <param name="Ca">The CA of the certificate there, in PEM. The default is that of this cluster.</param>
-/// <param name="PlainHttp">Allows an address with http://.</param>
+/// <summary>Names the standby, and how it reaches this cluster.</summary>
+/// <param name="Remote">The remote of the standby. Its key comes from <c>remote accept --site</c> on the standby.</param>
+/// <param name="Address">The address at which the standby reaches this cluster. Default: the public URL, or this node.</param>
+/// <param name="Ca">The CA of the certificate at that address, in PEM format. Default: the CA of this cluster.</param>
+/// <param name="PlainHttp">True to allow an http:// address.</param>
 /// <param name="AllowDifferences">
-/// The cluster files may differ in region, domains, root keys and Vault. Joined sites accept their present differences.
+/// True if the cluster files may differ in region, domains, root keys and Vault. For sites that are already joined, this accepts
+/// their current differences.
 /// </param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record SiteJoin(
@@ -52,26 +55,26 @@ public sealed record SiteJoin(
     public ProxyChange? Proxy { get; init; }
 }
 
-/// <summary>Begins or cancels a switch.</summary>
+/// <summary>Starts or cancels a switchover.</summary>
 /// <param name="Force">
-/// Also if multipart uploads are open, the standby lacks targets of events or remotes, it may hold deleted objects, or the
-/// sites differ in root keys or settings.
+/// True to switch over even if multipart uploads are open, the standby lacks event targets or remotes, it may hold deleted
+/// objects, or the sites differ in root keys or settings.
 /// </param>
-/// <param name="DrainSeconds">If the standby does not have everything by then, the primary takes writes again.</param>
-/// <param name="Cancel">Gives up the switch that is under way.</param>
+/// <param name="DrainSeconds">If the standby has not caught up within this time, the primary accepts writes again.</param>
+/// <param name="Cancel">True to cancel the running switchover.</param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record SiteSwitchRequest(bool Force = false, uint DrainSeconds = 60, bool Cancel = false);
 
-/// <summary>Begins a rejoin.</summary>
-/// <param name="GiveUp">Versions that cannot be brought are named in the report, and are lost.</param>
+/// <summary>Starts a rejoin.</summary>
+/// <param name="GiveUp">True to skip versions that cannot be transferred. They are listed in the report, and are lost.</param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record SiteRejoin(bool GiveUp = false);
 
-/// <summary>Asks for a page of the report.</summary>
-/// <param name="After">The value of <c>next</c> in the page before.</param>
+/// <summary>Requests a page of the rejoin report.</summary>
+/// <param name="After">The value of <c>next</c> from the previous page.</param>
 public sealed record RejoinReportRequest(string? After = null);
 
-/// <summary>The JSON form of what the actions of a site take and give, made without reflection.</summary>
+/// <summary>Source-generated JSON serialization for the site actions.</summary>
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, WriteIndented = true)]
 [JsonSerializable(typeof(SiteJoin))]
 [JsonSerializable(typeof(SiteSwitchRequest))]

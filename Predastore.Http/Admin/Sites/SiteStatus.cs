@@ -4,22 +4,28 @@ using Predastore.Http.Admin.Replication;
 
 namespace Predastore.Http.Admin.Sites;
 
-/// <summary>A site as it sees itself.</summary>
-/// <param name="Role">none, primary, draining, handing-over, standby or former. Only none and primary take writes.</param>
-/// <param name="Era">Grows with each change of the primary.</param>
+/// <summary>The values of <see cref="SiteStatus.Rejoin"/>.</summary>
+public static class RejoinStates
+{
+    public const string Awaited = "awaited", Running = "running";
+}
+
+/// <summary>The status of a site, from its own point of view.</summary>
+/// <param name="Role">none, primary, draining, handing-over, standby or former. Only none and primary accept writes.</param>
+/// <param name="Era">The site epoch. It increases whenever the primary changes.</param>
 /// <param name="Remote">The other site.</param>
-/// <param name="Address">Where that is.</param>
+/// <param name="Address">The address of the other site.</param>
 /// <param name="CompleteUntil">
-/// All that the primary acknowledged before this time is at the standby; null if that is not known.
+/// The recovery point: all writes that the primary acknowledged before this time are on the standby. Null if unknown.
 /// </param>
-/// <param name="Due">Versions that the other site lacks.</param>
-/// <param name="DueBytes">Their size.</param>
-/// <param name="Failing">Those of them that have failed.</param>
-/// <param name="OpenUploads">Multipart uploads, which must begin anew after a switch.</param>
-/// <param name="Problem">Why the other site cannot be reached, or refuses.</param>
-/// <param name="Rejoin">awaited after a promotion, running during a rejoin, else null.</param>
-/// <param name="SwitchGivenUp">Why the last switch was given up.</param>
-/// <param name="Warnings">What an administrator must know.</param>
+/// <param name="Due">The backlog: versions that the other site lacks.</param>
+/// <param name="DueBytes">The total size of the backlog.</param>
+/// <param name="Failing">Versions in the backlog whose replication has failed.</param>
+/// <param name="OpenUploads">Open multipart uploads, which must be restarted after a switchover.</param>
+/// <param name="Problem">Why the other site is unreachable or refuses requests.</param>
+/// <param name="Rejoin">awaited after a failover, running during a rejoin, otherwise null.</param>
+/// <param name="SwitchGivenUp">Why the last switchover was aborted.</param>
+/// <param name="Warnings">Problems that need an administrator's attention.</param>
 public sealed record SiteStatus(
     string Role, ulong Era, string? Remote, string? Address, DateTimeOffset? CompleteUntil, long Due, long DueBytes, long Failing,
     long OpenUploads, string? Problem, string? Rejoin, string? SwitchGivenUp, IReadOnlyList<string> Warnings)
@@ -38,7 +44,12 @@ public sealed record SiteStatus(
         view.Progress.Failing,
         view.Progress.Uploads,
         OrNull(view.Row.Problem),
-        view.Row.Rejoin switch { RejoinPhase.RejoinAwaited => "awaited", RejoinPhase.RejoinOpen => "running", _ => null },
+        view.Row.Rejoin switch
+        {
+            RejoinPhase.RejoinAwaited => RejoinStates.Awaited,
+            RejoinPhase.RejoinOpen => RejoinStates.Running,
+            _ => null,
+        },
         OrNull(view.Row.GivenUp),
         [.. view.Warnings]);
 

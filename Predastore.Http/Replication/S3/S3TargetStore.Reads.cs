@@ -1,6 +1,6 @@
 using System.Globalization;
 using Predastore.Actors.Metadata;
-using Predastore.Actors.Migration;
+using Predastore.Actors.Remotes;
 using Predastore.Actors.Replication.S3;
 using Predastore.Http.Protocol;
 using Predastore.Http.Remotes;

@@ -1,6 +1,6 @@
 using System.Net;
 using Predastore.Actors.Metadata;
-using Predastore.Actors.Migration;
+using Predastore.Actors.Remotes;
 using Predastore.Actors.Replication;
 using Predastore.Actors.Replication.S3;
 using Predastore.Http.Protocol;
@@ -106,8 +106,7 @@ public sealed partial class S3TargetStore : IS3TargetStore
         }
         catch (RemoteStoreException error)
         {
-            string text = error.Message.Replace("old store", "target", StringComparison.Ordinal);
-            throw new S3TargetRefusalException(ReplicationFaultKind.Unreadable, text, error);
+            throw new S3TargetRefusalException(ReplicationFaultKind.Unreadable, error.Message, error);
         }
     }
 

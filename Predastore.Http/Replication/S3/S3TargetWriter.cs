@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Net;
 using System.Text;
 using Predastore.Actors.Metadata;
-using Predastore.Actors.Migration;
+using Predastore.Actors.Remotes;
 using Predastore.Http.Auth;
 using Predastore.Http.Remotes;
 

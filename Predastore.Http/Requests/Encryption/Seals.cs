@@ -1,6 +1,6 @@
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
-using Predastore.Actors.Migration;
+using Predastore.Actors.Remotes;
 using Predastore.Http.Identity;
 using Predastore.Http.Protocol;
 using Predastore.Http.Settings;

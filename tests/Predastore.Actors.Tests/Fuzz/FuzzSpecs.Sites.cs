@@ -45,7 +45,7 @@ public sealed partial class FuzzSpecs
     {
         using var pair = new SitePair();
         pair.Upgrade();
-        SiteParts[] parts = [.. new[] { pair.East, pair.West }.Select(
+        SiteContext[] parts = [.. new[] { pair.East, pair.West }.Select(
             site => site.Parts with { Open = remote => line.Around(site.Parts.Open(remote)) })];
         Job[] jobs = [.. parts.SelectMany(one => new[] { new SiteSender(one).Job, new SiteComparison(one).Job })];
         (SiteControl east, SiteControl west) = (new(parts[0]), new(parts[1]));
@@ -63,9 +63,10 @@ public sealed partial class FuzzSpecs
         pair.East.Store.Run(pair.East.KeyCommand("AKIA2", "secret"));
         pair.East.Store.Run(new Command { CreateBucket = new CreateBucket { Name = "late", Owner = "me" } });
         await StepAsync(west.RejoinAsync(givesUp: false, default), 8);
-        await StepAsync(west.SwitchAsync(new SiteSwitch(), default), 3);
+        await StepAsync(west.SwitchAsync(new SwitchoverOptions(), default), 3);
         if (pair.East.View is { Row.Leads: true } primary)
-            await StepAsync(parts[0].CallAsync(primary, new SiteCall { Resign = true }, default), 1, typeof(ReplicationException));
+            await StepAsync(
+                parts[0].CallAsync(primary, new SiteCall { Resign = true }, default), 1, typeof(ReplicationException));
 
         // An administrator must still be able to see what is wrong.
         foreach (SiteControl control in (SiteControl[])[east, west])
@@ -116,7 +117,8 @@ public sealed partial class FuzzSpecs
             Carried.Add(call.CallCase);
             while (call.CallCase == kind && !damagesAnswers && damages.TryDequeue(out FieldEdit[]? edits))
             {
-                ReplicationResponse told = await peer.CallAsync(new ReplicationRequest { Site = FieldEdit.Apply(call, edits) }, null, cancel);
+                ReplicationResponse told = await peer.CallAsync(
+                    new ReplicationRequest { Site = FieldEdit.Apply(call, edits) }, null, cancel);
                 Assert.True(told is { Error.Text.Length: > 0, Site: null } or { Error: null, Site.State: not null });
             }
 
@@ -125,7 +127,8 @@ public sealed partial class FuzzSpecs
         });
     }
 
-    private sealed class Peer(Func<ReplicationRequest, Stream?, CancellationToken, Task<ReplicationResponse>> call) : IReplicationPeer
+    private sealed class Peer(
+        Func<ReplicationRequest, Stream?, CancellationToken, Task<ReplicationResponse>> call) : IReplicationPeer
     {
         public Task<ReplicationResponse> CallAsync(ReplicationRequest request, Stream? body, CancellationToken cancel)
             => call(request, body, cancel);

@@ -24,7 +24,7 @@ public sealed class SiteComparisonSpecs : IDisposable
     [InlineData(Key)]
     [InlineData("region")]
     [InlineData("[vault]")]
-    public async Task Changed_setting_should_warn_at_both_sites_and_stop_a_switch_until_it_is_equal(string name)
+    public async Task Changed_setting_should_warn_at_both_sites_and_block_a_switchover_until_it_is_equal(string name)
     {
         await JoinAsync();
         East.Facts[name] = Password;
@@ -35,16 +35,16 @@ public sealed class SiteComparisonSpecs : IDisposable
         West.Facts[name] = Password;
         await CompareAsync(East.Parts, West.Parts);
         Assert.All([East, West], site => Assert.Empty(site.View.Warnings));
-        await East.Control.SwitchAsync(new SiteSwitch(), default);
+        await East.Control.SwitchAsync(new SwitchoverOptions(), default);
         Assert.Equal(SiteRole.SiteDraining, East.Role);
     }
 
     [Fact]
-    public async Task Forced_switch_should_keep_the_warning_and_leaving_should_end_it()
+    public async Task Forced_switchover_should_keep_the_warning_and_leaving_should_end_it()
     {
         await JoinAsync();
         West.Facts[Key] = Password;
-        await East.Control.SwitchAsync(new SiteSwitch(Force: true), default);
+        await East.Control.SwitchAsync(new SwitchoverOptions(Force: true), default);
         await _pair.RunAsync();
         await CompareAsync(West.Parts);
         Assert.Equal(SiteRole.SitePrimary, West.Role);
@@ -75,7 +75,8 @@ public sealed class SiteComparisonSpecs : IDisposable
     {
         await JoinAsync();
         TestSite site = atPrimary ? East : West;
-        SiteParts odd = site.Parts with { Node = "2", Facts = () => new Dictionary<string, string>(site.Facts) { [Key] = "x" } };
+        SiteContext odd =
+            site.Parts with { Node = "2", Facts = () => new Dictionary<string, string>(site.Facts) { [Key] = "x" } };
         for (int minute = 0; minute < 4; minute++)
         {
             _pair.Time.Advance(TimeSpan.FromMinutes(1));
@@ -120,7 +121,7 @@ public sealed class SiteComparisonSpecs : IDisposable
         await _pair.JoinAsync();
         East.Facts[Key] = Password;
         await CompareAsync(East.Parts, West.Parts);
-        await East.Control.SwitchAsync(new SiteSwitch(), default);
+        await East.Control.SwitchAsync(new SwitchoverOptions(), default);
         Assert.Equal(SiteRole.SiteDraining, East.Role);
         Assert.All([East, West], site => Assert.Empty(site.View.Flags.Differences));
     }
@@ -157,13 +158,13 @@ public sealed class SiteComparisonSpecs : IDisposable
     }
 
     [Fact]
-    public async Task Proxy_for_the_way_back_should_need_the_feature_level_and_arrive_under_the_key_of_the_standby()
+    public async Task Proxy_of_the_return_remote_should_need_the_feature_level_and_be_wrapped_with_the_key_of_the_standby()
     {
         var proxy = new RemoteProxy { Address = "http://proxy", Credentials = East.Wrap("a:b") };
         var back = new RemoteRow { Name = "back", Address = East.Name, Proxy = proxy };
         _pair.Upgrade(west: false);
         SiteException error = await Assert.ThrowsAsync<SiteException>(() => East.Control.JoinAsync("dr", back, false, default));
-        Assert.Contains("feature level 4 at the standby", error.Message, StringComparison.Ordinal);
+        Assert.Contains("feature level 4 on the standby", error.Message, StringComparison.Ordinal);
 
         _pair.Upgrade(east: false);
         await East.Control.JoinAsync("dr", back, false, default);
@@ -173,7 +174,7 @@ public sealed class SiteComparisonSpecs : IDisposable
     private static string Warning(TestSite site)
         => site.View.Warnings.SingleOrDefault(one => one.Contains("differ in", StringComparison.Ordinal)) ?? "";
 
-    private static async Task CompareAsync(params SiteParts[] nodes)
+    private static async Task CompareAsync(params SiteContext[] nodes)
     {
         foreach (Job job in nodes.Select(node => new SiteComparison(node).Job))
         {
@@ -193,7 +194,8 @@ public sealed class SiteComparisonSpecs : IDisposable
 
     private async Task RequireNoSwitchAsync(string words)
     {
-        SiteException error = await Assert.ThrowsAsync<SiteException>(() => East.Control.SwitchAsync(new SiteSwitch(), default));
+        SiteException error =
+            await Assert.ThrowsAsync<SiteException>(() => East.Control.SwitchAsync(new SwitchoverOptions(), default));
         Assert.Contains(words, error.Message, StringComparison.Ordinal);
         Assert.Equal(SiteRole.SitePrimary, East.Role);
     }

@@ -41,7 +41,7 @@ internal sealed class SitePair : IDisposable
     /// <summary>False loses a request.</summary>
     public Func<ReplicationRequest, bool> Carries { get; set; } = _ => true;
 
-    /// <summary>False loses the answer to a request.</summary>
+    /// <summary>False loses the response to a request.</summary>
     public Func<ReplicationRequest, bool> Answers { get; set; } = _ => true;
 
     /// <summary>Requests stay on the line until it ends.</summary>

@@ -22,7 +22,7 @@ public sealed class SiteRejoinSpecs : IDisposable
     [InlineData(5)]
     [InlineData(6)]
     [InlineData(9)]
-    public async Task Rejoin_should_account_for_every_write_whichever_answer_is_lost(int lost)
+    public async Task Rejoin_should_account_for_every_write_whichever_response_is_lost(int lost)
     {
         await DivergeAsync(_pair);
         int calls = 0;
@@ -65,7 +65,8 @@ public sealed class SiteRejoinSpecs : IDisposable
         };
         var deletion = new LinkOffer { Head = head, Items = { new OfferedVersion { Key = row.Key, Removed = row.Name() } } };
 
-        Assert.Equal(ReplicationFaultKind.Role, (await West.CallAsync(new ReplicationRequest { Test = head }, null, default)).Error?.Fault);
+        Assert.Equal(ReplicationFaultKind.Role,
+            (await West.CallAsync(new ReplicationRequest { Test = head }, null, default)).Error?.Fault);
         await West.Control.RejoinAsync(false, default);
         Assert.Null((await West.CallAsync(new ReplicationRequest { Test = head }, null, default)).Error);
         await West.CallAsync(new ReplicationRequest { Offer = deletion }, null, default);
@@ -181,7 +182,7 @@ public sealed class SiteRejoinSpecs : IDisposable
         }
     }
 
-    // West is promoted behind a cut line, and clients write at both sites.
+    // West is promoted during a network partition, and clients write at both sites.
     private static async Task DivergeAsync(SitePair pair)
     {
         (TestSite east, TestSite west) = (pair.East, pair.West);

@@ -37,7 +37,7 @@ public sealed class SiteRollbackSpecs : IDisposable
         await _pair.RunAsync();
 
         Assert.Equal(("held", true, null), (West.Text("new", "k"), East.View.IsRestored, East.View.UntilMs));
-        AssertWarns(East, "site promote");
+        AssertWarns(East, "site failover");
         if ((east, west) == (4, 4))
             AssertWarns(West, "rolled-back or cloned copy of the primary");
 
@@ -57,7 +57,7 @@ public sealed class SiteRollbackSpecs : IDisposable
         await _pair.RunAsync();
         _pair.Use(snapshot);
 
-        Task asked = new SiteStart(East.Parts).AskAsync(default);
+        Task asked = new SiteStartupCheck(East.Parts).EnsureDoneAsync(default);
         _pair.Time.Advance(TimeSpan.FromSeconds(1));
         await asked;
         Assert.True(East.View.IsRestored);
@@ -148,7 +148,7 @@ public sealed class SiteRollbackSpecs : IDisposable
         await clone.RoundAsync();
 
         Assert.Equal(SiteRole.SitePrimary, East.Role);
-        AssertWarns(clone, "is a copy");
+        AssertWarns(clone, "is a clone");
     }
 
     [Theory]
@@ -173,7 +173,7 @@ public sealed class SiteRollbackSpecs : IDisposable
         drill.Put("data", "junk", "text");
         await drill.RoundAsync();
         await drill.SendObjectsAsync();
-        Assert.True(new SiteStart(drill.Parts).AskAsync(default).IsCompletedSuccessfully);
+        Assert.True(new SiteStartupCheck(drill.Parts).EnsureDoneAsync(default).IsCompletedSuccessfully);
         Assert.Equal((0, true), (calls, (await RuleAsync()).Paused));
         AssertWarns(drill, "recovery resume");
 
@@ -183,7 +183,8 @@ public sealed class SiteRollbackSpecs : IDisposable
         await drill.RoundAsync();
         Assert.Equal(SiteRole.SiteFormer, East.Role);
 
-        async Task<ReplicationStreamRow> RuleAsync() => (await ReplicationHolds.PauseAndListAsync(drill.Store, default)).Single(one => !one.Site);
+        async Task<ReplicationStreamRow> RuleAsync()
+            => (await ReplicationHolds.PauseAndListAsync(drill.Store, default)).Single(one => !one.Site);
     }
 
     [Theory]
@@ -272,7 +273,7 @@ public sealed class SiteRollbackSpecs : IDisposable
         var call = new HistoryCall { Token = new() { Origin = 9, Number = 9, TargetOrigin = West.View.Origin } };
 
         HistoryToken? held = await new HistoryTarget(West.Store, key, default).AnswerAsync(call);
-        Assert.Equal((_pair.NowMs, false), (held?.TargetBehindMs, West.View.IsHeld));
+        Assert.Equal((_pair.NowMs, false), (held?.TargetBehindMs, West.View.IsOnSafetyHold));
         AssertWarns(West, "This cluster was found rolled back");
     }
 
@@ -288,7 +289,7 @@ public sealed class SiteRollbackSpecs : IDisposable
 
         await SendAsync(_pair.Copy(East));
         await Assert.ThrowsAsync<ReplicationException>(() => SendAsync(East));
-        Assert.Equal((false, !isPrimary), (East.View.IsRestored, East.View.IsHeld));
+        Assert.Equal((false, !isPrimary), (East.View.IsRestored, East.View.IsOnSafetyHold));
         AssertWarns(target, "copy of a replication source");
 
         Task SendAsync(TestSite source)

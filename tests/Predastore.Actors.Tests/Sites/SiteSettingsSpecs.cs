@@ -15,7 +15,7 @@ public sealed class SiteSettingsSpecs : IDisposable
     public void Dispose() => _pair.Dispose();
 
     [Fact]
-    public async Task Join_should_bring_what_was_there_under_the_keys_of_the_standby()
+    public async Task Join_should_replicate_existing_settings_under_the_keys_of_the_standby()
     {
         East.Make("a", isLocked: true);
         East.Make("b");
@@ -104,11 +104,12 @@ public sealed class SiteSettingsSpecs : IDisposable
         Assert.Contains(expected, error.Message, StringComparison.Ordinal);
         Assert.Equal((SiteRole.SiteNone, SiteRole.SiteNone), (East.Role, West.Role));
         Assert.DoesNotContain(
-            East.Bench.Ask(new Query { ListLinkKeys = new ListLinkKeys() }).Links.Keys, key => key.Name == SiteControl.WayBack);
+            East.Bench.Ask(new Query { ListLinkKeys = new ListLinkKeys() }).Links.Keys,
+            key => key.Name == SiteControl.ReturnRemoteName);
     }
 
     [Fact]
-    public async Task Join_should_be_run_again_after_a_lost_answer()
+    public async Task Join_should_be_repeatable_after_a_lost_response()
     {
         _pair.Answers = request => request.Site.Join is null;
         await Assert.ThrowsAsync<SiteException>(() => _pair.BeginJoinAsync());
@@ -120,7 +121,7 @@ public sealed class SiteSettingsSpecs : IDisposable
     }
 
     [Fact]
-    public async Task Standby_should_refuse_writes_and_name_the_primary_but_note_the_use_of_keys()
+    public async Task Standby_should_refuse_writes_and_name_the_primary_but_record_the_use_of_keys()
     {
         East.Make("b");
         East.SetKey("AKIA1", "secret");
@@ -147,7 +148,7 @@ public sealed class SiteSettingsSpecs : IDisposable
     }
 
     [Fact]
-    public async Task Revoked_key_should_pass_objects_that_wait_while_they_hold_the_time_back()
+    public async Task Key_revocation_should_overtake_a_backlog_that_holds_the_recovery_point_back()
     {
         East.Make("b");
         East.SetKey("AKIA1", "secret");
@@ -163,7 +164,7 @@ public sealed class SiteSettingsSpecs : IDisposable
     }
 
     [Fact]
-    public async Task Object_should_not_pass_the_settings_before_it()
+    public async Task Object_should_not_overtake_earlier_settings()
     {
         East.Make("b");
         await _pair.JoinAsync();
@@ -180,7 +181,7 @@ public sealed class SiteSettingsSpecs : IDisposable
     }
 
     [Fact]
-    public async Task Settings_of_many_pages_should_come_in_force_together_as_one_view_had_them()
+    public async Task Settings_of_many_pages_should_be_applied_atomically()
     {
         await _pair.JoinAsync();
         ByteString large = ByteString.CopyFrom(new byte[200 << 10]);
@@ -190,7 +191,7 @@ public sealed class SiteSettingsSpecs : IDisposable
         int pages = 0;
         _pair.Answers = request =>
         {
-            // A key of the first page changes while the later ones are sent, and the answer to the second page is lost.
+            // A key of the first page changes while the later ones are sent, and the response to the second page is lost.
             Assert.Equal(request.Site.Settings.Last, West.SecretOf("AKIA1") is not null);
             if (++pages == 1)
                 East.SetKey("AKIA0", "second");
@@ -206,7 +207,7 @@ public sealed class SiteSettingsSpecs : IDisposable
     }
 
     [Fact]
-    public async Task Bucket_made_anew_should_push_the_old_one_aside_until_its_retention_ends()
+    public async Task Recreated_bucket_should_set_the_deleted_one_aside_until_its_retention_ends()
     {
         East.Make("b", isLocked: true);
         East.Put("b", "free", "text");

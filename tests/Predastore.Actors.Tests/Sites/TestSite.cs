@@ -25,7 +25,7 @@ internal sealed class TestSite : IReplicationPeer, IDisposable
         Must(init);
         Must(new Command { RaiseLevel = new RaiseLevel { Level = 2 } });
         Must(new Command { RaiseLevel = new RaiseLevel { Level = 3, Origin = seed } });
-        Parts = new SiteParts(Store, Masters, Store, remote => new Line(pair, remote), pair.Time)
+        Parts = new SiteContext(Store, Masters, Store, remote => new Line(pair, remote), pair.Time)
         {
             Administrator = "root",
             Facts = () => Facts,
@@ -41,7 +41,7 @@ internal sealed class TestSite : IReplicationPeer, IDisposable
 
     public InlineStore Store { get; }
 
-    public SiteParts Parts { get; }
+    public SiteContext Parts { get; }
 
     public SiteSender Sender { get; }
 
@@ -134,10 +134,12 @@ internal sealed class TestSite : IReplicationPeer, IDisposable
     public async Task SendObjectsAsync()
     {
         foreach (
-            ReplicationStreamRow link in Links().Where(one => one is { Site: true, Paused: false } and ({ Backlog: > 0 } or { Scanning: true })))
+            ReplicationStreamRow link in Links()
+                .Where(one => one is { Site: true, Paused: false } and ({ Backlog: > 0 } or { Scanning: true })))
         {
             Must(new Command { ChangeLink = new ChangeLink { Link = link.Id, Take = true, ScanLimit = 1000 } });
-            QueryResult page = Bench.Ask(new Query { ListBacklog = new ListBacklog { Link = link.Id, Limit = ReplicationLimits.ItemsMax } });
+            QueryResult page =
+                Bench.Ask(new Query { ListBacklog = new ListBacklog { Link = link.Id, Limit = ReplicationLimits.ItemsMax } });
             ReplicationView view = ReplicationView.Of(page, page.Links.Links[0], page.Bucket, _pair.NowMs);
             try
             {
@@ -174,7 +176,7 @@ internal sealed class TestSite : IReplicationPeer, IDisposable
 
     public IList<ReplicationStreamRow> Links() => Bench.Ask(new Query { ListLinks = new ListLinks() }).Links.Links;
 
-    /// <summary>What the door does, with the key of the site.</summary>
+    /// <summary>What the replication endpoint does, with the key of the site.</summary>
     public Task<ReplicationResponse> CallAsync(ReplicationRequest request, Stream? body, CancellationToken cancel)
     {
         if (Bench.Ask(new Query { ListLinkKeys = new ListLinkKeys() }).Links.Keys.SingleOrDefault() is not { } key)
@@ -192,7 +194,7 @@ internal sealed class TestSite : IReplicationPeer, IDisposable
     }
 
     private IReplicationTarget TargetOf(RemoteRow remote)
-        => _target ??= Sender.Ahead(new HistoryCheckedTarget(Store, remote, Parts.Open(remote), Store, _pair.Time));
+        => _target ??= Sender.WithSettingsFirst(new HistoryCheckedTarget(Store, remote, Parts.Open(remote), Store, _pair.Time));
 
     private sealed class Line(SitePair pair, RemoteRow remote) : IReplicationPeer
     {

@@ -13,7 +13,7 @@ public sealed class WriteRouteSpecs(ServerPair servers, ITestOutputHelper output
     public async Task No_route_should_leave_a_version_more_public_or_less_locked_than_the_bucket_allows()
     {
         RouteScenario[] scenarios = [.. ServerPair.Seeds(32).Select(seed => new RouteScenario(servers, seed))];
-        await OldObjects.EachAsync(scenarios, one => one.WriteAsync());
+        await SourceObjects.EachAsync(scenarios, one => one.WriteAsync());
         OneServer target = servers.Target;
         string migrated = string.Join(' ', scenarios.Select(one => $"--bucket {one.BucketOf(WriteRoute.Migration)}"));
         await target.TypeAsync($"admin move start --remote old --no-users {migrated}");
@@ -53,7 +53,7 @@ public sealed class WriteRouteSpecs(ServerPair servers, ITestOutputHelper output
     private static async Task CheckAllAsync<T>(IEnumerable<T> cases, Func<T, Task> check)
     {
         ConcurrentBag<string> faults = [];
-        await OldObjects.EachAsync(cases, async one =>
+        await SourceObjects.EachAsync(cases, async one =>
         {
             if (await Record.ExceptionAsync(() => check(one)) is { } fault)
                 faults.Add(fault is XunitException ? fault.Message : fault.ToString());

@@ -117,7 +117,7 @@ public sealed class AwkwardKeySpecs(ITestOutputHelper output)
         await old.PutBucketAsync(bucket);
         if (hasVersions)
             await old.VersioningAsync(bucket, VersionStatus.Enabled);
-        await OldObjects.EachAsync(Keys().Index(), async one =>
+        await SourceObjects.EachAsync(Keys().Index(), async one =>
         {
             (int at, string key) = one;
             List<Written> history = _record[(bucket, key)] = [];
@@ -149,7 +149,7 @@ public sealed class AwkwardKeySpecs(ITestOutputHelper output)
     {
         ILookup<string, S3ObjectVersion> listed = (await StoreComparison.ListAsync(here, bucket)).ToLookup(one => one.Key);
         var differences = new ConcurrentQueue<string>(listed.Select(key => key.Key).Except(Keys()));
-        await OldObjects.EachAsync(Keys(), async key =>
+        await SourceObjects.EachAsync(Keys(), async key =>
         {
             List<Written> found = [];
             foreach (S3ObjectVersion version in listed[key])

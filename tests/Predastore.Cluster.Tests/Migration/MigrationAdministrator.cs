@@ -4,7 +4,7 @@ using Predastore.Http.Admin.Migration;
 
 namespace Predastore.Cluster.Tests.Migration;
 
-/// <summary>Types the commands of a move from the remote "old".</summary>
+/// <summary>Types the commands of a migration from the remote "old".</summary>
 internal sealed class MigrationAdministrator(S3Cluster cluster)
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(TestVariables.Number("MOVE_MINUTES", 5));
@@ -28,7 +28,7 @@ internal sealed class MigrationAdministrator(S3Cluster cluster)
     public Task<CommandResult> TryAsync(string words)
         => _admin.TryAsync(["admin", "move", .. words.Split(' '), "--remote", "old", .. _admin.Target]);
 
-    /// <summary>Waits until the status of the buckets is as wanted, also while nodes are away.</summary>
+    /// <summary>Waits until the status of the buckets is as wanted, also while nodes are offline.</summary>
     public async Task<IReadOnlyList<MigratedBucket>> WaitAsync(string what, Func<IReadOnlyList<MigratedBucket>, bool> wanted)
     {
         CommandResult? last = null;
@@ -43,7 +43,7 @@ internal sealed class MigrationAdministrator(S3Cluster cluster)
             throw new TimeoutException($"{error.Message}\n{last}\n{await TryAsync("report")}", error);
         }
 
-        // Each look costs a TLS handshake, so fewer of them leave the CPU to the move.
+        // Each look costs a TLS handshake, so fewer of them leave the CPU to the migration.
         async Task<bool> HoldsAsync()
         {
             await Task.Delay(last is null ? 0 : 200);

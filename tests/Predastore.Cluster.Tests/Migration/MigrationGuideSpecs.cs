@@ -58,8 +58,8 @@ public sealed partial class MigrationGuideSpecs(ITestOutputHelper output)
                 await ann.DeleteObjectAsync(new DeleteObjectRequest { BucketName = "secrets", Key = "kms" });
         }
 
-        Assert.Contains("not in the move: scratch.", Said("move cut"), StringComparison.Ordinal);
-        Assert.Contains("These keys work here, and not in the old store: gone.", Said("move cut"), StringComparison.Ordinal);
+        Assert.Contains("not being migrated: scratch.", Said("move cut"), StringComparison.Ordinal);
+        Assert.Contains("keys work on this cluster, but not in the source: gone.", Said("move cut"), StringComparison.Ordinal);
         Assert.Matches("secrets/of a client, version null: .*SSE-C", Said("--wait"));
         Assert.Matches("were skipped \\(1\\):\n  secrets/of a client", Said("move report"));
         Assert.Matches("secrets/sealed, version null: .*KMS key arn:aws:kms:old-key", Said("move report"));
@@ -73,7 +73,7 @@ public sealed partial class MigrationGuideSpecs(ITestOutputHelper output)
         Assert.Equal(System.Net.HttpStatusCode.OK, await server.StatusOfAsync("/photos/a0"));
         var part = new GetObjectMetadataRequest { BucketName = "videos", Key = "gaps", PartNumber = 1 };
         GetObjectMetadataResponse head = await ann.GetObjectMetadataAsync(part);
-        Assert.Equal((3, OldObjects.PartBytes + 1), (head.PartsCount, head.ContentLength));
+        Assert.Equal((3, SourceObjects.PartBytes + 1), (head.PartsCount, head.ContentLength));
         Assert.DoesNotContain("videos/", Said("move report"), StringComparison.Ordinal);
 
         string audit = await TypeAsync("s3d admin audit --limit 1000 --json");
@@ -110,7 +110,8 @@ public sealed partial class MigrationGuideSpecs(ITestOutputHelper output)
     private static async Task FillAsync(AmazonS3Client old)
     {
         await Task.WhenAll(
-            OldObjects.PlainAsync(old, "photos"), OldObjects.LockedAsync(old, "vault", 12), OldObjects.PartsAsync(old, "videos"),
+            SourceObjects.PlainAsync(old, "photos"), SourceObjects.LockedAsync(old, "vault", 12),
+            SourceObjects.PartsAsync(old, "videos"),
             old.PutBucketAsync("scratch"), old.PutBucketAsync("secrets"));
         await old.WriteAsync("photos", "report", "in the way");
         await old.WriteAsync("photos", "report/2025", "hidden");
@@ -123,7 +124,7 @@ public sealed partial class MigrationGuideSpecs(ITestOutputHelper output)
         });
     }
 
-    // Clients still work with the old store, and can only read here.
+    // Clients still work with the source, and can only read here.
     private static async Task BeforeCutAsync(AmazonS3Client old, AmazonS3Client ann)
     {
         await old.WriteAsync("photos", "a0", "changed");

@@ -36,10 +36,10 @@ public sealed class MigrationSpecs(ITestOutputHelper output)
         var watch = Stopwatch.StartNew();
         if (!File.Exists($"{kept}.filled"))
         {
-            await OldObjects.HistoryAsync(old, "history", Versions);
+            await SourceObjects.HistoryAsync(old, "history", Versions);
             await Task.WhenAll(
-                OldObjects.LockedAsync(old, "vault", Versions / 20), OldObjects.PartsAsync(old, "videos"),
-                OldObjects.PlainAsync(old, "plain"));
+                SourceObjects.LockedAsync(old, "vault", Versions / 20), SourceObjects.PartsAsync(old, "videos"),
+                SourceObjects.PlainAsync(old, "plain"));
             if (kept is not null)
                 await File.WriteAllTextAsync($"{kept}.filled", "");
             output.WriteLine($"MinIO was filled in {watch.Elapsed.TotalSeconds:0} s");
@@ -77,7 +77,7 @@ public sealed class MigrationSpecs(ITestOutputHelper output)
                     await StoreComparison.RequireSameAsync(old, cluster.Client(2), bucket.Bucket));
             GetObjectAttributesResponse summed = await cluster.Client().GetObjectAttributesAsync(
                 new() { BucketName = "videos", Key = "summed", ObjectAttributes = [ObjectAttributes.ObjectParts] });
-            Assert.Equal([OldObjects.PartBytes + 1, 70_002], summed.ObjectParts.Parts.Select(part => part.Size));
+            Assert.Equal([SourceObjects.PartBytes + 1, 70_002], summed.ObjectParts.Parts.Select(part => part.Size));
         });
     }
 
@@ -106,7 +106,7 @@ public sealed class MigrationSpecs(ITestOutputHelper output)
             IReadOnlyList<MigratedBucket> held = await move.WaitAsync("a status", _ => true);
             Assert.All(held, bucket => Assert.True(bucket.VersionsLeft > bucket.Versions * 0.9, $"{bucket}"));
 
-            Assert.Contains("no user was taken", await move.RunAsync("start"), StringComparison.Ordinal);
+            Assert.Contains("no users were imported", await move.RunAsync("start"), StringComparison.Ordinal);
             await move.RunAsync("limit --bytes-per-second none");
             Task<MigrationReport> finish = move.FinishAsync();
             await Task.WhenAll(clients.Select((client, at) => client.WorkAsync(Node(at + 1), _ => !finish.IsCompleted)));
@@ -216,8 +216,8 @@ public sealed class MigrationSpecs(ITestOutputHelper output)
         ChaosOptions.RequireLong();
         using OtherStore garage = await OtherStore.GarageAsync();
         using AmazonS3Client old = garage.Client();
-        await OldObjects.PlainAsync(old, "plain");
-        await OldObjects.EachAsync(Enumerable.Range(0, Few), key => old.WriteAsync("plain", $"many/{key}", $"{key}"));
+        await SourceObjects.PlainAsync(old, "plain");
+        await SourceObjects.EachAsync(Enumerable.Range(0, Few), key => old.WriteAsync("plain", $"many/{key}", $"{key}"));
         await old.WriteAsync("plain", "two//slashes", "x");
         await InClusterAsync(async (cluster, move) =>
         {
@@ -242,8 +242,8 @@ public sealed class MigrationSpecs(ITestOutputHelper output)
         await server.StartAsync(server["data"]);
         using AmazonS3Client old = server.Client();
         await Task.WhenAll(
-            OldObjects.HistoryAsync(old, "history", Few / 10), OldObjects.LockedAsync(old, "vault", 12),
-            OldObjects.PartsAsync(old, "videos"), OldObjects.PlainAsync(old, "plain"));
+            SourceObjects.HistoryAsync(old, "history", Few / 10), SourceObjects.LockedAsync(old, "vault", 12),
+            SourceObjects.PartsAsync(old, "videos"), SourceObjects.PlainAsync(old, "plain"));
         await old.WriteAsync("plain", "two//slashes", "x");
         await old.PutBucketTaggingAsync("plain", [new Tag { Key = "team", Value = "red" }]);
         await old.PutBucketWebsiteAsync("plain", new WebsiteConfiguration { IndexDocumentSuffix = "index.html" });

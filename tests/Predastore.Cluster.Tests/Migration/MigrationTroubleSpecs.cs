@@ -25,8 +25,8 @@ public sealed class MigrationTroubleSpecs(ITestOutputHelper output)
         (string Words, Func<HttpContext, Task> Answer)[] troubles =
         [
             ("cannot be reached", context => Task.Run(context.Abort)),
-            ("which is no answer of S3", context => Task.FromResult(context.Response.StatusCode = 404)),
-            ("fails to list the bucket history: 502", context => Task.FromResult(context.Response.StatusCode = 502)),
+            ("which is not an S3 response", context => Task.FromResult(context.Response.StatusCode = 404)),
+            ("failed to list the bucket history: 502", context => Task.FromResult(context.Response.StatusCode = 502)),
             ("is too slow", context => Task.Delay(Timeout.Infinite, context.RequestAborted)),
         ];
         await move.RunAsync("start --no-users --bytes-per-second 1");
@@ -42,18 +42,19 @@ public sealed class MigrationTroubleSpecs(ITestOutputHelper output)
 
         proxy.Before = null;
         await move.EnterAsync(proxy.Url, minio.KeyId, "a wrong secret", "--skip-test");
-        await RequireRefusalAsync("refuses the key minioadmin: 403 SignatureDoesNotMatch", last.Key, "never written");
+        await RequireRefusalAsync("rejects the access key minioadmin: 403 SignatureDoesNotMatch", last.Key, "never written");
         await S3Cluster.WaitUntilAsync(
             async () => await cluster.TryStatusAsync() is { } status
                 && status.Warnings.Any(line => line.Contains("migration source old is unavailable", StringComparison.Ordinal)),
             TimeSpan.FromSeconds(30), "the status names the old store");
         CommandResult cut = await move.TryAsync("cut");
-        Assert.Equal((6, true), (cut.ExitCode, cut.Error.Contains("Nothing was cut", StringComparison.Ordinal)));
+        Assert.Equal((6, true), (cut.ExitCode, cut.Error.Contains("No bucket was cut over", StringComparison.Ordinal)));
         await move.RunAsync("cut --force");
         await here.WriteAsync(Bucket, "zz new", "a write needs no old store");
-        await RequireRefusalAsync("refuses the key", last.Key, "never written");
+        await RequireRefusalAsync("rejects the access key", last.Key, "never written");
         CommandResult wait = await move.TryAsync("finish --wait");
-        Assert.Equal((6, true), (wait.ExitCode, wait.Error.Contains("refuses the key minioadmin", StringComparison.Ordinal)));
+        Assert.Equal(
+            (6, true), (wait.ExitCode, wait.Error.Contains("rejects the access key minioadmin", StringComparison.Ordinal)));
 
         await move.EnterAsync(minio, proxy.Url);
         await move.RunAsync("limit --bytes-per-second none");
@@ -86,7 +87,7 @@ public sealed class MigrationTroubleSpecs(ITestOutputHelper output)
         CommandResult wait = await move.TryAsync("finish --wait");
         output.WriteLine(wait.Output + wait.Error);
         Assert.Equal(6, wait.ExitCode);
-        Assert.Matches("history/liar, version null: .* 700 bytes, and answers with 777", wait.Output);
+        Assert.Matches("history/liar, version null: .* 700 bytes, but responds with 777", wait.Output);
 
         proxy.Listing = null;
         await move.FinishAsync();
@@ -98,7 +99,7 @@ public sealed class MigrationTroubleSpecs(ITestOutputHelper output)
     {
         using AmazonS3Client old = minio.Client();
         await old.VersioningAsync(Bucket, VersionStatus.Enabled);
-        await OldObjects.EachAsync(Enumerable.Range(0, 1200), step => old.WriteAsync(Bucket, "0/deep", $"{step}"));
+        await SourceObjects.EachAsync(Enumerable.Range(0, 1200), step => old.WriteAsync(Bucket, "0/deep", $"{step}"));
         int pages = 0;
 
         // After a page was made, its last version goes, and keys before and behind it come.
@@ -134,7 +135,7 @@ public sealed class MigrationTroubleSpecs(ITestOutputHelper output)
         await Task.WhenAll(old.PutBucketAsync("sealed"), old.PutBucketAsync("taken"), here.PutBucketAsync("taken"));
         await old.VersioningAsync("taken", VersionStatus.Enabled);
         await here.WriteAsync("taken", "mine", "mine");
-        await OldObjects.EachAsync(Enumerable.Range(0, 1100), key => old.WriteAsync(
+        await SourceObjects.EachAsync(Enumerable.Range(0, 1100), key => old.WriteAsync(
             "sealed", $"{key}", "x", put => put.ServerSideEncryptionMethod = ServerSideEncryptionMethod.AWSKMS));
         CommandResult mistyped = await move.TryAsync("start --bucket absent --json");
         MigrationStarted nothing = JsonSerializer.Deserialize(mistyped.Output, MigrationJson.Default.MigrationStarted)!;
@@ -142,14 +143,14 @@ public sealed class MigrationTroubleSpecs(ITestOutputHelper output)
         CommandResult start = await move.TryAsync("start --no-users --bucket history sealed taken absent");
         Assert.Equal(6, start.ExitCode);
         Assert.Matches(
-            "(?s)started \\(2\\).*absent cannot be migrated.*NoSuchBucket.*taken cannot be migrated.*has objects here",
+            "(?s)started \\(2\\).*absent cannot be migrated.*NoSuchBucket.*taken cannot be migrated.*already has objects",
             start.Output);
         Assert.Equal(VersionStatus.Off, (await here.GetBucketVersioningAsync("taken")).VersioningConfig.Status);
-        Assert.Contains("are not cut", (await move.TryAsync("finish")).Error, StringComparison.Ordinal);
+        Assert.Contains("have not been cut over", (await move.TryAsync("finish")).Error, StringComparison.Ordinal);
 
-        // The cut sees what has changed since the start.
+        // The cutover sees what has changed since the start.
         await old.VersioningAsync("sealed", VersionStatus.Enabled);
-        Assert.Contains("not in the move: taken.", await move.RunAsync("cut"), StringComparison.Ordinal);
+        Assert.Contains("not being migrated: taken.", await move.RunAsync("cut"), StringComparison.Ordinal);
         Assert.Equal(VersionStatus.Enabled, (await here.GetBucketVersioningAsync("sealed")).VersioningConfig.Status);
         Assert.Contains("add --force", (await move.TryAsync("cancel")).Error, StringComparison.Ordinal);
         MigrationReport report = await move.FinishAsync();
@@ -163,7 +164,7 @@ public sealed class MigrationTroubleSpecs(ITestOutputHelper output)
         using OtherStore minio = await OtherStore.MinioAsync();
         await using StoreProxy proxy = await StoreProxy.StartAsync(minio);
         using (AmazonS3Client old = minio.Client())
-            await OldObjects.HistoryAsync(old, Bucket, versions);
+            await SourceObjects.HistoryAsync(old, Bucket, versions);
         await using S3Cluster cluster = await S3Cluster.StartAsync(ClusterShape.Three, output);
         await cluster.RunAsync(async () =>
         {

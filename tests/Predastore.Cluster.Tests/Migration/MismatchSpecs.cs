@@ -15,7 +15,7 @@ public sealed class MismatchSpecs(ServerPair servers) : IClassFixture<ServerPair
     {
         OneServer target = servers.Target;
         await servers.SourceS3.PutBucketAsync(Bucket);
-        await OldObjects.EachAsync(["kept", "deleted"], key => servers.SourceS3.WriteAsync(Bucket, key, key));
+        await SourceObjects.EachAsync(["kept", "deleted"], key => servers.SourceS3.WriteAsync(Bucket, key, key));
         await target.TypeAsync("admin move start --remote old --no-users --bucket photos");
         await target.TypeAsync("admin move cut --remote old");
         await S3Cluster.WaitUntilAsync(

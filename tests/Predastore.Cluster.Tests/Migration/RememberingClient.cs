@@ -44,8 +44,8 @@ internal sealed class RememberingClient(string bucket, int number, int keys)
     {
         foreach (string[] page in _current.Keys.Prepend("").Chunk(1000))
             await ListAsync(s3, page[0], 1000);
-        await OldObjects.EachAsync(_current.Keys, key => ReadAsync(s3, key));
-        await OldObjects.EachAsync(_versions, version => ReadAsync(s3, version));
+        await SourceObjects.EachAsync(_current.Keys, key => ReadAsync(s3, key));
+        await SourceObjects.EachAsync(_versions, version => ReadAsync(s3, version));
     }
 
     private string AnyKey() => $"{Folder}{_random.Next(keys)}";

@@ -54,7 +54,7 @@ public sealed class RemoteOptionSpecs(ITestOutputHelper output)
             await site.AdminAsync("remote set --name old --skip-test", [.. second[..4], .. first[4..6]]);
             await there.WriteAsync(Old, "second", "written while the token was refused");
             await move.TryAsync("cut");
-            await move.WaitAsync("the error", all => all[0].Error?.Contains("refuses the session token") == true);
+            await move.WaitAsync("the error", all => all[0].Error?.Contains("rejects the session token") == true);
             await site.AdminAsync("remote set --name old", second);
             await move.RunAsync("cut");
             await move.FinishAsync();

@@ -8,10 +8,10 @@ namespace Predastore.Cluster.Tests.Migration;
 /// <summary>Compares a bucket of two stores field by field, as the AWS SDK sees them.</summary>
 internal static class StoreComparison
 {
-    /// <param name="old">The old store.</param>
+    /// <param name="old">The source.</param>
     /// <param name="here">The cluster.</param>
     /// <param name="bucket">Of both.</param>
-    /// <param name="hasVersions">False for an old store without versions and tags.</param>
+    /// <param name="hasVersions">False for a source without versions and tags.</param>
     /// <returns>How many versions and markers each has.</returns>
     public static async Task<int> RequireSameAsync(
         AmazonS3Client old, AmazonS3Client here, string bucket, bool hasVersions = true)
@@ -22,7 +22,7 @@ internal static class StoreComparison
         if (hasVersions)
             Assert.Equal(await SettingsAsync(old, bucket), await SettingsAsync(here, bucket));
         var differences = new ConcurrentQueue<string>();
-        await OldObjects.EachAsync(there.Where(version => version.IsDeleteMarker != true), async version =>
+        await SourceObjects.EachAsync(there.Where(version => version.IsDeleteMarker != true), async version =>
         {
             string[] both = await Task.WhenAll(FieldsAsync(old, bucket, version), FieldsAsync(here, bucket, version));
             if (both[0] != both[1])

@@ -9,7 +9,7 @@ using Predastore.Cluster.Tests.Server;
 namespace Predastore.Cluster.Tests.Migration;
 
 /// <summary>
-/// Stands in front of an old store. It counts the requests of the cluster, and makes the trouble that a test wants.
+/// Stands in front of a source. It counts the requests of the cluster, and makes the trouble that a test wants.
 /// </summary>
 internal sealed class StoreProxy : IAsyncDisposable
 {

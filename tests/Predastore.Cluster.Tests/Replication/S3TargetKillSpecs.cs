@@ -29,7 +29,7 @@ public sealed class S3TargetKillSpecs(ITestOutputHelper output)
         using OtherStore garage = await OtherStore.GarageAsync(isolated: true);
         using AmazonS3Client versioned = minio.Client(), current = garage.Client();
         await using S3Cluster cluster = await S3Cluster.StartAsync(ClusterShape.Three with { Isolated = true }, output);
-        using FarLine toMinio = new(), toGarage = new();
+        using WanLink toMinio = new(), toGarage = new();
         await toMinio.ConnectAsync(cluster.Namespace!, minio.Namespace!, Delay);
         await toGarage.ConnectAsync(cluster.Namespace!, garage.Namespace!, Delay);
         await cluster.RunAsync(async () =>
@@ -37,8 +37,8 @@ public sealed class S3TargetKillSpecs(ITestOutputHelper output)
             var admin = new Administrator(cluster);
             AmazonS3Client here = cluster.Client();
             await Task.WhenAll(
-                OldObjects.HistoryAsync(here, "history", 200), OldObjects.PlainAsync(here, "plain"),
-                OldObjects.PartsAsync(here, "videos"), OldObjects.LockedAsync(here, "vault", 12));
+                SourceObjects.HistoryAsync(here, "history", 200), SourceObjects.PlainAsync(here, "plain"),
+                SourceObjects.PartsAsync(here, "videos"), SourceObjects.LockedAsync(here, "vault", 12));
             await here.VersioningAsync("history", VersionStatus.Enabled);
             await here.WriteAsync("vault", "sealed", "1", put => put.ServerSideEncryptionMethod = "aws:kms");
             await EnterAsync(cluster, "minio", minio);
@@ -134,7 +134,7 @@ public sealed class S3TargetKillSpecs(ITestOutputHelper output)
         long sent = (await WaitAsync(admin, _ => true)).Sum(one => one.Sent);
         await admin.AdminAsync("replication", "pause", "--remote", "minio");
         await admin.AdminAsync("replication", "pause", "--remote", "garage");
-        await OldObjects.EachAsync(Enumerable.Range(0, 16), async number =>
+        await SourceObjects.EachAsync(Enumerable.Range(0, 16), async number =>
         {
             string key = $"load/{number}";
             string first = (await s3.WriteAsync("history", key, $"{round} first")).VersionId;

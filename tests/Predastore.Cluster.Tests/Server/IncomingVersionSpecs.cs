@@ -61,7 +61,7 @@ public sealed class IncomingVersionSpecs : IDisposable
     {
         await StartAsync();
         using AmazonS3Client s3 = _server.Client();
-        await OldObjects.EachAsync(["open", "closed", "plain", "blocking"], bucket => s3.PutBucketAsync(bucket));
+        await SourceObjects.EachAsync(["open", "closed", "plain", "blocking"], bucket => s3.PutBucketAsync(bucket));
         await s3.PutBucketAsync(
             new PutBucketRequest { BucketName = "owned", ObjectOwnership = ObjectOwnership.BucketOwnerEnforced });
         foreach (string bucket in (string[])["open", "closed"])

@@ -10,7 +10,7 @@ internal sealed class Acknowledged(string bucket, int seed)
 {
     private const int Keys = 500;
 
-    // By "key id". A version leaves before its deletion is sent, because that may happen without an answer.
+    // By "key id". A version leaves before its deletion is sent, because that may happen without a response.
     private readonly ConcurrentDictionary<string, (DateTimeOffset At, string? ETag)> _written = [];
     private readonly ConcurrentDictionary<string, DateTimeOffset> _deleted = [];
     private readonly ConcurrentQueue<string> _oldest = [];

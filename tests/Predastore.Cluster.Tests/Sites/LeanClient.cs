@@ -59,7 +59,7 @@ internal sealed class LeanClient(
     public void Dispose() => _http.Dispose();
 }
 
-/// <param name="Status">0 if there was no answer.</param>
+/// <param name="Status">0 if there was no response.</param>
 /// <param name="VersionId">Of the object.</param>
 /// <param name="ETag">Of the object.</param>
 internal sealed record Reply(HttpStatusCode Status, string? VersionId, string? ETag)

@@ -67,7 +67,7 @@ internal sealed class Site(S3Cluster cluster) : IAsyncDisposable
             && all.All(one => (long)one!["waiting"]! == 0 && (DateTimeOffset?)one["completeUntil"] >= now));
     }
 
-    /// <summary>Waits until the answer of a command is as wanted, also while nodes are away.</summary>
+    /// <summary>Waits until the response of a command is as wanted, also while nodes are offline.</summary>
     public async Task<JsonNode> WaitAsync(string words, Func<JsonNode, bool> wanted)
     {
         for (DateTime end = DateTime.UtcNow + Limit; ; await Task.Delay(Poll))

@@ -24,7 +24,7 @@ internal sealed class TwoSites(Site here, Site there, ITestOutputHelper output)
     public Site There => there;
 
     /// <summary>Only the long tests have one.</summary>
-    public FarLine Line { get => field ?? throw new InvalidOperationException("these sites share one network"); private set; }
+    public WanLink Line { get => field ?? throw new InvalidOperationException("these sites share one network"); private set; }
 
     /// <summary>A long test, between two clusters of three nodes in two network namespaces.</summary>
     public static Task RunAsync(ITestOutputHelper output, Func<TwoSites, Task> test, [CallerMemberName] string name = "")
@@ -32,7 +32,7 @@ internal sealed class TwoSites(Site here, Site there, ITestOutputHelper output)
         ChaosOptions.RequireLong();
         return RunAsync(ClusterShape.Three with { Isolated = true }, output, async sites =>
         {
-            using FarLine line = sites.Line = new FarLine();
+            using WanLink line = sites.Line = new WanLink();
             await line.ConnectAsync(
                 sites.Here.Cluster.Namespace!, sites.There.Cluster.Namespace!, TimeSpan.FromMilliseconds(DelayMs));
             long started = Stopwatch.GetTimestamp();

@@ -4,7 +4,7 @@ using Predastore.Http.Admin;
 using Predastore.Http.Admin.Exposure;
 using Predastore.Http.Admin.Users;
 using Predastore.Http.Auth;
-using Predastore.Http.Remotes;
+using Predastore.Http.Migration;
 using Predastore.Http.Requests;
 using Predastore.Http.Tests.Admin;
 using Predastore.Http.Tests.Iam;

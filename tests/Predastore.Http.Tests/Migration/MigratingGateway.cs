@@ -5,12 +5,13 @@ using Microsoft.Extensions.Time.Testing;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Migration;
+using Predastore.Actors.Remotes;
 using Predastore.Http.Tests.Wire;
 using Predastore.Simulation.Tests.Store;
 
 namespace Predastore.Http.Tests.Migration;
 
-/// <summary>A gate with one bucket that moves in from a model of an old store. Its jobs run only when a test says so.</summary>
+/// <summary>A gateway with one bucket that is migrated from a model of a source. Its jobs run only when a test says so.</summary>
 internal sealed class MigratingGateway : IAsyncDisposable
 {
     public const long OldMs = 1_600_000_000_123;
@@ -25,7 +26,7 @@ internal sealed class MigratingGateway : IAsyncDisposable
         return IsAway ? throw new RemoteStoreException(RemoteStoreFault.Unusable, "10.0.0.1 is away.") : Task.CompletedTask;
     });
 
-    public OldBuckets Old { get; } = new();
+    public SourceBuckets Old { get; } = new();
 
     public ModelMigrationSource Way { get; }
 
@@ -34,7 +35,7 @@ internal sealed class MigratingGateway : IAsyncDisposable
 
     public bool IsAway { get; set; }
 
-    /// <summary>Requests to the old store.</summary>
+    /// <summary>Requests to the source.</summary>
     public int Calls => _calls / 2;
 
     public WireDoor Door { get; private set; } = null!;
@@ -59,8 +60,8 @@ internal sealed class MigratingGateway : IAsyncDisposable
         return moving;
     }
 
-    /// <summary>Writes to the old store: one text for each part, and none for a delete marker.</summary>
-    public OldEntry PutOld(string key, bool isNull, params string[] parts)
+    /// <summary>Writes to the source: one text for each part, and none for a delete marker.</summary>
+    public SourceEntry PutInSource(string key, bool isNull, params string[] parts)
         => Old.Put(Bucket, key, isNull, OldMs, [.. parts.Select(Encoding.UTF8.GetBytes)]);
 
     public Task<CommandResult> ChangeAsync(ChangeMove change)

@@ -15,36 +15,36 @@ public sealed class MigrationVerificationSpecs
     [Fact]
     public async Task Omitted_keys_should_be_fetched_with_their_history_and_be_counted_once()
     {
-        await using MigratingGateway door = await LossyAsync(versioned: true);
-        door.Old.PageMax = 2;
-        door.Old.Distort = listed => listed.Concat(listed);
+        await using MigratingGateway gateway = await LossyAsync(versioned: true);
+        gateway.Old.PageMax = 2;
+        gateway.Old.Distort = listed => listed.Concat(listed);
         foreach (string key in (string[])["a", "lost", "lost", "lost and deleted", "z"])
-            door.PutOld(key, isNull: false, key);
-        door.PutOld("lost and deleted", isNull: false);
+            gateway.PutInSource(key, isNull: false, key);
+        gateway.PutInSource("lost and deleted", isNull: false);
 
-        MigratedBucket done = MigrationViews.BucketOf(await door.FinishAsync(), 0);
+        MigratedBucket done = MigrationViews.BucketOf(await gateway.FinishAsync(), 0);
         Assert.Equal(("done", new VerifiedCounts(3, 6, 3, 6) { Recovered = 4 }, 0), (done.Phase, done.Verified, done.Notes));
         Assert.Equal(
-            door.Old.All(door.Bucket).Select(one => one.Listed.Id).Order(),
-            (await door.VersionsAsync()).Select(one => one.VersionId).Order());
-        Assert.Equal("NoSuchKey", (await WireDoor.RefusedAsync(() => door.GetAsync("lost and deleted"))).Code);
+            gateway.Old.All(gateway.Bucket).Select(one => one.Listed.Id).Order(),
+            (await gateway.VersionsAsync()).Select(one => one.VersionId).Order());
+        Assert.Equal("NoSuchKey", (await WireDoor.RefusedAsync(() => gateway.GetAsync("lost and deleted"))).Code);
     }
 
     [Fact]
     public async Task Omitted_key_should_keep_its_bytes_through_later_listings_until_it_is_deleted_in_the_source()
     {
-        await using MigratingGateway door = await LossyAsync();
-        door.PutOld("lost", isNull: true, "x");
-        door.PutOld("lost and deleted", isNull: true, "x");
-        await door.WalkAsync();
-        await door.WalkAsync();
-        await door.FillAsync();
-        door.Old.Of(door.Bucket, "lost and deleted").Clear();
-        await door.WalkAsync();
-        Assert.Equal((1, 0), await door.RowAsync() is var row ? (row.Versions, row.RemoteVersions) : default);
+        await using MigratingGateway gateway = await LossyAsync();
+        gateway.PutInSource("lost", isNull: true, "x");
+        gateway.PutInSource("lost and deleted", isNull: true, "x");
+        await gateway.WalkAsync();
+        await gateway.WalkAsync();
+        await gateway.FillAsync();
+        gateway.Old.Of(gateway.Bucket, "lost and deleted").Clear();
+        await gateway.WalkAsync();
+        Assert.Equal((1, 0), await gateway.RowAsync() is var row ? (row.Versions, row.RemoteVersions) : default);
 
-        await door.CutAsync();
-        Assert.Equal(["lost"], (await door.VersionsAsync()).Select(one => one.Key));
+        await gateway.CutAsync();
+        Assert.Equal(["lost"], (await gateway.VersionsAsync()).Select(one => one.Key));
     }
 
     [Theory]
@@ -52,93 +52,97 @@ public sealed class MigrationVerificationSpecs
     [InlineData(true)]
     public async Task What_clients_have_deleted_or_replaced_should_not_come_back(bool versioned)
     {
-        await using MigratingGateway door = await LossyAsync(versioned);
+        await using MigratingGateway gateway = await LossyAsync(versioned);
         string[] keys = ["deleted", "lost and deleted", "lost and replaced", "lost, replaced and deleted"];
-        OldEntry[] entries = [.. keys.Select(key => door.PutOld(key, isNull: !versioned, "old"))];
-        await door.CutAsync();
-        await door.VersionsAsync();
-        await door.S3.DeleteObjectAsync(door.Bucket, keys[0]);
-        await door.S3.DeleteObjectAsync(door.Bucket, keys[1], versioned ? entries[1].Listed.Id : null);
-        await door.PutAsync(keys[2], "mine");
-        await door.PutAsync(keys[3], "mine");
-        await door.S3.DeleteObjectAsync(door.Bucket, keys[3]);
+        SourceEntry[] entries = [.. keys.Select(key => gateway.PutInSource(key, isNull: !versioned, "old"))];
+        await gateway.CutAsync();
+        await gateway.VersionsAsync();
+        await gateway.S3.DeleteObjectAsync(gateway.Bucket, keys[0]);
+        await gateway.S3.DeleteObjectAsync(gateway.Bucket, keys[1], versioned ? entries[1].Listed.Id : null);
+        await gateway.PutAsync(keys[2], "mine");
+        await gateway.PutAsync(keys[3], "mine");
+        await gateway.S3.DeleteObjectAsync(gateway.Bucket, keys[3]);
 
-        MigratedBucket done = MigrationViews.BucketOf(await door.FinishAsync(), 0);
+        MigratedBucket done = MigrationViews.BucketOf(await gateway.FinishAsync(), 0);
         Assert.Equal(("done", 4, versioned ? 1 : 4, 0),
             (done.Phase, done.Verified!.Objects, done.Verified.Superseded, done.Notes));
-        Assert.Equal([keys[2]], (await door.S3.ListObjectsAsync(door.Bucket)).S3Objects.Select(one => one.Key));
-        Assert.Equal("mine", await door.GetAsync(keys[2]));
+        Assert.Equal([keys[2]], (await gateway.S3.ListObjectsAsync(gateway.Bucket)).S3Objects.Select(one => one.Key));
+        Assert.Equal("mine", await gateway.GetAsync(keys[2]));
     }
 
     [Fact]
-    public async Task Object_that_is_deleted_in_the_source_should_stop_the_end_until_it_is_deleted_here()
+    public async Task Object_that_is_deleted_in_the_source_should_block_the_end_until_it_is_deleted_locally()
     {
-        await using MigratingGateway door = await CopiedAsync();
-        door.Old.Of(door.Bucket, "k").Clear();
+        await using MigratingGateway gateway = await CopiedAsync();
+        gateway.Old.Of(gateway.Bucket, "k").Clear();
 
-        MigratedBucket stuck = MigrationViews.BucketOf(await door.FinishAsync(drop: true), 0);
+        MigratedBucket stuck = MigrationViews.BucketOf(await gateway.FinishAsync(drop: true), 0);
         Assert.Equal(("finishing", true, 1), (stuck.Phase, stuck.Stuck, stuck.Verified!.Mismatches));
-        Assert.Contains("deleted in the source", Assert.Single((await door.ReportAsync()).Notes).Text, StringComparison.Ordinal);
-        Assert.Equal("x", await door.GetAsync("k"));
+        Assert.Contains(
+            "deleted in the source", Assert.Single((await gateway.ReportAsync()).Notes).Text, StringComparison.Ordinal);
+        Assert.Equal("x", await gateway.GetAsync("k"));
 
-        await door.S3.DeleteObjectAsync(door.Bucket, "k");
-        Assert.Equal((MigrationPhase.Done, 0), await door.FinishAsync() is var row ? (row.Move.Phase, row.Notes) : default);
-        Assert.Empty((await door.ReportAsync()).Notes);
+        await gateway.S3.DeleteObjectAsync(gateway.Bucket, "k");
+        Assert.Equal((MigrationPhase.Done, 0), await gateway.FinishAsync() is var row ? (row.Move.Phase, row.Notes) : default);
+        Assert.Empty((await gateway.ReportAsync()).Notes);
     }
 
     [Fact]
     public async Task Object_that_cannot_be_fetched_should_be_reported_also_after_it_is_accepted()
     {
-        await using MigratingGateway door = await CopiedAsync();
-        door.Old.Distort = listed => listed.Append(new ListedVersion { Key = "ghost", Id = "null", Size = 7, Etag = "e" });
+        await using MigratingGateway gateway = await CopiedAsync();
+        gateway.Old.Distort = listed => listed.Append(new ListedVersion { Key = "ghost", Id = "null", Size = 7, Etag = "e" });
 
-        MigratedBucket stuck = MigrationViews.BucketOf(await door.FinishAsync(), 0);
+        MigratedBucket stuck = MigrationViews.BucketOf(await gateway.FinishAsync(), 0);
         Assert.Equal((true, new VerifiedCounts(2, 8, 1, 1) { Mismatches = 1 }), (stuck.Stuck, stuck.Verified));
-        Assert.Equal(MigrationPhase.Done, (await door.FinishAsync(accept: true)).Move.Phase);
-        Assert.Equal([("ghost", NoteKind.NoteMismatch)], (await door.ReportAsync()).Notes.Select(note => (note.Key, note.Kind)));
+        Assert.Equal(MigrationPhase.Done, (await gateway.FinishAsync(accept: true)).Move.Phase);
+        Assert.Equal(
+            [("ghost", NoteKind.NoteMismatch)], (await gateway.ReportAsync()).Notes.Select(note => (note.Key, note.Kind)));
     }
 
     [Fact]
     public async Task Listing_with_other_sizes_or_hidden_keys_should_be_no_mismatch_if_the_objects_agree()
     {
-        await using MigratingGateway door = await MigratingGateway.StartAsync();
-        door.PutOld("hidden", isNull: true, "x");
-        door.PutOld("sealed", isNull: true, "x");
-        door.Old.Distort = listed => listed.Where(one => one.Key != "hidden").Select(one => new ListedVersion(one) { Size = 33 });
+        await using MigratingGateway gateway = await MigratingGateway.StartAsync();
+        gateway.PutInSource("hidden", isNull: true, "x");
+        gateway.PutInSource("sealed", isNull: true, "x");
+        gateway.Old.Distort = listed =>
+            listed.Where(one => one.Key != "hidden").Select(one => new ListedVersion(one) { Size = 33 });
 
-        MigratedBucket done = MigrationViews.BucketOf(await door.FinishAsync(), 0);
+        MigratedBucket done = MigrationViews.BucketOf(await gateway.FinishAsync(), 0);
         Assert.Equal(("done", new VerifiedCounts(1, 1, 1, 1) { Unlisted = 1 }), (done.Phase, done.Verified));
     }
 
     [Fact]
     public async Task Current_objects_alone_should_migrate_from_a_bucket_with_history()
     {
-        await using MigratingGateway door = await MigratingGateway.StartAsync(currentOnly: true);
+        await using MigratingGateway gateway = await MigratingGateway.StartAsync(currentOnly: true);
         await using WireDoor source = await WireDoor.StartAsync();
         await source.AsMain().PutBucketAsync(
-            new PutBucketRequest { BucketName = door.Bucket, ObjectLockEnabledForBucket = true });
+            new PutBucketRequest { BucketName = gateway.Bucket, ObjectLockEnabledForBucket = true });
         foreach (string call in (string[])["PUT k older", "PUT k newer", "PUT deleted x", "DELETE deleted "])
         {
             string[] words = call.Split(' ');
-            await source.Call(words[0], $"/{door.Bucket}/{words[1]}", System.Text.Encoding.UTF8.GetBytes(words[2])).SendAsync();
+            await source.Call(
+                words[0], $"/{gateway.Bucket}/{words[1]}", System.Text.Encoding.UTF8.GetBytes(words[2])).SendAsync();
         }
 
         var row = new RemoteRow { Address = $"http://{source.Plain}", Region = WireDoor.Region, KeyId = WireDoor.Main.Id };
         using var store = new RemoteStore(
             new RemoteConnection(row, new RemoteSecrets(WireDoor.Main.Secret), TimeProvider.System, RemoteSockets.IsLinkLocal));
-        door.Source = store;
+        gateway.Source = new RemoteMigrationSource(store);
 
-        MigratedBucket done = MigrationViews.BucketOf(await door.FinishAsync(), 0);
+        MigratedBucket done = MigrationViews.BucketOf(await gateway.FinishAsync(), 0);
         Assert.Equal(("done", new VerifiedCounts(1, 5, 1, 5)), (done.Phase, done.Verified));
-        Assert.Equal([("k", "null")], (await door.VersionsAsync()).Select(one => (one.Key, one.VersionId)));
-        Assert.Equal("newer", await door.GetAsync("k"));
+        Assert.Equal([("k", "null")], (await gateway.VersionsAsync()).Select(one => (one.Key, one.VersionId)));
+        Assert.Equal("newer", await gateway.GetAsync("k"));
     }
 
     /// <summary>Tested only against a mock of R2 and Storj, which were reported to list in another order.</summary>
     [Fact]
     public async Task Unsorted_listing_should_migrate_completely()
     {
-        await using MigratingGateway door = await MigratingGateway.StartAsync();
+        await using MigratingGateway gateway = await MigratingGateway.StartAsync();
         string[] keys = [.. Enumerable.Range(0, 40).Select(at => $"k{at * 17 % 40}")];
         using var source = new ScriptedStore(head =>
         {
@@ -155,26 +159,26 @@ public sealed class MigrationVerificationSpecs
             return ScriptedStore.Answer(
                 200, isVersions ? page : page.Replace("ListVersionsResult", "ListBucketResult").Replace("Version>", "Contents>"));
         });
-        door.Source = source.Client;
+        gateway.Source = new RemoteMigrationSource(source.Client);
 
-        MigratedBucket done = MigrationViews.BucketOf(await door.FinishAsync(), 0);
+        MigratedBucket done = MigrationViews.BucketOf(await gateway.FinishAsync(), 0);
         Assert.Equal(("done", 40, 40, null), (done.Phase, done.Versions, done.Verified?.Same, done.Error));
     }
 
     private static async Task<MigratingGateway> LossyAsync(bool versioned = false)
     {
-        MigratingGateway door = await MigratingGateway.StartAsync(objectLock: versioned);
-        door.Old.Omits = key => key.StartsWith("lost", StringComparison.Ordinal);
-        return door;
+        MigratingGateway gateway = await MigratingGateway.StartAsync(objectLock: versioned);
+        gateway.Old.Omits = key => key.StartsWith("lost", StringComparison.Ordinal);
+        return gateway;
     }
 
     private static async Task<MigratingGateway> CopiedAsync()
     {
-        MigratingGateway door = await MigratingGateway.StartAsync();
-        door.PutOld("k", isNull: true, "x");
-        await door.CutAsync();
-        await door.WalkAsync();
-        await door.FillAsync();
-        return door;
+        MigratingGateway gateway = await MigratingGateway.StartAsync();
+        gateway.PutInSource("k", isNull: true, "x");
+        await gateway.CutAsync();
+        await gateway.WalkAsync();
+        await gateway.FillAsync();
+        return gateway;
     }
 }

@@ -1,5 +1,6 @@
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Migration;
+using Predastore.Actors.Remotes;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Migration;
 using Predastore.Http.Admin.Remotes;
@@ -13,11 +14,12 @@ using static Predastore.Http.Tests.Remotes.ScriptedStore;
 
 namespace Predastore.Http.Tests.Migration;
 
-/// <summary>Sources that answer otherwise than AWS and MinIO.</summary>
+/// <summary>Sources that respond differently from AWS and MinIO.</summary>
 public sealed class OtherSourceSpecs
 {
     private const string Unpacked = "the text, unpacked", Token = "<NextContinuationToken>t</NextContinuationToken>";
-    private static readonly SourceVersion Version = new("b", new ListedVersion { Key = "k", Id = "v", Etag = "e", Size = 5 }, false);
+    private static readonly SourceVersion Version =
+        new("b", new ListedVersion { Key = "k", Id = "v", Etag = "e", Size = 5 }, false);
 
     /// <summary>Tested only against a mock of R2 and Google Cloud Storage.</summary>
     [Fact]
@@ -97,8 +99,9 @@ public sealed class OtherSourceSpecs
             ? Error(501, "NotImplemented")
             : Answer(200, Objects(Asks(head, "marker") ? Page("b") : Page("a").Replace("false", "true"))
                 .Replace("</IsTruncated>", Asks(head, "list-type") ? $"</IsTruncated>{Token}" : "</IsTruncated>")));
-        SecondPage first = await store.Client.ListAgainAsync("b", history: false, "", default);
-        SecondPage last = await store.Client.ListAgainAsync("b", history: false, first.Next, default);
+        var source = new RemoteMigrationSource(store.Client);
+        VerificationPage first = await source.ListForVerificationAsync("b", history: false, "", default);
+        VerificationPage last = await source.ListForVerificationAsync("b", history: false, first.Next, default);
         Assert.Equal(("a", "b", ""), (first.Versions.Single().Key, last.Versions.Single().Key, last.Next));
         Assert.Equal("GET /b?encoding-type=url&marker=a&max-keys=701", store.Requests.Last());
     }
@@ -115,22 +118,22 @@ public sealed class OtherSourceSpecs
                 ? Answer(200, "<GetBucketVersioningResponse><Status>Enabled</Status></GetBucketVersioningResponse>")
             : Asks(head, "max-keys") ? Answer(200, page)
             : Error(501, "NotImplemented"));
-        await using WireDoor door = await WireDoor.StartAsync();
+        await using WireDoor gateway = await WireDoor.StartAsync();
         AdminAction[] actions =
-            [.. new RemoteAdmin(door.Gate).Actions(), .. new MigrationAdmin(door.Gate, WireDoor.Main.Account.Id).Actions()];
+            [.. new RemoteAdmin(gateway.Gate).Actions(), .. new MigrationAdmin(gateway.Gate, WireDoor.Main.Account.Id).Actions()];
         await actions.AskAsync(
             RemoteActions.Set, new RemoteChange("old", store.Address, "key", "secret") { PlainHttp = true, SkipTest = true });
         var start = new MigrationStart("old", ["photos"]) { NoUsers = true };
 
         Assert.Matches("--current-only", (await actions.AskAsync(MigrationActions.Start, start)).Refused.Single().Reason);
         Assert.Equal(["photos"], (await actions.AskAsync(MigrationActions.Start, start with { CurrentOnly = true })).Started);
-        Assert.Equal("Enabled", (await door.AsMain().GetBucketVersioningAsync("photos")).VersioningConfig.Status);
+        Assert.Equal("Enabled", (await gateway.AsMain().GetBucketVersioningAsync("photos")).VersioningConfig.Status);
         Assert.False((await actions.AskAsync(MigrationActions.Slashes, new SlashChange("photos"))).Drop);
 
         page = page.Replace("<Size>1", "<Size>x");
         AdminException refusal =
             await Assert.ThrowsAsync<AdminException>(() => actions.AskAsync(MigrationActions.Cut, new MigrationCutover("old")));
-        Assert.Matches("has no size.* Nothing was cut", refusal.Message);
+        Assert.Matches("has no size.* No bucket was cut over", refusal.Message);
     }
 
     private static string Objects(string page)

@@ -129,7 +129,7 @@ public sealed class ForceDeleteSpecs : DoorSpecs
     {
         await using MigratingGateway moving = await MigratingGateway.StartAsync();
         foreach (string key in All.Split(' '))
-            moving.PutOld(key, isNull, "old");
+            moving.PutInSource(key, isNull, "old");
         S3Call force = Force("d") with { Door = moving.Door.Plain, Path = $"/{moving.Bucket}/d" };
 
         Assert.Equal(503, (await force.SendAsync()).Status);

@@ -57,13 +57,13 @@ public sealed class RemoteListingSpecs
         });
 
     [Theory]
-    [InlineData("</ListVersionsResult>", "", "not a whole one")]
-    [InlineData("<IsTruncated>true</IsTruncated>", "", "whether more follows")]
-    [InlineData("b%5B", "", "not where")]
-    [InlineData("a+a", "a%FF", "no UTF-8")]
+    [InlineData("</ListVersionsResult>", "", "not a complete S3 listing")]
+    [InlineData("<IsTruncated>true</IsTruncated>", "", "no valid IsTruncated")]
+    [InlineData("b%5B", "", "no valid marker")]
+    [InlineData("a+a", "a%FF", "not valid UTF-8")]
     [InlineData("<Size>7", "<Size>-7", "no size")]
-    [InlineData("2026-01-02", "then", "no time")]
-    [InlineData("<VersionId>1", "<VersionId>&#10;", "no ASCII")]
+    [InlineData("2026-01-02", "then", "no valid LastModified")]
+    [InlineData("<VersionId>1", "<VersionId>&#10;", "not ASCII")]
     public void Page_that_could_hide_a_version_should_be_refused(string sound, string damaged, string why)
     {
         Assert.Equal(2, Read(Page).Versions.Count);

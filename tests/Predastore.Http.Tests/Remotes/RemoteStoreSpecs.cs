@@ -1,6 +1,7 @@
 using System.Net;
 using Predastore.Actors.Metadata;
-using Predastore.Actors.Migration;
+using Predastore.Actors.Remotes;
+using Predastore.Http.Migration;
 using Predastore.Http.Remotes;
 using static Predastore.Http.Tests.Remotes.ScriptedStore;
 
@@ -10,7 +11,8 @@ namespace Predastore.Http.Tests.Remotes;
 public sealed class RemoteStoreSpecs
 {
     private const string Tag = "ETag: \"e\"", NoTags = "<Tagging><TagSet/></Tagging>";
-    private static readonly SourceVersion Version = new("b", new ListedVersion { Key = "k", Id = "v", Etag = "e", Size = 5 }, false);
+    private static readonly SourceVersion Version =
+        new("b", new ListedVersion { Key = "k", Id = "v", Etag = "e", Size = 5 }, false);
 
     [Theory]
     [InlineData("a/../b//./c", "a/../b//./c")]
@@ -58,13 +60,13 @@ public sealed class RemoteStoreSpecs
     [Theory]
     [InlineData(404, "NoSuchVersion", true, RemoteStoreFault.Gone, "no longer has")]
     [InlineData(404, "NoSuchBucket", false, RemoteStoreFault.Unusable, "NoSuchBucket")]
-    [InlineData(404, "", true, RemoteStoreFault.Unusable, "no answer of S3")]
+    [InlineData(404, "", true, RemoteStoreFault.Unusable, "not an S3 response")]
     [InlineData(403, "InvalidObjectState", true, RemoteStoreFault.Unreadable, "archived")]
     [InlineData(403, "AccessDenied", true, RemoteStoreFault.Unreadable, "may not read")]
-    [InlineData(403, "AccessDenied", false, RemoteStoreFault.Unusable, "refuses the key")]
-    [InlineData(500, "InternalError", true, RemoteStoreFault.Unreadable, "Look at its log")]
+    [InlineData(403, "AccessDenied", false, RemoteStoreFault.Unusable, "denies the access key")]
+    [InlineData(500, "InternalError", true, RemoteStoreFault.Unreadable, "Check its log")]
     [InlineData(503, "SlowDown", true, RemoteStoreFault.Unusable, "503 SlowDown")]
-    [InlineData(307, "TemporaryRedirect", false, RemoteStoreFault.Unusable, "no redirect")]
+    [InlineData(307, "TemporaryRedirect", false, RemoteStoreFault.Unusable, "redirects are not followed")]
     public async Task Error_should_be_blamed_on_the_version_only_if_the_store_works(
         int status, string code, bool lists, RemoteStoreFault wanted, string words)
     {
@@ -97,7 +99,7 @@ public sealed class RemoteStoreSpecs
     [Theory]
     [InlineData("llo")]
     [InlineData("")]
-    public async Task Body_that_breaks_should_go_on_where_it_was_or_fail(string rest)
+    public async Task Interrupted_body_should_resume_or_fail(string rest)
     {
         using var store = new ScriptedStore(head => head.Contains("bytes=2-4", StringComparison.Ordinal)
             ? Answer(206, rest, Tag, "Content-Range: bytes 2-4/5", "Content-Length: 3")
@@ -106,11 +108,11 @@ public sealed class RemoteStoreSpecs
         if (rest.Length > 0)
             Assert.Equal("hello", await reading);
         else
-            Assert.Contains("stops after 2 of 5 bytes", (await FaultAsync(reading)).Message, StringComparison.Ordinal);
+            Assert.Contains("stopped sending after 2 of 5 bytes", (await FaultAsync(reading)).Message, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task Passing_fault_should_be_tried_again_and_silence_should_end()
+    public async Task Transient_error_should_be_retried_and_silence_should_time_out()
     {
         int tries = 0;
         using var flaky = new ScriptedStore(_ => ++tries < 3 ? Error(503, "SlowDown") : Answer(200, Page("a")));
@@ -173,7 +175,7 @@ public sealed class RemoteStoreSpecs
     [Theory]
     [InlineData(3, "3 2")]
     [InlineData(4, "")]
-    public async Task Parts_that_the_attributes_do_not_name_should_be_asked_for_one_by_one(int first, string wanted)
+    public async Task Parts_that_the_attributes_do_not_list_should_be_requested_one_by_one(int first, string wanted)
     {
         using var store = new ScriptedStore(head => Asks(head, "attributes")
             ? Answer(200, "<GetObjectAttributesResponse><ObjectParts/></GetObjectAttributesResponse>")
@@ -183,7 +185,7 @@ public sealed class RemoteStoreSpecs
     }
 
     [Fact]
-    public async Task Key_of_a_client_should_not_travel_over_plain_http()
+    public async Task Sse_c_key_should_not_be_sent_over_plain_http()
     {
         using var store = new ScriptedStore(Usual(_ => Answer(200, "hello", Tag)));
         using var key = new ClientKey(new byte[32], new InnerSeal(), Shards.Crypto.InnerKey.Generate());
@@ -196,8 +198,8 @@ public sealed class RemoteStoreSpecs
     {
         using var aws = new ScriptedStore(_ => Answer(404, "", "Server: AmazonS3"));
         using var proxied = new ScriptedStore(_ => Answer(404, "", "Server: nginx", "X-Minio-Error-Code: NoSuchKey"));
-        Assert.False(await new RemoteBuckets(aws.Client.Line).IsMinioAsync("b", default));
-        Assert.True(await new RemoteBuckets(proxied.Client.Line).IsMinioAsync("b", default));
+        Assert.False(await new SourceSettings(aws.Client.Line).IsMinioAsync("b", default));
+        Assert.True(await new SourceSettings(proxied.Client.Line).IsMinioAsync("b", default));
     }
 
     internal static bool Asks(string head, string name)

@@ -7,7 +7,7 @@ using Predastore.Http.Remotes;
 
 namespace Predastore.Http.Tests.Remotes;
 
-/// <summary>A store on loopback that answers with the bytes that a test gives it, and keeps the requests as they came.</summary>
+/// <summary>A store on loopback that responds with the bytes that a test gives it, and keeps the requests as they came.</summary>
 internal sealed class ScriptedStore : IDisposable
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
@@ -28,7 +28,7 @@ internal sealed class ScriptedStore : IDisposable
             Patience = patience ?? TimeSpan.FromMinutes(1),
         })
         {
-            TakesAnyOrder = true,
+            AllowsUnsortedListings = true,
         };
         _ = AcceptAsync();
     }

@@ -62,14 +62,14 @@ public sealed class RemoteAdminSpecs : IAsyncLifetime
         await RefusedAsync(RemoteActions.Set, remote with { Secret = null }, "together");
         await RefusedAsync(RemoteActions.Set, remote with { Bucket = "photos" }, "for an S3 key");
         await RefusedAsync(RemoteActions.Set, remote with { Allow = [Allowed with { Account = "999" }] }, "no account 999");
-        await RefusedAsync(RemoteActions.Set, remote with { Allow = [Allowed with { Pattern = "Photos?" }] }, "A pattern");
-        await RefusedAsync(RemoteActions.Set, remote with { Allow = [null!] }, "Each allowance");
-        await RefusedAsync(RemoteActions.Set, remote with { BytesPerSecond = -1 }, "bytes a second");
+        await RefusedAsync(RemoteActions.Set, remote with { Allow = [Allowed with { Pattern = "Photos?" }] }, "A bucket pattern");
+        await RefusedAsync(RemoteActions.Set, remote with { Allow = [null!] }, "Each --allow");
+        await RefusedAsync(RemoteActions.Set, remote with { BytesPerSecond = -1 }, "bytes per second");
         await RefusedAsync(RemoteActions.Accept, new Acceptance("other"), "Say what the key is for");
         await RefusedAsync(RemoteActions.Accept, new Acceptance("main") { Deletes = true }, "Say what the key is for");
         await RefusedAsync(RemoteActions.Accept, new Acceptance("main") { Site = true }, "Revoke it first");
         await RefusedAsync(RemoteActions.Accept, Photos with { Site = true }, "leave --bucket out");
-        await RefusedAsync(RemoteActions.Accept, Photos with { Buckets = [""] }, "A pattern");
+        await RefusedAsync(RemoteActions.Accept, Photos with { Buckets = [""] }, "A bucket pattern");
         await RefusedAsync(RemoteActions.Accept, Photos with { Name = "a b" }, "The name");
         RemoteList list = await AskAsync(RemoteActions.List, new NoArguments());
         Assert.Empty(list.Remotes);

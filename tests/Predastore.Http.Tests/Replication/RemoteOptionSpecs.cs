@@ -7,11 +7,12 @@ using Amazon.S3.Model;
 using Google.Protobuf;
 using Microsoft.Extensions.Time.Testing;
 using Predastore.Actors.Metadata;
-using Predastore.Actors.Migration;
+using Predastore.Actors.Remotes;
 using Predastore.Actors.Replication;
 using Predastore.Actors.Replication.S3;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Remotes;
+using Predastore.Http.Migration;
 using Predastore.Http.Remotes;
 using Predastore.Http.Replication;
 using Predastore.Http.Replication.S3;
@@ -59,7 +60,7 @@ public sealed class RemoteOptionSpecs : IAsyncLifetime
         {
             RemoteChange first = await SessionAsync(900), second = await SessionAsync(3600);
             RemoteChange remote = first with { Address = $"http://{there.Door.Plain}", PlainHttp = true };
-            await RefusedAsync(remote with { SessionToken = null }, "refuses the key");
+            await RefusedAsync(remote with { SessionToken = null }, "rejects the access key");
             Assert.True((await SetAsync(remote)).HasSessionToken);
             string bucket = await there.Door.BucketAsync();
             _time.Advance(TimeSpan.FromSeconds(901));
@@ -68,7 +69,7 @@ public sealed class RemoteOptionSpecs : IAsyncLifetime
             {
                 // Otherwise a migration would report these settings as lost, and go on.
                 RemoteStoreException error = await Assert.ThrowsAsync<RemoteStoreException>(
-                    () => new RemoteBuckets(store.Line).SettingsAsync(bucket, Assert.Fail, default));
+                    () => new SourceSettings(store.Line).SettingsAsync(bucket, Assert.Fail, default));
                 Assert.Contains("which has expired: ", error.Message, StringComparison.Ordinal);
                 Assert.DoesNotContain(first.SessionToken!, error.Message, StringComparison.Ordinal);
             }
@@ -218,7 +219,7 @@ public sealed class RemoteOptionSpecs : IAsyncLifetime
         await RefusedAsync(remote with { SessionToken = "a\r\nb: c" }, "session token must be one line");
         await RefusedAsync(new RemoteChange("far") { SessionToken = "a" }, "--key-id and --secret-file");
         await RefusedAsync(remote with { VirtualHost = true }, "needs an address with a host name");
-        await RefusedAsync(remote with { KeyId = LinkedDoor.Site.Id, RequesterPays = true }, "takes no");
+        await RefusedAsync(remote with { KeyId = LinkedDoor.Site.Id, RequesterPays = true }, "does not support");
         await RefusedAsync(Plain with { Proxy = proxy }, "its proxy http://127.0.0.1:1 fails: nothing listens there");
 
         _door.Store.FeatureLevel = Feature.RemoteOptions - 1;

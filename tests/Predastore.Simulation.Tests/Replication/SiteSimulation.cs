@@ -33,7 +33,7 @@ internal sealed class SiteSimulation : TwoClusters
             site.Jobs = node =>
             {
                 var sender = new SiteSender(PartsOf(node));
-                return [sender.Job, SenderOf(node, sender.Ahead).Job];
+                return [sender.Job, SenderOf(node, sender.WithSettingsFirst).Job];
             };
         }
     }
@@ -57,7 +57,7 @@ internal sealed class SiteSimulation : TwoClusters
         Join();
         World.Repeat(World.Settings.ClientMs / 2, () => Work(AnyCluster));
         World.Repeat(1_500, () => ChangeSettings(AnyCluster));
-        World.Repeat(4_000, () => Ask(AnyCluster, "switch", control => control.SwitchAsync(new SiteSwitch(true, 10), default)));
+        World.Repeat(4_000, () => Ask(AnyCluster, "switch", control => control.SwitchAsync(new SwitchoverOptions(true, 10), default)));
         World.Repeat(20_000, () => Ask(AnyCluster, "cancel", control => control.CancelSwitchAsync(default)));
         World.Repeat(3_000, Mend);
         Every(LinkTrouble.Admin, 8_000, () => Promote(AnyCluster));
@@ -84,7 +84,7 @@ internal sealed class SiteSimulation : TwoClusters
         _judge.CheckEnd();
     }
 
-    private SiteParts PartsOf(SimNode node)
+    private SiteContext PartsOf(SimNode node)
         => new(
             node.Store, _masters[node.Cluster.Original ?? node.Cluster], node.Cluster.Bytes,
             remote => new SimPeer(this, node, remote.KeyId), node)
@@ -103,7 +103,7 @@ internal sealed class SiteSimulation : TwoClusters
             new RemoteRow { Name = "west", Address = "west", KeyId = KeyId, Secret = Wrapped(East, KeyId), Deletes = true };
         East.Must(new Command { PutRemote = remote });
         World.Calm = true;
-        var wayBack = new RemoteRow { Name = SiteControl.WayBack, Address = "east" };
+        var wayBack = new RemoteRow { Name = SiteControl.ReturnRemoteName, Address = "east" };
         Task joined = new SiteControl(PartsOf(East.AnyNode)).JoinAsync(remote.Name, wayBack, false, default);
         World.Run(10_000, () => joined.IsCompleted);
         InvariantException.Check(joined.IsCompletedSuccessfully, $"The sites did not join: {joined.Exception?.Message}");
@@ -189,7 +189,7 @@ internal sealed class SiteSimulation : TwoClusters
             SiteView view = SiteJudge.ViewOf(site);
             if (view.IsRestored && Array.Find(Both, other => other.Rows.Site()!.Follows) is { } standby)
                 Promote(standby);
-            if (view.IsQuiet && World.Random.Chance(500))
+            if (view.IsIsolated && World.Random.Chance(500))
                 site.ReleaseHold();
             if (view is { Row.Rejoin: RejoinPhase.RejoinAwaited } or { IsStandbyUnverified: true, Progress.Extra: > 0 })
                 Ask(site, "rejoin", control => control.RejoinAsync(false, default));

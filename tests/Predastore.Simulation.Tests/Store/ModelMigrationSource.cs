@@ -1,11 +1,12 @@
 using System.Security.Cryptography;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Migration;
+using Predastore.Actors.Remotes;
 
 namespace Predastore.Simulation.Tests.Store;
 
-/// <summary>A version in the model of an old store.</summary>
-internal sealed class OldEntry(ListedVersion listed, byte[][] parts)
+/// <summary>A version in the model of a source.</summary>
+internal sealed class SourceEntry(ListedVersion listed, byte[][] parts)
 {
     public ListedVersion Listed => listed;
 
@@ -28,11 +29,11 @@ internal sealed class OldEntry(ListedVersion listed, byte[][] parts)
 /// <summary>
 /// The buckets of an S3 store with the oddities of MinIO: it hides p/x behind p, and begins a key again if a marker is gone.
 /// </summary>
-internal sealed class OldBuckets
+internal sealed class SourceBuckets
 {
     private static readonly Comparer<string> Order = Comparer<string>.Create(KeyRange.Compare);
 
-    private readonly Dictionary<string, SortedDictionary<string, List<OldEntry>>> _buckets = [];
+    private readonly Dictionary<string, SortedDictionary<string, List<SourceEntry>>> _buckets = [];
     private int _ids;
 
     /// <summary>Entries of a page at most.</summary>
@@ -45,17 +46,17 @@ internal sealed class OldBuckets
     public Func<IEnumerable<ListedVersion>, IEnumerable<ListedVersion>> Distort { get; set; } = static listed => listed;
 
     /// <summary>The versions of a key, newest first.</summary>
-    public List<OldEntry> Of(string bucket, string key)
-        => KeysOf(bucket).TryGetValue(key, out List<OldEntry>? versions) ? versions : KeysOf(bucket)[key] = [];
+    public List<SourceEntry> Of(string bucket, string key)
+        => KeysOf(bucket).TryGetValue(key, out List<SourceEntry>? versions) ? versions : KeysOf(bucket)[key] = [];
 
-    public IEnumerable<OldEntry> All(string bucket) => KeysOf(bucket).Values.SelectMany(versions => versions);
+    public IEnumerable<SourceEntry> All(string bucket) => KeysOf(bucket).Values.SelectMany(versions => versions);
 
     /// <summary>Of the objects that a listing shows.</summary>
     public int CurrentCount(string bucket)
         => KeysOf(bucket).Count(key => key.Value is [{ Listed.DeleteMarker: false }, ..] && !IsHidden(bucket, key.Key));
 
     /// <summary>Writes a version; without parts a delete marker.</summary>
-    public OldEntry Put(string bucket, string key, bool isNull, long modifiedMs, params byte[][] parts)
+    public SourceEntry Put(string bucket, string key, bool isNull, long modifiedMs, params byte[][] parts)
     {
         string etag = parts.Length switch
         {
@@ -73,7 +74,7 @@ internal sealed class OldBuckets
             ModifiedMs = modifiedMs,
         };
         Of(bucket, key).RemoveAll(one => one.Listed.Id == listed.Id);
-        Of(bucket, key).Insert(0, new OldEntry(listed, parts));
+        Of(bucket, key).Insert(0, new SourceEntry(listed, parts));
         return Of(bucket, key)[0];
     }
 
@@ -81,13 +82,13 @@ internal sealed class OldBuckets
     {
         (string Key, string Id)? marker = ((string, string)?)next;
         List<ListedVersion> page = [];
-        foreach ((string key, List<OldEntry> versions) in KeysOf(bucket))
+        foreach ((string key, List<SourceEntry> versions) in KeysOf(bucket))
         {
             bool isPassed = marker is { } at ? KeyRange.Compare(key, at.Key) < 0 : KeyRange.Compare(key, after) <= 0;
             if (isPassed || !key.StartsWith(prefix, StringComparison.Ordinal) || IsHidden(bucket, key)
                 || (key != prefix && Omits(key)))
                 continue;
-            foreach (OldEntry entry in versions.Skip(
+            foreach (SourceEntry entry in versions.Skip(
                 key == marker?.Key ? versions.FindIndex(one => one.Listed.Id == marker.Value.Id) + 1 : 0))
             {
                 if (page.Count == Math.Min(limit, PageMax))
@@ -100,18 +101,18 @@ internal sealed class OldBuckets
     }
 
     /// <summary>Backwards, and with tokens that are no keys.</summary>
-    public SecondPage ListAgain(string bucket, bool history, string cursor)
+    public VerificationPage ListAgain(string bucket, bool history, string cursor)
     {
         IEnumerable<ListedVersion> all = KeysOf(bucket).Reverse().Where(key => !IsHidden(bucket, key.Key))
             .SelectMany(key => history ? key.Value : key.Value.Take(1).Where(one => !one.Listed.DeleteMarker))
             .Select(one => new ListedVersion(one.Listed) { Id = history ? one.Listed.Id : VersionId.Null });
         ListedVersion[] page = [.. (history ? all : Distort(all)).Skip(cursor.Length * PageMax).Take(PageMax)];
-        return new SecondPage(page, page.Length == PageMax ? cursor + "+" : "");
+        return new VerificationPage(page, page.Length == PageMax ? cursor + "+" : "");
     }
 
-    public OldEntry Require(SourceVersion version)
+    public SourceEntry Require(SourceVersion version)
     {
-        OldEntry entry = Of(version.Bucket, version.Listed.Key)
+        SourceEntry entry = Of(version.Bucket, version.Listed.Key)
             .Find(one => one.Listed.Id == version.Listed.Id && one.Listed.Etag == version.Listed.Etag)
             ?? throw new RemoteStoreException(RemoteStoreFault.Gone, "The old store no longer has it.");
         if (entry.Key.Length > 0 && version.Key?.Bytes.SequenceEqual(entry.Key) != true)
@@ -125,24 +126,25 @@ internal sealed class OldBuckets
     private bool IsHidden(string bucket, string key)
         => key.LastIndexOf('/') is > 0 and var slash && KeysOf(bucket).GetValueOrDefault(key[..slash]) is { Count: > 0 };
 
-    private SortedDictionary<string, List<OldEntry>> KeysOf(string bucket)
-        => _buckets.TryGetValue(bucket, out SortedDictionary<string, List<OldEntry>>? keys)
+    private SortedDictionary<string, List<SourceEntry>> KeysOf(string bucket)
+        => _buckets.TryGetValue(bucket, out SortedDictionary<string, List<SourceEntry>>? keys)
             ? keys
             : _buckets[bucket] = new(Order);
 }
 
-/// <summary>The way of one node to the model of an old store.</summary>
+/// <summary>The connection of one node to the model of a source.</summary>
 /// <param name="buckets">The store.</param>
-/// <param name="travel">The way of a request, and that of its answer. It may wait or throw.</param>
-internal sealed class ModelMigrationSource(OldBuckets buckets, Func<Task> travel) : IMigrationSource
+/// <param name="travel">The network path of a request, and of its response. It may wait or throw.</param>
+internal sealed class ModelMigrationSource(SourceBuckets buckets, Func<Task> travel) : IMigrationSource
 {
     /// <summary>May change bytes on their way.</summary>
     public Func<byte[], byte[]> Damage { get; set; } = static bytes => bytes;
 
-    public Task<SourcePage> ListAsync(string bucket, string prefix, string after, object? next, int limit, CancellationToken cancel)
+    public Task<SourcePage> ListAsync(
+        string bucket, string prefix, string after, object? next, int limit, CancellationToken cancel)
         => AskAsync(() => buckets.List(bucket, prefix, after, next, limit), cancel);
 
-    public Task<SecondPage> ListAgainAsync(string bucket, bool history, string cursor, CancellationToken cancel)
+    public Task<VerificationPage> ListForVerificationAsync(string bucket, bool history, string cursor, CancellationToken cancel)
         => AskAsync(() => buckets.ListAgain(bucket, history, cursor), cancel);
 
     public IMigrationSource CurrentOnly() => throw new NotSupportedException("The model always gives all versions.");

@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using Predastore.Actors.Metadata;
-using Predastore.Actors.Migration;
+using Predastore.Actors.Remotes;
 using Predastore.Actors.Replication.S3;
 
 namespace Predastore.Http.Tests.Replication.S3;

@@ -132,10 +132,10 @@ public sealed class S3TargetStoreSpecs : IAsyncLifetime, IDisposable
     }
 
     [Theory]
-    [InlineData("s3:ListBucket", ReplicationFaultKind.Denied, "the right to list the bucket")]
+    [InlineData("s3:ListBucket", ReplicationFaultKind.Denied, "permission to list the bucket")]
     [InlineData("s3:GetBucketVersioning", ReplicationFaultKind.Denied, "s3:GetBucketVersioning")]
-    [InlineData("s3:PutObject", ReplicationFaultKind.Denied, "the right to write an object")]
-    [InlineData("s3:GetObject", ReplicationFaultKind.Denied, "the right to read an object")]
+    [InlineData("s3:PutObject", ReplicationFaultKind.Denied, "permission to write an object")]
+    [InlineData("s3:GetObject", ReplicationFaultKind.Denied, "permission to read an object")]
     [InlineData("s3:GetReplicationConfiguration", ReplicationFaultKind.TwoWay, "back and forth")]
     public async Task Test_should_name_the_right_that_the_key_lacks(string action, ReplicationFaultKind fault, string words)
     {

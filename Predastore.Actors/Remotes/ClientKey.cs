@@ -2,14 +2,14 @@ using System.Security.Cryptography;
 using Predastore.Actors.Metadata;
 using Predastore.Shards.Crypto;
 
-namespace Predastore.Actors.Migration;
+namespace Predastore.Actors.Remotes;
 
 /// <summary>
-/// The key that a client brings for a version in the old store (SSE-C), and the seal that the version gets here.
+/// A client's SSE-C key for a version in a remote, and the encryption parameters that the version gets on this cluster.
 /// </summary>
 public sealed class ClientKey(byte[] bytes, InnerSeal seal, InnerKey inner) : IDisposable
 {
-    /// <summary>The key itself. It goes to the old store, and is never stored.</summary>
+    /// <summary>The raw key. It is sent to the remote, and never stored.</summary>
     public ReadOnlySpan<byte> Bytes => bytes;
 
     internal InnerSeal Seal => seal;

@@ -4,10 +4,10 @@ using Predastore.Actors.Replication;
 namespace Predastore.Actors.Sites;
 
 /// <summary>
-/// Holds the objects of a site back until the standby has the settings that came before them. Else it could serve an object
-/// under a policy that was meant to be gone by then. It also gives each request its era.
+/// Holds back the replication of objects until the standby has all settings that preceded them. Otherwise the standby could serve
+/// an object under a policy that had already been removed. It also sets the site epoch of each request.
 /// </summary>
-internal sealed class SettingsAhead(SettingsSender settings, IReplicationTarget target) : IReplicationTarget
+internal sealed class SettingsFirstTarget(SettingsSender settings, IReplicationTarget target) : IReplicationTarget
 {
     public Task TestAsync(ReplicationView view, CancellationToken cancel) => target.TestAsync(view, cancel);
 
@@ -34,7 +34,7 @@ internal sealed class SettingsAhead(SettingsSender settings, IReplicationTarget 
         try
         {
             if (view.Link.Site)
-                view.Head.Era = await settings.ReachAsync(view.Head.ReadIndex, cancel).ConfigureAwait(false);
+                view.Head.Era = await settings.WaitForIndexAsync(view.Head.ReadIndex, cancel).ConfigureAwait(false);
         }
         catch (SiteException error)
         {

@@ -6,7 +6,7 @@ using Predastore.Testing.Linearizability;
 namespace Predastore.Simulation.Tests.Store;
 
 /// <content>
-/// Clients of the buckets that move in. Before the cut they read here what others write to the old store; after it they also
+/// Clients of the buckets being migrated. Before the cutover they read here what others write to the source; after it they also
 /// write here. One history holds both.
 /// </content>
 internal sealed partial class ClusterSimulation
@@ -20,8 +20,8 @@ internal sealed partial class ClusterSimulation
         Done = (Done.Definite, Done.All + 1);
         IObjectStore store = MoverOf(gate).Store;
         string bucket = _moveRandom.Pick(MovedBuckets), key = _moveRandom.Pick(MovedKeys(bucket));
-        OldEntry[] versions = [.. _old.Of(Locked, key)];
-        OldEntry? some = versions.Length > 0 ? _moveRandom.Pick(versions) : null;
+        SourceEntry[] versions = [.. _old.Of(Locked, key)];
+        SourceEntry? some = versions.Length > 0 ? _moveRandom.Pick(versions) : null;
         return (_isCut ? _moveRandom.Next(100) : 0) switch
         {
             < 25 => GetMovedAsync(gate, store, bucket, key),
@@ -53,7 +53,7 @@ internal sealed partial class ClusterSimulation
             await CheckRangeAsync(reader, etag, 0, _bodies.Of(etag).Length);
     }
 
-    private async Task GetByIdAsync(SimProcess gate, IObjectStore store, OldEntry entry)
+    private async Task GetByIdAsync(SimProcess gate, IObjectStore store, SourceEntry entry)
     {
         bool wasDeleted = _deletedIds.GetValueOrDefault(entry.Listed.Id);
         var query = new GetVersion { Bucket = Locked, Key = entry.Listed.Key, VersionId = entry.Listed.Id };
@@ -95,7 +95,7 @@ internal sealed partial class ClusterSimulation
         },
         CancellationToken.None);
 
-    private async Task DeleteByIdAsync(SimProcess gate, IObjectStore store, OldEntry entry)
+    private async Task DeleteByIdAsync(SimProcess gate, IObjectStore store, SourceEntry entry)
     {
         bool isHeld = entry.Headers.LegalHold;
         if (!isHeld)

@@ -3,7 +3,7 @@ using Predastore.Actors.Sites;
 
 namespace Predastore.Actors.Tests.Sites;
 
-public sealed class SiteSwitchSpecs : IAsyncLifetime, IDisposable
+public sealed class SiteSwitchoverSpecs : IAsyncLifetime, IDisposable
 {
     private readonly SitePair _pair = new();
 
@@ -22,10 +22,10 @@ public sealed class SiteSwitchSpecs : IAsyncLifetime, IDisposable
     public void Dispose() => _pair.Dispose();
 
     [Fact]
-    public async Task Switch_should_wait_for_the_last_object_and_then_work_the_other_way()
+    public async Task Switchover_should_wait_for_the_last_object_and_then_replicate_in_reverse()
     {
         East.Put("b", "k", "last");
-        await East.Control.SwitchAsync(new SiteSwitch(), default);
+        await East.Control.SwitchAsync(new SwitchoverOptions(), default);
         await _pair.RunAsync(withObjects: false);
         Assert.Equal((SiteRole.SiteDraining, ResultCode.ResultReadOnly), (East.Role, East.TryPut("b", "k", "late").Code));
 
@@ -35,7 +35,7 @@ public sealed class SiteSwitchSpecs : IAsyncLifetime, IDisposable
 
         West.Put(West.Make("new").Name, "k", "west");
         West.Delete("b", "k");
-        await West.Control.SwitchAsync(new SiteSwitch(), default);
+        await West.Control.SwitchAsync(new SwitchoverOptions(), default);
         await _pair.RunAsync();
         Assert.Equal((SiteRole.SitePrimary, 3UL, "west"), (East.Role, East.View.Row.Era, East.Text("new", "k")));
         _pair.AssertEqual();
@@ -44,25 +44,25 @@ public sealed class SiteSwitchSpecs : IAsyncLifetime, IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Switch_should_go_on_when_its_last_call_or_answer_was_lost(bool losesCall)
+    public async Task Switchover_should_continue_when_its_last_request_or_response_was_lost(bool losesCall)
     {
         _pair.Carries = request => !losesCall || request.Site is not { HandOver: true };
         _pair.Answers = request => request.Site is not { HandOver: true };
-        await East.Control.SwitchAsync(new SiteSwitch(), default);
+        await East.Control.SwitchAsync(new SwitchoverOptions(), default);
         await East.RoundAsync();
         await East.RoundAsync();
         Assert.Equal((SiteRole.SiteHandingOver, losesCall), (East.Role, West.Role == SiteRole.SiteStandby));
 
         (_pair.Carries, _pair.Answers) = (_ => true, _ => true);
-        await East.Control.SwitchAsync(new SiteSwitch(), default);
+        await East.Control.SwitchAsync(new SwitchoverOptions(), default);
         await _pair.RunAsync();
         Assert.Equal((SiteRole.SiteStandby, SiteRole.SitePrimary), (East.Role, West.Role));
     }
 
     [Fact]
-    public async Task Switch_should_be_given_up_when_the_standby_goes_away()
+    public async Task Switchover_should_be_aborted_when_the_standby_goes_offline()
     {
-        await East.Control.SwitchAsync(new SiteSwitch(Seconds: 3), default);
+        await East.Control.SwitchAsync(new SwitchoverOptions(Seconds: 3), default);
         _pair.Cut();
         await _pair.RunAsync();
 
@@ -71,10 +71,10 @@ public sealed class SiteSwitchSpecs : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task Switch_should_be_given_up_in_time_when_the_standby_stalls()
+    public async Task Switchover_should_be_aborted_in_time_when_the_standby_stalls()
     {
         East.Make("unsent");
-        await East.Control.SwitchAsync(new SiteSwitch(Seconds: 3), default);
+        await East.Control.SwitchAsync(new SwitchoverOptions(Seconds: 3), default);
         _pair.Stall = new TaskCompletionSource().Task;
         Task round = East.RoundAsync();
         _pair.Time.Advance(TimeSpan.FromSeconds(3));
@@ -86,11 +86,12 @@ public sealed class SiteSwitchSpecs : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task Switch_should_count_open_uploads_first()
+    public async Task Switchover_should_count_open_uploads_first()
     {
         East.Must(new Command { CreateUpload = new() { Bucket = "b", Upload = new UploadRow { Key = "k" } } });
 
-        SiteException error = await Assert.ThrowsAsync<SiteException>(() => East.Control.SwitchAsync(new SiteSwitch(), default));
+        SiteException error =
+            await Assert.ThrowsAsync<SiteException>(() => East.Control.SwitchAsync(new SwitchoverOptions(), default));
 
         Assert.StartsWith("Open multipart uploads: 1.", error.Message, StringComparison.Ordinal);
         Assert.Equal(SiteRole.SitePrimary, East.Role);
@@ -110,9 +111,10 @@ public sealed class SiteSwitchSpecs : IAsyncLifetime, IDisposable
         East.Must(new Command { UpdateBucket = new() { Name = "b", Links = new BucketLinks { Items = { link } } } });
         await _pair.RunAsync();
 
-        SiteException error = await Assert.ThrowsAsync<SiteException>(() => East.Control.SwitchAsync(new SiteSwitch(), default));
+        SiteException error =
+            await Assert.ThrowsAsync<SiteException>(() => East.Control.SwitchAsync(new SwitchoverOptions(), default));
         Assert.Contains("third/copy", error.Message, StringComparison.Ordinal);
-        await East.Control.SwitchAsync(new SiteSwitch(Force: true), default);
+        await East.Control.SwitchAsync(new SwitchoverOptions(Force: true), default);
         await _pair.RunAsync();
         Assert.Empty(East.Links());
         Assert.Single(West.View.Warnings);
@@ -127,9 +129,9 @@ public sealed class SiteSwitchSpecs : IAsyncLifetime, IDisposable
     {
         _pair.Cut();
         await West.Control.PromoteAsync(default);
-        var start = new SiteStart(East.Parts);
-        Task asking = start.AskAsync(default);
-        Assert.False(start.HasAsked);
+        var start = new SiteStartupCheck(East.Parts);
+        Task asking = start.EnsureDoneAsync(default);
+        Assert.False(start.IsDone);
 
         _pair.Cut(false);
         await _pair.Time.UntilAsync(asking, TimeSpan.FromMilliseconds(100));
@@ -137,14 +139,14 @@ public sealed class SiteSwitchSpecs : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task Starting_primary_should_not_wait_for_ever()
+    public async Task Starting_primary_should_not_wait_forever()
     {
         _pair.Cut();
         long beganMs = _pair.NowMs;
 
-        await _pair.Time.UntilAsync(new SiteStart(East.Parts).AskAsync(default), TimeSpan.FromSeconds(5));
+        await _pair.Time.UntilAsync(new SiteStartupCheck(East.Parts).EnsureDoneAsync(default), TimeSpan.FromSeconds(5));
 
-        Assert.True(_pair.NowMs - beganMs >= SiteStart.Patience.TotalMilliseconds);
+        Assert.True(_pair.NowMs - beganMs >= SiteStartupCheck.Timeout.TotalMilliseconds);
     }
 
     [Fact]

@@ -9,8 +9,8 @@ using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Sites;
 
-/// <summary>What the gate of a site that takes no writes does with a body.</summary>
-public sealed class StandbyDoorSpecs : IAsyncLifetime
+/// <summary>What the S3 gateway of a site that takes no writes does with a body.</summary>
+public sealed class StandbyGatewaySpecs : IAsyncLifetime
 {
     private const string Other = "http://127.0.0.1:1";
 
@@ -75,7 +75,7 @@ public sealed class StandbyDoorSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Site_in_a_switch_should_refuse_a_part_before_its_body()
+    public async Task Site_in_a_switchover_should_refuse_a_part_before_its_body()
     {
         await FollowAsync();
         await WatchAsync();
@@ -89,7 +89,7 @@ public sealed class StandbyDoorSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Gate_that_last_saw_no_standby_should_not_ask_again_and_the_commit_should_still_refuse()
+    public async Task Gateway_that_last_saw_no_standby_should_not_check_again_and_the_commit_should_still_refuse()
     {
         await WatchAsync();
         await FollowAsync();

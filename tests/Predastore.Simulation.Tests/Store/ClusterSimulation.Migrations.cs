@@ -4,12 +4,13 @@ using Predastore.Actors.Hosting;
 using Predastore.Actors.Lifecycle;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Migration;
+using Predastore.Actors.Remotes;
 using Predastore.Simulation.Tests.Raft;
 using Predastore.Testing.Linearizability;
 
 namespace Predastore.Simulation.Tests.Store;
 
-/// <content>A move of two buckets from a model of another store: its operator, its jobs, the store's own clients, and its
+/// <content>A migration of two buckets from a model of another store: its operator, its jobs, the store's own clients, and its
 /// end.</content>
 internal sealed partial class ClusterSimulation
 {
@@ -19,7 +20,7 @@ internal sealed partial class ClusterSimulation
     private const int MoveEndMsMax = 240_000;
     private static readonly string[] MovedBuckets = [Plain, Locked];
 
-    private readonly OldBuckets _old = new();
+    private readonly SourceBuckets _old = new();
     private readonly Dictionary<SimProcess, MigrationService> _movers = [];
     private SimRandom _moveRandom = null!;
     private long _oldAwayUntil;
@@ -52,7 +53,7 @@ internal sealed partial class ClusterSimulation
         await first.Store.ExecuteAsync(new Command { UpdateBucket = update }, CancellationToken.None);
         for (int i = 0; i < 30; i++)
         {
-            ChangeOldStore();
+            ChangeSource();
             await Clock.DelayAsync(1);
         }
     }
@@ -96,14 +97,14 @@ internal sealed partial class ClusterSimulation
     {
         for (long cutAt = Clock.Now + _moveRandom.Next(Settings.TroubledMs * 2 / 3); Clock.Now < cutAt;)
         {
-            ChangeOldStore();
+            ChangeSource();
             await Clock.DelayAsync(1 + _moveRandom.Next(600));
         }
 
-        // The last writes before the cut are those that a listing under way lacks.
+        // The last writes before the cutover are those that a listing under way lacks.
         for (int i = 0; i < 10; i++)
         {
-            ChangeOldStore();
+            ChangeSource();
             await Clock.DelayAsync(1);
         }
 
@@ -124,7 +125,7 @@ internal sealed partial class ClusterSimulation
         if (_wroteLate = _moveRandom.Chance(300))
             _old.Put(Locked, LateKey, isNull: false, 2_000_000_000_000 + Clock.Now, BodyOf());
 
-        // After the move the rule would rightly remove lone markers, which the last check expects.
+        // After the migration the rule would rightly remove lone markers, which the last check expects.
         await ExecuteSurelyAsync(
             new Command { UpdateBucket = new UpdateBucket { Name = Locked, DeleteDocuments = { LifecycleOf.RulesDocument } } });
         await ChangeMovesAsync(new ChangeMove { Finish = true });
@@ -146,13 +147,13 @@ internal sealed partial class ClusterSimulation
         });
     }
 
-    // What one client of the old store does. Its clock is wrong, and many writes share a millisecond.
-    private void ChangeOldStore()
+    // What one client of the source does. Its clock is wrong, and many writes share a millisecond.
+    private void ChangeSource()
     {
         string bucket = _moveRandom.Pick(MovedBuckets), key = _moveRandom.Pick(MovedKeys(bucket));
-        List<OldEntry> versions = _old.Of(bucket, key);
+        List<SourceEntry> versions = _old.Of(bucket, key);
         long timeMs = 2_000_000_000_000 + (_moveRandom.Chance(300) ? _moveRandom.Next(3) : Clock.Now);
-        OldEntry? some = versions.Count > 0 ? _moveRandom.Pick(versions) : null;
+        SourceEntry? some = versions.Count > 0 ? _moveRandom.Pick(versions) : null;
         switch (_moveRandom.Next(10))
         {
             case < 4:
@@ -211,7 +212,7 @@ internal sealed partial class ClusterSimulation
     // A replica that has just started may not have applied their beginning.
     private bool AllMoves(Func<MigrationRow, bool> holds) => MovesOf().Count(holds) == MovedBuckets.Length;
 
-    // The old store is gone, and the buckets have all that it had, but what clients have deleted here.
+    // The source is gone, and the buckets have all that it had, but what clients have deleted here.
     private void CheckMoved()
     {
         bool HasEnded() => AllMoves(move => move.Move.Phase == MigrationPhase.Done);
@@ -233,13 +234,13 @@ internal sealed partial class ClusterSimulation
         var list = new ListVersions { Bucket = Locked, AllVersions = true, Limit = 1000 };
         VersionRow[] rows = [.. Newest()!.Machine.Peek(new Query { ListVersions = list }).Entries.Select(entry => entry.Version)
             .Where(row => Stamp.IsImported(row.Position))];
-        OldEntry[] wanted = [.. _old.All(Locked).Where(entry => !_deletedIds.TryGetValue(entry.Listed.Id, out bool isSure)
+        SourceEntry[] wanted = [.. _old.All(Locked).Where(entry => !_deletedIds.TryGetValue(entry.Listed.Id, out bool isSure)
             || (!isSure && rows.Any(row => row.ForeignId == entry.Listed.Id)))];
         InvariantException.Check(
             rows.Select(row => row.ForeignId).SequenceEqual(wanted.Select(entry => entry.Listed.Id)),
             $"the move has {string.Join(' ', rows.Select(row => row.ForeignId))}, "
             + $"not {string.Join(' ', wanted.Select(entry => entry.Listed.Id))}");
-        foreach ((VersionRow row, OldEntry entry) in rows.Zip(wanted))
+        foreach ((VersionRow row, SourceEntry entry) in rows.Zip(wanted))
             CheckSame(row, entry);
 
         SimProcess gate = Hosts[0].Process!;
@@ -254,7 +255,7 @@ internal sealed partial class ClusterSimulation
                 $"a moved object cannot be read: {reads.FirstOrDefault(read => read.IsFaulted)?.Exception}");
     }
 
-    private static void CheckSame(VersionRow row, OldEntry entry) => InvariantException.Check(
+    private static void CheckSame(VersionRow row, SourceEntry entry) => InvariantException.Check(
         ListedVersion.Of(row).IsSame(entry.Listed) && row.ModifiedMs == entry.Listed.ModifiedMs
             && row.LegalHold == entry.Headers.LegalHold
             && row.Tags.Equals(entry.Headers.Tags) && row.Parts == entry.Listed.PartsByEtag(),

@@ -5,8 +5,8 @@ using Amazon.S3.Model;
 
 namespace Predastore.Cluster.Tests.Migration;
 
-/// <summary>Writes what a move has to carry.</summary>
-internal static class OldObjects
+/// <summary>Writes what a migration has to carry.</summary>
+internal static class SourceObjects
 {
     public const int PartBytes = 5 << 20;
 
@@ -139,7 +139,7 @@ internal static class OldObjects
                 return;
             put.ObjectLockMode = number % 3 == 1 ? ObjectLockMode.Compliance : ObjectLockMode.Governance;
 
-            // In a long test, one retention ends before it moves.
+            // In a long test, one retention ends before it is migrated.
             put.ObjectLockRetainUntilDate = DateTime.UtcNow.AddSeconds(number == 20 ? 10 : 100_000 + number);
         }));
         await s3.DeleteObjectAsync(bucket, "k0");

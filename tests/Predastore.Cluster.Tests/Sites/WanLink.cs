@@ -12,7 +12,7 @@ namespace Predastore.Cluster.Tests.Sites;
 /// The only way between the network namespaces of two sites. It holds each IP packet for the same time, so TCP behaves as over a
 /// distance. It carries them between two TUN devices, because not every kernel has netem.
 /// </summary>
-internal sealed partial class FarLine : IDisposable
+internal sealed partial class WanLink : IDisposable
 {
     private const int PacketBytesMax = 1500, PacketsMax = 16_384, LookMs = 100;
 
