@@ -1,6 +1,6 @@
-using Google.Protobuf;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Objects;
 using Predastore.Actors.Remotes;
 
 namespace Predastore.Actors.Migration;
@@ -46,12 +46,9 @@ internal sealed class FetchWorker(MigrationMetadata metadata, VersionFetcher fet
         List<Task> running = [];
         try
         {
-            QueryResult page;
-            ByteString after = ByteString.Empty;
-            do
+            var query = new Query { ListPendingFetches = new() { Bucket = migration.Bucket, Limit = PageRows } };
+            await foreach (QueryResult page in metadata.Store.PagesAsync(query, cancel).ConfigureAwait(false))
             {
-                var query = new ListPendingFetches { Bucket = migration.Bucket, After = after, Limit = PageRows };
-                page = await metadata.Store.QueryAsync(new Query { ListPendingFetches = query }, cancel).ConfigureAwait(false);
                 if (metadata.SourceOf(page) is not { Phase: <= MigrationPhase.CutOver } source)
                     return;
                 long nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
@@ -71,10 +68,8 @@ internal sealed class FetchWorker(MigrationMetadata metadata, VersionFetcher fet
                     await WaitUntilAtMostAsync(running, 0).ConfigureAwait(false);
                     return;
                 }
-
-                after = page.NextCursor;
             }
-            while (page.Truncated);
+
             await WaitUntilAtMostAsync(running, 0).ConfigureAwait(false);
         }
         finally

@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using Google.Protobuf;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
 using Predastore.Actors.Remotes;
@@ -22,19 +21,15 @@ internal sealed class MigrationMetadata(IObjectStore store, Func<RemoteRow, IMig
 
     public async IAsyncEnumerable<MigrationRow> RunningAsync([EnumeratorCancellation] CancellationToken cancel)
     {
-        ByteString after = ByteString.Empty;
-        while (store.FeatureLevel >= Feature.Moves)
+        if (store.FeatureLevel < Feature.Moves)
+            yield break;
+        var query = new Query { ListMoves = new ListMoves { Running = true } };
+        await foreach (QueryResult page in store.PagesAsync(query, cancel).ConfigureAwait(false))
         {
-            var query = new Query { ListMoves = new ListMoves { After = after, Running = true } };
-            QueryResult page = await store.QueryAsync(query, cancel).ConfigureAwait(false);
-
             // A migration that was cancelled or finished needs no source, so it ends even while the others are paused.
             bool isPaused = page.Holds is { PausesJobs: true };
             foreach (MigrationRow row in page.Moves.Moves.Where(row => !isPaused || row.Move.Phase > MigrationPhase.CutOver))
                 yield return row;
-            if (!page.Truncated)
-                yield break;
-            after = page.NextCursor;
         }
     }
 
@@ -54,7 +49,7 @@ internal sealed class MigrationMetadata(IObjectStore store, Func<RemoteRow, IMig
         {
             throw new StoreException(StoreFailure.Unavailable, $"The migration of {bucket.Name} is paused.")
             {
-                Advice = "This request needs the source of a migration that was paused by a restore. Contact the administrator.",
+                Advice = "This request needs the source of a migration that is paused after a restore. Contact the administrator.",
             };
         }
 

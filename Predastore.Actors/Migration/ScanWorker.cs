@@ -1,5 +1,6 @@
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Metadata;
+using Predastore.Shards;
 
 namespace Predastore.Actors.Migration;
 
@@ -40,7 +41,7 @@ internal sealed class ScanWorker(MigrationMetadata metadata, KeyScan scan, TimeP
             }
         }
 
-        round.Progress = count == 0 ? null : new JobProgress($"buckets being migrated: {count}");
+        round.Progress = count == 0 ? null : new JobProgress($"migrating {Plural.Count(count, "bucket")}");
     }
 
     private bool HasWork(MigrationRow migration)

@@ -1,6 +1,7 @@
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
 using Predastore.Actors.Remotes;
+using Predastore.Shards;
 using Predastore.Shards.Crypto;
 
 namespace Predastore.Actors.Migration;
@@ -30,7 +31,7 @@ internal sealed class VersionFetcher(MigrationMetadata metadata, TimeProvider ti
         catch (RemoteStoreException error) when (error.Fault == RemoteStoreFault.Gone && source.IsCutOver)
         {
             // A version whose data is already local keeps the headers that it has.
-            QueryResult found = await PartsPageAsync(source, listed, 0, 0, cancel).ConfigureAwait(false);
+            QueryResult found = await metadata.QueryLocalAsync(PartsQuery(source, listed, 0), cancel).ConfigureAwait(false);
             if (found.Version is { Remote: not null })
                 throw;
             await ExecuteAsync(PutOf(source, listed, null), cancel).ConfigureAwait(false);
@@ -67,9 +68,9 @@ internal sealed class VersionFetcher(MigrationMetadata metadata, TimeProvider ti
     public Task RecordFailureAsync(
         BucketSource source, ListedVersion listed, PendingFetch pending, string error, CancellationToken cancel)
     {
-        double waitMs = Math.Min(RetryMin.TotalMilliseconds * Math.Pow(2, pending.Tries), RetryMax.TotalMilliseconds);
+        DateTimeOffset next = time.GetUtcNow() + ExponentialBackoff.Delay(pending.Tries, RetryMin, RetryMax);
         PutVersion put = PutOf(source, listed, null);
-        put.Fill.Failure = new PendingFetch { Error = error, NextMs = time.GetUtcNow().ToUnixTimeMilliseconds() + (long)waitMs };
+        put.Fill.Failure = new PendingFetch { Error = error, NextMs = next.ToUnixTimeMilliseconds() };
         return ExecuteAsync(put, cancel);
     }
 
@@ -208,32 +209,21 @@ internal sealed class VersionFetcher(MigrationMetadata metadata, TimeProvider ti
     private async Task<List<PartRow>?> StoredPartsAsync(Attempt attempt)
     {
         List<PartRow> parts = [];
-        while (true)
+        await foreach (QueryResult page in PartsQuery(attempt.Source, attempt.Listed, KeyScan.PageRows)
+            .PagesAsync(next => metadata.QueryLocalAsync(next, attempt.Cancel)).ConfigureAwait(false))
         {
-            QueryResult page = await PartsPageAsync(
-                attempt.Source, attempt.Listed, parts.LastOrDefault()?.Number ?? 0, KeyScan.PageRows, attempt.Cancel)
-                .ConfigureAwait(false);
             if (page.Version is not { Remote: not null } row || row.Position.Index != attempt.Listed.Stamp)
                 return null;
             parts.AddRange(page.Parts.Select(part => part.Row));
-            if (!page.Truncated)
-                return parts;
         }
+
+        return parts;
     }
 
-    private Task<QueryResult> PartsPageAsync(
-        BucketSource source, ListedVersion listed, uint after, uint limit, CancellationToken cancel)
+    private static Query PartsQuery(BucketSource source, ListedVersion listed, uint limit) => new()
     {
-        var parts = new ListVersionParts
-        {
-            Bucket = source.Bucket.Name,
-            Key = listed.Key,
-            VersionId = listed.Id,
-            After = after,
-            Limit = limit,
-        };
-        return metadata.QueryLocalAsync(new Query { ListVersionParts = parts }, cancel);
-    }
+        ListVersionParts = new() { Bucket = source.Bucket.Name, Key = listed.Key, VersionId = listed.Id, Limit = limit },
+    };
 
     private sealed record Attempt(
         BucketSource Source, ListedVersion Listed, Func<long, Task> Throttle, string? PreviousDigest, CancellationToken Cancel);

@@ -65,7 +65,7 @@ internal sealed class RejoinBatch(
 
         Unchanged.UnionWith(
             from write in kinds[SiteNoteKind.SiteNoteArrived]
-            where write is { Row.Backlog.Again: > 0, Note.Again: false }
+            where write is { Row.Backlog.IsRequeued: true, Note.Again: false }
             select write.IsDeletion ? write.Note : new SiteNote(write.Note) { Kind = SiteNoteKind.SiteNoteMerged });
         return _notes;
     }

@@ -42,23 +42,20 @@ internal sealed class RejoinPass(SiteContext context, CancellationToken cancel)
         await context.CallAsync(view, new SiteCall { Notes = new TakeNotes { Stamp = view.Result.Counters.Stamp } }, cancel)
             .ConfigureAwait(false);
         await ReportSettingsAsync().ConfigureAwait(false);
-        var query = new ListLinks();
-        QueryResult page;
-        do
+        await foreach (QueryResult page in PagesAsync(new Query { ListLinks = new ListLinks() }).ConfigureAwait(false))
         {
-            page = await context.Store.QueryAsync(new Query { ListLinks = query.Clone() }, cancel).ConfigureAwait(false);
             foreach (ReplicationStreamRow stream in page.Links.Links.Where(SiteRecovery.IsActiveSiteStream))
                 await TransferStreamAsync(view, primary, stream).ConfigureAwait(false);
-
-            query.After = page.NextCursor;
         }
-        while (page.Truncated);
 
         if (!_hasWorkLeft && await HasSameOriginAsync(view, primary).ConfigureAwait(false))
             await context.ChangeAsync(view, new ChangeSite { Rejoined = primary }, cancel).ConfigureAwait(false);
 
         return _problem;
     }
+
+    private IAsyncEnumerable<QueryResult> PagesAsync(Query query)
+        => query.PagesAsync(next => context.Store.QueryAsync(next, cancel));
 
     // A primary that was rolled back detects that from the history token, and then reports a new origin.
     private async Task<bool> HasSameOriginAsync(SiteView view, SiteState primary)
@@ -135,17 +132,13 @@ internal sealed class RejoinPass(SiteContext context, CancellationToken cancel)
 
     private async Task TransferBacklogAsync(SiteView view, SiteState primary, ListBacklog query)
     {
-        for (ByteString? after = ByteString.Empty; after is not null;)
+        await foreach (QueryResult page in PagesAsync(new Query { ListBacklog = query }).ConfigureAwait(false))
         {
-            query.After = after;
-            QueryResult page = await context.Store.QueryAsync(new Query { ListBacklog = query.Clone() }, cancel)
-                .ConfigureAwait(false);
-            after = page.Truncated ? page.NextCursor : null;
             if (page.Links is not { Versions.Count: > 0 })
                 return;
 
             // This site was promoted during the pass. If its new writes were sent now, their later deletions would not follow.
-            if (page.Links.Versions.Any(row => row.Backlog.SlotWasEmpty && row.Backlog.First > page.Links.Links[0].Taken))
+            if (page.Links.Versions.Any(row => row.Backlog.IsUnknownToTarget(page.Links.Links[0])))
                 return;
 
             var batch = new RejoinBatch(context, view, primary, page, _scope, cancel);

@@ -98,7 +98,7 @@ public sealed class SiteSender(SiteContext context)
         {
             string reason = view.Row.Problem.Length > 0
                 ? view.Row.Problem
-                : $"{view.Progress.Backlog} versions were still to be sent.";
+                : $"The backlog still had {Plural.Count(view.Progress.Backlog, "version")}.";
             await context.ChangeAsync(view, new ChangeSite { GiveUp = $"It timed out. {reason}" }, round.Cancel)
                 .ConfigureAwait(false);
             return PeerHealth.Unknown;

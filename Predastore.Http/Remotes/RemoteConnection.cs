@@ -2,6 +2,7 @@ using System.Net;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Remotes;
 using Predastore.Http.Auth;
+using Predastore.Shards;
 
 namespace Predastore.Http.Remotes;
 
@@ -13,6 +14,7 @@ internal sealed class RemoteConnection(RemoteRow row, RemoteSecrets secrets, Tim
     public const int TriesMax = 3;
 
     private const int ErrorBytesMax = 64 << 10;
+    private static readonly TimeSpan RetryDelayMax = TimeSpan.FromMinutes(1);
 
     private readonly HttpMessageInvoker _http = new(RemoteSockets.HandlerOf(row, secrets, isRefused));
     private readonly RemoteSigner _signer = new(row, secrets, time);
@@ -59,7 +61,7 @@ internal sealed class RemoteConnection(RemoteRow row, RemoteSecrets secrets, Tim
                     throw Unusable($"cannot be reached: {RemoteSockets.Explain(error)}", error);
             }
 
-            await Task.Delay(Pause * tries * tries, time, cancel);
+            await Task.Delay(ExponentialBackoff.Delay(tries - 1, Pause, RetryDelayMax, factor: 4), time, cancel);
         }
     }
 

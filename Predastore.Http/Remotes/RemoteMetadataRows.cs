@@ -29,9 +29,9 @@ internal sealed class RemoteMetadataRows(Gate gate)
     public async Task<MigrationPage> AllAsync(CancellationToken cancel)
     {
         var all = new MigrationPage();
-        for (var page = new QueryResult { Truncated = true }; page.Truncated;)
+        var query = new Query { ListMoves = new ListMoves() };
+        await foreach (QueryResult page in query.PagesAsync(next => Rows.QueryAsync(next, cancel)))
         {
-            page = await Rows.QueryAsync(new Query { ListMoves = new ListMoves { After = page.NextCursor } }, cancel);
             all.Moves.AddRange(page.Moves.Moves);
             all.Remotes.Clear();
             all.Remotes.AddRange(page.Moves.Remotes);

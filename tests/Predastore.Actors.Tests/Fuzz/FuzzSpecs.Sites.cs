@@ -62,7 +62,7 @@ public sealed partial class FuzzSpecs
         pair.East.TryPut("locked", "sealed", new string('x', 40), row => row.InnerSeal = seal);
         pair.East.Store.Run(pair.East.KeyCommand("AKIA2", "secret"));
         pair.East.Store.Run(new Command { CreateBucket = new CreateBucket { Name = "late", Owner = "me" } });
-        await StepAsync(west.RejoinAsync(givesUp: false, default), 8);
+        await StepAsync(west.RejoinAsync(skipsFailures: false, default), 8);
         await StepAsync(west.SwitchAsync(new SwitchoverOptions(), default), 3);
         if (pair.East.View is { Row.Leads: true } primary)
             await StepAsync(

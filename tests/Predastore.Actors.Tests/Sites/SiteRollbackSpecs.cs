@@ -274,7 +274,7 @@ public sealed class SiteRollbackSpecs : IDisposable
 
         HistoryToken? held = await new HistoryTarget(West.Store, key, default).AnswerAsync(call);
         Assert.Equal((_pair.NowMs, false), (held?.TargetBehindMs, West.View.IsOnSafetyHold));
-        AssertWarns(West, "This cluster was found rolled back");
+        AssertWarns(West, "This cluster was found to be rolled back");
     }
 
     [Theory]
@@ -294,7 +294,7 @@ public sealed class SiteRollbackSpecs : IDisposable
 
         Task SendAsync(TestSite source)
             => new HistorySource(source.Store, new() { Name = "far", KeyId = "k" }, target, _pair.Time)
-                .BeforeSendingAsync(source.View.Read, default);
+                .BeforeSendingAsync(source.View.ReadPosition, default);
     }
 
     [Fact]

@@ -82,7 +82,7 @@ public sealed class SiteSwitchoverSpecs : IAsyncLifetime, IDisposable
         await East.RoundAsync();
 
         Assert.Equal(ResultCode.ResultOk, East.TryPut("b", "k", "text").Code);
-        Assert.Contains("does not answer", East.View.Row.GivenUp, StringComparison.Ordinal);
+        Assert.Contains("did not respond", East.View.Row.GivenUp, StringComparison.Ordinal);
     }
 
     [Fact]
