@@ -24,7 +24,7 @@ public sealed class DiskRestore(IDisk disk, IOrderedKvFactory databases, MasterK
     private readonly KeyCache? _keys = masters is null ? null : new(masters);
     private readonly Dictionary<uint, RestoredDisk> _disks = [];
     private readonly byte[] _sealed = new byte[RunBytesMax];
-    private readonly PieceOpener _opener = new();
+    private readonly PieceDecryptor _opener = new();
 
     /// <summary>The storage ids of other nodes, which cannot be checked from here.</summary>
     public HashSet<uint> Elsewhere { get; init; } = [];
@@ -147,7 +147,7 @@ public sealed class DiskRestore(IDisk disk, IOrderedKvFactory databases, MasterK
     private async Task WriteAsync(
         BackupItem item, DataKey key, int piece, ReadOnlyMemory<byte> bytes, Target[] targets, CancellationToken cancel)
     {
-        Memory<byte>[] cells = _opener.Open(item, piece, key, bytes.Span);
+        Memory<byte>[] cells = _opener.Decrypt(item, piece, key, bytes.Span);
         Geometry geometry = item.Layout.Geometry;
         if (geometry.M > 0)
             geometry.Code.Encode([.. cells.Take(geometry.K).Select(cell => (ReadOnlyMemory<byte>)cell)], cells.AsSpan(geometry.K));

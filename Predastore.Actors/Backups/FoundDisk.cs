@@ -6,52 +6,48 @@ using Predastore.Shards.Segments;
 namespace Predastore.Actors.Backups;
 
 /// <summary>A data directory of a stopped node, before a restore changes it.</summary>
-/// <param name="StorageId">The disk that it holds or will hold.</param>
-/// <param name="Folder">The directory.</param>
-/// <param name="Identity">Null if it holds no disk.</param>
-public sealed record FoundDisk(uint StorageId, string Folder, DiskIdentity? Identity)
+/// <param name="StorageId">The id of the disk that the directory holds, or will hold after the restore.</param>
+/// <param name="Directory">Its path.</param>
+/// <param name="Identity">Null if the directory is empty, so that the restore creates a new disk in it.</param>
+public sealed record FoundDisk(uint StorageId, string Directory, DiskIdentity? Identity)
 {
     /// <summary>The configured <c>index_path</c>, if any.</summary>
-    public string? IndexFolder { get; init; }
+    public string? IndexDirectory { get; init; }
 
-    /// <summary>Identifies the disks by their content, because mount points may be swapped. It only reads.</summary>
-    /// <exception cref="RestoreRefusedException">A node with this metadata would refuse one of the disks.</exception>
-    public static List<FoundDisk> Identify(IDisk disk, IReadOnlyDictionary<uint, string> folders, BackupRows rows)
+    /// <summary>
+    /// Assigns each directory its disk id. It goes by the content, because mount points may have been swapped. It only reads.
+    /// </summary>
+    /// <exception cref="RestoreRefusedException">A node with the restored metadata would reject one of the disks.</exception>
+    public static List<FoundDisk> Identify(IDisk disk, IReadOnlyDictionary<uint, string> directories, BackupRows rows)
     {
         var cluster = new Guid(rows.Cluster().ClusterId.Span, bigEndian: true);
         List<StorageRow> storages = rows.Storages();
         Dictionary<uint, FoundDisk> found = [];
-        foreach (string folder in folders.Values)
+        foreach (string directory in directories.Values)
         {
-            if ((IdentityIn(disk, folder) ?? FromSegments(disk, folder)) is not { } identity)
+            if ((IdentityIn(disk, directory) ?? FromSegments(disk, directory)) is not { } identity)
                 continue;
             ByteString uuid = ByteString.CopyFrom(identity.DiskUuid.ToByteArray(bigEndian: true));
             if (identity.ClusterId != cluster)
-                throw Refuse(folder, $"belongs to cluster {identity.ClusterId:n}, and the metadata to cluster {cluster:n}");
-            if (identity.Kind != IdentityKind.Storage || !folders.ContainsKey(identity.Number))
-                throw Refuse(folder, "is not a data disk of this node");
+                throw Refuse(directory, $"belongs to cluster {identity.ClusterId:n}, but the metadata to cluster {cluster:n}");
+            if (identity.Kind != IdentityKind.Storage || !directories.ContainsKey(identity.Number))
+                throw Refuse(directory, "is not a data disk of this node");
             if (storages.Exists(storage => storage.FormerUuids.Contains(uuid)))
-                throw Refuse(folder, $"holds a disk that was replaced as disk {identity.Number}");
-            if (!found.TryAdd(identity.Number, new FoundDisk(identity.Number, folder, identity)))
-                throw Refuse(folder, $"and {found[identity.Number].Folder} both hold disk {identity.Number}");
+                throw Refuse(directory, $"holds a former disk {identity.Number}, which has since been replaced");
+            if (!found.TryAdd(identity.Number, new FoundDisk(identity.Number, directory, identity)))
+                throw Refuse(directory, $"and {found[identity.Number].Directory} both hold disk {identity.Number}");
         }
 
-        List<string> empty = [.. folders.Values.Except(found.Values.Select(one => one.Folder))];
-        foreach (uint id in folders.Keys.Except(found.Keys).OrderByDescending(id => empty.Contains(folders[id])).ToArray())
-        {
-            found[id] = new FoundDisk(id, empty.Contains(folders[id]) ? folders[id] : empty[0], null);
-            empty.Remove(found[id].Folder);
-        }
-
+        AssignEmptyDirectories(directories, found);
         return [.. found.Values.OrderBy(one => one.StorageId)];
     }
 
     /// <summary>Null if the identity file is missing or damaged.</summary>
-    internal static DiskIdentity? IdentityIn(IDisk disk, string folder)
+    internal static DiskIdentity? IdentityIn(IDisk disk, string directory)
     {
         try
         {
-            return IdentityFile.TryRead(disk, folder);
+            return IdentityFile.TryRead(disk, directory);
         }
         catch (IdentityException error) when (error.Fault == IdentityFault.Damaged)
         {
@@ -59,10 +55,22 @@ public sealed record FoundDisk(uint StorageId, string Folder, DiskIdentity? Iden
         }
     }
 
-    // An interrupted restore leaves segments without an identity file, and so does the loss of that file.
-    private static DiskIdentity? FromSegments(IDisk disk, string folder)
+    // A missing disk gets its configured directory if that is empty, and otherwise one of the remaining empty directories.
+    private static void AssignEmptyDirectories(IReadOnlyDictionary<uint, string> directories, Dictionary<uint, FoundDisk> found)
     {
-        string segments = Path.Combine(folder, SegmentStore.SegmentsFolder);
+        List<string> empty = [.. directories.Values.Except(found.Values.Select(one => one.Directory))];
+        uint[] missing = [.. directories.Keys.Except(found.Keys).OrderByDescending(id => empty.Contains(directories[id]))];
+        foreach (uint id in missing)
+        {
+            found[id] = new FoundDisk(id, empty.Contains(directories[id]) ? directories[id] : empty[0], null);
+            empty.Remove(found[id].Directory);
+        }
+    }
+
+    // An interrupted restore leaves segments without an identity file, and so does the loss of that file.
+    private static DiskIdentity? FromSegments(IDisk disk, string directory)
+    {
+        string segments = Path.Combine(directory, SegmentStore.SegmentsFolder);
         byte[] block = new byte[SegmentHeader.Bytes];
         bool hasData = false;
         foreach (string name in disk.Exists(segments) ? disk.List(segments) : [])
@@ -75,9 +83,9 @@ public sealed record FoundDisk(uint StorageId, string Folder, DiskIdentity? Iden
             hasData |= file.Length > SegmentHeader.Bytes;
         }
 
-        return hasData ? throw Refuse(folder, "has segment files, but nothing readable says which disk it is") : null;
+        return hasData ? throw Refuse(directory, "has segment files, but no readable disk identity") : null;
     }
 
-    private static RestoreRefusedException Refuse(string folder, string why)
-        => new($"{folder} {why}, so nothing was changed; name the right directory, or a new one in its place");
+    private static RestoreRefusedException Refuse(string directory, string why)
+        => new($"{directory} {why}, so nothing was changed; specify the correct directory, or an empty one instead");
 }

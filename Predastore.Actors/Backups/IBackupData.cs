@@ -1,15 +1,19 @@
 namespace Predastore.Actors.Backups;
 
-/// <summary>The data of a backup. Ask for every piece of <see cref="BackupRows.Items"/>, in their order.</summary>
+/// <summary>
+/// The object data of a backup. Request every piece of <see cref="BackupRows.Items"/> in order, also the unwanted ones.
+/// </summary>
 public interface IBackupData : IAsyncDisposable
 {
-    /// <summary>The sealed bytes, until the next call. Null if the backup lacks them, or they are not wanted.</summary>
-    /// <exception cref="IOException">They cannot be read.</exception>
+    /// <summary>The encrypted piece, valid until the next call. Null if the backup lacks it, or it is not wanted.</summary>
+    /// <exception cref="IOException">The backup cannot be read.</exception>
     /// <exception cref="InvalidDataException">The backup is damaged.</exception>
     Task<ReadOnlyMemory<byte>?> ReadAsync(BackupItem item, int piece, bool isWanted, CancellationToken cancel);
 }
 
-/// <summary>The data of a single backup: one stream, as <see cref="BackupItem"/> draws it. It takes over the stream.</summary>
+/// <summary>
+/// The object data of a full backup: one sequential stream, in the format of <see cref="BackupItem"/>. Owns the stream.
+/// </summary>
 public sealed class StreamedData(Stream data) : IBackupData
 {
     private const int SkippedMax = 1 << 24;

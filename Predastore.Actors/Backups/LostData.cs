@@ -5,13 +5,13 @@ using Predastore.Actors.Objects;
 
 namespace Predastore.Actors.Backups;
 
-/// <summary>Why a restore cannot vouch for an object, from the mildest reason to the worst.</summary>
+/// <summary>Why an object may be unreadable after a restore, in ascending order of severity.</summary>
 public enum LossKind
 {
     /// <summary>Nothing is wrong.</summary>
     None,
 
-    /// <summary>Its bytes were still in the source of a migration.</summary>
+    /// <summary>Its data was still in the source of a migration.</summary>
     NotMigrated,
 
     /// <summary>This node lacks shards of it, and the restore cannot see whether other nodes have enough.</summary>
@@ -24,10 +24,12 @@ public enum LossKind
 /// <summary>An object version that was not recovered. An unfinished multipart upload has no version.</summary>
 public sealed record LostVersion(string Bucket, string Key, string? Version, LossKind Kind);
 
-/// <summary>Collects the data that a restore could not recover, and finds the objects that use it. One thread.</summary>
+/// <summary>
+/// Collects the data records that a restore could not recover, and maps them to object versions. Not thread-safe.
+/// </summary>
 public sealed class LostData
 {
-    // Half of an id is unique enough, and a restore of the wrong metadata may lose millions.
+    // Keyed by half of the data id, which is unique enough: a restore of the wrong metadata may lose millions of records.
     private readonly Dictionary<UInt128, LossKind> _data = [];
 
     /// <summary>Every affected version, copies and multipart objects included.</summary>
@@ -44,8 +46,12 @@ public sealed class LostData
 
         foreach (VersionRow version in rows.Table(KeySchema.VersionTable, VersionRow.Parser))
         {
-            LossKind kind = version.Remote is not null ? LossKind.NotMigrated
-                : version.UploadId.IsEmpty ? KindOf(version.DataId) : uploads.GetValueOrDefault(version.UploadId);
+            LossKind kind = version switch
+            {
+                { Remote: not null } => LossKind.NotMigrated,
+                { UploadId.IsEmpty: true } => KindOf(version.DataId),
+                _ => uploads.GetValueOrDefault(version.UploadId),
+            };
             if (kind != LossKind.None && buckets.TryGetValue(version.BucketId, out string? bucket))
                 yield return new LostVersion(bucket, version.Key, VersionId.Format(version), kind);
         }

@@ -23,11 +23,11 @@ internal sealed class RestoredDisk : IDisposable
 
     public RestoredDisk(IDisk disk, IOrderedKvFactory databases, FoundDisk found, DiskIdentity identity)
     {
-        (_disk, _folder, _identity, IsNew) = (disk, found.Folder, identity, found.Identity is null);
+        (_disk, _folder, _identity, IsNew) = (disk, found.Directory, identity, found.Identity is null);
         disk.CreateDurableDirectory(_folder);
         SegmentStoreOptions options = new SegmentStoreOptions(_folder, identity.ClusterId, identity.Number, identity.DiskUuid)
         {
-            IndexDirectory = IndexPlace.Settle(disk, databases, _folder, IsNew ? null : found.IndexFolder),
+            IndexDirectory = IndexPlace.Settle(disk, databases, _folder, IsNew ? null : found.IndexDirectory),
         }.SizedFor(disk.Space(_folder).TotalBytes);
 
         // An attempt that ended before its first shard has left an index with another disk uuid, and no data.

@@ -3,16 +3,16 @@ using Predastore.Shards.Crypto;
 
 namespace Predastore.Actors.Backups;
 
-/// <summary>Decrypts the data of a backup as a restore does, and writes nothing.</summary>
+/// <summary>Proves that a backup can be restored with the given master keys: decrypts all its data, and writes nothing.</summary>
 public static class TrialRestore
 {
     /// <returns>The versions that the backup lacks.</returns>
-    /// <exception cref="InvalidDataException">A piece does not open.</exception>
+    /// <exception cref="InvalidDataException">A piece cannot be decrypted.</exception>
     public static async Task<IEnumerable<LostVersion>> RunAsync(
         BackupRows rows, IBackupData data, MasterKeys masters, CancellationToken cancel)
     {
         using var keys = new KeyCache(masters);
-        using var opener = new PieceOpener();
+        using var decryptor = new PieceDecryptor();
         var lost = new LostData();
         foreach (BackupItem item in rows.Items())
         {
@@ -20,7 +20,7 @@ public static class TrialRestore
             for (int piece = 0; piece < item.Pieces; piece++)
             {
                 if (await data.ReadAsync(item, piece, isWanted: true, cancel).ConfigureAwait(false) is { } bytes)
-                    opener.Open(item, piece, key, bytes.Span);
+                    decryptor.Decrypt(item, piece, key, bytes.Span);
                 else
                     lost.Add(item.Row, LossKind.Unreadable);
             }

@@ -6,31 +6,30 @@ using Predastore.Shards.Crypto;
 namespace Predastore.Actors.Backups;
 
 /// <summary>
-/// Reads a version that the bucket has, and replaces its unreadable data with that of the backup. The version itself does not
-/// change, so this works under Object Lock and on a standby, and needs no SSE key.
+/// Verifies a version that the bucket still has, and replaces unreadable data with the data from the backup. Only the data record
+/// changes and never the version, so a repair works under Object Lock and on a standby, and needs no SSE key.
 /// </summary>
-internal sealed class VersionRepair(IReplicationStore store, KeyCache keys, RestoreHead head, RestoreFeed feed, BucketRow bucket)
+internal sealed class VersionRepair(
+    IReplicationStore store, KeyCache keys, RestoreHead head, RestoreStream stream, BucketRow bucket)
 {
     private const int PartsPerPage = 64;
 
-    // The feed and the store have time limits of their own, and the work outlives the request that began it.
+    // The stream and the store have their own timeouts, and the work outlives the request that started it.
     private static CancellationToken Cancel => CancellationToken.None;
 
     public async Task<bool> IsReadableAsync(VersionRow version)
-        => !await DamagedAsync(version).AnyAsync(Cancel).ConfigureAwait(false);
+        => !await DamagedPartsAsync(version).AnyAsync(Cancel).ConfigureAwait(false);
 
-    /// <summary>Afterwards all of the version was read successfully. False if it needed no repair.</summary>
+    /// <summary>Returns true if it repaired something. Either way, the whole version has been read successfully.</summary>
     /// <exception cref="InvalidDataException">It is still unreadable.</exception>
     public async Task<bool> RunAsync(VersionRow version)
     {
         bool repaired = false;
-        await foreach (Part damaged in DamagedAsync(version).ConfigureAwait(false))
+        await foreach (Part damaged in DamagedPartsAsync(version).ConfigureAwait(false))
         {
             RestoreBody body = await SkipToAsync(damaged.Row?.Number).ConfigureAwait(false);
-            if (body.Data?.Size != damaged.Data.Size || version.Etag != head.Version.Etag
-                || version.InnerSeal?.Salt != head.Version.InnerSeal?.Salt
-                || (body.Part?.Etag, body.Part?.InnerSalt) != (damaged.Row?.Etag, damaged.Row?.InnerSalt))
-                throw new InvalidDataException("it is unreadable, and the backup has other bytes under its id; use --to");
+            if (!IsSameContent(version, damaged, body))
+                throw new InvalidDataException("it is unreadable, and the backup has different data for its id; use --to");
             await ReplaceAsync(version, damaged.Data, body.Data).ConfigureAwait(false);
             repaired = true;
         }
@@ -38,35 +37,41 @@ internal sealed class VersionRepair(IReplicationStore store, KeyCache keys, Rest
         return repaired;
     }
 
+    private bool IsSameContent(VersionRow version, Part damaged, RestoreBody saved)
+        => saved.Data?.Size == damaged.Data.Size && version.Etag == head.Version.Etag
+            && version.InnerSeal?.Salt == head.Version.InnerSeal?.Salt
+            && (saved.Part?.Etag, saved.Part?.InnerSalt) == (damaged.Row?.Etag, damaged.Row?.InnerSalt);
+
     private async Task ReplaceAsync(VersionRow version, DataRow damaged, DataRow saved)
     {
         using DataKey key = keys.Unwrap(head.Bucket, saved.Keys);
-        using var bytes = new RestoredBytes(new BackupItem(saved, head.Bucket), key, feed);
+        using var bytes = new PlaintextStream(new BackupItem(saved, head.Bucket), key, stream);
         CommandResult result = await store.ReplaceDataAsync(bucket, damaged, bytes, Cancel).ConfigureAwait(false);
         await store.Audit.NoteAsync(null, VersionAction.VersionRepaired, bucket, version, result).ConfigureAwait(false);
 
-        // The read decides, because the repair of a copy that shares the data may have been first.
+        // Success is decided by reading the data again, because the repair of a copy that shares it may have won the race.
         QueryResult now = await store.QueryAsync(new Query { GetData = new GetData { DataId = damaged.DataId } }, Cancel)
             .ConfigureAwait(false);
         if (now.Data is null || !await store.IsReadableAsync(bucket, now.Data, Cancel).ConfigureAwait(false))
             throw new InvalidDataException($"it is still unreadable after its repair ({result.Code}); run the command again");
     }
 
+    // Discards the parts before the given part number. A version without parts has a single body.
     private async Task<RestoreBody> SkipToAsync(uint? number)
     {
         while (true)
         {
-            RestoreBody body = await feed.ReadAsync(RestoreBody.Parser, Cancel).ConfigureAwait(false);
+            RestoreBody body = await stream.ReadAsync(RestoreBody.Parser, Cancel).ConfigureAwait(false);
             if (!(body.Part?.Number < number))
                 return body;
             BackupItem? item = body.Data is null ? null : new BackupItem(body.Data, head.Bucket);
             for (int piece = 0; piece < item?.Pieces; piece++)
-                await feed.ReadExactlyAsync(new byte[item.BytesOf(piece)], Cancel).ConfigureAwait(false);
+                await stream.ReadExactlyAsync(new byte[item.BytesOf(piece)], Cancel).ConfigureAwait(false);
         }
     }
 
-    // A version without parts gives one without a row.
-    private async IAsyncEnumerable<Part> DamagedAsync(VersionRow version)
+    // The unreadable parts. A version that is not a multipart object counts as one part without a row.
+    private async IAsyncEnumerable<Part> DamagedPartsAsync(VersionRow version)
     {
         if (version.DeleteMarker)
             yield break;
@@ -89,12 +94,12 @@ internal sealed class VersionRepair(IReplicationStore store, KeyCache keys, Rest
             }
         }
 
-        static InvalidDataException Changed() => new("it was deleted or overwritten meanwhile; run the command again");
+        static InvalidDataException Changed() => new("it was deleted or overwritten during the restore; run the command again");
     }
 
     private async Task<bool> IsDamagedAsync(DataRow? data, InlineData? inline)
     {
-        // This throws at damage. Bytes inside the metadata cannot be replaced.
+        // Inline data is part of the metadata and cannot be replaced, so damage to it throws.
         if (inline is not null)
             store.Open(bucket, inline);
         return data is not null && !await store.IsReadableAsync(bucket, data, Cancel).ConfigureAwait(false);

@@ -5,121 +5,181 @@ using Predastore.Actors.Objects;
 namespace Predastore.Actors.Backups;
 
 /// <summary>
-/// Decides how one version of a backup comes back. It replaces and hides nothing that the bucket has, unless it is told to make
-/// the version current. It repairs a version that is there and unreadable. A repeat changes nothing. For one use.
+/// Restores one object version from a backup into a live bucket, which may have changed since the backup. Invariants:
+/// <list type="bullet">
+/// <item>nothing in the bucket is replaced or hidden, unless the request sets <see cref="RestoreHead.MakeCurrent"/>;</item>
+/// <item>a version that the bucket still has is verified, and repaired if it is unreadable;</item>
+/// <item>repeating a request changes nothing.</item>
+/// </list>
+/// Single use.
 /// </summary>
-internal sealed class VersionRestore(IReplicationStore store, KeyCache keys, RestoreHead head, RestoreFeed feed, TimeProvider time)
+internal sealed class VersionRestore(
+    IReplicationStore store, KeyCache keys, RestoreHead head, RestoreStream stream, TimeProvider time)
 {
+    private const string CurrentVersion = "";
+
     private readonly VersionRow _version = head is { Bucket: not null, Version.Position: not null }
-        ? head.Version : throw new InvalidDataException("the request is not that of a restore");
+        ? head.Version : throw new InvalidDataException("the restore request is malformed");
+
+    private readonly RestoreResponse _response = new();
 
     public async Task<RestoreResponse> RunAsync()
     {
-        QueryResult current = await FindAsync("").ConfigureAwait(false);
-        BucketRow bucket = await CheckAsync(current).ConfigureAwait(false);
-        if (bucket.RefusalOfKey(_version.Key) is { } why)
-            return new RestoreResponse { Outcome = RestoreOutcome.Failed, Message = why };
-        VersionRow? holder = (await FindAsync(VersionId.Format(_version)).ConfigureAwait(false)).Version;
-        var writer = new VersionWriter(store, keys, head, feed, bucket);
-        var answer = new RestoreResponse { Outcome = Plan(bucket, holder, current.Version) };
-
-        // The state machine decides the same once the cluster has the feature level.
-        VersionRow row = _version.Clone();
-        row.Local = store.FeatureLevel < Feature.Admission ? null : row.Local;
-        BucketAccess access = await store.AccessOfAsync(bucket, CancellationToken.None).ConfigureAwait(false);
-        var admission = new Admission(bucket, access, WriteRoute.Restore);
-        long nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
-        bool isClosed = admission.Admit(row, Math.Min(row.ModifiedMs, nowMs), nowMs) || head.Closed;
-        if (answer.Outcome == RestoreOutcome.Merged)
+        QueryResult found = await FindAsync(CurrentVersion).ConfigureAwait(false);
+        BucketRow bucket = await RequireTargetAsync(found).ConfigureAwait(false);
+        if (bucket.RefusalOfKey(_version.Key) is { } reason)
+            return Failed(reason);
+        VersionRow? current = found.Version;
+        VersionRow? existing = (await FindAsync(VersionId.Format(_version)).ConfigureAwait(false)).Version;
+        _response.Outcome = Plan(bucket, existing, current);
+        AdmittedVersion admitted = await AdmitAsync(bucket).ConfigureAwait(false);
+        var writer = new VersionWriter(store, keys, head, stream, bucket);
+        if (_response.Outcome == RestoreOutcome.Merged)
         {
-            answer.Unlocked = !bucket.ObjectLock && (row.LegalHold || row.Retention is not null);
-            CommandResult merged = await writer.WriteAsync(bucket.ObjectLock ? row.Clone() : Unlocked(row), merge: true)
-                .ConfigureAwait(false);
-            answer.Closed = isClosed && merged.Code == ResultCode.ResultOk;
-            if (merged.Code == ResultCode.ResultTaken)
-                (answer.Outcome, answer.Unlocked) = (RestoreOutcome.WasThere, false);
-            else if (merged.Code != ResultCode.ResultOk)
+            CommandResult merged = await MergeAsync(writer, bucket, admitted).ConfigureAwait(false);
+            if (merged.Code is not (ResultCode.ResultOk or ResultCode.ResultTaken))
                 return Failed(merged);
-            current = head.WasCurrent ? await FindAsync("").ConfigureAwait(false) : current;
+            if (head.WasCurrent)
+                current = (await FindAsync(CurrentVersion).ConfigureAwait(false)).Version;
         }
 
-        var repair = new VersionRepair(store, keys, head, feed, bucket);
-        if (answer.Outcome == RestoreOutcome.WasThere && holder is not null)
-            (answer.Repaired, answer.Verified) = (await repair.RunAsync(holder).ConfigureAwait(false), true);
-        if (!head.WasCurrent)
-            return answer;
-        if (IsSame(current.Version))
-        {
-            if (current.Version.Position.Equals(_version.Position)
-                || await repair.IsReadableAsync(current.Version).ConfigureAwait(false))
-                return answer;
-            if (!head.MakeCurrent)
-                throw new InvalidDataException("the current version is a later copy of it, and unreadable; add --make-current");
-        }
-
-        (answer.OnTop, answer.Hidden) = (head.MakeCurrent, !head.MakeCurrent);
-        if (!head.MakeCurrent)
-            return answer;
-
-        // The copy is a new write. It gets the default retention of the bucket, and no lock of the old version.
-        VersionRow copy = Unlocked(row);
-        bool isPrivateNow = answer.Outcome == RestoreOutcome.WasThere && holder is not null && !ObjectAcl.IsPublic(holder);
-        answer.Closed = (isPrivateNow && ObjectAcl.Close(copy)) || isClosed;
-        CommandResult put = await (answer.Outcome == RestoreOutcome.NoPlace
-            ? writer.WriteAsync(copy, merge: false) : writer.CopyAsync(copy, holder?.Position ?? _version.Position))
-                .ConfigureAwait(false);
-        return put.Code == ResultCode.ResultOk ? answer : Failed(put);
+        var repair = new VersionRepair(store, keys, head, stream, bucket);
+        if (_response.Outcome == RestoreOutcome.AlreadyPresent && existing is not null)
+            (_response.Repaired, _response.Verified) = (await repair.RunAsync(existing).ConfigureAwait(false), true);
+        if (!head.WasCurrent || await IsStillCurrentAsync(current, repair).ConfigureAwait(false))
+            return _response;
+        if (head.MakeCurrent)
+            return await MakeCurrentAsync(writer, admitted, existing).ConfigureAwait(false);
+        _response.NotCurrent = true;
+        return _response;
     }
 
-    private static VersionRow Unlocked(VersionRow row)
+    private static VersionRow WithoutLock(VersionRow row)
         => new(row) { Retention = null, LegalHold = false, LegalHoldKnown = false, Local = null };
 
     private static Attributes WithoutAcl(VersionRow row) => new(row.Attributes ?? new Attributes()) { Acl = "", Grants = null };
 
-    private static RestoreResponse Failed(CommandResult result) => new()
+    private static RestoreResponse Failed(string reason) => new() { Outcome = RestoreOutcome.Failed, Message = reason };
+
+    private static RestoreResponse Failed(CommandResult result)
+        => Failed(result.Message.Length > 0 ? result.Message : $"the cluster responded with {result.Code}");
+
+    // "existing" is the bucket's version with the same id. All null versions share one id, so it may be another write.
+    private RestoreOutcome Plan(BucketRow bucket, VersionRow? existing, VersionRow? current)
     {
-        Outcome = RestoreOutcome.Failed,
-        Message = result.Message.Length > 0
-            ? result.Message
-            : $"the cluster answered {result.Code}",
-    };
+        if (existing is not null)
+        {
+            bool isSameWrite = !_version.IsNull || existing.Position.Equals(_version.Position);
+            return isSameWrite ? RestoreOutcome.AlreadyPresent : RestoreOutcome.Conflict;
+        }
 
-    private RestoreOutcome Plan(BucketRow bucket, VersionRow? holder, VersionRow? current) => holder switch
+        if (bucket.Versioning == Versioning.Off && (!_version.IsNull || _version.DeleteMarker))
+            return RestoreOutcome.Conflict;
+        if (_version.DeleteMarker && current is { DeleteMarker: false } && Stamp.IsBelow(current.Position, _version.Position))
+            return RestoreOutcome.WouldHide;
+        return RestoreOutcome.Merged;
+    }
+
+    // Applies the bucket's ACL and retention rules. The state machine does the same once the cluster has the feature level.
+    private async Task<AdmittedVersion> AdmitAsync(BucketRow bucket)
     {
-        not null when !_version.IsNull || holder.Position.Equals(_version.Position) => RestoreOutcome.WasThere,
-        not null => RestoreOutcome.NoPlace,
-        _ when bucket.Versioning == Versioning.Off && (!_version.IsNull || _version.DeleteMarker) => RestoreOutcome.NoPlace,
-        _ when _version.DeleteMarker && current is { DeleteMarker: false } && Stamp.IsBelow(current.Position, _version.Position)
-            => RestoreOutcome.WouldHide,
-        _ => RestoreOutcome.Merged,
-    };
+        VersionRow row = _version.Clone();
+        if (store.FeatureLevel < Feature.Admission)
+            row.Local = null;
+        BucketAccess access = await store.AccessOfAsync(bucket, CancellationToken.None).ConfigureAwait(false);
+        var admission = new Admission(bucket, access, WriteRoute.Restore);
+        long nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
+        bool aclDropped = admission.Admit(row, Math.Min(row.ModifiedMs, nowMs), nowMs) || head.AclDropped;
+        return new AdmittedVersion(row, aclDropped);
+    }
 
-    // The version itself, or a copy of it. A copy that was made private since stays so.
-    private bool IsSame(VersionRow? current) => current is { DeleteMarker: false } && (current.Position.Equals(_version.Position)
-        || (current.Etag == _version.Etag && current.Size == _version.Size && (ObjectAcl.IsPublic(current)
-            ? Equals(current.Attributes, _version.Attributes) : WithoutAcl(current).Equals(WithoutAcl(_version)))));
+    // Adds the version with its original id and time.
+    private async Task<CommandResult> MergeAsync(VersionWriter writer, BucketRow bucket, AdmittedVersion admitted)
+    {
+        VersionRow row = admitted.Row;
+        CommandResult result = await writer.WriteAsync(bucket.ObjectLock ? row.Clone() : WithoutLock(row), merge: true)
+            .ConfigureAwait(false);
+        if (result.Code == ResultCode.ResultTaken)
+        {
+            _response.Outcome = RestoreOutcome.AlreadyPresent;
+        }
+        else if (result.Code == ResultCode.ResultOk)
+        {
+            _response.LockDropped = !bucket.ObjectLock && (row.LegalHold || row.Retention is not null);
+            _response.AclDropped = admitted.AclDropped;
+        }
 
-    private Task<QueryResult> FindAsync(string id) => store.QueryAsync(
-        new Query { GetVersion = new GetVersion { Bucket = head.Target, Key = _version.Key, VersionId = id } },
-            CancellationToken.None);
+        return result;
+    }
 
-    private async Task<BucketRow> CheckAsync(QueryResult found)
+    // True if the current version is the restored one, or a readable copy of it.
+    private async Task<bool> IsStillCurrentAsync(VersionRow? current, VersionRepair repair)
+    {
+        if (current is not { DeleteMarker: false })
+            return false;
+        if (current.Position.Equals(_version.Position))
+            return true;
+        if (!IsCopy(current))
+            return false;
+        if (await repair.IsReadableAsync(current).ConfigureAwait(false))
+            return true;
+        if (!head.MakeCurrent)
+            throw new InvalidDataException("the current version is an unreadable copy of it; add --make-current");
+        return false;
+    }
+
+    // The ACL of a private version is not compared, so that a copy that was made private stays private.
+    private bool IsCopy(VersionRow other)
+    {
+        bool hasSameAttributes = ObjectAcl.IsPublic(other)
+            ? Equals(other.Attributes, _version.Attributes)
+            : WithoutAcl(other).Equals(WithoutAcl(_version));
+        return other.Etag == _version.Etag && other.Size == _version.Size && hasSameAttributes;
+    }
+
+    // The copy is a new write. It gets the default retention of the bucket, and no lock of the old version.
+    private async Task<RestoreResponse> MakeCurrentAsync(VersionWriter writer, AdmittedVersion admitted, VersionRow? existing)
+    {
+        VersionRow copy = WithoutLock(admitted.Row);
+        bool isPrivateNow = _response.Outcome == RestoreOutcome.AlreadyPresent
+            && existing is not null && !ObjectAcl.IsPublic(existing);
+        _response.AclDropped = (isPrivateNow && ObjectAcl.Close(copy)) || admitted.AclDropped;
+        _response.MadeCurrent = true;
+
+        // After a conflict the bucket does not have the data, so it must come from the backup.
+        CommandResult result = _response.Outcome == RestoreOutcome.Conflict
+            ? await writer.WriteAsync(copy, merge: false).ConfigureAwait(false)
+            : await writer.CopyAsync(copy, existing?.Position ?? _version.Position).ConfigureAwait(false);
+        return result.Code == ResultCode.ResultOk ? _response : Failed(result);
+    }
+
+    private Task<QueryResult> FindAsync(string versionId)
+    {
+        var query = new GetVersion { Bucket = head.Target, Key = _version.Key, VersionId = versionId };
+        return store.QueryAsync(new Query { GetVersion = query }, CancellationToken.None);
+    }
+
+    private async Task<BucketRow> RequireTargetAsync(QueryResult found)
     {
         if (store.FeatureLevel < Feature.Stamps)
-            throw new RestoreRefusedException(
-                "The cluster takes no single versions before 's3d admin upgrade finish'. Run that first.");
+            throw new RestoreRefusedException("Objects cannot be restored during an upgrade. Run 's3d admin upgrade finish'.");
         ClusterRow cluster = (await store.QueryAsync(new Query { GetCluster = new GetCluster() }, CancellationToken.None)
             .ConfigureAwait(false)).Cluster;
-        return Convert.ToHexStringLower(cluster.ClusterId.Span) != head.ClusterId
-            ? throw new RestoreRefusedException(
-                "The snapshot is of another cluster, whose version ids mean nothing here. Restore it whole.")
-            : found.Bucket switch
-            {
-                null => throw new RestoreRefusedException(
-                    $"There is no bucket {head.Target}. Make it first, or name another with --to."),
-                { Move: not null } => throw new RestoreRefusedException(
-                    $"The bucket {head.Target} is being moved in. Finish the move first, or name another bucket with --to."),
-                var bucket => bucket,
-            };
+        if (Convert.ToHexStringLower(cluster.ClusterId.Span) != head.ClusterId)
+        {
+            throw new RestoreRefusedException("The snapshot belongs to another cluster, so its version IDs are not valid in "
+                + "this one. Restore the whole snapshot with 's3d restore server' or 's3d restore node'.");
+        }
+
+        return found.Bucket switch
+        {
+            null => throw new RestoreRefusedException(
+                $"Bucket {head.Target} does not exist. Create it first, or choose another bucket with --to."),
+            { Move: not null } => throw new RestoreRefusedException(
+                $"Bucket {head.Target} is being migrated. Finish the migration first, or choose another bucket with --to."),
+            var bucket => bucket,
+        };
     }
+
+    private readonly record struct AdmittedVersion(VersionRow Row, bool AclDropped);
 }

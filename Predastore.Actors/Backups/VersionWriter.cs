@@ -7,12 +7,12 @@ using Predastore.Shards.Crypto;
 namespace Predastore.Actors.Backups;
 
 /// <summary>
-/// Writes one version of a backup as an upload does: with new keys, and in today's code and ring. Parts stay parts, and bytes
-/// under a key of the client or of the keyring stay under it.
+/// Writes one version of a backup like a new upload: with a new data key, and with the current erasure coding scheme and ring. A
+/// multipart object keeps its parts, and data that is encrypted with an SSE key (the client's or the keyring's) stays so.
 /// </summary>
-internal sealed class VersionWriter(IObjectStore store, KeyCache keys, RestoreHead head, RestoreFeed feed, BucketRow bucket)
+internal sealed class VersionWriter(IObjectStore store, KeyCache keys, RestoreHead head, RestoreStream stream, BucketRow bucket)
 {
-    // The feed and the store have time limits of their own, and the work outlives the request that began it.
+    // The stream and the store have their own timeouts, and the work outlives the request that started it.
     private static CancellationToken Cancel => CancellationToken.None;
 
     /// <param name="row">The version.</param>
@@ -26,17 +26,17 @@ internal sealed class VersionWriter(IObjectStore store, KeyCache keys, RestoreHe
         var put = new PutVersion { Bucket = bucket.Name, BucketId = bucket.Id, Version = row, Merge = merge };
         if (row.DeleteMarker)
             return await store.ExecuteAsync(new Command { PutVersion = put }, Cancel).ConfigureAwait(false);
-        RestoreBody body = await feed.ReadAsync(RestoreBody.Parser, Cancel).ConfigureAwait(false);
+        RestoreBody body = await stream.ReadAsync(RestoreBody.Parser, Cancel).ConfigureAwait(false);
         IStagedObject staged = await StageAsync(body.Data, head.Version.Inline).ConfigureAwait(false);
         await using (staged.ConfigureAwait(false))
             return await store.PutAsync(staged, put, Cancel).ConfigureAwait(false);
     }
 
-    /// <summary>Makes a new version that refers to the bytes of one that the bucket has.</summary>
-    public Task<CommandResult> CopyAsync(VersionRow row, Position of)
+    /// <summary>Creates a new version that shares the data of a version in the bucket.</summary>
+    public Task<CommandResult> CopyAsync(VersionRow row, Position original)
     {
         row.ClearData();
-        var source = new CopySource { BucketId = bucket.Id, Key = row.Key, Position = of };
+        var source = new CopySource { BucketId = bucket.Id, Key = row.Key, Position = original };
         var put = new PutVersion { Bucket = bucket.Name, BucketId = bucket.Id, Version = row, Source = source };
         return store.ExecuteAsync(new Command { PutVersion = put }, Cancel);
     }
@@ -77,7 +77,7 @@ internal sealed class VersionWriter(IObjectStore store, KeyCache keys, RestoreHe
         List<CompletePart> parts = [];
         for (ulong size = 0; parts.Count < row.Parts || size < row.Size;)
         {
-            RestoreBody body = await feed.ReadAsync(RestoreBody.Parser, Cancel).ConfigureAwait(false);
+            RestoreBody body = await stream.ReadAsync(RestoreBody.Parser, Cancel).ConfigureAwait(false);
             PartRow part = body.Part is { } given && given.Number > (parts.Count == 0 ? 0 : parts[^1].Number)
                 ? given : throw new InvalidDataException("its parts are not in order");
             IStagedObject staged = await StageAsync(body.Data, part.Inline).ConfigureAwait(false);
@@ -86,9 +86,9 @@ internal sealed class VersionWriter(IObjectStore store, KeyCache keys, RestoreHe
             var put = new PutPart { Bucket = bucket.Name, BucketId = bucket.Id, Key = row.Key, UploadId = id, Part = part };
             await using (staged.ConfigureAwait(false))
             {
-                if (await store.PutPartAsync(staged, put, Cancel)
-                    .ConfigureAwait(false) is { Code: not ResultCode.ResultOk } refused)
-                    return refused;
+                CommandResult result = await store.PutPartAsync(staged, put, Cancel).ConfigureAwait(false);
+                if (result.Code != ResultCode.ResultOk)
+                    return result;
             }
 
             parts.Add(new CompletePart { Number = part.Number, Etag = part.Etag });
@@ -103,20 +103,20 @@ internal sealed class VersionWriter(IObjectStore store, KeyCache keys, RestoreHe
     {
         if (data is null)
         {
-            using var small = new MemoryStream(inline is null ? [] : Open(inline));
+            using var small = new MemoryStream(inline is null ? [] : Decrypt(inline));
             return await store.StageAsync(bucket, small, small.Length, Cancel).ConfigureAwait(false);
         }
 
         using DataKey key = keys.Unwrap(head.Bucket, data.Keys);
-        using var bytes = new RestoredBytes(new BackupItem(data, head.Bucket), key, feed);
+        using var bytes = new PlaintextStream(new BackupItem(data, head.Bucket), key, stream);
         return await store.StageAsync(bucket, bytes, (long)data.Size, Cancel).ConfigureAwait(false);
     }
 
-    private byte[] Open(InlineData inline)
+    private byte[] Decrypt(InlineData inline)
     {
         using DataKey key = keys.Unwrap(head.Bucket, inline.Key ?? new WrappedKey());
         ObjectHash hash = ObjectHash.Compute(new Guid(Convert.FromHexString(head.ClusterId), bigEndian: true), inline.WriteId);
         return InlineSealer.TryOpen(key, hash, inline.WriteId, inline.Sealed.Span, out byte[] body) == FragmentFault.None
-            ? body : throw new InvalidDataException("its bytes are damaged in the backup");
+            ? body : throw new InvalidDataException("its data is damaged in the backup");
     }
 }

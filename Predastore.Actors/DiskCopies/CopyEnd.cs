@@ -7,7 +7,7 @@ namespace Predastore.Actors.DiskCopies;
 /// <summary>The last log entry that a copy holds.</summary>
 /// <param name="Index">Its log index.</param>
 /// <param name="Term">Its term.</param>
-/// <param name="Checksum">CRC32C of its data; 0 if unknown. Rolled-back metadata uses indexes and terms a second time.</param>
+/// <param name="Checksum">CRC32C of its data; 0 if unknown. Rolled-back metadata uses indexes and terms again.</param>
 /// <param name="TimeMs">When the last command was proposed, in Unix milliseconds.</param>
 public sealed record CopyEnd(ulong Index, ulong Term, uint Checksum, long TimeMs)
 {
@@ -15,7 +15,7 @@ public sealed record CopyEnd(ulong Index, ulong Term, uint Checksum, long TimeMs
 
     internal bool Matches(Entry entry) => entry.Term == Term && (Checksum == 0 || Checksum == Crc32C.Of(entry.Data.Span));
 
-    /// <summary>The end after at least one more entry.</summary>
+    /// <summary>The new end after appending one or more entries.</summary>
     internal CopyEnd After(IReadOnlyList<Entry> entries)
     {
         long timeMs = entries.Reverse().Where(entry => entry.Kind == EntryKind.EntryCommand)

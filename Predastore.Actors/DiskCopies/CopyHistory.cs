@@ -4,20 +4,22 @@ using Predastore.Actors.Metadata;
 namespace Predastore.Actors.DiskCopies;
 
 /// <summary>
-/// Compares the copies that a node finds with the running metadata. A copy that knows more proves a rollback. Marking the
-/// rollback gives the metadata another origin, and a copy of another origin is neither continued nor, under the hold, deleted.
+/// If the metadata directory was rolled back, a copy on a data disk may be the only record of the lost changes, and must not be
+/// overwritten. So each copy that a node finds is compared with the running metadata, and one that is ahead proves a rollback.
+/// Recording the rollback gives the metadata a new origin (the id of a history). Invariant: a copy of another origin is never
+/// appended to, and is not deleted while the safety hold lasts.
 /// </summary>
-internal sealed class CopyHistory(CopyParts parts)
+internal sealed class CopyHistory(CopyServices services)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
 
-    /// <summary>The cluster as it is now. A cached view may lack a hold that was just placed.</summary>
+    /// <summary>Reads the current cluster view. A cached one may lack a safety hold that was just placed.</summary>
     public async Task<ClusterView> RefreshAsync(ClusterView cached, CancellationToken cancel)
         => ClusterView.From(await QueryAsync(cancel).ConfigureAwait(false), cached)!;
 
     /// <summary>Decides whether a copy is continued. It stays <see cref="CopyState.Found"/> while no replica can tell.</summary>
     /// <exception cref="StoreException">The metadata group does not respond.</exception>
-    public async Task CompareAsync(KeptCopy copy, CancellationToken cancel)
+    public async Task CompareAsync(ManagedCopy copy, CancellationToken cancel)
     {
         if (copy.Stored.Manifest is not { } manifest)
         {
@@ -27,30 +29,18 @@ internal sealed class CopyHistory(CopyParts parts)
 
         // A copy has only committed entries, so a linearizable read that begins now includes all of them.
         QueryResult now = await QueryAsync(cancel).ConfigureAwait(false);
-        TailState tail;
-        if (manifest.Origin != now.Counters.Origin)
-        {
-            // A history that began later than the running one was never released.
-            bool isKnown = now.Holds.KeepsUnknownShards || manifest.RestoredMs < now.Cluster.RestoredMs;
-            tail = isKnown ? TailState.Gap : TailState.Diverged;
-        }
-        else
-        {
-            tail = copy.Stored.End.Index > now.ReadIndex ? TailState.Diverged
-                : (await parts.Source.ReadTailAsync(copy.Stored.End.Request(all: false), cancel).ConfigureAwait(false)).State;
-        }
-
+        TailState tail = await RelationOfAsync(copy.Stored, manifest, now, cancel).ConfigureAwait(false);
         if (tail == TailState.Unavailable)
             return;
         if (tail == TailState.Diverged)
             await MarkRollbackAsync(copy, now, cancel).ConfigureAwait(false);
         if (tail is TailState.Complete or TailState.More && copy.Stored.Damage is null)
-            copy.Key = copy.Stored.KeyFrom(parts.Masters);
+            copy.Key = copy.Stored.KeyFrom(services.Masters);
         copy.State = copy.Key is null ? CopyState.Stopped : CopyState.Following;
     }
 
-    /// <summary>Stops a following copy whose source has gone back, as when all replicas were reset while this node ran.</summary>
-    public async Task DivergeAsync(KeptCopy copy, CancellationToken cancel)
+    /// <summary>Stops a copy whose source was rolled back, as when all replicas were reset while this node ran.</summary>
+    public async Task DivergeAsync(ManagedCopy copy, CancellationToken cancel)
     {
         QueryResult now = await QueryAsync(cancel).ConfigureAwait(false);
         if (copy.Stored.Manifest?.Origin == now.Counters.Origin)
@@ -58,20 +48,36 @@ internal sealed class CopyHistory(CopyParts parts)
         copy.State = CopyState.Stopped;
     }
 
-    private async Task MarkRollbackAsync(KeptCopy copy, QueryResult now, CancellationToken cancel)
+    private async Task<TailState> RelationOfAsync(
+        StoredCopy copy, CopyManifest manifest, QueryResult now, CancellationToken cancel)
+    {
+        if (manifest.Origin != now.Counters.Origin)
+        {
+            // A history that started after the running one has changes that the operator has never released.
+            bool isKnown = now.Holds.KeepsUnknownShards || manifest.RestoredMs < now.Cluster.RestoredMs;
+            return isKnown ? TailState.Gap : TailState.Diverged;
+        }
+
+        if (copy.End.Index > now.ReadIndex)
+            return TailState.Diverged;
+        return (await services.Source.ReadTailAsync(copy.End.Request(all: false), cancel).ConfigureAwait(false)).State;
+    }
+
+    private async Task MarkRollbackAsync(ManagedCopy copy, QueryResult now, CancellationToken cancel)
     {
         string reason = $"the metadata copy on disk {copy.Disk.Disk.Id} has changes that the running metadata lacks";
         foreach (Command command in SafetyHolds.AfterRollback(reason, now.Cluster.FeatureLevel, now.Counters.Origin))
         {
-            (command.FeatureLevel, command.TimeMs) = (CommandLevel.Of(command), parts.Time.GetUtcNow().ToUnixTimeMilliseconds());
-            CommandResult result = await parts.Metadata.ProposeAsync(command, Timeout, cancel).ConfigureAwait(false);
+            command.FeatureLevel = CommandLevel.Of(command);
+            command.TimeMs = services.Time.GetUtcNow().ToUnixTimeMilliseconds();
+            CommandResult result = await services.Metadata.ProposeAsync(command, Timeout, cancel).ConfigureAwait(false);
             if (result.Code != ResultCode.ResultOk)
                 throw new InvalidOperationException($"{reason}, and the rollback was not recorded: {result.Message}");
         }
 
-        Log.Ahead(parts.Log, copy.Stored.Directory);
+        Log.Ahead(services.Log, copy.Stored.Directory);
     }
 
     private Task<QueryResult> QueryAsync(CancellationToken cancel)
-        => parts.Metadata.QueryAsync(new Query { GetCluster = new GetCluster() }, Timeout, cancel);
+        => services.Metadata.QueryAsync(new Query { GetCluster = new GetCluster() }, Timeout, cancel);
 }

@@ -11,14 +11,14 @@ internal sealed class CopyLog(IDisk disk, string directory, CopyEnd start)
 {
     private const string Prefix = "log-";
 
-    // A start reads only the last file. One append adds about RecentLog.ReplyBytes at most.
+    // A node reads only the last file when it starts. One append adds at most about RecentLog.ReplyBytes.
     private const int FileBytes = 8 << 20, FileBytesMax = 32 << 20;
 
     private int _lastFile;
     private long? _appendAt;
     private volatile CopyEnd? _end;
 
-    /// <summary>What is durable.</summary>
+    /// <summary>The last durable entry.</summary>
     public CopyEnd End => _end ?? start;
 
     public long Bytes { get; private set; }
@@ -36,10 +36,10 @@ internal sealed class CopyLog(IDisk disk, string directory, CopyEnd start)
                 Bytes += file.Length;
             if (_end is not null)
                 continue;
-            List<LogBlock> blocks = Read(number, out ReadOnlyMemory<byte> rest);
-            HasDamagedEnd |= !LogBlock.IsTorn(rest.Span);
+            List<LogBlock> blocks = Read(number, out ReadOnlyMemory<byte> remainder);
+            HasDamagedEnd |= !LogBlock.IsTorn(remainder.Span);
             _end = blocks.LastOrDefault()?.End;
-            if (number == _lastFile && rest.IsEmpty)
+            if (number == _lastFile && remainder.IsEmpty)
                 _appendAt = blocks.Sum(block => block.Bytes.Length);
         }
     }
@@ -79,11 +79,11 @@ internal sealed class CopyLog(IDisk disk, string directory, CopyEnd start)
         (_appendAt, _end) = (offset, blocks[^1].End);
     }
 
-    private List<LogBlock> Read(int number, out ReadOnlyMemory<byte> rest)
+    private List<LogBlock> Read(int number, out ReadOnlyMemory<byte> remainder)
     {
         List<LogBlock> blocks = [];
-        rest = disk.ReadFile(PathOf(number), FileBytesMax);
-        for (; LogBlock.Parse(rest) is { } block; rest = rest[block.Bytes.Length..])
+        remainder = disk.ReadFile(PathOf(number), FileBytesMax);
+        for (; LogBlock.Parse(remainder) is { } block; remainder = remainder[block.Bytes.Length..])
             blocks.Add(block);
         return blocks;
     }

@@ -12,7 +12,7 @@ internal static class CopyRules
     /// <summary>How many disks should have a copy.</summary>
     public static int DisksWanted(ClusterView cluster) => cluster.Geometry.M + 1;
 
-    /// <summary>A sole disk has two, so that one bad block loses nothing.</summary>
+    /// <summary>If only one disk holds the metadata, it gets two copies, so that one bad block loses nothing.</summary>
     public static int CopiesPerDisk(ClusterView cluster) => DisksWanted(cluster) == 1 ? 2 : 1;
 
     public static IEnumerable<ulong> KeysInUse(IEnumerable<MasterKeyRow> keys)
@@ -25,20 +25,20 @@ internal static class CopyRules
         IEnumerable<RingMember> ring, int wanted, Func<uint, int> usableDisks, Func<uint, bool> hasReplica)
     {
         List<RingMember> free = [.. ring.GroupBy(disk => disk.Node).SelectMany(node => node.Take(usableDisks(node.Key)))];
-        List<RingMember> taken = [];
-        while (taken.Count < wanted && free.Count > 0)
+        List<RingMember> placed = [];
+        while (placed.Count < wanted && free.Count > 0)
         {
-            taken.Add(free.MinBy(disk => (
-                taken.Count(other => other.Host == disk.Host), taken.Count(other => other.Zone == disk.Zone),
-                taken.Count(other => other.Node == disk.Node), !hasReplica(disk.Node), disk.Node)));
-            free.Remove(taken[^1]);
+            placed.Add(free.MinBy(disk => (
+                placed.Count(other => other.Host == disk.Host), placed.Count(other => other.Zone == disk.Zone),
+                placed.Count(other => other.Node == disk.Node), !hasReplica(disk.Node), disk.Node)));
+            free.Remove(placed[^1]);
         }
 
-        return taken.ConvertAll(disk => disk.Node);
+        return placed.ConvertAll(disk => disk.Node);
     }
 
     /// <summary>True if a complete copy should be replaced although it is current.</summary>
-    public static bool IsOutdated(KeptCopy copy, ClusterView cluster, ulong replica)
+    public static bool IsOutdated(ManagedCopy copy, ClusterView cluster, ulong replica)
     {
         CopyManifest manifest = copy.Stored.Manifest!;
         return manifest.Origin != cluster.Counters.Origin || manifest.Replica != replica
@@ -53,8 +53,9 @@ internal static class CopyRules
         (long rows, long log, ulong before) = (copy.RowsBytes, copy.Log.Bytes, copy.Manifest!.Versions);
         if (rows + log < Math.Clamp(diskBytes / 200, CompactedFromBytesMin, CompactedFromBytesMax))
             return false;
-        return (log > rows && before + (copy.End.Index - copy.Start.Index) > 2 * versions)
-            || versions < before / 4
-            || log > Math.Max(LongLogBytes, 4 * rows);
+        bool isMostlyOverwritten = log > rows && before + (copy.End.Index - copy.Start.Index) > 2 * versions;
+        bool isMostlyDeleted = versions < before / 4;
+        bool isSlowToReplay = log > Math.Max(LongLogBytes, 4 * rows);
+        return isMostlyOverwritten || isMostlyDeleted || isSlowToReplay;
     }
 }

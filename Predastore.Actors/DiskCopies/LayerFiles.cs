@@ -2,7 +2,10 @@ using Predastore.Actors.Backups.Repositories;
 
 namespace Predastore.Actors.DiskCopies;
 
-/// <summary>The part of a repository that <see cref="LayerWriter"/> and <see cref="LayerReader"/> use.</summary>
+/// <summary>
+/// Adapts a copy to the subset of <see cref="IRepositoryFiles"/> that <see cref="LayerWriter"/> and <see cref="LayerReader"/>
+/// use.
+/// </summary>
 internal sealed class LayerFiles(string name) : IRepositoryFiles
 {
     public string Name => name;

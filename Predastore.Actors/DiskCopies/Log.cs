@@ -8,10 +8,10 @@ internal static partial class Log
     [LoggerMessage(170, LogLevel.Warning, "The metadata copy {Directory} cannot be used: {Why}")]
     public static partial void Damaged(ILogger log, string directory, string why);
 
-    [LoggerMessage(171, LogLevel.Warning, "The metadata copy on storage {StorageId} was not written, and is tried again: {Why}")]
+    [LoggerMessage(171, LogLevel.Warning, "Writing the metadata copy on disk {StorageId} failed and will be retried: {Why}")]
     public static partial void NotWritten(ILogger log, uint storageId, string why);
 
     [LoggerMessage(172, LogLevel.Warning, "The metadata copy {Directory} has changes that the running metadata lacks. It is kept "
-        + "until 's3d admin recovery release-shards'. To return to it, stop the store and run 's3d restore --from-disks'")]
+        + "until 's3d admin recovery release-shards'. To return to it, stop all nodes and run 's3d restore from-disks'")]
     public static partial void Ahead(ILogger log, string directory);
 }

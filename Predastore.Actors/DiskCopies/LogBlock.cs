@@ -18,7 +18,7 @@ namespace Predastore.Actors.DiskCopies;
 ///     12    8  index before its first entry
 ///     20   28  CopyEnd: index 8, term 8, time 8, checksum 4
 ///     48   16  random, so that a block that is written again after a crash has another key
-///     64       BlockSeal of a RaftMessage with the entries, as in Raft/History. The layer name is bytes 12..63 in hex
+///     64       BlockCipher of a RaftMessage with the entries, as in Raft/History. The layer name is bytes 12..63 in hex
 /// </code>
 /// </summary>
 internal sealed record LogBlock(ulong After, CopyEnd End, ReadOnlyMemory<byte> Bytes)
@@ -33,7 +33,7 @@ internal sealed record LogBlock(ulong After, CopyEnd End, ReadOnlyMemory<byte> B
     private static ReadOnlySpan<byte> Magic => "PDL1"u8;
 
     /// <summary>Encrypts the entries that follow the end of a copy.</summary>
-    public static List<LogBlock> Seal(RowsKey key, CopyEnd end, IReadOnlyList<Entry> entries)
+    public static List<LogBlock> Encrypt(RowsKey key, CopyEnd end, IReadOnlyList<Entry> entries)
     {
         List<LogBlock> blocks = [];
         for (int next = 0; next < entries.Count; end = blocks[^1].End)
@@ -41,7 +41,7 @@ internal sealed record LogBlock(ulong After, CopyEnd End, ReadOnlyMemory<byte> B
             var message = new RaftMessage();
             for (int filled = 0; next < entries.Count && filled < PlainBytes; filled += entries[next++].CalculateSize())
                 message.Entries.Add(entries[next]);
-            blocks.Add(Seal(key, end.Index, end.After(message.Entries), message));
+            blocks.Add(Create(key, end.Index, end.After(message.Entries), message));
         }
 
         return blocks;
@@ -61,16 +61,16 @@ internal sealed record LogBlock(ulong After, CopyEnd End, ReadOnlyMemory<byte> B
     }
 
     /// <summary>True if the unreadable end of a file is what an interrupted append leaves: the first part of one block.</summary>
-    public static bool IsTorn(ReadOnlySpan<byte> rest) => rest.Length < HeaderBytes
-        || (rest.StartsWith(Magic) && LengthOf(rest) is null && rest[Magic.Length..].IndexOf(Magic) < 0);
+    public static bool IsTorn(ReadOnlySpan<byte> tail) => tail.Length < HeaderBytes
+        || (tail.StartsWith(Magic) && LengthOf(tail) is null && tail[Magic.Length..].IndexOf(Magic) < 0);
 
     /// <summary>The entries; null if the block was changed or belongs to another copy.</summary>
-    public IReadOnlyList<Entry>? Open(RowsKey key)
-        => SealOf(key, Bytes.Span).Open(0, 0, Bytes.Span[HeaderBytes..]) is { } plain
+    public IReadOnlyList<Entry>? Decrypt(RowsKey key)
+        => CipherOf(key, Bytes.Span).Decrypt(0, 0, Bytes.Span[HeaderBytes..]) is { } plain
             ? RaftMessage.Parser.ParseFrom(plain).Entries
             : null;
 
-    private static LogBlock Seal(RowsKey key, ulong after, CopyEnd end, RaftMessage message)
+    private static LogBlock Create(RowsKey key, ulong after, CopyEnd end, RaftMessage message)
     {
         Span<byte> header = stackalloc byte[HeaderBytes];
         Magic.CopyTo(header);
@@ -80,21 +80,21 @@ internal sealed record LogBlock(ulong After, CopyEnd End, ReadOnlyMemory<byte> B
         BinaryPrimitives.WriteInt64BigEndian(header[36..], end.TimeMs);
         BinaryPrimitives.WriteUInt32BigEndian(header[44..], end.Checksum);
         RandomNumberGenerator.Fill(header[48..]);
-        byte[] bytes = [.. header, .. Encrypt(SealOf(key, header), message)];
+        byte[] bytes = [.. header, .. EncryptEntries(CipherOf(key, header), message)];
         BinaryPrimitives.WriteInt32BigEndian(bytes.AsSpan(8), bytes.Length);
         BinaryPrimitives.WriteUInt32BigEndian(bytes.AsSpan(4), Crc32C.Of(bytes.AsSpan(8)));
         return new LogBlock(after, end, bytes);
     }
 
-    private static byte[] Encrypt(BlockSeal seal, RaftMessage message)
+    private static byte[] EncryptEntries(BlockCipher cipher, RaftMessage message)
     {
         int length = message.CalculateSize();
         using IMemoryOwner<byte> buffer = MemoryPool<byte>.Shared.Rent(length);
         Span<byte> plain = buffer.Memory.Span[..length];
         message.WriteTo(plain);
         return length / message.Entries.Count > CompressedEntryBytesMax
-            ? seal.SealUncompressed(0, 0, plain)
-            : seal.Seal(0, 0, plain);
+            ? cipher.EncryptUncompressed(0, 0, plain)
+            : cipher.Encrypt(0, 0, plain);
     }
 
     private static int? LengthOf(ReadOnlySpan<byte> bytes) => bytes.Length >= HeaderBytes && bytes.StartsWith(Magic)
@@ -102,6 +102,6 @@ internal sealed record LogBlock(ulong After, CopyEnd End, ReadOnlyMemory<byte> B
         ? length
         : null;
 
-    private static BlockSeal SealOf(RowsKey key, ReadOnlySpan<byte> header)
+    private static BlockCipher CipherOf(RowsKey key, ReadOnlySpan<byte> header)
         => new(key, Convert.ToHexStringLower(header[12..HeaderBytes]));
 }

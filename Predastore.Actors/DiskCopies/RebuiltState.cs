@@ -12,7 +12,8 @@ using Predastore.Shards.Disk;
 namespace Predastore.Actors.DiskCopies;
 
 /// <summary>
-/// The metadata that a copy holds, in a scratch database: its snapshot, with its log applied. The copy is only read. One thread.
+/// The metadata of a copy, rebuilt in a scratch database by loading its snapshot and replaying its log. The copy itself is only
+/// read, so a failed restore can be repeated. Not thread-safe.
 /// </summary>
 public sealed class RebuiltState : ISnapshotSource
 {
@@ -28,7 +29,7 @@ public sealed class RebuiltState : ISnapshotSource
         => (_disk, _scratch, _machine, Copy, End)
             = (disk, scratch, new MetadataMachine(scratch, disk, databases), copy, copy.Start);
 
-    /// <summary>What it was built from.</summary>
+    /// <summary>The copy that it was built from.</summary>
     public StoredCopy Copy { get; }
 
     /// <summary>The last entry that it holds.</summary>
@@ -42,18 +43,18 @@ public sealed class RebuiltState : ISnapshotSource
 
     /// <summary>Rebuilds the state, as far as the log is readable.</summary>
     /// <param name="copy">A copy with a manifest.</param>
-    /// <param name="masters">The master keys at hand.</param>
-    /// <param name="disk">Has the scratch directory.</param>
-    /// <param name="databases">Opens a database there.</param>
+    /// <param name="masters">The available master keys.</param>
+    /// <param name="disk">The file system of the scratch directory.</param>
+    /// <param name="databases">Opens the scratch database.</param>
     /// <param name="scratch">A directory that is emptied first, and deleted with this state.</param>
-    /// <param name="cancel">Ends it.</param>
+    /// <param name="cancel">Cancels the rebuild.</param>
     /// <exception cref="InvalidDataException">The snapshot is damaged, or its master key is missing.</exception>
     /// <exception cref="IOException">A disk fails.</exception>
     public static RebuiltState From(
         StoredCopy copy, MasterKeys masters, IDisk disk, IOrderedKvFactory databases, string scratch, CancellationToken cancel)
     {
         RowsKey key = copy.KeyFrom(masters) ?? throw new InvalidDataException(
-            $"it needs the master key {MasterKey.NameOf(copy.Manifest!.MasterKey)}: name its file with --encryption-key-file");
+            $"it needs the master key {MasterKey.NameOf(copy.Manifest!.MasterKey)}: pass its file with --encryption-key-file");
         disk.DeleteDirectory(scratch);
         disk.CreateDirectory(scratch);
         var state = new RebuiltState(disk, databases, scratch, copy);
@@ -61,7 +62,7 @@ public sealed class RebuiltState : ISnapshotSource
         {
             state.LoadSnapshot(key, cancel);
             using IEnumerator<LogBlock> blocks = copy.Log.Blocks().GetEnumerator();
-            while (NextOf(blocks)?.Open(key) is { } entries)
+            while (NextOf(blocks)?.Decrypt(key) is { } entries)
             {
                 cancel.ThrowIfCancellationRequested();
                 state.Apply(entries);
@@ -78,7 +79,7 @@ public sealed class RebuiltState : ISnapshotSource
     }
 
     /// <summary>Applies what a journal of the same history has beyond this state. Returns the number of those entries.</summary>
-    public ulong Continue(OldJournal journal)
+    public ulong Continue(SurvivingJournal journal)
     {
         if (!journal.Reaches(this))
             return 0;
@@ -122,7 +123,7 @@ public sealed class RebuiltState : ISnapshotSource
         }
     }
 
-    // An unreadable log file must not cost what stands before it.
+    // An unreadable log file must not lose the entries before it.
     private static LogBlock? NextOf(IEnumerator<LogBlock> blocks)
     {
         try
@@ -135,12 +136,12 @@ public sealed class RebuiltState : ISnapshotSource
         }
     }
 
-    // The sink compares the rows with the hash that the replica gave them.
+    // The sink verifies the rows against the hash that the replica computed.
     private void LoadSnapshot(RowsKey key, CancellationToken cancel)
     {
         CopyManifest manifest = Copy.Manifest!;
         SnapshotFrame frame = SnapshotFrame.Parser.ParseFrom(
-            new BlockSeal(key, SnapshotCopier.FrameLayer).Open(0, 0, manifest.Frame.Span)
+            new BlockCipher(key, SnapshotCopier.FrameLayer).Decrypt(0, 0, manifest.Frame.Span)
                 ?? throw new InvalidDataException("its manifest is damaged"));
         using var files = new LayerFiles(Copy.Directory) { Read = Copy.Read };
         using var framed = new MemoryStream();

@@ -3,21 +3,23 @@ using Predastore.Actors.Raft;
 namespace Predastore.Actors.DiskCopies;
 
 /// <summary>
-/// The entries that a replica has applied last, in memory, until the copies have taken them. A copy that falls further behind
-/// starts again with a snapshot, so no disk delays a request. Thread-safe.
+/// A bounded buffer of the entries that a replica has applied last, from which the copies read. It decouples them from the apply
+/// path: a copy that falls too far behind restarts from a snapshot, so a slow disk never delays a request. Thread-safe.
 /// </summary>
 internal sealed class RecentLog(long bytesMax = 64 << 20)
 {
     public const int ReplyBytes = 4 << 20;
 
-    // Stays after a release, so that a disk that was offline for a moment can continue its copy.
+    // This much is kept after a release, so that a disk that was briefly offline can continue its copy.
     private const int KeptBytes = 4 << 20;
     private const int EntryOverheadBytes = 128;
 
     private readonly Lock _lock = new();
     private readonly List<Entry> _entries = [];
     private long _bytes;
-    private ulong _due;
+
+    // A copy that has this index is current. Later entries are only bookkeeping.
+    private ulong _requiredIndex;
 
     /// <param name="entries">Consecutive. They may repeat earlier ones, or follow a gap.</param>
     /// <param name="isChange">False for the bookkeeping of an idle cluster, which is only written with the next change.</param>
@@ -36,7 +38,7 @@ internal sealed class RecentLog(long bytesMax = 64 << 20)
                 _entries.Add(entry);
                 _bytes += BytesOf(entry);
                 if (isChange)
-                    _due = entry.Index;
+                    _requiredIndex = entry.Index;
             }
 
             if (_bytes > bytesMax)
@@ -48,10 +50,10 @@ internal sealed class RecentLog(long bytesMax = 64 << 20)
     public void Require(ulong index)
     {
         lock (_lock)
-            _due = Math.Max(_due, index);
+            _requiredIndex = Math.Max(_requiredIndex, index);
     }
 
-    /// <summary>Says that no copy needs the entries before an index.</summary>
+    /// <summary>Frees the entries before an index, which no copy needs any more.</summary>
     public void Release(ulong index)
     {
         lock (_lock)
@@ -70,7 +72,7 @@ internal sealed class RecentLog(long bytesMax = 64 << 20)
             if (next > 0 && !new CopyEnd(after.Index, after.Term, after.Checksum, 0).Matches(_entries[next - 1]))
                 return new TailReply { State = TailState.Diverged };
             var reply = new TailReply { State = TailState.Complete };
-            if (!after.All && after.Index >= _due)
+            if (!after.All && after.Index >= _requiredIndex)
                 return reply;
             for (long bytes = 0; next < _entries.Count && bytes < ReplyBytes; bytes += BytesOf(_entries[next++]))
                 reply.Entries.Add(_entries[next]);

@@ -11,10 +11,10 @@ using Predastore.Shards.Disk;
 namespace Predastore.Actors.DiskCopies;
 
 /// <summary>
-/// Starts new copies on several disks from one snapshot, which is read and encrypted once. A disk that fails, hangs or runs full
-/// drops out, and the others continue. For one use.
+/// Starts new copies on several disks from one snapshot, which is read and encrypted once. A disk that fails, hangs or fills up
+/// drops out, and the others continue. Single use.
 /// </summary>
-internal sealed class SnapshotCopier(CopyParts parts, Stream snapshot, CancellationToken cancel)
+internal sealed class SnapshotCopier(CopyServices services, Stream snapshot, CancellationToken cancel)
 {
     public const string FrameLayer = "frame";
 
@@ -22,7 +22,7 @@ internal sealed class SnapshotCopier(CopyParts parts, Stream snapshot, Cancellat
 
     private readonly CopyManifest _manifest = new() { Format = StoredCopy.Format, Rows = new Layer { Name = "rows" } };
     private readonly SnapshotFrame _frame = new();
-    private KeptCopy[] _copies = [];
+    private ManagedCopy[] _copies = [];
 
     /// <param name="disks">A disk that is named twice gets two copies.</param>
     /// <param name="masterKey">The id of one of the node's keys.</param>
@@ -33,12 +33,12 @@ internal sealed class SnapshotCopier(CopyParts parts, Stream snapshot, Cancellat
         using (var head = new SnapshotFile(new MemoryStream(header)))
             (_manifest.Index, _manifest.Term) = head.Position;
         (_frame.Header, _manifest.Salt) = (ByteString.CopyFrom(header), ByteString.CopyFrom(salt));
-        (_manifest.MasterKey, _manifest.Replica) = (masterKey, parts.Replica());
-        _manifest.TimeMs = parts.Time.GetUtcNow().ToUnixTimeMilliseconds();
-        RowsKey key = RowsKey.Derive(parts.Masters, Shards.Crypto.MasterKey.NameOf(masterKey), salt)!;
+        (_manifest.MasterKey, _manifest.Replica) = (masterKey, services.Replica());
+        _manifest.TimeMs = services.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        RowsKey key = RowsKey.Derive(services.Masters, Shards.Crypto.MasterKey.NameOf(masterKey), salt)!;
         var start = new CopyEnd(_manifest.Index, _manifest.Term, 0, _manifest.TimeMs);
         _copies = [.. (await Task.WhenAll(disks.Select(disk => disk.BeginAsync(start, key, cancel))).ConfigureAwait(false))
-            .OfType<KeptCopy>()];
+            .OfType<ManagedCopy>()];
         try
         {
             using var files = new LayerFiles(StoredCopy.RootName)
@@ -47,12 +47,12 @@ internal sealed class SnapshotCopier(CopyParts parts, Stream snapshot, Cancellat
             };
             await new LayerWriter(files, _manifest.Rows, key, Sizes, static () => Task.CompletedTask)
                 .WriteAsync(AsyncEnumerable.Empty<TableRow>(), RowsAsync(), cancel).ConfigureAwait(false);
-            _manifest.Frame = ByteString.CopyFrom(new BlockSeal(key, FrameLayer).Seal(0, 0, _frame.ToByteArray()));
+            _manifest.Frame = ByteString.CopyFrom(new BlockCipher(key, FrameLayer).Encrypt(0, 0, _frame.ToByteArray()));
             await OnEachAsync(0, copy => copy.Finish(_manifest)).ConfigureAwait(false);
         }
         finally
         {
-            foreach (KeptCopy copy in _copies.Where(copy => copy.Stored.IsUnfinished))
+            foreach (ManagedCopy copy in _copies.Where(copy => copy.Stored.IsUnfinished))
                 copy.State = CopyState.Stopped;
         }
     }
@@ -90,13 +90,13 @@ internal sealed class SnapshotCopier(CopyParts parts, Stream snapshot, Cancellat
                 throw new InvalidDataException("a chunk of the snapshot is damaged");
             foreach (TableRow row in rows)
             {
-                Describe(row);
+                CollectManifestFields(row);
                 yield return row;
             }
         }
     }
 
-    private void Describe(TableRow row)
+    private void CollectManifestFields(TableRow row)
     {
         if (row.CompareTo(KeySchema.Counters) == 0)
         {
@@ -115,7 +115,7 @@ internal sealed class SnapshotCopier(CopyParts parts, Stream snapshot, Cancellat
     private async Task FillAsync(Memory<byte> buffer)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        limit.CancelAfter(CopyDisk.HangsAfter);
+        limit.CancelAfter(CopyDisk.HangTimeout);
         await snapshot.ReadExactlyAsync(buffer, limit.Token).ConfigureAwait(false);
     }
 }

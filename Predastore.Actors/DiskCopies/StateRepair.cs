@@ -4,7 +4,7 @@ using Predastore.Shards.Disk;
 namespace Predastore.Actors.DiskCopies;
 
 /// <summary>Rebuilds the damaged state of a replica from the copies on its node, before the node has opened its disks.</summary>
-internal sealed class StateRepair(CopyParts parts, IOrderedKvFactory databases, RecentLog recent)
+internal sealed class StateRepair(CopyServices services, IOrderedKvFactory databases, RecentLog recent)
 {
     private const string ScratchName = "scratch";
 
@@ -13,7 +13,7 @@ internal sealed class StateRepair(CopyParts parts, IOrderedKvFactory databases, 
     {
         // Two restores of one backup use the same log positions, but not the same incarnation. After a rollback only the
         // history that began last belongs to the journal.
-        StoredCopy[] copies = [.. disks.SelectMany(CopiesOn).Where(copy => copy.Manifest?.Replica == parts.Replica())];
+        StoredCopy[] copies = [.. disks.SelectMany(CopiesOn).Where(copy => copy.Manifest?.Replica == services.Replica())];
         uint? origin = copies.MaxBy(copy => copy.Manifest!.RestoredMs)?.Manifest!.Origin;
         return copies.Where(copy => copy.Manifest!.Origin == origin).OrderByDescending(copy => (copy.End.Index, copy.Start.Index))
             .Select(copy => TryRebuild(copy, index)).OfType<RebuiltState>();
@@ -23,12 +23,12 @@ internal sealed class StateRepair(CopyParts parts, IOrderedKvFactory databases, 
     {
         try
         {
-            return DiskThread.Start(() => StoredCopy.On(parts.Disk, disk)).WaitAsync(CopyDisk.HangsAfter)
+            return DiskThread.Start(() => StoredCopy.On(services.Disk, disk)).WaitAsync(CopyDisk.HangTimeout)
                 .GetAwaiter().GetResult();
         }
         catch (Exception error) when (error is IOException or TimeoutException)
         {
-            Log.Damaged(parts.Log, disk, error.Message);
+            Log.Damaged(services.Log, disk, error.Message);
             return [];
         }
     }
@@ -39,9 +39,9 @@ internal sealed class StateRepair(CopyParts parts, IOrderedKvFactory databases, 
         try
         {
             string scratch = Path.Combine(Path.GetDirectoryName(copy.Directory)!, ScratchName);
-            state = RebuiltState.From(copy, parts.Masters, parts.Disk, databases, scratch, CancellationToken.None);
+            state = RebuiltState.From(copy, services.Masters, services.Disk, databases, scratch, CancellationToken.None);
 
-            // The journal may have been cut while the disks were not open yet.
+            // The journal may have been truncated before the disks were opened, so that only the buffer has these entries.
             while (state.End.Index < index && recent.Read(state.End.Request(all: true)).Entries is [_, ..] entries)
                 state.Apply(entries);
             return state.End.Index >= index ? state
@@ -50,7 +50,7 @@ internal sealed class StateRepair(CopyParts parts, IOrderedKvFactory databases, 
         catch (Exception error) when (error is IOException or InvalidDataException)
         {
             state?.Dispose();
-            Log.Damaged(parts.Log, copy.Directory, error.Message);
+            Log.Damaged(services.Log, copy.Directory, error.Message);
             return null;
         }
     }

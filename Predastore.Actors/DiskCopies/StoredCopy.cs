@@ -12,7 +12,7 @@ namespace Predastore.Actors.DiskCopies;
 /// unfinished   empty; exists until the manifest is durable
 /// rows-N       the snapshot, as a layer of a backup repository (LayerWriter)
 /// log-N        the entries after the snapshot (CopyLog)
-/// manifest     CopyManifest and its SHA-256 (NoteFormat)
+/// manifest     CopyManifest and its SHA-256 (ManifestFormat)
 /// </code>
 /// </summary>
 public sealed class StoredCopy
@@ -31,7 +31,7 @@ public sealed class StoredCopy
     private StoredCopy(IDisk disk, string directory, CopyEnd start)
         => (_disk, Directory, Start, Log) = (disk, directory, start, new CopyLog(disk, directory, start));
 
-    /// <summary>Where it is.</summary>
+    /// <summary>Its path.</summary>
     public string Directory { get; }
 
     /// <summary>The last part of <see cref="Directory"/>.</summary>
@@ -46,7 +46,7 @@ public sealed class StoredCopy
     /// <summary>What is known to be wrong with it, or null.</summary>
     public string? Damage { get; internal set; }
 
-    /// <summary>How far it reaches, if it is not damaged.</summary>
+    /// <summary>Its last log entry, provided that it is not damaged.</summary>
     public CopyEnd End => Log.End;
 
     internal CopyEnd Start { get; }
@@ -100,9 +100,9 @@ public sealed class StoredCopy
     }
 
     /// <exception cref="InvalidDataException">It is damaged, or has a newer format.</exception>
-    internal static CopyManifest ParseManifest(byte[] bytes) => NoteFormat.Read(bytes, CopyManifest.Parser) switch
+    internal static CopyManifest ParseManifest(byte[] bytes) => ManifestFormat.Read(bytes, CopyManifest.Parser) switch
     {
-        { Format: > Format } => throw new InvalidDataException("a newer version of s3d has written it: install that version"),
+        { Format: > Format } => throw new InvalidDataException("it was written by a newer version of s3d: install that version"),
         { Format: Format, ClusterId.Length: 16, Rows: { } rows } manifest
             when RepositoryNames.IsPlain(rows.Name) && CopyEnd.IsTime(manifest.TimeMs) && CopyEnd.IsTime(manifest.RestoredMs)
                 && rows.Files.All(file => file.IndexAt > 0 && file.Bytes > file.IndexAt && file.Bytes <= RowsFileBytesMax)
@@ -132,7 +132,7 @@ public sealed class StoredCopy
     internal void Finish(CopyManifest manifest)
     {
         _disk.SyncDirectory(Directory);
-        _disk.ReplaceFile(PathOf(ManifestName), NoteFormat.Write(manifest));
+        _disk.ReplaceFile(PathOf(ManifestName), ManifestFormat.Write(manifest));
         _disk.DeleteFile(PathOf(UnfinishedName));
         (Manifest, IsUnfinished) = (manifest, false);
     }
@@ -150,7 +150,7 @@ public sealed class StoredCopy
             {
                 cancel.ThrowIfCancellationRequested();
                 if (!file.Sha256.Span.SequenceEqual(SHA256.HashData(Read(name, 0, file.Bytes))))
-                    throw new InvalidDataException($"{RepositoryNames.Last(name)} is damaged");
+                    throw new InvalidDataException($"{RepositoryNames.BaseName(name)} is damaged");
             }
 
             (ulong written, ulong read) = (End.Index, Start.Index);
@@ -181,5 +181,5 @@ public sealed class StoredCopy
         _disk.DeleteDirectory(Directory);
     }
 
-    private string PathOf(string file) => Path.Combine(Directory, RepositoryNames.Last(file));
+    private string PathOf(string file) => Path.Combine(Directory, RepositoryNames.BaseName(file));
 }

@@ -139,7 +139,7 @@ public sealed class ClusterNode : IAsyncDisposable
         Reports = new NodeReports(peers, _objects, _addresses, Report);
         Reports.AddWarnings(() => Jobs.Troubles);
         var source = new NodeCopySource(_replica, peers, _addresses, client, service);
-        var parts = new CopyParts(_disk, source, metadata, masters, TimeProvider.System, _log) { Replica = source.Incarnation };
+        var parts = new CopyServices(_disk, source, metadata, masters, TimeProvider.System, _log) { Replica = source.Incarnation };
         _copies = new(parts, source, peers, _addresses, Disks, Scrubs, _objects.Cluster, databases, _stopping.Token);
         _replica?.DiskCopies = _copies;
         Reports.AddWarnings(() => _copies.Warnings);

@@ -45,7 +45,7 @@ internal sealed class NodeCopySource : ICopySource
 
     private bool IsLocal => _replica is { Answers: true };
 
-    /// <inheritdoc cref="CopyParts.Replica"/>
+    /// <inheritdoc cref="CopyServices.Replica"/>
     public ulong Incarnation() => _replica?.Raft.Self.Incarnation ?? 0;
 
     /// <summary>Takes entries that the replica has just applied, on its thread.</summary>
@@ -93,7 +93,7 @@ internal sealed class NodeCopySource : ICopySource
         byte[] buffer = new byte[BufferBytes];
         for (int count; (count = await rows.ReadAsync(buffer, cancel).ConfigureAwait(false)) > 0;)
         {
-            limit.CancelAfter(2 * CopyDisk.HangsAfter);
+            limit.CancelAfter(2 * CopyDisk.HangTimeout);
             await output.WriteAsync(buffer.AsMemory(0, count), limit.Token).ConfigureAwait(false);
         }
     }

@@ -21,29 +21,29 @@ internal sealed class NodeDiskCopies : IStateCopy, IDisposable
     private readonly NodeDisks _disks;
     private readonly NodeScrubs _scrubs;
     private readonly ClusterViewHolder _cluster;
-    private readonly CopySpread _spread;
-    private readonly CopyKeeper _keeper;
-    private readonly SemaphoreSlim _turn = new(1);
+    private readonly CopyDistribution _distribution;
+    private readonly DiskCopyWorker _worker;
+    private readonly SemaphoreSlim _lock = new(1);
     private readonly Dictionary<uint, (long BeganMs, Task Read)> _scrubbed = [];
     private readonly long _startedMs;
     private volatile bool _hasJoined;
 
     public NodeDiskCopies(
-        CopyParts parts, NodeCopySource source, NodePeers peers, NodeAddresses addresses, NodeDisks disks, NodeScrubs scrubs,
-        ClusterViewHolder cluster, IOrderedKvFactory databases, CancellationToken stopping)
+        CopyServices services, NodeCopySource source, NodePeers peers, NodeAddresses addresses, NodeDisks disks,
+        NodeScrubs scrubs, ClusterViewHolder cluster, IOrderedKvFactory databases, CancellationToken stopping)
     {
         (_source, _peers, _disks, _scrubs, _cluster, _stopping) = (source, peers, disks, scrubs, cluster, stopping);
-        _repair = new StateRepair(parts, databases, source.Recent);
-        _startedMs = parts.Time.GetUtcNow().ToUnixTimeMilliseconds();
-        _spread = new CopySpread(peers.Self, node => addresses.DbNodes.Contains(node), parts.Time);
-        _keeper = new CopyKeeper(parts, _spread, stopping);
-        peers.Serve(QuestionKinds.CopyCount, () => _keeper.Count.ToByteArray());
+        _repair = new StateRepair(services, databases, source.Recent);
+        _startedMs = services.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        _distribution = new CopyDistribution(peers.Self, node => addresses.DbNodes.Contains(node), services.Time);
+        _worker = new DiskCopyWorker(services, _distribution, stopping);
+        peers.Serve(QuestionKinds.CopyCount, () => _worker.Count.ToByteArray());
     }
 
-    /// <inheritdoc cref="CopyKeeper.NeededKeys"/>
-    public IReadOnlyList<ulong> NeededKeys => _keeper.NeededKeys;
+    /// <inheritdoc cref="DiskCopyWorker.NeededKeys"/>
+    public IReadOnlyList<ulong> NeededKeys => _worker.NeededKeys;
 
-    public IEnumerable<string> Warnings => _spread.Warning is { } warning ? [warning] : [];
+    public IEnumerable<string> Warnings => _distribution.Warning is { } warning ? [warning] : [];
 
     // Null while this node must not write copies.
     private ClusterView? Cluster
@@ -55,7 +55,7 @@ internal sealed class NodeDiskCopies : IStateCopy, IDisposable
         _hasJoined = true;
         return
         [
-            new("copying of the metadata to data disks", JobEffects.DeletesData | JobEffects.PausesItself, Pause, KeepAsync)
+            new("copying of the metadata to data disks", JobEffects.DeletesData | JobEffects.PausesItself, Pause, RunRoundAsync)
             {
                 FirstPause = TimeSpan.Zero,
                 Tolerates = error => error is StoreException or ExpectedFault,
@@ -72,50 +72,50 @@ internal sealed class NodeDiskCopies : IStateCopy, IDisposable
     public void Reach(ulong index, CancellationToken cancel)
     {
         _source.Recent.Require(index);
-        if (_keeper.LowestEnd < index)
-            TryAsync(limit => _keeper.FollowAsync(all: false, limit), cancel).GetAwaiter().GetResult();
+        if (_worker.LowestEnd < index)
+            TryAsync(limit => _worker.FollowAsync(all: false, limit), cancel).GetAwaiter().GetResult();
     }
 
     /// <summary>Writes missing copies while the metadata group still responds, if that takes only a moment.</summary>
     public Task PrepareStopAsync() => Cluster is not { } cluster ? Task.CompletedTask : TryAsync(async limit =>
     {
-        await _keeper.KeepAsync(cluster, _disks.Registered(), limit).ConfigureAwait(false);
-        await _keeper.Snapshot.WaitAsync(limit).ConfigureAwait(false);
-        await _keeper.FollowAsync(all: true, limit).ConfigureAwait(false);
+        await _worker.RunRoundAsync(cluster, _disks.Registered(), limit).ConfigureAwait(false);
+        await _worker.Snapshot.WaitAsync(limit).ConfigureAwait(false);
+        await _worker.FollowAsync(all: true, limit).ConfigureAwait(false);
     }, CancellationToken.None);
 
     /// <summary>Writes the last entries, after the replica has stopped.</summary>
     public Task FinishAsync() => TryAsync(async limit =>
     {
-        await _keeper.FollowAsync(all: true, limit).ConfigureAwait(false);
-        await _keeper.Snapshot.WaitAsync(limit).ConfigureAwait(false);
+        await _worker.FollowAsync(all: true, limit).ConfigureAwait(false);
+        await _worker.Snapshot.WaitAsync(limit).ConfigureAwait(false);
     }, CancellationToken.None);
 
-    public void Dispose() => _turn.Dispose();
+    public void Dispose() => _lock.Dispose();
 
-    private async Task KeepAsync(JobRound round)
+    private async Task RunRoundAsync(JobRound round)
     {
         if (Cluster is { } cluster)
         {
-            await InTurnAsync(cancel => _keeper.KeepAsync(cluster, _disks.Registered(), cancel), round.Cancel)
+            await LockedAsync(cancel => _worker.RunRoundAsync(cluster, _disks.Registered(), cancel), round.Cancel)
                 .ConfigureAwait(false);
-            foreach (CopyDisk disk in _keeper.Disks.Where(disk => disk.IsReady))
+            foreach (CopyDisk disk in _worker.Disks.Where(disk => disk.IsReady))
                 ScrubIfDue(disk);
-            uint[] current = [.. _keeper.Disks.Where(disk => disk.Copies.Exists(copy => copy.IsCurrent))
+            uint[] current = [.. _worker.Disks.Where(disk => disk.Copies.Exists(copy => copy.IsCurrent))
                 .Select(disk => disk.Disk.Id)];
-            round.Progress = !_keeper.Snapshot.IsCompleted ? new("writing a new copy")
+            round.Progress = !_worker.Snapshot.IsCompleted ? new("writing a new copy")
                 : current.Length > 0 ? new($"up to date on disk {string.Join(", ", current.Order())}")
                 : null;
         }
 
-        if (!_source.IsFollowed && _keeper.Disks.All(disk => disk.IsReady))
-            _source.Recent.Release(_keeper.LowestEnd);
+        if (!_source.IsFollowed && _worker.Disks.All(disk => disk.IsReady))
+            _source.Recent.Release(_worker.LowestEnd);
     }
 
     private Task CountAsync(JobRound round) => Cluster is not { } cluster ? Task.CompletedTask : Task.WhenAll(
-        _spread.OthersIn(cluster).Select(async node => _spread.Hear(
+        _distribution.OthersIn(cluster).Select(async node => _distribution.Record(
             node,
-                await _peers.AskAsync(node, QuestionKinds.CopyCount, [], CopyCount.Parser, round.Cancel).ConfigureAwait(false))));
+            await _peers.AskAsync(node, QuestionKinds.CopyCount, [], CopyCount.Parser, round.Cancel).ConfigureAwait(false))));
 
     // Each scrub of a disk, scheduled or requested, reads its copies too. The next round replaces a damaged one.
     private void ScrubIfDue(CopyDisk disk)
@@ -137,19 +137,19 @@ internal sealed class NodeDiskCopies : IStateCopy, IDisposable
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         limit.CancelAfter(StopMax);
-        await InTurnAsync(work, limit.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await LockedAsync(work, limit.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    private async Task InTurnAsync(Func<CancellationToken, Task> work, CancellationToken cancel)
+    private async Task LockedAsync(Func<CancellationToken, Task> work, CancellationToken cancel)
     {
-        await _turn.WaitAsync(cancel).ConfigureAwait(false);
+        await _lock.WaitAsync(cancel).ConfigureAwait(false);
         try
         {
             await work(cancel).ConfigureAwait(false);
         }
         finally
         {
-            _turn.Release();
+            _lock.Release();
         }
     }
 }

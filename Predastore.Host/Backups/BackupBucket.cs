@@ -8,20 +8,21 @@ using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Actors.Backups.Repositories;
 using Predastore.Host.Config;
+using Predastore.Shards;
 
 namespace Predastore.Host.Backups;
 
 /// <summary>
 /// A backup or a repository below <c>s3://BUCKET/PREFIX</c>. It outlasts minutes of trouble.
 /// </summary>
-internal sealed class BackupBucket : IBackupPlace, IRepositoryFiles
+internal sealed class BackupBucket : IRepositoryFiles
 {
     private const string Scheme = "s3://";
-    private const string ArchiveAdvice = "restore the archived objects in that store, copy them to a class that can be read at "
-        + "once, and exclude the backups from lifecycle rules that archive";
+    private const string ArchiveAdvice = "restore the archived objects in that store, copy them to a storage class with "
+        + "immediate access, and exclude the backups from lifecycle rules that archive";
     private const int FileBytesMax = 1 << 30, ExpectedBytesMax = 80 << 20;
-    private const int PauseSecondsMax = 30;
 
+    private static readonly TimeSpan FirstPause = TimeSpan.FromSeconds(2), PauseMax = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan AttemptMax = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan OutageMax = TimeSpan.FromMinutes(10);
 
@@ -32,18 +33,17 @@ internal sealed class BackupBucket : IBackupPlace, IRepositoryFiles
     private readonly string _bucket;
     private readonly string _prefix;
     private readonly TimeProvider _time;
-    private readonly TextWriter _warnings;
+    private readonly BucketStoreSettings _settings;
+    private readonly Action<string> _warn;
     private volatile bool _hasAnswered, _hasMadeMarker;
     private bool _hasWarnedOfArchive;
 
-    public BackupBucket(string name, Func<string, string?> environment, TimeProvider time, TextWriter warnings)
+    public BackupBucket(string name, BucketStoreSettings settings, TimeProvider time, Action<string> warn)
     {
-        (Name, _time, _warnings) = (name.TrimEnd('/'), time, TextWriter.Synchronized(warnings));
+        (Name, _settings, _time, _warn) = (name.TrimEnd('/'), settings, time, warn);
         string[] path = name[Scheme.Length..].TrimEnd('/').Split('/');
-        if (!BackupTable.IsBucketAndPrefix(name))
-            throw new StartupException($"{name} does not name a bucket and a prefix; write it like s3://backups/monday", ExitCode.Usage);
         (_bucket, _prefix) = (path[0], string.Join('/', path[1..]) + "/");
-        _s3 = BucketStore.Connect(name, environment);
+        _s3 = BucketStore.Connect(settings);
     }
 
     public string Name { get; }
@@ -51,9 +51,6 @@ internal sealed class BackupBucket : IBackupPlace, IRepositoryFiles
     private string Host => new Uri(_s3.Config.ServiceURL).Authority;
 
     public static bool Is(string name) => name.StartsWith(Scheme, StringComparison.Ordinal);
-
-    public async Task<bool> IsFreeAsync(CancellationToken cancel)
-        => (await Task.WhenAll(BackupWriter.Marks.Append(BackupWriter.ClusterFileName).Select(file => ReadAsync(file, cancel)))).All(found => found is null);
 
     [SuppressMessage(
         "Security", "CA5351", Justification = "A bucket with a default retention refuses uploads without Content-MD5.")]
@@ -83,7 +80,7 @@ internal sealed class BackupBucket : IBackupPlace, IRepositoryFiles
 
             // A prune that took half a listing for the whole would delete what the other snapshots need.
             if (goesOn && (string.IsNullOrEmpty(page.NextContinuationToken) || page.NextContinuationToken == request.ContinuationToken))
-                throw new StartupException($"{Host} does not give the next page of {Name}/{prefix}; use a store that has ListObjectsV2", ExitCode.Refused);
+                throw new StartupException($"{Host} returned a truncated listing of {Name}/{prefix} without a new continuation token; use a store that supports ListObjectsV2", ExitCode.Refused);
             request.ContinuationToken = page.NextContinuationToken;
             WarnOfArchive(page);
             foreach (S3Object found in (page.S3Objects ?? []).Where(one => one.Key.StartsWith(_prefix, StringComparison.Ordinal) && one.Key[^1] != '/'))
@@ -123,7 +120,7 @@ internal sealed class BackupBucket : IBackupPlace, IRepositoryFiles
         if (page.S3Objects?.Find(one => one.StorageClass?.Value is "GLACIER" or "DEEP_ARCHIVE") is { } archived
             && !Interlocked.Exchange(ref _hasWarnedOfArchive, true))
         {
-            _warnings.WriteLine($"s3d: warning: {Name} has files in the storage class {archived.StorageClass.Value}, which a "
+            _warn($"{Name} has files in the storage class {archived.StorageClass.Value}, which a "
                 + $"restore cannot read, and new snapshots may build on them; {ArchiveAdvice}");
         }
     }
@@ -134,14 +131,14 @@ internal sealed class BackupBucket : IBackupPlace, IRepositoryFiles
         {
             using GetObjectResponse answer = await _s3.GetObjectAsync(new GetObjectRequest { BucketName = _bucket, Key = _prefix + file, ByteRange = range }, limit);
             if (range is not null && answer.HttpStatusCode != HttpStatusCode.PartialContent && (range.Start > 0 || answer.ContentLength > range.End + 1))
-                throw new StartupException($"{Host} answers with all of {Name}/{file} and not with a range; use another store", ExitCode.Refused);
+                throw new StartupException($"{Host} ignores the range in a GET of {Name}/{file}; use a store that supports range requests", ExitCode.Refused);
             using var content = new MemoryStream((int)Math.Clamp(answer.ContentLength, 0, ExpectedBytesMax));
             byte[] buffer = new byte[1 << 16];
             for (int count; (count = await answer.ResponseStream.ReadAsync(buffer, limit)) > 0;)
             {
                 if (content.Length + count > FileBytesMax)
                     throw new StartupException(
-                        $"{Name}/{file} is too large for a file of a backup; check the place", ExitCode.Refused);
+                        $"{Name}/{file} is too large to be a backup file; check the location", ExitCode.Refused);
                 content.Write(buffer, 0, count);
             }
 
@@ -163,7 +160,7 @@ internal sealed class BackupBucket : IBackupPlace, IRepositoryFiles
     private async Task<T> RepeatAsync<T>(string what, Func<CancellationToken, Task<T>> send, CancellationToken cancel)
     {
         long? failedAt = null;
-        for (int attempt = 1, pause = 2; ; attempt++, pause = Math.Min(2 * pause, PauseSecondsMax))
+        for (int attempt = 1; ; attempt++)
         {
             string why;
             using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
@@ -182,14 +179,14 @@ internal sealed class BackupBucket : IBackupPlace, IRepositoryFiles
                 if (code == "InvalidObjectState")
                 {
                     throw new StartupException(
-                        $"{Host} refuses {what} ({why}), because the file is in an archive storage class; {ArchiveAdvice}",
+                        $"{Host} rejected {what} ({why}), because the file is in an archive storage class; {ArchiveAdvice}",
                         ExitCode.Refused);
                 }
 
                 if (!Passes(error))
                 {
                     throw new StartupException(
-                        $"{Host} refuses {what} ({why}); check the bucket, the region, and the rights of the key",
+                        $"{Host} rejected {what} ({why}); check the bucket, the region, and the permissions of the access key",
                         ExitCode.Refused);
                 }
             }
@@ -198,21 +195,21 @@ internal sealed class BackupBucket : IBackupPlace, IRepositoryFiles
                 or HttpRequestException or IOException or OperationCanceledException or TimeoutException)
             {
                 why = error is OperationCanceledException
-                    ? "no answer in time" : BucketStore.ForStore(error.GetBaseException().Message);
+                    ? "timed out" : error.GetBaseException().Message;
             }
 
             failedAt ??= _time.GetTimestamp();
             if (_time.GetElapsedTime(failedAt.Value) >= (_hasAnswered ? OutageMax : FirstAnswerMax))
             {
                 string advice = _hasAnswered
-                    ? "begin again when the store works" : "check AWS_ENDPOINT_URL, AWS_CA_BUNDLE and HTTPS_PROXY";
+                    ? "try again when the store is available"
+                    : $"check {_settings.EndpointSetting}, {_settings.CaSetting} and HTTPS_PROXY";
                 throw new StartupException($"{what} at {Host} failed {attempt} times ({why}); {advice}", ExitCode.Unreachable);
             }
 
             if (attempt == 1 && _hasAnswered)
-                _warnings.WriteLine(
-                    $"s3d: warning: {what} at {Host} failed ({why}); s3d tries for {OutageMax.TotalMinutes} minutes");
-            await Task.Delay(TimeSpan.FromSeconds(pause), _time, cancel);
+                _warn($"{what} at {Host} failed ({why}); retrying for up to {OutageMax.TotalMinutes} minutes");
+            await Task.Delay(ExponentialBackoff.Delay(attempt - 1, FirstPause, PauseMax), _time, cancel);
         }
     }
 }

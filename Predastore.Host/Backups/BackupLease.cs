@@ -2,21 +2,24 @@ using Predastore.Host.Config;
 
 namespace Predastore.Host.Backups;
 
-/// <summary>Keeps deleted data on the disks while a backup runs.</summary>
+/// <summary>
+/// A backup copies the data that its metadata snapshot refers to, and clients may delete that data meanwhile. So the nodes hold
+/// back garbage collection for the whole backup. The hold is a lease, which expires if the backup dies.
+/// </summary>
 internal static class BackupLease
 {
     private static readonly TimeSpan RenewInterval = TimeSpan.FromSeconds(20);
 
-    /// <summary>Begins, renews or ends a hold, and returns why it failed.</summary>
+    /// <summary>Acquires, renews or releases a hold. Returns the reason if that failed, and otherwise null.</summary>
     public delegate Task<string?> Hold(Guid id, bool release, CancellationToken cancel);
 
     public static async Task<T> RunAsync<T>(
         Hold hold, Func<CancellationToken, Task<T>> backup, Action<string> warn, TimeProvider time, CancellationToken cancel)
     {
-        // The hold begins before the snapshot, or data that the snapshot names could go in between.
+        // The hold starts before the snapshot, or data that the snapshot refers to could be collected in between.
         var id = Guid.NewGuid();
         if (await hold(id, release: false, cancel) is { } why)
-            throw new StartupException($"no node can begin a backup ({why})", ExitCode.Unreachable);
+            throw new StartupException($"no node can start a backup ({why})", ExitCode.Unreachable);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         Task holding = RenewAsync();
         try
@@ -37,12 +40,12 @@ internal static class BackupLease
             {
                 string? fault = await TryAsync(release: false, ending.Token);
                 if (held && fault is not null)
-                    warn($"no node keeps deleted data for the backup now ({fault}); s3d goes on asking");
+                    warn($"cannot renew the backup's hold on garbage collection ({fault}); retrying");
                 held = fault is null;
             }
         }
 
-        // A refusal must end neither the renewals nor a backup that is finished.
+        // A refusal must neither stop the renewals nor fail a backup that has finished.
         async Task<string?> TryAsync(bool release, CancellationToken token)
         {
             try

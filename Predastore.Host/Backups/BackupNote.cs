@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Predastore.Actors.Backups.Repositories;
 using Predastore.Host.Config;
 
 namespace Predastore.Host.Backups;
@@ -25,10 +26,10 @@ internal sealed record BackupNote(
     public const string MetadataName = "metadata", DataName = "data";
 
     /// <exception cref="StartupException">It cannot be read.</exception>
-    public static async Task<BackupNote> ReadAsync(IBackupPlace place, CancellationToken cancel)
+    public static async Task<BackupNote> ReadAsync(IRepositoryFiles place, CancellationToken cancel)
     {
         byte[] json = await place.ReadAsync(FileName, cancel)
-            ?? throw new StartupException($"{place.Name} has no {FileName}, so it is no backup or was not finished; name another one", ExitCode.Usage);
+            ?? throw new StartupException($"{place.Name} has no {FileName}, so it is not a backup or the backup is unfinished; check the location", ExitCode.Usage);
         try
         {
             BackupNote note = JsonSerializer.Deserialize(json, BackupJson.Default.BackupNote) ?? throw new JsonException("it is null");

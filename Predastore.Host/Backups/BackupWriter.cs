@@ -11,30 +11,39 @@ using Predastore.Http.Admin.MasterKeys;
 namespace Predastore.Host.Backups;
 
 /// <summary>Makes a single backup of a cluster that serves: first the metadata, then the data that it names. For one use.</summary>
-internal sealed class BackupWriter(StatusTarget target, IBackupPlace place, CommandContext context)
+internal sealed class BackupWriter(StatusTarget target, IRepositoryFiles place, CommandContext context)
 {
     public const string ClusterFileName = "cluster.toml";
 
     /// <summary>The files that a backup writes first and last.</summary>
-    public static readonly string[] Marks = [Volumes.FileOf(BackupNote.MetadataName, 1), BackupNote.FileName];
+    private static readonly string[] Marks = [Volumes.FileOf(BackupNote.MetadataName, 1), BackupNote.FileName];
 
     private const int PiecesAtOnce = 8;
 
     private BackupItem? _lastUnreadable;
     private long _unreadable;
 
+    /// <summary>True if a full backup was started in a directory.</summary>
+    public static bool IsIn(string directory) => Marks.Any(file => File.Exists(Path.Combine(directory, file)));
+
     /// <exception cref="StartupException">The backup is not finished.</exception>
     public async Task<BackupNote> WriteAsync(string? clusterFile, bool withData, CancellationToken cancel)
     {
-        if (!await place.IsFreeAsync(cancel))
-            throw new StartupException($"{place.Name} exists, and a backup overwrites nothing; name another place with --out", ExitCode.Usage);
-        using var cluster = new RemoteCluster(target, clusterFile, context);
-        return await cluster.HoldingAsync(token => CopyAsync(cluster, withData, token), cancel);
+        if (await ExistsAsync(cancel))
+            throw new StartupException($"{place.Name} already exists, and a backup overwrites nothing; use a new location for --out", ExitCode.Usage);
+        using var cluster = new RemoteBackupSource(target, clusterFile, context);
+        return await cluster.WithHoldAsync(token => CopyAsync(cluster, withData, token), cancel);
     }
 
-    private async Task<BackupNote> CopyAsync(RemoteCluster cluster, bool withData, CancellationToken cancel)
+    // In a bucket it reads instead of listing, because a full backup needs no permission to list.
+    private async Task<bool> ExistsAsync(CancellationToken cancel) => BackupBucket.Is(place.Name)
+        ? (await Task.WhenAll(Marks.Append(ClusterFileName).Select(file => place.ReadAsync(file, cancel))))
+            .Any(found => found is not null)
+        : Path.Exists(place.Name);
+
+    private async Task<BackupNote> CopyAsync(RemoteBackupSource cluster, bool withData, CancellationToken cancel)
     {
-        BackupMoment moment = await cluster.TakeAsync(cancel);
+        CapturedMetadata moment = await cluster.CaptureAsync(cancel);
         using SnapshotFile snapshot = moment.Snapshot;
         Volumes metadata = await CopyAsync(snapshot, cancel);
         if (!moment.ClusterFile.IsEmpty)
@@ -58,7 +67,7 @@ internal sealed class BackupWriter(StatusTarget target, IBackupPlace place, Comm
         return await volumes.FinishAsync(cancel);
     }
 
-    private async Task<Volumes> CopyAsync(RemoteCluster cluster, BackupRows rows, CancellationToken cancel)
+    private async Task<Volumes> CopyAsync(RemoteBackupSource cluster, BackupRows rows, CancellationToken cancel)
     {
         var volumes = new VolumeWriter(place, BackupNote.DataName);
         var progress = new Progress(context.Out, context.Time);

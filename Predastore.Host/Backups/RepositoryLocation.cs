@@ -1,43 +1,55 @@
 using Predastore.Actors.Backups.Repositories;
 using Predastore.Host.Client;
 using Predastore.Host.Config;
-using Predastore.Shards;
+using Predastore.Host.Terminal;
 
 namespace Predastore.Host.Backups;
 
-/// <summary>Opens the folder or bucket of a repository.</summary>
+/// <summary>
+/// Opens the directory or bucket of a repository or a full backup. It throws <see cref="StartupException"/> if the location or
+/// the settings for a bucket are invalid.
+/// </summary>
 internal static class RepositoryLocation
 {
-    /// <exception cref="StartupException">The name or the variables for a bucket are wrong.</exception>
-    public static IRepositoryFiles Open(string name, Func<string, string?> environment, TimeProvider time, TextWriter warnings)
-        => BackupBucket.Is(name) ? new BackupBucket(name, environment, time, warnings)
-            : name.Length == 0 || name.Contains("://", StringComparison.Ordinal) || File.Exists(name)
-                ? throw new StartupException(
-                    $"'{name}' is neither a folder nor like s3://BUCKET/PREFIX; name one of these", ExitCode.Usage)
-                : new RepositoryFolder(name);
+    /// <summary>A repository that a command names. The variables of the AWS tools configure a bucket.</summary>
+    public static IRepositoryFiles Open(string location, CommandContext context)
+        => BackupBucket.Is(location) ? OpenBucket(location, context) : OpenDirectory(location);
 
-    /// <summary>The place of the schedule. It reads the secret anew, and no variable of the node counts.</summary>
-    public static IRepositoryFiles Open(BackupTable table, TimeProvider time, TextWriter? warnings = null)
-    {
-        var variables = new Dictionary<string, string?>
-        {
-            [BucketStore.Endpoint] = table.Endpoint,
-            [BucketStore.Region] = table.Region,
-            [BucketStore.KeyId] = table.KeyId,
-            [BucketStore.Secret] = table.SecretFile is { } file ? TextFile.Read(file).Trim() : null,
-            [BucketStore.Ca] = table.Ca,
-        };
-        return Open(table.Repository, variables.GetValueOrDefault, time, warnings ?? TextWriter.Null);
-    }
+    /// <summary>The repository of the schedule. It reads the secret file again, and ignores the node's environment.</summary>
+    public static IRepositoryFiles Open(BackupTable table, TimeProvider time, Action<string> warn)
+        => BackupBucket.Is(table.Repository)
+            ? new BackupBucket(table.Repository, BucketStoreSettings.From(table), time, warn)
+            : OpenDirectory(table.Repository);
+
+    /// <summary>A full backup (<c>--out</c>). In a directory, a second backup that races with the first one fails.</summary>
+    public static IRepositoryFiles OpenFullBackup(string location, CommandContext context)
+        => BackupBucket.Is(location)
+            ? OpenBucket(location, context)
+            : new RepositoryDirectory(location) { Overwrites = false, HasPrivateParents = false };
 
     /// <summary>The warning after a prune whose deletes free no space.</summary>
     public static string RetentionWarning(string name, long bytes)
-        => $"{name} is in a bucket with versioning, so deletes only add delete markers and {StatusTable.Bytes(bytes)} stay "
+        => $"{name} is in a bucket with versioning, so deletes only add delete markers and {StatusTable.Bytes(bytes)} remain "
             + "stored; give the bucket a lifecycle rule that expires noncurrent versions";
 
-    /// <summary>A message about a bucket, with the keys of the cluster file in place of the variables.</summary>
-    public static string ForTable(string text) => text
-        .Replace(BucketStore.Endpoint, "[backup] endpoint", StringComparison.Ordinal)
-        .Replace(BucketStore.Secret, "a secret in [backup] secret_file", StringComparison.Ordinal)
-        .Replace(BucketStore.Ca, "[backup] ca", StringComparison.Ordinal);
+    private static BackupBucket OpenBucket(string location, CommandContext context)
+    {
+        if (!BackupTable.IsBucketAndPrefix(location))
+        {
+            throw new StartupException(
+                $"{location} needs a bucket and a prefix; write it like s3://backups/monday", ExitCode.Usage);
+        }
+
+        TextWriter warnings = TextWriter.Synchronized(context.Error);
+        return new BackupBucket(
+            location, BucketStoreSettings.From(location, context.Environment), context.Time,
+            text => warnings.WriteLine($"s3d: warning: {text}"));
+    }
+
+    private static RepositoryDirectory OpenDirectory(string location)
+    {
+        if (location.Length == 0 || location.Contains("://", StringComparison.Ordinal) || File.Exists(location))
+            throw new StartupException($"'{location}' is neither a directory nor s3://BUCKET/PREFIX", ExitCode.Usage);
+        return new RepositoryDirectory(location);
+    }
 }

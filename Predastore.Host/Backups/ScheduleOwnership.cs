@@ -6,12 +6,12 @@ using Predastore.Actors.Objects;
 namespace Predastore.Host.Backups;
 
 /// <summary>
-/// The schedule's side of <see cref="RepositoryOwner"/>. It has a job cursor of its own, which older programs leave alone.
+/// The state of <see cref="RepositoryOwner"/> in the metadata. It has its own job cursor, which older versions leave alone.
 /// </summary>
 /// <param name="Repository">The location that has the confirmed token.</param>
-/// <param name="Tokens">What it has written there.</param>
-/// <param name="Accepted">The last <c>backup accept</c> that has had its effect.</param>
-/// <param name="RestoredMs">The last restore after which it has taken the repository over.</param>
+/// <param name="Tokens">The tokens that the schedule has written to the repository.</param>
+/// <param name="Accepted">The id of the last <c>backup accept</c> that has taken effect.</param>
+/// <param name="RestoredMs">The time of the last restore after which the schedule has taken the repository over.</param>
 internal sealed record ScheduleOwnership(string Repository, OwnerTokens Tokens, string Accepted, long RestoredMs)
 {
     private const string Cursor = "backup-owner", AcceptedCursor = "backup-accepted";
@@ -24,8 +24,10 @@ internal sealed record ScheduleOwnership(string Repository, OwnerTokens Tokens, 
     public static Task<string> AcceptedAsync(IObjectStore store, CancellationToken cancel)
         => ScheduleState.ReadAsync(store, AcceptedCursor, cancel);
 
-    /// <summary>Describes a store whose schedule is not paused. So an operator has resumed it after any restore.</summary>
-    public static async Task<ScheduledStore> ReadAsync(IObjectStore store, ScheduleState state, CancellationToken cancel)
+    /// <summary>
+    /// Call it only while the schedule is not paused, which implies that an operator has resumed it after any restore.
+    /// </summary>
+    public static async Task<OwnerCandidate> ReadAsync(IObjectStore store, ScheduleState state, CancellationToken cancel)
     {
         ClusterRow cluster = (await ScheduleState.ClusterAsync(store, cancel)).Cluster;
         string accepted = await AcceptedAsync(store, cancel);
@@ -34,7 +36,7 @@ internal sealed record ScheduleOwnership(string Repository, OwnerTokens Tokens, 
             : new(state.Repository, new OwnerTokens(null, []), "", 0);
         if (own.Repository != state.Repository)
             own = own with { Repository = state.Repository, Tokens = own.Tokens with { Confirmed = null } };
-        return new ScheduledStore(Convert.ToHexStringLower(cluster.ClusterId.Span), IndexAsync, own.Tokens, SaveAsync)
+        return new OwnerCandidate(Convert.ToHexStringLower(cluster.ClusterId.Span), IndexAsync, own.Tokens, SaveAsync)
         {
             Snapshot = state.Snapshot ?? 0,
             WritesTokens = cluster.FeatureLevel >= Feature.RollbackDetection,
@@ -44,7 +46,7 @@ internal sealed record ScheduleOwnership(string Repository, OwnerTokens Tokens, 
 
         async Task<ulong> IndexAsync() => (await ScheduleState.ClusterAsync(store, cancel)).ReadIndex;
 
-        // The operator's consent is used up only when the repository has the new token.
+        // The operator's consent is consumed only when the repository has the new token.
         Task SaveAsync(OwnerTokens tokens)
         {
             ScheduleOwnership next = tokens.Confirmed == own.Tokens.Confirmed

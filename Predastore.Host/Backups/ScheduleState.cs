@@ -7,8 +7,10 @@ using Predastore.Http.Admin.Backups;
 
 namespace Predastore.Host.Backups;
 
-/// <summary>What the scheduled backups have done. It is the cursor of their job, so the next leader goes on with it.</summary>
-/// <param name="Repository">The rest is about this one.</param>
+/// <summary>
+/// The progress of the backup schedule. It is stored as a job cursor in the metadata, so that it survives a change of leader.
+/// </summary>
+/// <param name="Repository">The location that the other fields refer to.</param>
 /// <param name="Since">When the schedule first ran.</param>
 internal sealed record ScheduleState(string Repository, DateTimeOffset Since)
 {
@@ -18,12 +20,14 @@ internal sealed record ScheduleState(string Repository, DateTimeOffset Since)
     /// <summary>When the last finished backup began.</summary>
     public DateTimeOffset? Last { get; init; }
 
-    /// <summary>The same for the last one that lacks no object.</summary>
+    /// <summary>When the last complete backup began.</summary>
     public DateTimeOffset? LastGood { get; init; }
 
     public long? Snapshot { get; init; }
 
-    /// <summary><see cref="Migrations.EndedMs"/> before the last finished backup; null if an older program made that.</summary>
+    /// <summary>
+    /// <see cref="MigrationSummary.EndedMs"/> before the last finished backup; null if an older version made it.
+    /// </summary>
     public long? MigratedMs { get; init; }
 
     /// <summary>What went wrong in the last attempt.</summary>
@@ -36,8 +40,8 @@ internal sealed record ScheduleState(string Repository, DateTimeOffset Since)
             && state.Repository == table.Repository ? state : null;
 
     /// <summary>
-    /// True from a restore or rollback until an operator resumes. A second cluster that was restored for a test would add its
-    /// snapshots to the repository of the first, and prune theirs.
+    /// True from a restore or rollback until an operator resumes the schedule. Otherwise a cluster that was restored as a test
+    /// would add its snapshots to the repository of the original, and prune the original's.
     /// </summary>
     public static async Task<bool> IsPausedAsync(IObjectStore store, CancellationToken cancel)
     {
@@ -63,36 +67,34 @@ internal sealed record ScheduleState(string Repository, DateTimeOffset Since)
             await WriteAsync(store, ResumedHoldCursor, "", cancel);
     }
 
-    /// <summary>How the schedule stands.</summary>
+    /// <summary>The response of <c>s3d admin backup status</c>.</summary>
     public static async Task<BackupSchedule> StatusAsync(
         IObjectStore store, BackupTable? table, DateTimeOffset now, CancellationToken cancel)
     {
         if (table is null)
             return new BackupSchedule(null, BackupSchedule.Off);
         ScheduleState? state = await ReadAsync(store, table, cancel);
-        string word = store.FeatureLevel < Feature.JobCursors ? BackupSchedule.Upgrading
-            : await IsPausedAsync(store, cancel) ? BackupSchedule.Paused
-            : (now - (state?.LastGood ?? state?.Since))?.Duration() > 2 * table.Every ? BackupSchedule.Overdue
-            : BackupSchedule.On;
-        Migrations migrations = state is null ? default : await Migrations.ReadAsync(store, cancel);
-        return new BackupSchedule(table.Repository, word)
+        string name = await StateNameAsync(store, table, state, now, cancel);
+        MigrationSummary migrations = state is null ? default : await MigrationSummary.ReadAsync(store, cancel);
+        return new BackupSchedule(table.Repository, name)
         {
             EverySeconds = (long)table.Every.TotalSeconds,
             Since = state?.Since,
             LastGood = state?.LastGood,
             LastSnapshot = state?.Snapshot,
             Due = state?.DueAt(table, migrations, now) ?? now,
-            LacksMigration = state?.Lacks(migrations) == true,
+            LacksMigration = state?.Predates(migrations) == true,
             LastFault = state?.Fault,
         };
     }
 
     /// <summary>True if a migration has ended since the last backup began.</summary>
-    public bool Lacks(Migrations migrations) => migrations.EndedMs > (MigratedMs ?? Last?.ToUnixTimeMilliseconds() ?? 0);
+    public bool Predates(MigrationSummary migrations)
+        => migrations.EndedMs > (MigratedMs ?? Last?.ToUnixTimeMilliseconds() ?? 0);
 
-    /// <summary>When the next backup is due. A clock that was far ahead must not put it off.</summary>
-    public DateTimeOffset DueAt(BackupTable table, Migrations migrations, DateTimeOffset now)
-        => Last is { } last && last < now + table.Every && !Lacks(migrations) ? table.DueAfter(last) : now;
+    /// <summary>When the next backup is due. A clock that was far ahead must not postpone it.</summary>
+    public DateTimeOffset DueAt(BackupTable table, MigrationSummary migrations, DateTimeOffset now)
+        => Last is { } last && last < now + table.Every && !Predates(migrations) ? table.DueAfter(last) : now;
 
     public Task WriteAsync(IObjectStore store, CancellationToken cancel)
         => WriteAsync(store, Cursor, JsonSerializer.Serialize(this, ScheduleJson.Default.ScheduleState), cancel);
@@ -108,7 +110,20 @@ internal sealed record ScheduleState(string Repository, DateTimeOffset Since)
     {
         var command = new Command { SetJobCursor = new SetJobCursor { Name = name, Cursor = text } };
         if (await store.ExecuteAsync(command, cancel) is { Code: not ResultCode.ResultOk } refused)
-            throw new StoreException(StoreFailure.Unavailable, $"The state of the backups was not stored: {refused.Message}.");
+            throw new StoreException(StoreFailure.Unavailable, $"The backup schedule could not be saved: {refused.Message}.");
+    }
+
+    private static async Task<string> StateNameAsync(
+        IObjectStore store, BackupTable table, ScheduleState? state, DateTimeOffset now, CancellationToken cancel)
+    {
+        if (store.FeatureLevel < Feature.JobCursors)
+            return BackupSchedule.Upgrading;
+        if (await IsPausedAsync(store, cancel))
+            return BackupSchedule.Paused;
+
+        // The absolute value, so that a backup that a wrong clock has dated far ahead does not count as recent.
+        TimeSpan? age = (now - (state?.LastGood ?? state?.Since))?.Duration();
+        return age > 2 * table.Every ? BackupSchedule.Overdue : BackupSchedule.On;
     }
 }
 

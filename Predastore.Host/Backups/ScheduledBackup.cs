@@ -10,19 +10,28 @@ using Predastore.Shards;
 namespace Predastore.Host.Backups;
 
 /// <summary>
-/// The job that backs the cluster up when that is due, and then prunes. A new leader goes on with a broken run.
+/// The leader's job for <c>[backup]</c>: it makes a backup when one is due, and then prunes. If the leader changes, the new
+/// leader resumes the interrupted backup. Between backups it checks that the cluster still owns the repository, so that a clone
+/// is detected before its first backup. Invariant: it prunes only after a successful backup and a second check of the ownership.
 /// </summary>
 internal sealed partial class ScheduledBackup(
     ClusterFile file, BackupTable table, ClusterNode node, ILogger log, TimeProvider time)
 {
-    private static readonly TimeSpan LookAfter = TimeSpan.FromSeconds(10), RetryAfter = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(10), RetryInterval = TimeSpan.FromMinutes(5);
 
     private readonly RepositoryOwner _owner = new();
-    private (long At, string Accepted)? _tried;
+    private (long At, string Accepted)? _lastAttempt;
     private string? _failure;
 
+    private enum AttemptKind
+    {
+        OwnershipCheck,
+        Backup,
+    }
+
     public Job Job => new(
-        "scheduled backup", JobEffects.DeletesData | JobEffects.ContactsOthers | JobEffects.PausesItself, LookAfter, RoundAsync)
+        "scheduled backup", JobEffects.DeletesData | JobEffects.ContactsOthers | JobEffects.PausesItself, PollInterval,
+        RoundAsync)
     {
         Place = JobPlace.Leader,
         FirstPause = TimeSpan.FromSeconds(1),
@@ -35,56 +44,77 @@ internal sealed partial class ScheduledBackup(
     private static bool IsExpected(Exception error) => error is RepositoryException or StartupException or StoreException
         or IOException or UnauthorizedAccessException or InvalidDataException or TextFileException;
 
+    private static string? WhyIncomplete(SnapshotManifest manifest, MigrationSummary migrations) => manifest switch
+    {
+        { Unreadable: > 0 } => $"snapshot {manifest.Number} lacks {manifest.MissingData}; run 's3d admin fsck'",
+        { Remote: > 0 } => $"snapshot {manifest.Number} lacks {manifest.MissingData}; keep the source until a later one has them",
+        _ when migrations.IsListing => $"snapshot {manifest.Number} lacks the objects that a migration has not listed yet",
+        _ => null,
+    };
+
     private async Task RoundAsync(JobRound round)
     {
         if (!node.IsReady)
+        {
             round.Pause = TimeSpan.FromSeconds(1);
-        if (!node.IsReady || node.Store.FeatureLevel < Feature.JobCursors
-            || await ScheduleState.IsPausedAsync(node.Store, round.Cancel))
             return;
-        ScheduleState? state = await ScheduleState.ReadAsync(node.Store, table, round.Cancel);
-        if (state is null)
-            await (state = new ScheduleState(table.Repository, time.GetUtcNow())).WriteAsync(node.Store, round.Cancel);
+        }
 
+        if (node.Store.FeatureLevel < Feature.JobCursors || await ScheduleState.IsPausedAsync(node.Store, round.Cancel))
+            return;
+        ScheduleState state = await ScheduleState.ReadAsync(node.Store, table, round.Cancel)
+            ?? await ResetAsync(time.GetUtcNow(), round.Cancel);
         await ScheduleState.ForgetHoldAsync(node.Store, round.Cancel);
         string accepted = await ScheduleOwnership.AcceptedAsync(node.Store, round.Cancel);
-        bool isRecent = _tried is { } tried && tried.Accepted == accepted
-            && time.GetElapsedTime(tried.At) < (table.Every < RetryAfter ? table.Every : RetryAfter);
+        bool isRecent = HasRecentAttempt(accepted);
         if (isRecent && _failure is not null)
             throw new ExpectedFault(_failure);
-        Migrations migrations = await Migrations.ReadAsync(node.Store, round.Cancel);
-        ScheduledStore store = await ScheduleOwnership.ReadAsync(node.Store, state, round.Cancel);
+        MigrationSummary migrations = await MigrationSummary.ReadAsync(node.Store, round.Cancel);
+        OwnerCandidate candidate = await ScheduleOwnership.ReadAsync(node.Store, state, round.Cancel);
         DateTimeOffset now = time.GetUtcNow();
-        bool isDue = state.DueAt(table, migrations, now) <= now || store.AcceptsLoss || HasFailed;
+        bool isDue = state.DueAt(table, migrations, now) <= now || candidate.AcceptsLoss || HasFailed;
         if (isRecent && !isDue)
             return;
-        await AttemptAsync(state, store, isDue ? migrations : null, accepted, round);
+        await AttemptAsync(
+            state, candidate, migrations, isDue ? AttemptKind.Backup : AttemptKind.OwnershipCheck, accepted, round);
     }
 
-    // Without "due" it only compares the repository, so that a clone is found before its first backup.
-    private async Task AttemptAsync(ScheduleState state, ScheduledStore store, Migrations? due, string accepted, JobRound round)
+    // A new 'backup accept' ends the wait.
+    private bool HasRecentAttempt(string accepted) => _lastAttempt is { } last && last.Accepted == accepted
+        && time.GetElapsedTime(last.At) < (table.Every < RetryInterval ? table.Every : RetryInterval);
+
+    private async Task<ScheduleState> ResetAsync(DateTimeOffset since, CancellationToken cancel)
     {
-        using var warnings = new StringWriter();
+        var state = new ScheduleState(table.Repository, since);
+        await state.WriteAsync(node.Store, cancel);
+        return state;
+    }
+
+    private async Task AttemptAsync(
+        ScheduleState state, OwnerCandidate candidate, MigrationSummary migrations, AttemptKind kind, string accepted,
+        JobRound round)
+    {
+        bool isBackup = kind == AttemptKind.Backup;
         try
         {
-            using IRepositoryFiles files = RepositoryLocation.Open(table, time, due is null ? null : warnings);
-            var cluster = new OwnCluster(file, node, text => LogWarning(log, text), time);
-            Repository repository = await _owner.OpenAsync(files, store, cluster, renews: due is not null, round.Cancel);
+            using IRepositoryFiles files = RepositoryLocation.Open(table, time, isBackup ? Warn : static _ => { });
+            var cluster = new LocalBackupSource(file, node, Warn, time);
+            Repository repository = await _owner.OpenAsync(files, candidate, cluster, renews: isBackup, round.Cancel);
 
-            // The earlier backups may not be in the accepted repository.
-            if (store.AcceptsLoss)
+            // The accepted repository may lack the earlier backups.
+            if (candidate.AcceptsLoss)
                 await (state = new ScheduleState(table.Repository, state.Since)).WriteAsync(node.Store, round.Cancel);
-            if (due is { } migrations)
-                await RunAsync(files, repository, cluster, state, migrations, round);
+            if (isBackup)
+                await BackUpAsync(files, repository, cluster, state, migrations, round);
             _failure = null;
         }
-        catch (Exception error) when (due is null && !_owner.HasRival && IsExpected(error))
+        catch (Exception error) when (!isBackup && !_owner.HasRival && IsExpected(error))
         {
             // The disk of the repository may be attached only when a backup is due.
         }
         catch (Exception error) when (!round.Cancel.IsCancellationRequested)
         {
-            (round.Progress, _failure) = (null, RepositoryLocation.ForTable(error.Message));
+            (round.Progress, _failure) = (null, error.Message);
             await (state with { Fault = _failure }).WriteAsync(node.Store, round.Cancel);
             if (IsExpected(error))
                 throw new ExpectedFault(_failure);
@@ -92,55 +122,52 @@ internal sealed partial class ScheduledBackup(
         }
         finally
         {
-            _tried = (time.GetTimestamp(), accepted);
-            foreach (string line in warnings.ToString().Split(warnings.NewLine, StringSplitOptions.RemoveEmptyEntries))
-                LogWarning(log, line.Replace("s3d: warning: ", "", StringComparison.Ordinal));
+            _lastAttempt = (time.GetTimestamp(), accepted);
         }
     }
 
-    private async Task RunAsync(
-        IRepositoryFiles files, Repository repository, OwnCluster cluster, ScheduleState state, Migrations migrations,
-        JobRound round)
+    private async Task BackUpAsync(
+        IRepositoryFiles files, Repository repository, LocalBackupSource cluster, ScheduleState state,
+        MigrationSummary migrations, JobRound round)
     {
         var backup = new RepositoryBackup(repository, cluster, time)
         {
-            Reached = (done, total) => round.Progress = new("copies data", Math.Min(1, done / (total + 1.0))),
+            OnProgress = (done, total) => round.Progress = new("copying data", Math.Min(1, done / (total + 1.0))),
         };
-        SnapshotManifest note = await cluster.HoldingAsync(backup.RunAsync, round.Cancel);
+        SnapshotManifest manifest = await cluster.WithHoldAsync(backup.RunAsync, round.Cancel);
 
-        // A clone may have started meanwhile. Then neither may prune.
-        ScheduledStore store = await ScheduleOwnership.ReadAsync(node.Store, state, round.Cancel);
-        if (!store.TakesOver)
-            await _owner.OpenAsync(files, store, cluster, renews: false, round.Cancel);
-        string written = StatusTable.Bytes(note.WrittenBytes);
-        LogDone(log, note.Number, table.Repository, written);
-        round.Progress = new($"snapshot {note.Number} is finished");
-        round.Fault = note.Unreadable > 0 ? $"snapshot {note.Number} lacks {note.Lacks}; see 's3d admin census'"
-            : note.Remote > 0 ? $"snapshot {note.Number} lacks {note.Lacks}; keep the source until a later one has them"
-            : migrations.IsListing ? $"snapshot {note.Number} lacks the objects that a migration has not listed yet"
-            : null;
+        // A clone may have started during the backup. Then neither cluster may prune.
+        OwnerCandidate candidate = await ScheduleOwnership.ReadAsync(node.Store, state, round.Cancel);
+        if (!candidate.TakesOver)
+            await _owner.OpenAsync(files, candidate, cluster, renews: false, round.Cancel);
+        string written = StatusTable.Bytes(manifest.WrittenBytes);
+        LogDone(log, manifest.Number, table.Repository, written);
+        round.Progress = new($"snapshot {manifest.Number} is finished");
+        round.Fault = WhyIncomplete(manifest, migrations);
         state = state with
         {
-            Last = note.Began,
-            LastGood = round.Fault is null ? note.Began : state.LastGood,
+            Last = manifest.Began,
+            LastGood = round.Fault is null ? manifest.Began : state.LastGood,
             MigratedMs = migrations.EndedMs,
-            Snapshot = note.Number,
+            Snapshot = manifest.Number,
             Fault = round.Fault,
         };
         await state.WriteAsync(node.Store, round.Cancel);
-        if (store.TakesOver || await PruneAsync(repository, round.Cancel) is not { } fault)
+        if (candidate.TakesOver || await PruneAsync(repository, round.Cancel) is not { } fault)
             return;
-        LogWarning(log, fault);
+        Warn(fault);
         await (state with { Fault = round.Fault ??= fault }).WriteAsync(node.Store, round.Cancel);
     }
 
-    // Returns what went wrong. The backup is good all the same, and the next one prunes again.
+    private void Warn(string reason) => LogWarning(log, reason);
+
+    // Returns what went wrong. The backup still counts as good, and the next one prunes again.
     private async Task<string?> PruneAsync(Repository repository, CancellationToken cancel)
     {
-        var rule = new KeepRule(table.Keep.Last, table.Keep.Daily, table.Keep.Weekly, table.Keep.Monthly);
+        var rule = new SnapshotRetention(table.Keep.Last, table.Keep.Daily, table.Keep.Weekly, table.Keep.Monthly);
         try
         {
-            // After a jump of the clock, the date of the new snapshot must not decide which others stay.
+            // After a jump of the clock, the date of the new snapshot must not decide which others are kept.
             Counters counters = (await ScheduleState.ClusterAsync(node.Store, cancel)).Counters;
             long nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
             if (rule.IsEmpty || counters.Clock?.HasJumped(nowMs) == true
@@ -148,19 +175,20 @@ internal sealed partial class ScheduledBackup(
                 return null;
             PruneResult done = await new RepositoryPrune(repository, time).RunAsync(rule, cancel);
             if (done.RetainedBytes > 0)
-                LogWarning(log, RepositoryLocation.RetentionWarning(repository.Name, done.RetainedBytes));
+                Warn(RepositoryLocation.RetentionWarning(repository.Name, done.RetainedBytes));
             return done.Damaged is [var pack, ..] ? $"{pack} is damaged; run 's3d admin backup verify'" : null;
         }
         catch (Exception error) when (IsExpected(error))
         {
-            return $"the prune failed: {RepositoryLocation.ForTable(error.Message)}";
+            return $"the prune failed: {error.Message}";
         }
     }
 
     [LoggerMessage(
-        Level = LogLevel.Information, Message = "The backup has added snapshot {Number} to {Repository}, and wrote {Written}")]
+        Level = LogLevel.Information,
+        Message = "The scheduled backup added snapshot {Number} to {Repository} and wrote {Written}")]
     private static partial void LogDone(ILogger log, long number, string repository, string written);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "The scheduled backup has trouble: {Reason}")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "The scheduled backup has a problem: {Reason}")]
     private static partial void LogWarning(ILogger log, string reason);
 }

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Security.Cryptography;
+using Predastore.Actors.Backups.Repositories;
 using Predastore.Shards;
 
 namespace Predastore.Host.Backups;
@@ -15,7 +16,7 @@ internal sealed record Volumes(long Bytes, IReadOnlyList<string> Sha256)
 }
 
 /// <summary>Writes <see cref="Volumes"/>.</summary>
-internal sealed class VolumeWriter(IBackupPlace place, string name, int volumeBytes = 32 << 20)
+internal sealed class VolumeWriter(IRepositoryFiles place, string name, int volumeBytes = 32 << 20)
 {
     private readonly ArrayBufferWriter<byte> _open = new();
     private readonly List<string> _hashes = [];
@@ -47,7 +48,7 @@ internal sealed class VolumeWriter(IBackupPlace place, string name, int volumeBy
 }
 
 /// <summary>Reads <see cref="Volumes"/>, and throws <see cref="InvalidDataException"/> at a file that is missing or damaged.</summary>
-internal sealed class VolumeReader(IBackupPlace place, string name, Volumes volumes, Progress? progress = null) : ForwardStream
+internal sealed class VolumeReader(IRepositoryFiles place, string name, Volumes volumes, Progress? progress = null) : ForwardStream
 {
     private ReadOnlyMemory<byte> _left;
     private int _opened;

@@ -16,14 +16,15 @@ internal static class ClusterHttp
     /// <param name="connectTimeout">For one connection.</param>
     /// <param name="trustsSystem">True to trust that store beside the file, for nodes that show the certificate of a public CA.</param>
     /// <param name="proxy">Nodes are reached directly; a backup bucket may be behind a proxy.</param>
+    /// <param name="caSetting">Where the operator sets the CA file, for error messages.</param>
     /// <exception cref="StartupException">The file cannot be read.</exception>
     public static SocketsHttpHandler CreateHandler(
-        string? caFile, TimeSpan connectTimeout, bool trustsSystem = false, ProxyUse proxy = ProxyUse.None)
+        string? caFile, TimeSpan connectTimeout, bool trustsSystem = false, ProxyUse proxy = ProxyUse.None, string caSetting = "--tls-ca")
         => HttpHandlers.Create(new OutboundOptions
         {
             Proxy = proxy,
-            Trust = caFile is null ? null : TrustOf(caFile, trustsSystem),
-            ValidateCertificate = RequireValid,
+            Trust = caFile is null ? null : TrustOf(caFile, trustsSystem, caSetting),
+            ValidateCertificate = RequireValid(caSetting),
             ConnectTimeout = connectTimeout,
         });
 
@@ -43,7 +44,7 @@ internal static class ClusterHttp
         };
     }
 
-    private static X509ChainPolicy TrustOf(string caFile, bool trustsSystem)
+    private static X509ChainPolicy TrustOf(string caFile, bool trustsSystem, string caSetting)
     {
         X509ChainPolicy policy;
         try
@@ -52,7 +53,7 @@ internal static class ClusterHttp
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or CryptographicException or InvalidDataException)
         {
-            throw new StartupException($"cannot read the CA file {caFile}: {e.Message}; correct --tls-ca");
+            throw new StartupException($"cannot read the CA file {caFile}: {e.Message}; correct {caSetting}");
         }
 
         if (trustsSystem)
@@ -65,17 +66,17 @@ internal static class ClusterHttp
     }
 
     // What the platform found decides.
-    private static bool RequireValid(object sender, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
-        => errors == SslPolicyErrors.None || Refuse(certificate as X509Certificate2, chain, errors);
+    private static RemoteCertificateValidationCallback RequireValid(string caSetting) => (_, certificate, chain, errors)
+        => errors == SslPolicyErrors.None || Refuse(certificate as X509Certificate2, chain, errors, caSetting);
 
     // Throws in place of answering false: the exception carries the reason to Explain.
-    private static bool Refuse(X509Certificate2? cert, X509Chain? chain, SslPolicyErrors errors)
+    private static bool Refuse(X509Certificate2? cert, X509Chain? chain, SslPolicyErrors errors, string caSetting)
     {
         if (cert is null || chain is null)
-            throw new OutboundRefusedException("the node sent no certificate");
+            throw new OutboundRefusedException("the server sent no certificate");
         throw new OutboundRefusedException((errors & SslPolicyErrors.RemoteCertificateChainErrors) != 0
             ? $"its certificate is not valid: {CertificateFault.Explain(cert, chain, DateTimeOffset.UtcNow)}"
-                + (chain.ChainPolicy.CustomTrustStore.Count == 0 ? "; give the cluster's CA with --tls-ca" : "")
+                + (chain.ChainPolicy.CustomTrustStore.Count == 0 ? $"; give its CA with {caSetting}" : "")
             : $"its certificate is for {string.Join(", ", NodeCertificate.NamesOf(cert))}, not for the requested address; "
                 + "create a new certificate, or use one of these names");
     }

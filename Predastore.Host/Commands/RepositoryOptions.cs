@@ -8,45 +8,44 @@ using Predastore.Host.Terminal;
 
 namespace Predastore.Host.Commands;
 
-/// <summary>What the commands that use a repository of backups have in common.</summary>
+/// <summary>The options and the error handling that the backup and restore commands share.</summary>
 internal static class RepositoryOptions
 {
-    public static Option<string> Place(string name, bool isRequired = true) => new(name)
+    public static Option<string> Location(string name, bool isRequired = true) => new(name)
     {
-        Description =
-            "The repository: a folder, or s3://BUCKET/PREFIX in the store that $AWS_ENDPOINT_URL and the other variables "
-            + "of the AWS tools name.",
-        HelpName = "PLACE",
+        Description = "The backup repository: a directory, or s3://BUCKET/PREFIX. For a bucket, set $AWS_ENDPOINT_URL, "
+            + "$AWS_ACCESS_KEY_ID and $AWS_SECRET_ACCESS_KEY.",
+        HelpName = "LOCATION",
         Required = isRequired,
     };
 
     public static Option<string?> At(string otherwise = "the newest") => new("--at")
     {
-        Description = "A snapshot of the repository: its number, or the last one until a time like 2027-01-31T12:00Z. "
-            + $"The default is {otherwise}.",
+        Description = "The snapshot of the repository: its number, or a time like 2027-01-31T12:00Z for the last snapshot "
+            + $"up to then. Default: {otherwise}.",
         HelpName = "SNAPSHOT",
     };
 
-    /// <summary>Runs a command's work on a repository that exists.</summary>
+    /// <summary>Runs a command's work on an existing repository.</summary>
     public static Task<int> UseAsync(
-        CommandContext context, string place, Func<Repository, Task<ExitCode>> work, CancellationToken cancel)
+        CommandContext context, string location, Func<Repository, Task<ExitCode>> work, CancellationToken cancel)
         => GuardAsync(context, async () =>
         {
-            using IRepositoryFiles files = RepositoryLocation.Open(place, context.Environment, context.Time, context.Error);
+            using IRepositoryFiles files = RepositoryLocation.Open(location, context);
             return await work(await Repository.OpenAsync(files, cancel));
         });
 
     /// <inheritdoc cref="CommandLine.GuardAsync"/>
     public static Task<int> GuardAsync(CommandContext context, Func<Task<ExitCode>> work)
         => CommandLine.GuardAsync(context, async () =>
-    {
-        try
         {
-            return await work();
-        }
-        catch (Exception error) when (error is RepositoryException or StoreException or RestoreRefusedException)
-        {
-            throw new StartupException(error.Message, ExitCode.Refused);
-        }
-    });
+            try
+            {
+                return await work();
+            }
+            catch (Exception error) when (error is RepositoryException or StoreException or RestoreRefusedException)
+            {
+                throw new StartupException(error.Message, ExitCode.Refused);
+            }
+        });
 }

@@ -57,7 +57,7 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
     private SlowRequests? _slow;
     private NodeTelemetry? _telemetry;
     private LeaderMetrics? _leaderMetrics;
-    private BackupWatch? _backups;
+    private BackupMonitor? _backups;
     private Task _jobs = Task.CompletedTask;
 
     private RunningNode(NodeOptions options, ClusterNode node, ClusterTrust? trust, ILoggerFactory loggers)
@@ -160,7 +160,7 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
                 running._leaderMetrics = new LeaderMetrics(meters, rows, options.Cluster.Metrics?.Buckets ?? 0, TimeProvider.System);
             node.Reports.AddWarnings(() => node.LeaderRows is { } leader ? EventPause.Warnings(leader) : []);
             node.Reports.AddWarnings(() => node.LeaderRows is { } leader ? RunningMigrations.Warnings(leader.Ask) : []);
-            running._backups = new BackupWatch(options.Cluster, node, meters, loggers.CreateLogger<ScheduledBackup>(), TimeProvider.System);
+            running._backups = new BackupMonitor(options.Cluster, node, meters, loggers.CreateLogger<ScheduledBackup>(), TimeProvider.System);
             if (running._certificate is { } certificate)
                 node.Reports.AddWarnings(() => certificate.Warnings(TimeProvider.System.GetUtcNow()));
             running._jobs = node.Jobs.RunAsync([.. running.Jobs(running._door)], running._stopping.Token);

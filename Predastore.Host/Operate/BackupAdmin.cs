@@ -13,11 +13,11 @@ using Predastore.Http.Admin.Backups;
 namespace Predastore.Host.Operate;
 
 /// <summary>
-/// Hands the metadata and the sealed data to a backup, takes single versions back, and answers for the schedule.
+/// The backup actions: they export metadata and encrypted data, restore single versions, and control the schedule.
 /// </summary>
 internal sealed class BackupAdmin(BackupTable? schedule, ClusterNode node)
 {
-    private readonly VersionRestores _restores = new(node.Store, node.Masters.Keys, TimeProvider.System);
+    private readonly RestoreSessions _restores = new(node.Store, node.Masters.Keys, TimeProvider.System);
 
     public IEnumerable<AdminAction> Actions() =>
     [
@@ -29,22 +29,22 @@ internal sealed class BackupAdmin(BackupTable? schedule, ClusterNode node)
             node.Backups.Hold(hold.Id, hold.Release);
             return Task.CompletedTask;
         }),
-        BackupActions.Key.By((asked, output, cancel)
-            => JsonSerializer.SerializeAsync(output, KeyOf(asked), BackupActionJson.Default.BackupKey, cancel)),
+        BackupActions.Key.By((request, output, cancel)
+            => JsonSerializer.SerializeAsync(output, KeyOf(request), BackupActionJson.Default.BackupKey, cancel)),
         BackupActions.Restore.By(
-            (chunk, output, cancel) => AnswerAsync(_restores.BeginAsync(chunk.Id, chunk.Bytes, cancel), output, cancel)),
+            (chunk, output, cancel) => RespondAsync(_restores.BeginAsync(chunk.Id, chunk.Bytes, cancel), output, cancel)),
         BackupActions.RestoreData.By((chunk, output, cancel)
-            => AnswerAsync(_restores.FeedAsync(chunk.Id, chunk.Offset, chunk.Bytes, cancel), output, cancel)),
+            => RespondAsync(_restores.FeedAsync(chunk.Id, chunk.Offset, chunk.Bytes, cancel), output, cancel)),
         BackupActions.Status.By(StatusAsync),
         BackupActions.Resume.By(cancel => ChangeAsync(ScheduleState.ResumeAsync, cancel)),
         BackupActions.Accept.By(AcceptAsync),
     ];
 
-    private static async Task AnswerAsync(Task<RestoreResponse> answer, Stream output, CancellationToken cancel)
+    private static async Task RespondAsync(Task<RestoreResponse> response, Stream output, CancellationToken cancel)
     {
         try
         {
-            await output.WriteAsync((await answer).ToByteArray(), cancel);
+            await output.WriteAsync((await response).ToByteArray(), cancel);
         }
         catch (RestoreRefusedException refused)
         {
@@ -52,13 +52,13 @@ internal sealed class BackupAdmin(BackupTable? schedule, ClusterNode node)
         }
     }
 
-    private BackupKey KeyOf(BackupKeyRequest asked)
+    private BackupKey KeyOf(BackupKeyRequest request)
     {
-        if (asked.Salt.Length != RowsKey.SaltBytes)
+        if (request.Salt.Length != RowsKey.SaltBytes)
             throw new AdminException(AdminFault.Invalid, $"The salt must be {RowsKey.SaltBytes} bytes.");
-        return RowsKey.Derive(node.Masters.Keys, asked.MasterKey, asked.Salt.Span) is { } key
+        return RowsKey.Derive(node.Masters.Keys, request.MasterKey, request.Salt.Span) is { } key
             ? new BackupKey(key.MasterKey, key.Bytes)
-            : throw new AdminException(AdminFault.Refused, $"The snapshot needs the master key {asked.MasterKey}, which node "
+            : throw new AdminException(AdminFault.Refused, $"The snapshot needs the master key {request.MasterKey}, which node "
                 + $"{node.Node} does not have. Start that node with that key's file as an additional --encryption-key-file.");
     }
 

@@ -2,38 +2,42 @@ using Predastore.Actors.DiskCopies;
 using Predastore.Actors.Raft;
 using Predastore.Actors.Raft.Mirror;
 using Predastore.Host.Config;
+using Predastore.Shards;
 using Predastore.Shards.Disk;
 
 namespace Predastore.Host.Restores;
 
 /// <summary>
-/// <c>s3d restore --from-disks</c>: rebuilds the metadata from its copies on the data disks, and from the journals that are left.
-/// It only reads both, so it can be run again. For one use.
+/// <c>s3d restore from-disks</c>: rebuilds the metadata from its copies on the data disks, and extends it with the surviving Raft
+/// journals. Invariants: both are only read, so the restore can be repeated; and any evidence of later changes that were not
+/// recovered is printed and fails the command. Single use.
 /// </summary>
 internal sealed class CopyRestore(RestoreTarget target, TextWriter output) : IDisposable
 {
     private readonly DirectoryInfo _scratch = Directory.CreateTempSubdirectory("s3d-restore-");
 
-    /// <param name="restorer">Asks, verifies the shards, and installs the metadata.</param>
+    /// <param name="restorer">Asks for confirmation, verifies the shards, and installs the metadata.</param>
     /// <param name="named">See <see cref="FoundCopies.Choose"/>.</param>
-    /// <param name="cancel">Ends it.</param>
+    /// <param name="cancel">Cancels the restore.</param>
     public async Task<ExitCode> RunAsync(Restorer restorer, string? named, CancellationToken cancel)
     {
-        if (target.MetadataFolder is null)
+        if (target.MetadataDirectory is null)
         {
-            throw new StartupException($"node {target.Node} has no [[db]] entry. Copy the directory of its metadata copy (see "
-                + "--list) to a node that has one, and run this command there with --copy DIRECTORY", ExitCode.Usage);
+            throw new StartupException(
+                $"node {target.Node} has no [[db]] entry. Copy the directory of its metadata copy (see 's3d restore "
+                + "list-copies') to a node that has one, and run this command on that node with --copy DIRECTORY",
+                ExitCode.Usage);
         }
 
         StoredCopy[] copies = new FoundCopies(target, output).Choose(named);
         using RebuiltState state = Rebuild(copies, cancel);
-        List<OldJournal> journals = ReadJournals();
-        foreach (OldJournal journal in journals.OrderByDescending(journal => (journal.Last.Term, journal.Last.Index)))
+        List<SurvivingJournal> journals = ReadJournals();
+        foreach (SurvivingJournal journal in journals.OrderByDescending(journal => (journal.Last.Term, journal.Last.Index)))
         {
             if (state.Continue(journal) is > 0 and var added)
-                output.WriteLine($"The journal in {journal.Directory} adds {added} log entries to the copy.");
+                output.WriteLine($"The journal in {journal.Directory} adds {Plural.Count((long)added, "entry", "entries")}.");
             if (journal.IsDamaged)
-                output.WriteLine($"The journal in {journal.Directory} is damaged. It may have had changes of the last seconds.");
+                output.WriteLine($"The journal in {journal.Directory} is damaged. The most recent changes may be lost.");
         }
 
         string[] lost = [.. LaterChanges(state, copies, journals, isChosen: named is not null)];
@@ -47,35 +51,37 @@ internal sealed class CopyRestore(RestoreTarget target, TextWriter output) : IDi
         };
         ExitCode code = await restorer.RunAsync(target, input, cancel);
         return lost.Length == 0 ? code : throw new StartupException(
-            $"changes after {FoundCopies.Moment(state.End.TimeMs)} were not recovered, as listed above; the store can start "
+            $"changes after {TimeText.Format(state.End.TimeMs)} were not recovered, as listed above; start the cluster "
             + "without them, or run the restore again with more disks or with a newer backup", ExitCode.Failed);
     }
 
     public void Dispose() => _scratch.Delete(recursive: true);
 
-    // What shows that the store had come further than the rebuilt state.
-    private IEnumerable<string> LaterChanges(RebuiltState state, StoredCopy[] copies, List<OldJournal> journals, bool isChosen)
+    // The evidence that the cluster had later changes than the rebuilt state has.
+    private IEnumerable<string> LaterChanges(
+        RebuiltState state, StoredCopy[] copies, List<SurvivingJournal> journals, bool isChosen)
     {
         ulong end = state.End.Index;
         if (copies[0].End.Index > end)
-            yield return $"the changes up to {FoundCopies.Moment(copies[0].End.TimeMs)} in {copies[0].Directory}";
+            yield return $"the changes up to {TimeText.Format(copies[0].End.TimeMs)} in {copies[0].Directory}";
         else if (state.IsCutShort)
             yield return $"the changes in the damaged end of the log in {state.Copy.Directory}";
-        foreach (OldJournal journal in journals
+        foreach (SurvivingJournal journal in journals
             .Where(one => one.Last.Index > end && (one.Reaches(state) || (!isChosen && one.Supersedes(state)))))
-            yield return $"the entries up to {journal.Last.Index} in {journal.Directory}; 's3d restore --from' may recover them";
+            yield return $"the entries up to {journal.Last.Index} in {journal.Directory}; restoring --from it may recover them";
         foreach (string disk in target.Disks.Values.Where(disk => state.IsBehind(disk, ofLaterHistories: !isChosen)))
-            yield return $"later changes that the disk {disk} has seen";
+            yield return $"later changes that are recorded on the disk {disk}";
     }
 
     private string Describe(RebuiltState state)
-        => $"The metadata is recovered up to {FoundCopies.Moment(state.End.TimeMs)} (entry {state.End.Index}), "
+        => $"The metadata is recovered up to {TimeText.Format(state.End.TimeMs)} (entry {state.End.Index}), "
             + $"from {state.Copy.Directory}. Any later change is lost."
             + (target.Cluster!.Nodes.Any(node => node != target.Node)
                 ? $"\nThe copies on other nodes were NOT compared. {FoundCopies.OnOtherHosts}."
-                    + "\nIf a majority of the metadata replicas still works, stop here and use 's3d admin replica replace'."
+                    + "\nIf a majority of the metadata replicas still works, cancel and use 's3d admin replica replace'."
                 : "");
 
+    // Damage may end a copy earlier than it claims, so try the others as long as one of them could get further.
     private RebuiltState Rebuild(StoredCopy[] copies, CancellationToken cancel)
     {
         RebuiltState? best = null;
@@ -98,7 +104,7 @@ internal sealed class CopyRestore(RestoreTarget target, TextWriter output) : IDi
         }
 
         return best ?? throw new StartupException("no copy of the metadata can be used, for the reasons above, and nothing was "
-            + "changed; fix the cause, or restore a backup with 's3d restore --from BACKUP'");
+            + $"changed; fix the cause, or restore a backup with {target.BackupCommand}");
     }
 
     private RebuiltState? TryRebuild(StoredCopy copy, string scratch, CancellationToken cancel)
@@ -114,18 +120,19 @@ internal sealed class CopyRestore(RestoreTarget target, TextWriter output) : IDi
         }
     }
 
-    // Those that an earlier restore has set aside count too, so that a second attempt recovers as much as the first.
-    private List<OldJournal> ReadJournals()
+    // Includes the journals that an earlier restore has set aside, so that a second attempt recovers as much as the first.
+    private List<SurvivingJournal> ReadJournals()
     {
-        IEnumerable<string> setAside = target.Folders.SelectMany(
-            folder => DiskThread.AnswerOr([], () => Directory.GetDirectories(folder, $"*{MirrorSettings.SetAsidePrefix}*")));
-        List<OldJournal> journals = [];
-        foreach (string directory in target.Disks.Values.Select(MirrorSettings.CopyOn).Prepend(target.MetadataFolder!)
+        IEnumerable<string> setAside = target.Directories.SelectMany(
+            directory => DiskThread.AnswerOr(
+                [], () => Directory.GetDirectories(directory, $"*{MirrorSettings.SetAsidePrefix}*")));
+        List<SurvivingJournal> journals = [];
+        foreach (string directory in target.Disks.Values.Select(MirrorSettings.CopyOn).Prepend(target.MetadataDirectory!)
             .Concat(setAside))
         {
             try
             {
-                if (OldJournal.Read(directory, Path.Combine(_scratch.FullName, "journal")) is { } journal)
+                if (SurvivingJournal.Read(directory, Path.Combine(_scratch.FullName, "journal")) is { } journal)
                     journals.Add(journal);
             }
             catch (Exception error) when (error is IOException or InvalidDataException or UnauthorizedAccessException)

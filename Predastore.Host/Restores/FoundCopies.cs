@@ -1,5 +1,6 @@
 using Predastore.Actors.DiskCopies;
 using Predastore.Host.Config;
+using Predastore.Shards;
 using Predastore.Shards.Disk;
 
 namespace Predastore.Host.Restores;
@@ -8,7 +9,7 @@ namespace Predastore.Host.Restores;
 internal sealed class FoundCopies
 {
     public const string OnOtherHosts =
-        "Only some nodes have a copy. Run this command with --list for each node, and restore the one with the highest entry";
+        "Only some nodes have a copy. Run 's3d restore list-copies' for each node, and restore the one with the highest entry";
 
     private readonly List<StoredCopy> _copies = [];
     private readonly RestoreTarget _target;
@@ -30,29 +31,29 @@ internal sealed class FoundCopies
         }
     }
 
-    // The history that began last comes first, and in each the copy that reaches furthest.
+    // The copies by history. The history that started last comes first, and within it the copy with the highest entry.
     private IEnumerable<StoredCopy[]> Histories => _copies.Where(copy => copy.Manifest is not null)
         .OrderByDescending(copy => (copy.Manifest!.RestoredMs, copy.End.Index, copy.Damage is null, copy.Manifest.Index))
         .GroupBy(copy => (copy.Manifest!.ClusterId, copy.Manifest.Origin)).Select(history => history.ToArray());
 
-    public static string Moment(long ms) => $"{DateTimeOffset.FromUnixTimeMilliseconds(ms):yyyy-MM-dd HH:mm:ss} UTC";
-
-    /// <summary>Prints them. It has read only their manifests and the ends of their logs.</summary>
+    /// <summary>Prints the copies. Only their manifests and the ends of their logs have been read.</summary>
     public void List()
     {
         foreach (StoredCopy[] history in Histories)
         {
             CopyManifest manifest = history[0].Manifest!;
-            _output.WriteLine($"History {manifest.Origin:x8} of cluster {Convert.ToHexStringLower(manifest.ClusterId.Span)}, "
-                + (manifest.RestoredMs == 0 ? "never restored:" : $"restored or rolled back at {Moment(manifest.RestoredMs)}:"));
+            string start = manifest.RestoredMs == 0
+                ? "never restored" : $"restored or rolled back at {TimeText.Format(manifest.RestoredMs)}";
+            _output.WriteLine(
+                $"History {manifest.Origin:x8} of cluster {Convert.ToHexStringLower(manifest.ClusterId.Span)}, {start}:");
             foreach (StoredCopy copy in history)
             {
-                _output.WriteLine($"  --copy {copy.Name}  up to {Moment(copy.End.TimeMs)}, entry {copy.End.Index}, "
+                _output.WriteLine($"  --copy {copy.Name}  up to {TimeText.Format(copy.End.TimeMs)}, entry {copy.End.Index}, "
                     + $"in {Path.GetDirectoryName(copy.Directory)}{(copy.Damage is null ? "" : $" ({copy.Damage})")}");
             }
         }
 
-        TellUnreadable();
+        PrintUnreadable();
         if (_copies.Count == 0)
             _output.WriteLine($"The disks of node {_target.Node} have no copy of the metadata.");
     }
@@ -69,34 +70,42 @@ internal sealed class FoundCopies
                 ?? throw new StartupException($"{copy.Directory} cannot be used: {copy.Damage}");
         }
 
+        // The choice is safe only if the last history includes every change of the earlier ones.
         StoredCopy[][] histories = [.. Histories];
         if (histories is [var last, .. var earlier]
             && Array.TrueForAll(earlier, other => other[0].End.TimeMs <= last[0].Manifest!.RestoredUntilMs))
         {
-            TellUnreadable();
+            PrintUnreadable();
             return last;
         }
 
         List();
-        throw histories.Length > 0
-            ? new StartupException(
+        if (histories.Length > 0)
+        {
+            throw new StartupException(
                 "the disks have copies from before and after a restore or rollback, and each may have changes of its own. "
-                + "Nothing was changed: choose one with --copy NAME", ExitCode.Usage)
-            : new StartupException(
-                "no usable copy of the metadata was found, and nothing was changed. "
-                + (_target.ServerLine is null ? OnOtherHosts : "Mount and name all disks")
-                + ". A store below feature level 4 keeps no copies: restore a backup with 's3d restore --from BACKUP'");
+                + "Nothing was changed: choose one with --copy NAME", ExitCode.Usage);
+        }
+
+        throw new StartupException(
+            "no usable copy of the metadata was found, and nothing was changed. "
+            + (_target.ServerLine is null ? OnOtherHosts : "Mount and specify all disks")
+            + $". A cluster below feature level 4 keeps no copies: restore a backup with {_target.BackupCommand}");
     }
 
     private StoredCopy Add(string directory)
     {
         if (!Directory.Exists(directory))
-            throw new StartupException($"--copy {directory} is neither a name from --list nor a directory", ExitCode.Usage);
+        {
+            throw new StartupException(
+                $"--copy {directory} is neither a name from 's3d restore list-copies' nor a directory", ExitCode.Usage);
+        }
+
         _copies.Add(StoredCopy.Open(new FileDisk(), Path.TrimEndingDirectorySeparator(Path.GetFullPath(directory))));
         return _copies[^1];
     }
 
-    private void TellUnreadable()
+    private void PrintUnreadable()
     {
         foreach (StoredCopy copy in _copies.Where(copy => copy.Manifest is null))
             _output.WriteLine($"{copy.Directory} cannot be used: {copy.Damage}");

@@ -13,19 +13,21 @@ namespace Predastore.Host.Restores;
 /// DISK/metadata-set-aside-TIME   the old mirror of the metadata on a data disk
 /// </code>
 /// </summary>
-internal sealed class MetadataSwap(string? folder, IEnumerable<string> disks)
+internal sealed class MetadataSwap(string? directory, IEnumerable<string> disks)
 {
     private const string Staging = "restoring", Prefix = MirrorSettings.SetAsidePrefix;
 
     private readonly FileDisk _disk = new();
 
-    /// <summary>The directories that have metadata now, whether it is usable or not.</summary>
-    public IEnumerable<string> Occupied => new[] { folder }.OfType<string>().Where(own => ContentOf(own).Length > 0)
+    /// <summary>The directories that hold metadata now, usable or not.</summary>
+    public IEnumerable<string> Occupied => new[] { directory }.OfType<string>().Where(own => ContentOf(own).Length > 0)
         .Concat(Mirrors.Where(mirror => File.Exists(Path.Combine(mirror, IdentityFile.Name))));
 
     private IEnumerable<string> Mirrors => disks.Select(MirrorSettings.CopyOn).Where(Directory.Exists);
 
-    /// <summary>The names in a directory, without those that a restore leaves in place. The identity comes last.</summary>
+    /// <summary>
+    /// The entries of a directory that a restore moves. The identity file is last, because it makes the directory valid.
+    /// </summary>
     public static string[] ContentOf(string path) => !Directory.Exists(path) ? [] :
     [
         .. new FileDisk().List(path)
@@ -34,32 +36,33 @@ internal sealed class MetadataSwap(string? folder, IEnumerable<string> disks)
             .OrderBy(name => name == IdentityFile.Name),
     ];
 
-    /// <param name="make">Makes the new metadata at a path; null to leave the node without any.</param>
-    /// <param name="now">Names the directories.</param>
-    /// <param name="kept">Is told each directory that has old metadata now.</param>
-    public void Run(Action<string>? make, DateTimeOffset now, Action<string> kept)
+    /// <param name="create">Creates the new metadata at a path; null to leave the node without any.</param>
+    /// <param name="now">The time in the names of the set-aside directories.</param>
+    /// <param name="onSetAside">Called for each directory to which old metadata was moved.</param>
+    public void Run(Action<string>? create, DateTimeOffset now, Action<string> onSetAside)
     {
-        if (folder is null)
+        if (directory is null)
             return;
-        string staging = Path.Combine(folder, Staging), partial = Path.Combine(folder, Prefix + "partial");
+        string staging = Path.Combine(directory, Staging), partial = Path.Combine(directory, Prefix + "partial");
         string name = FormattableString.Invariant($"{Prefix}{now.UtcDateTime:yyyyMMdd'T'HHmmss}Z");
 
-        // No node has run on it, and its source still exists.
+        // Left by an interrupted restore. No node has run on it, and its source still exists.
         _disk.DeleteDirectory(staging);
-        make?.Invoke(staging);
+        create?.Invoke(staging);
         foreach (string mirror in Mirrors)
         {
             string aside = Rename(mirror, $"{mirror}-{name}");
             if (Directory.EnumerateDirectories(aside).Any())
-                kept(aside);
+                onSetAside(aside);
         }
 
-        if (ContentOf(partial).Intersect(ContentOf(folder)).Any())
-            kept(Rename(partial, Path.Combine(folder, name)));
-        MoveContent(folder, partial);
+        // An interrupted swap is normally continued. If a node has created new files since, the two sets must not be mixed.
+        if (ContentOf(partial).Intersect(ContentOf(directory)).Any())
+            onSetAside(Rename(partial, Path.Combine(directory, name)));
+        MoveContent(directory, partial);
         if (Directory.Exists(partial))
-            kept(Rename(partial, Path.Combine(folder, name)));
-        MoveContent(staging, folder);
+            onSetAside(Rename(partial, Path.Combine(directory, name)));
+        MoveContent(staging, directory);
         _disk.DeleteDirectory(staging);
     }
 

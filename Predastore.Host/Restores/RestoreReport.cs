@@ -1,13 +1,14 @@
 using Predastore.Actors.Backups;
 using Predastore.Host.Config;
 using Predastore.Http.Protocol;
+using Predastore.Shards;
 
 namespace Predastore.Host.Restores;
 
-/// <summary>Tells the operator what a restore will do, what it has and has not verified, and what to do next.</summary>
+/// <summary>Prints what a restore will do, what it has and has not verified, and what the operator must do next.</summary>
 internal sealed class RestoreReport(TextWriter output, RestoreTarget target, RestoreInput input, BackupRows rows)
 {
-    private const string Check = "'s3d admin storage scrub', and then 's3d admin census'";
+    private const string Check = "'s3d admin disk scrub' and then 's3d admin fsck'";
 
     /// <summary>Prints a line for each version, and returns their number.</summary>
     public static long List(TextWriter output, IEnumerable<LostVersion> versions)
@@ -29,73 +30,79 @@ internal sealed class RestoreReport(TextWriter output, RestoreTarget target, Res
         return count;
     }
 
-    public void TellPlan(List<FoundDisk> disks)
+    public void PrintPlan(List<FoundDisk> disks)
     {
         output.WriteLine(input.Loss);
         if (input is { Data: null, IsCurrent: false })
         {
             output.WriteLine("Only the metadata is restored. Objects that were deleted, overwritten or re-encoded "
-                + "('s3d admin code set') since are listed, but most of them cannot be read.");
+                + "('s3d admin erasure set') after the backup will be listed, but most of them cannot be read.");
             output.WriteLine($"The nodes need the master key {string.Join(" and ", rows.MasterKeys().Distinct())}.");
         }
 
         if (target.Cluster is { } file
             && DiskRestore.StorageIdsOf(rows).Except(file.Storages.Select(storage => storage.Id)).ToArray() is [_, ..] absent)
         {
-            output.WriteLine($"{file.Source} lacks storage {string.Join(", ", absent)} of the backup, "
-                + "so no node gets those shards. Keep all storage ids in the file.");
+            output.WriteLine($"{file.Source} lacks disk {string.Join(", ", absent)} of the backup, "
+                + "so no node gets those shards. Keep all disk IDs in the cluster file.");
         }
 
         foreach (FoundDisk empty in disks.Where(disk => disk.Identity is null && disks.Exists(one => one.Identity is not null)))
-            output.WriteLine($"{empty.Folder} has no data. If disk {empty.StorageId} still exists, mount it first.");
-        foreach (string folder in target.Swap.Occupied)
-            output.WriteLine($"The metadata in {folder} will be set aside. It may be newer than what is restored.");
+            output.WriteLine($"{empty.Directory} has no data. If disk {empty.StorageId} still exists, mount it first.");
+        foreach (string directory in target.Swap.Occupied)
+            output.WriteLine($"The metadata in {directory} will be set aside. It may be newer than what is restored.");
     }
 
-    public void TellSetAside(string folder) => output.WriteLine($"The previous metadata is kept in {folder}.");
+    public void PrintSetAside(string directory) => output.WriteLine($"The previous metadata is kept in {directory}.");
 
     /// <exception cref="StartupException">Some objects were not recovered.</exception>
-    public ExitCode TellResult(DiskRestore shards)
+    public ExitCode PrintResult(DiskRestore shards)
     {
-        // A migration that was running a moment ago still has its source. That of a backup may be long gone.
+        // If the metadata is current, its migrations still have their sources. The source of a backup may be long gone.
         long count = List(output, shards.Lost.Versions(rows).Where(one => one.Kind > LossKind.NotMigrated || !input.IsCurrent));
-        TellShards(shards);
+        PrintShards(shards);
         if (target.Node == input.Founder)
-            output.WriteLine($"{target.MetadataFolder} is the metadata folder of node {target.Node} now.");
-        TellNext();
+            output.WriteLine($"{target.MetadataDirectory} is now the metadata directory of node {target.Node}.");
+        PrintNext();
         return count == 0 ? ExitCode.Ok : throw new StartupException(
-            $"{count} object versions, listed above, were not recovered; the store can start without them, or run the restore "
-            + $"again with another backup or more disks, and {RestoreTarget.ReplaceFlag}", ExitCode.Failed);
+            $"{Plural.Count(count, "object version")}, listed above, could not be recovered; start the cluster without them, "
+            + $"or run the restore again with {RestoreTarget.ReplaceFlag} and another backup or more disks", ExitCode.Failed);
     }
 
-    private void TellShards(DiskRestore shards)
+    private void PrintShards(DiskRestore shards)
     {
         if (target.Disks.Count == 0)
         {
-            output.WriteLine($"The object data was NOT checked, because this command sees no data disks. Run {Check}.");
+            output.WriteLine($"The object data was NOT checked, because no data disks were specified. Run {Check}.");
             return;
         }
 
-        string? unread = shards.SkipsContent ? "of --skip-verify"
-            : target.Masters is null ? "--encryption-key-file is missing" : null;
-        output.WriteLine($"The disks of this node have {shards.Intact + shards.Moved + shards.Restored} shards now: "
-            + $"{shards.Intact + shards.Moved} {(unread is null ? "verified" : "found")}, "
+        string? whyUnverified = WhyUnverified(shards);
+        output.WriteLine($"The disks of this node now have {shards.Intact + shards.Moved + shards.Restored} shards: "
+            + $"{shards.Intact + shards.Moved} {(whyUnverified is null ? "verified" : "found")}, "
             + $"{shards.Restored} written from a backup.");
         if (shards.Missing > 0)
         {
             output.WriteLine($"{shards.Missing} more are missing or damaged. "
-                + "After the start, 's3d admin storage scrub' repairs those whose objects have enough other shards.");
+                + "After the start, 's3d admin disk scrub' repairs those whose objects have enough other shards.");
         }
 
         if (shards.Moved > 0)
             output.WriteLine($"{shards.Moved} shards have moved to other disks. The node locates them after the start.");
-        if (unread is not null)
-            output.WriteLine($"Their content was NOT checked, because {unread}. Run {Check}.");
+        if (whyUnverified is not null)
+            output.WriteLine($"Their content was NOT checked, because {whyUnverified}. Run {Check}.");
         if (shards.Elsewhere.Count > 0)
             output.WriteLine($"The disks of other nodes were NOT checked by this command. When all nodes are up, run {Check}.");
     }
 
-    private void TellNext()
+    private string? WhyUnverified(DiskRestore shards)
+    {
+        if (shards.SkipsContent)
+            return "of --skip-verify";
+        return target.Masters is null ? "--encryption-key-file is missing" : null;
+    }
+
+    private void PrintNext()
     {
         string[] start = target.ServerLine is { } line
             ? [$"Start 's3d server {line}' with your usual options."]
@@ -105,7 +112,7 @@ internal sealed class RestoreReport(TextWriter output, RestoreTarget target, Res
                 $"Start node {input.Founder}. Start the others with --new-replica.",
                 "Run 's3d admin node replace --node N' for each of the others, "
                     + $"and for node {input.Founder} if it has a new address.",
-                $"Run {Check}: they find what is missing.",
+                $"Run {Check} to find missing data.",
             ];
         string[] steps =
         [
@@ -113,10 +120,10 @@ internal sealed class RestoreReport(TextWriter output, RestoreTarget target, Res
             "Run 's3d admin recovery status'. Garbage collection, rebalancing, lifecycle rules, migrations, events, "
                 + "replication and scheduled backups start paused.",
             "Unless this is a test copy, run 's3d admin recovery resume'. With a second site, see 's3d admin site status' first.",
-            "Once you will try no newer metadata, run 's3d admin recovery release-shards'. "
-                + "It lets the store delete the shards that this metadata does not know.",
+            "Once you are sure that you will not restore newer metadata, run 's3d admin recovery release-shards'. "
+                + "It lets the cluster delete the shards that this metadata does not refer to.",
         ];
-        output.WriteLine("Next:");
+        output.WriteLine("Next steps:");
         foreach ((int at, string step) in steps.Index())
             output.WriteLine($"{at + 1}. {step}");
     }

@@ -8,74 +8,77 @@ using Predastore.Shards.Crypto;
 
 namespace Predastore.Host.Restores;
 
-/// <summary>What a restore reads: a single backup, or a snapshot of a repository.</summary>
-/// <param name="note">What it is.</param>
-/// <param name="place">It takes this over.</param>
-internal abstract class RestoreSource(BackupNote note, IDisposable place) : IDisposable
+/// <summary>The backup that a restore reads: a full backup, or a snapshot of a repository.</summary>
+/// <param name="manifest">Describes the backup.</param>
+/// <param name="files">Its location. Disposed with this.</param>
+internal abstract class RestoreSource(BackupNote manifest, IRepositoryFiles files) : IDisposable
 {
-    public BackupNote Note => note;
+    public BackupNote Manifest => manifest;
 
-    /// <summary>The number of a snapshot; null for a single backup.</summary>
+    /// <summary>The number of a snapshot; null for a full backup.</summary>
     public virtual long? Snapshot => null;
 
-    /// <summary>True if a backup was begun at a place. Otherwise it may be a metadata folder.</summary>
-    public static bool IsAt(string name) => BackupBucket.Is(name) || BackupFolder.Is(name) || RepositoryFolder.Is(name);
+    protected IRepositoryFiles Files => files;
 
-    /// <param name="name">The place.</param>
-    /// <param name="at">Which snapshot; null for the newest.</param>
+    /// <summary>True if a backup was started at a location. Otherwise it may be a metadata directory.</summary>
+    public static bool IsAt(string name) => BackupBucket.Is(name) || BackupWriter.IsIn(name) || RepositoryDirectory.Is(name);
+
+    /// <param name="name">The location.</param>
+    /// <param name="at">The value of <c>--at</c>; null for the newest snapshot.</param>
     /// <param name="known">The master keys, which a repository needs; null if they are not loaded yet.</param>
-    /// <param name="flags">Name their files.</param>
+    /// <param name="flags">The key files to load in that case.</param>
     /// <param name="context">Has the variables for a bucket.</param>
-    /// <param name="cancel">Ends it.</param>
+    /// <param name="cancel">Cancels the reads.</param>
     public static async Task<RestoreSource> OpenAsync(
         string name, string? at, MasterKeys? known, NodeFlags flags, CommandContext context, CancellationToken cancel)
     {
-        IBackupPlace place = IBackupPlace.Open(name, context.Environment, context.Time, context.Error);
+        // For reading, the location of a full backup and that of a repository do not differ.
+        IRepositoryFiles files = RepositoryLocation.OpenFullBackup(name, context);
         try
         {
-            IRepositoryFiles files = place as IRepositoryFiles ?? new RepositoryFolder(name);
-
-            // A single backup has always needed only the right to read its own files.
-            if (await place.ReadAsync(BackupNote.FileName, cancel) is null && await Repository.IsAtAsync(files, cancel))
+            // Look for a full backup first, so that its restore needs only the permission to read its own files.
+            if (await files.ReadAsync(BackupNote.FileName, cancel) is null && await Repository.IsAtAsync(files, cancel))
             {
                 Repository repository = await Repository.OpenAsync(files, cancel);
                 using MasterKeys? loaded = known is not null ? null
                     : MasterKeys.Load(NodeOptionsResolver.MasterKeyFiles(flags, context.Environment));
                 SnapshotManifest found = await repository.FindAsync(at, cancel);
-                return new OfRepository(Open(repository, found, known ?? loaded!), place, context);
+                return new RepositorySnapshot(Open(repository, found, known ?? loaded!), files, context);
             }
 
-            BackupNote note = await BackupNote.ReadAsync(place, cancel);
-            return at is null ? new OfBackup(note, place, context)
-                : throw new StartupException($"{name} is a single backup and no repository; leave out --at", ExitCode.Usage);
+            BackupNote manifest = await BackupNote.ReadAsync(files, cancel);
+            return at is null ? new FullBackup(manifest, files, context)
+                : throw new StartupException($"{name} is a full backup and has no snapshots; remove --at", ExitCode.Usage);
         }
         catch
         {
-            place.Dispose();
+            files.Dispose();
             throw;
         }
     }
 
     /// <exception cref="StartupException">The master key of the snapshot is not among these.</exception>
-    public static OpenSnapshot Open(Repository repository, SnapshotManifest note, MasterKeys masters) => new(
-        repository, note, RowsKey.Derive(masters, note.Tables.MasterKey, note.Tables.Salt.Span) ?? throw new StartupException(
-            $"this backup needs the master key {note.Tables.MasterKey}, and no file of --encryption-key-file holds it: "
-            + "name its file too", ExitCode.Usage));
+    public static OpenSnapshot Open(Repository repository, SnapshotManifest manifest, MasterKeys masters)
+    {
+        RowsKey key = RowsKey.Derive(masters, manifest.Tables.MasterKey, manifest.Tables.Salt.Span) ?? throw new StartupException(
+            $"this backup needs the master key {manifest.Tables.MasterKey}; add its file with --encryption-key-file",
+            ExitCode.Usage);
+        return new OpenSnapshot(repository, manifest, key);
+    }
 
     /// <summary>Writes the metadata to an empty file, and checks it.</summary>
     public abstract Task<SnapshotFile> FetchAsync(FileStream file, CancellationToken cancel);
 
     public abstract IBackupData Data(CancellationToken cancel);
 
-    public void Dispose() => place.Dispose();
+    public void Dispose() => files.Dispose();
 
-    private sealed class OfBackup(BackupNote note, IBackupPlace place, CommandContext context) : RestoreSource(note, place)
+    private sealed class FullBackup(BackupNote manifest, IRepositoryFiles files, CommandContext context)
+        : RestoreSource(manifest, files)
     {
-        private readonly IBackupPlace _place = place;
-
         public override async Task<SnapshotFile> FetchAsync(FileStream file, CancellationToken cancel)
         {
-            await using var volumes = new VolumeReader(_place, BackupNote.MetadataName, Note.Metadata);
+            await using var volumes = new VolumeReader(Files, BackupNote.MetadataName, Manifest.Metadata);
             await volumes.CopyToAsync(file, cancel);
             var snapshot = new SnapshotFile(file);
             snapshot.Check();
@@ -84,17 +87,17 @@ internal abstract class RestoreSource(BackupNote note, IDisposable place) : IDis
 
         public override IBackupData Data(CancellationToken cancel)
             => new StreamedData(
-                new VolumeReader(_place, BackupNote.DataName, Note.Data!, new Progress(context.Out, context.Time)));
+                new VolumeReader(Files, BackupNote.DataName, Manifest.Data!, new Progress(context.Out, context.Time)));
     }
 
-    private sealed class OfRepository(OpenSnapshot snapshot, IDisposable place, CommandContext context)
-        : RestoreSource(NoteOf(snapshot.Note), place)
+    private sealed class RepositorySnapshot(OpenSnapshot snapshot, IRepositoryFiles files, CommandContext context)
+        : RestoreSource(Summarize(snapshot.Manifest), files)
     {
-        private const int NamedMax = 20;
+        private const int WarningsMax = 20;
 
-        private readonly HashSet<string> _named = [];
+        private readonly HashSet<string> _warnings = [];
 
-        public override long? Snapshot => snapshot.Note.Number;
+        public override long? Snapshot => snapshot.Manifest.Number;
 
         public override Task<SnapshotFile> FetchAsync(FileStream file, CancellationToken cancel)
             => snapshot.FetchAsync(file, cancel);
@@ -102,17 +105,18 @@ internal abstract class RestoreSource(BackupNote note, IDisposable place) : IDis
         public override IBackupData Data(CancellationToken cancel)
         {
             var progress = new Progress(context.Out, context.Time);
-            return snapshot.Data(Warn, done => progress.Tell(done, snapshot.Note.DataBytes), cancel);
+            return snapshot.Data(Warn, done => progress.Tell(done, snapshot.Manifest.DataBytes), cancel);
         }
 
-        private static BackupNote NoteOf(SnapshotManifest note) => new(
-            1, note.Cluster, note.ClusterId, note.Began, note.Rows, note.FeatureLevel, note.Version, note.MasterKeys,
-            new Volumes(0, []), new Volumes(note.DataBytes, []), note.Unreadable, note.Remote);
+        private static BackupNote Summarize(SnapshotManifest manifest) => new(
+            1, manifest.Cluster, manifest.ClusterId, manifest.Began, manifest.Rows, manifest.FeatureLevel, manifest.Version,
+            manifest.MasterKeys, new Volumes(0, []),
+            new Volumes(manifest.DataBytes, []), manifest.Unreadable, manifest.Remote);
 
         private void Warn(string damage)
         {
-            if (_named.Count < NamedMax && _named.Add(damage))
-                context.Error.WriteLine($"s3d: warning: {damage}; the restore goes on without the objects that need it");
+            if (_warnings.Count < WarningsMax && _warnings.Add(damage))
+                context.Error.WriteLine($"s3d: warning: {damage}; the restore continues without the objects that need it");
         }
     }
 }

@@ -11,8 +11,9 @@ using Predastore.Shards.Segments;
 namespace Predastore.Host.Restores;
 
 /// <summary>
-/// The directories of the stopped node that a restore writes to. Making one changes nothing. It throws
-/// <see cref="StartupException"/> if the node runs, or has metadata that the operator has not agreed to replace.
+/// The directories of the stopped node that a restore writes to, and the checks that keep it from destroying data. Creating one
+/// changes nothing. It throws <see cref="StartupException"/> if the node is running, or has metadata that the operator has not
+/// agreed to replace.
 /// </summary>
 internal sealed class RestoreTarget : IDisposable
 {
@@ -26,13 +27,13 @@ internal sealed class RestoreTarget : IDisposable
 
     public uint Node { get; }
 
-    /// <summary>The one node that gets the metadata. Two of them would begin two groups.</summary>
+    /// <summary>The only node that gets the metadata. Two such nodes would start two separate Raft groups.</summary>
     public uint Founder { get; private set; }
 
     /// <summary>Null for a node without a replica.</summary>
-    public string? MetadataFolder { get; private set; }
+    public string? MetadataDirectory { get; private set; }
 
-    /// <summary>The configured directory of each storage id.</summary>
+    /// <summary>The configured directory of each disk id.</summary>
     public IReadOnlyDictionary<uint, string> Disks => _disks;
 
     /// <summary>Null if only a metadata directory is named.</summary>
@@ -44,13 +45,16 @@ internal sealed class RestoreTarget : IDisposable
     /// <summary>Null if no key is named, and the directories of a server have none.</summary>
     public MasterKeys? Masters { get; private set; }
 
-    public IEnumerable<string> Folders => _disks.Values.Prepend(MetadataFolder).OfType<string>();
+    /// <summary>The command that restores a backup to this kind of target, quoted for a message.</summary>
+    public string BackupCommand => ServerLine is null ? "'s3d restore node'" : "'s3d restore server'";
 
-    public MetadataSwap Swap => new(MetadataFolder, _disks.Values);
+    public IEnumerable<string> Directories => _disks.Values.Prepend(MetadataDirectory).OfType<string>();
 
-    public static RestoreTarget OfDirectory(string folder, uint node, bool replace)
+    public MetadataSwap Swap => new(MetadataDirectory, _disks.Values);
+
+    public static RestoreTarget OfDirectory(string directory, uint node, bool replace)
     {
-        var target = new RestoreTarget(node) { MetadataFolder = folder, _replaces = replace };
+        var target = new RestoreTarget(node) { MetadataDirectory = directory, _replaces = replace };
         target.RequireReplaceable();
         return target;
     }
@@ -59,7 +63,7 @@ internal sealed class RestoreTarget : IDisposable
         ClusterFile file, uint node, NodeFlags flags, Func<string, string?> environment, bool replace)
     {
         if (!file.Nodes.Contains(node))
-            throw Wrong($"{file.Source} does not have node {node}; --node must be one of {string.Join(", ", file.Nodes)}");
+            throw Usage($"{file.Source} does not have node {node}; --node must be one of {string.Join(", ", file.Nodes)}");
         return new RestoreTarget(node) { _replaces = replace }.Load(file, flags, environment);
     }
 
@@ -86,32 +90,37 @@ internal sealed class RestoreTarget : IDisposable
             return [];
         List<StorageRow> storages = rows.Storages();
         if (_server is not null && storages.Exists(disk => disk.Node != Node))
-            throw Wrong("this is the backup of several nodes; restore it with --config and --node");
+            throw Usage("this is a backup of several nodes; restore each with 's3d restore node'");
         if (_server is not null && storages.Count != _disks.Count)
-            throw Wrong($"the store of this backup had {storages.Count} disks; name as many folders with --server");
+            throw Usage($"the server of this backup had {storages.Count} disks; specify that many directories");
 
         // The other nodes may be healthy, and then this one needs no restore.
         if (_server is null && !input.IsCurrent && !_replaces && _disks.Values.FirstOrDefault(IsUsed) is { } used)
             throw NotEmpty(used);
         List<FoundDisk> disks = FoundDisk.Identify(new FileDisk(), _disks, rows);
-        bool isBare = disks.TrueForAll(disk => disk.Identity is null);
-        if (isBare && input is { Data: null, IsCurrent: false } && !_replaces)
-            throw Wrong("this backup has only metadata, so it cannot fill disks; use --out, or another backup");
-        if ((isBare && input.Data is not null ? RequireMasters() : Masters) is { } masters
-            && rows.MasterKeys().Except(masters.All.Select(key => MasterKey.NameOf(key.Id))).FirstOrDefault() is { } lacking)
-            throw Wrong($"this restore needs the master key {lacking}; name its file with --encryption-key-file");
-        return disks.ConvertAll(disk => disk with { IndexFolder = _indexes.GetValueOrDefault(disk.StorageId) });
+        bool areDisksEmpty = disks.TrueForAll(disk => disk.Identity is null);
+        if (areDisksEmpty && input is { Data: null, IsCurrent: false } && !_replaces)
+            throw Usage("this backup has only metadata, so it cannot fill disks; use 's3d restore metadata', or another backup");
+
+        // Shards that are written from the backup must be encrypted. Without the key, existing ones are just not verified.
+        MasterKeys? masters = areDisksEmpty && input.Data is not null ? RequireMasters() : Masters;
+        if (masters is not null
+            && rows.MasterKeys().Except(masters.All.Select(key => MasterKey.NameOf(key.Id))).FirstOrDefault() is { } missing)
+            throw Usage($"this restore needs the master key {missing}; add its file with --encryption-key-file");
+        return disks.ConvertAll(disk => disk with { IndexDirectory = _indexes.GetValueOrDefault(disk.StorageId) });
 
         // Segments without an identity are what an interrupted restore leaves.
-        static bool IsUsed(string folder) => MetadataSwap.ContentOf(folder) is [_, ..] names
+        static bool IsUsed(string directory) => MetadataSwap.ContentOf(directory) is [_, ..] names
             && (names.Contains(IdentityFile.Name) || !names.Contains(SegmentStore.SegmentsFolder));
     }
 
-    /// <summary>Keeps nodes off the directories. One may have run while the restore waited for its confirmation.</summary>
+    /// <summary>
+    /// Locks the directories and checks them again, because a node may have run while the restore waited for confirmation.
+    /// </summary>
     public void Lock(FolderLocks locks)
     {
         RequireReplaceable();
-        locks.Take(Node, Folders);
+        locks.Take(Node, Directories);
     }
 
     /// <summary>Writes what <c>s3d server</c> needs beside its disks and metadata.</summary>
@@ -138,7 +147,7 @@ internal sealed class RestoreTarget : IDisposable
             }
             catch (Exception error) when (error is MasterKeyException or IOException)
             {
-                // The restore says so if it lacks a key.
+                // Check reports a key that is missing.
             }
         }
 
@@ -148,24 +157,24 @@ internal sealed class RestoreTarget : IDisposable
         return distinct.Length == 0 ? null : new MasterKeys(distinct);
     }
 
-    private static StartupException Wrong(string message) => new(message, ExitCode.Usage);
+    private static StartupException Usage(string message) => new(message, ExitCode.Usage);
 
-    private static StartupException NotEmpty(string folder) => Wrong(
-        $"{folder} is not empty, and a restore overwrites nothing; if the store's metadata is lost, damaged or outdated, "
+    private static StartupException NotEmpty(string directory) => Usage(
+        $"{directory} is not empty, and a restore overwrites nothing; if the node's metadata is lost, damaged or outdated, "
         + $"add {ReplaceFlag}, which sets it aside and keeps all object data");
 
     private RestoreTarget Load(ClusterFile file, NodeFlags flags, Func<string, string?> environment)
     {
-        string folder = NodeOptionsResolver.FolderOf(file, flags, Node);
+        string directory = NodeOptionsResolver.FolderOf(file, flags, Node);
         foreach (StorageEntry storage in file.StoragesOf(Node))
         {
-            _disks[storage.Id] = Path.GetFullPath(storage.Path, folder);
+            _disks[storage.Id] = Path.GetFullPath(storage.Path, directory);
             if (storage.IndexPath is { } index)
-                _indexes[storage.Id] = Path.GetFullPath(index, folder);
+                _indexes[storage.Id] = Path.GetFullPath(index, directory);
         }
 
         (Cluster, Founder) = (file, file.Dbs.Min(db => db.Node));
-        MetadataFolder = file.DbOf(Node) is { } own ? Path.GetFullPath(own.Path, folder) : null;
+        MetadataDirectory = file.DbOf(Node) is { } own ? Path.GetFullPath(own.Path, directory) : null;
         RequireReplaceable();
         Masters = NamesKey(flags, environment) ? MasterKeys.Load(NodeOptionsResolver.MasterKeyFiles(flags, environment)) : null;
         return this;
@@ -175,16 +184,16 @@ internal sealed class RestoreTarget : IDisposable
     {
         if (!_replaces && Swap.Occupied.FirstOrDefault() is { } occupied)
         {
-            throw _server is null ? NotEmpty(occupied) : Wrong(
-                "these folders have a store with its metadata, and a restore overwrites nothing; if that metadata is damaged "
+            throw _server is null ? NotEmpty(occupied) : Usage(
+                "these directories already hold metadata, and a restore overwrites nothing; if that metadata is damaged "
                 + $"or outdated, add {ReplaceFlag}, which sets it aside and keeps all object data");
         }
 
-        // A mistyped --out must not move somebody's files around.
-        if (Cluster is null && MetadataSwap.ContentOf(MetadataFolder!) is [_, ..] names
+        // A mistyped --out must not move unrelated files.
+        if (Cluster is null && MetadataSwap.ContentOf(MetadataDirectory!) is [_, ..] names
             && !Array.Exists(names, name => name is "journal" or "state" or "cluster" or "bootstrap"))
-            throw Wrong($"{MetadataFolder} is neither empty nor a metadata directory; name another one");
-        foreach (string folder in Folders)
-            FolderLocks.RequireFree(folder);
+            throw Usage($"{MetadataDirectory} is neither empty nor a metadata directory; choose another --out");
+        foreach (string directory in Directories)
+            FolderLocks.RequireFree(directory);
     }
 }

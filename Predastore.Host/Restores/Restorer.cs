@@ -27,9 +27,9 @@ internal sealed class Restorer(CommandContext context, bool accepted)
         await using FileStream file = PrivateFile.CreateTemporary();
         using SnapshotFile snapshot = await backup.FetchAsync(file, cancel);
         string at = backup.Snapshot is { } number ? $" and --at {number}" : "";
-        var input = new RestoreInput(snapshot, backup.Note.Began.ToUnixTimeMilliseconds(), Describe(backup))
+        var input = new RestoreInput(snapshot, backup.Manifest.Began.ToUnixTimeMilliseconds(), Describe(backup))
         {
-            Data = backup.Note.Data is null ? null : backup.Data,
+            Data = backup.Manifest.Data is null ? null : backup.Data,
             OtherNodes = $"Run this command with the same backup{at} for every other node, on its machine.",
         };
         return await RestoreAsync(target, input, snapshot, cancel);
@@ -53,10 +53,10 @@ internal sealed class Restorer(CommandContext context, bool accepted)
     }
 
     private static string Describe(RestoreSource backup) => $"""
-        This is {(backup.Snapshot is { } number ? $"snapshot {number}" : "a backup")} of cluster {backup.Note.Cluster} ({backup.Note.ClusterId}) as of {backup.Note.Began:yyyy-MM-dd HH:mm:ss} UTC.
-        Whatever was changed since then is lost: new objects, buckets and users are gone.
-        """ + (backup.Note.Unreadable == 0 ? "" : $" The backup also lacks the data of {backup.Note.Unreadable} objects or parts.")
-        + (backup.Note.Remote == 0 ? "" : $" The bytes of {backup.Note.Remote} versions must still come from the store that the cluster moved from.");
+        This is {(backup.Snapshot is { } number ? $"snapshot {number}" : "a backup")} of cluster {backup.Manifest.Cluster} ({backup.Manifest.ClusterId}) as of {backup.Manifest.Began:yyyy-MM-dd HH:mm:ss} UTC.
+        Every later change is lost, including new objects, buckets and users.
+        """ + (backup.Manifest.Unreadable == 0 ? "" : $" The backup also lacks the data of {backup.Manifest.Unreadable} objects or parts.")
+        + (backup.Manifest.Remote == 0 ? "" : $" The data of {backup.Manifest.Remote} versions was still in the migration source, and must be fetched from it.");
 
     private async Task<ExitCode> RestoreAsync(
         RestoreTarget target, RestoreInput input, SnapshotFile snapshot, CancellationToken cancel)
@@ -65,7 +65,7 @@ internal sealed class Restorer(CommandContext context, bool accepted)
         List<FoundDisk> disks = target.Check(input, rows);
         input = input with { Data = target.Masters is null ? null : input.Data, Founder = input.Founder ?? target.Founder };
         var report = new RestoreReport(context.Out, target, input, rows);
-        report.TellPlan(disks);
+        report.PrintPlan(disks);
         await AskAsync(cancel);
 
         using var locks = new FolderLocks();
@@ -80,16 +80,16 @@ internal sealed class Restorer(CommandContext context, bool accepted)
         {
             await using (IBackupData? data = input.Data?.Invoke(cancel))
                 await shards.RunAsync(rows, data, disks, cancel);
-            target.Swap.Run(target.Node == input.Founder ? Seed : null, context.Time.GetUtcNow(), report.TellSetAside);
+            target.Swap.Run(target.Node == input.Founder ? Seed : null, context.Time.GetUtcNow(), report.PrintSetAside);
             target.Finish(rows);
         }
         catch (Exception error) when (error is IOException or InvalidDataException or StoreException or StartupException)
         {
-            throw new StartupException($"the restore was not finished: {error.Message.TrimEnd('.')}. "
+            throw new StartupException($"the restore did not finish: {error.Message.TrimEnd('.')}. "
                 + "Leave the directories as they are, fix the cause, and run the command again");
         }
 
-        return report.TellResult(shards);
+        return report.PrintResult(shards);
 
         void Seed(string folder) => ReplicaSeed.Make(
             new FileDisk(), new RocksKvFactory(), folder, target.Node, snapshot,
@@ -100,9 +100,9 @@ internal sealed class Restorer(CommandContext context, bool accepted)
     {
         if (accepted)
             return;
-        await new Questions(context.In, context.Out).AskAsync($"Type '{Consent}' to go on", "--accept-loss", Check, cancel);
+        await new Questions(context.In, context.Out).AskAsync($"Type '{Consent}' to continue", "--accept-loss", Check, cancel);
 
         static string Check(string answer) => answer.Trim() == Consent
-            ? answer : throw new StartupException($"Nothing was changed. Type '{Consent}', or end this command with Ctrl+C.");
+            ? answer : throw new StartupException($"Nothing was changed. Type '{Consent}', or cancel with Ctrl+C.");
     }
 }

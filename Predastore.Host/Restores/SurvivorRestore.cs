@@ -1,18 +1,22 @@
 using Predastore.Actors.Metadata.Recovery;
 using Predastore.Actors.Raft;
 using Predastore.Host.Config;
+using Predastore.Shards;
 
 namespace Predastore.Host.Restores;
 
-/// <summary><c>s3d restore --from DIRECTORY</c>: restores from the metadata directories that are left.</summary>
+/// <summary>
+/// Restores from the surviving metadata directories, after the Raft group has lost its quorum or its only replica is damaged.
+/// Unlike a backup, they have nearly all changes.
+/// </summary>
 internal static class SurvivorRestore
 {
     public static async Task<ExitCode> RunAsync(
         Restorer restorer, RestoreTarget target, string[] sources, CancellationToken cancel)
     {
-        string folder = target.MetadataFolder
-            ?? throw new StartupException($"node {target.Node} has no [[db]] entry; name a node with one", ExitCode.Usage);
-        using Survivors survivors = Survivors.Read(sources, folder);
+        string directory = target.MetadataDirectory
+            ?? throw new StartupException($"node {target.Node} has no [[db]] entry; choose a node that has one", ExitCode.Usage);
+        using Survivors survivors = Survivors.Read(sources, directory);
         ReplicaRemains best = survivors.Best;
         using ISnapshotSource rows = best.TakeState();
 
@@ -31,32 +35,32 @@ internal static class SurvivorRestore
             ? "the metadata listed above could not be recovered. Check users, policies and bucket settings"
             : "its journal was damaged, so the newest acknowledged changes may be missing";
         throw new StartupException(
-            $"the store can start, but {loss}. The damaged files were kept, and a restore with --from-disks or from a backup "
-            + "is still possible", ExitCode.Failed);
+            $"the cluster can start, but {loss}. The damaged files were kept, and 's3d restore from-disks' or a restore "
+            + "from a backup is still possible", ExitCode.Failed);
     }
 
     private static IEnumerable<string> Describe(ReplicaRemains best)
     {
-        string newest = best.NewestMs == 0
-            ? "is not known" : $"is of {DateTimeOffset.FromUnixTimeMilliseconds(best.NewestMs):yyyy-MM-dd HH:mm:ss} UTC";
-        yield return $"This is the metadata of cluster {best.ClusterId:n}. Its newest change {newest}, entry {best.Last.Index}.";
+        string time = best.NewestMs == 0 ? "an unknown time" : TimeText.Format(best.NewestMs);
+        yield return $"This is the metadata of cluster {best.ClusterId:n}. Its last change is entry {best.Last.Index}, "
+            + $"from {time}.";
         if (best.Members.Voters is { Length: > 1 } voters)
         {
             yield return $"""
-                The group had {voters.Length} voters, on nodes {string.Join(", ", voters.Select(voter => voter.Node))}.
-                What only the missing ones know is lost: later changes, even acknowledged ones, and perhaps some shortly before.
-                If one of the missing nodes may still be found, stop here and look for its disk.
+                The Raft group had {voters.Length} voters, on nodes {string.Join(", ", voters.Select(voter => voter.Node))}.
+                Any change that only the missing voters have is lost, even if it was acknowledged or is slightly older.
+                If the disk of a missing node can still be recovered, cancel and add its metadata directory to --from.
                 """;
         }
         else
         {
-            yield return "Whatever was changed after that is lost.";
+            yield return "Any later change is lost.";
         }
 
         if (best.JournalDamage is { } damage)
             yield return $"The journal is damaged, so there may have been later changes: {damage}";
         if (best.Losses.Count > 0)
             yield return $"Part of the metadata cannot be read:\n  {string.Join("\n  ", best.Losses)}";
-        yield return "After this restore, the old metadata folders must not be started again.";
+        yield return "After this restore, do not start a node on the old metadata directories again.";
     }
 }

@@ -124,14 +124,14 @@ internal sealed class Survivors : IDisposable
         if (!ReplicaRemains.IsAt(new FileDisk(), folder) && SetAsideFrom(folder) is [_, ..] moved)
         {
             throw new StartupException(
-                $"an earlier restore has moved the metadata of {folder}; name {string.Join(" or ", moved)} instead",
+                $"an earlier restore has moved the metadata of {folder}; use {string.Join(" or ", moved)} instead",
                 ExitCode.Usage);
         }
 
         if (!Directory.Exists(folder))
         {
             throw new StartupException(
-                $"{folder} does not exist; name a backup, or the metadata folder of a node that is left", ExitCode.Usage);
+                $"{folder} does not exist; specify a backup, or the metadata directory of a surviving node", ExitCode.Usage);
         }
 
         // Else the copy would contain itself, or a data directory would be copied with all its objects.
@@ -139,7 +139,7 @@ internal sealed class Survivors : IDisposable
             || $"{copy}/".StartsWith(Path.TrimEndingDirectorySeparator(Path.GetFullPath(folder)) + "/", StringComparison.Ordinal))
         {
             throw new StartupException(
-                $"{folder} cannot be used: it is no backup, and not the folder of a metadata replica, or it contains the target");
+                $"{folder} cannot be used: it is neither a backup nor a metadata directory, or it contains the target");
         }
 
         FolderLocks.RequireFree(folder);
@@ -155,7 +155,7 @@ internal sealed class Survivors : IDisposable
         if (voters <= 1 || here.Count < Best.Members.Quorum)
             return;
         throw new StartupException(
-            $"{here.Count} of {voters} voters are here and sound, so nothing is lost: start node "
+            $"{here.Count} of {voters} voters are intact, so nothing is lost: start node "
             + $"{string.Join(" and ", here.Order())}, and then replace the others with 's3d admin replica replace'",
             ExitCode.Refused);
     }

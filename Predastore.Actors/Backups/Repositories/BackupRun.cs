@@ -5,13 +5,16 @@ using Predastore.Actors.Metadata.Recovery;
 
 namespace Predastore.Actors.Backups.Repositories;
 
-/// <summary>One attempt at a snapshot: the data with its places, then the rows, then the note. For one use.</summary>
+/// <summary>
+/// One attempt to add a snapshot. It writes the object data and its location table, then the metadata, and last the manifest that
+/// commits the snapshot. A run that is interrupted leaves no snapshot, and the next run reuses its files. Single use.
+/// </summary>
 internal sealed class BackupRun(RepositoryBackup backup, long number)
 {
-    /// <summary>So many snapshots store differences, and the next one all rows.</summary>
+    /// <summary>This many snapshots store only the changed rows, and the next one stores all rows.</summary>
     private const int DifferencesMax = 6;
 
-    // Each broken run that is taken up adds a layer, and a reader holds a block of each.
+    // Each resumed run adds a layer, and a reader holds one block of each layer in memory.
     private const int LayersMax = 64;
 
     private readonly Repository _repository = backup.Repository;
@@ -19,81 +22,91 @@ internal sealed class BackupRun(RepositoryBackup backup, long number)
     private readonly string _name = RepositoryNames.NewRun(number);
     private TableSet _tables = new();
     private long _tableBytes;
-    private int _progress;
+    private int _checkpoints;
 
     /// <returns>Null if another run has finished first.</returns>
     public async Task<SnapshotManifest?> RunAsync(SnapshotManifest? parent, CancellationToken cancel)
     {
-        BackupMoment moment = await backup.Source.TakeAsync(cancel).ConfigureAwait(false);
-        using SnapshotFile snapshot = moment.Snapshot;
+        CapturedMetadata captured = await backup.Source.CaptureAsync(cancel).ConfigureAwait(false);
+        using SnapshotFile snapshot = captured.Snapshot;
         var rows = new BackupRows(snapshot);
         ClusterRow cluster = rows.Cluster();
         string id = Convert.ToHexStringLower(cluster.ClusterId.Span);
         _repository.RequireCluster(parent, id);
         if (parent is not null)
         {
-            await new LostHistory(_repository).PinAsync(parent, cluster, snapshot.Position.Index, backup.Source, cancel)
+            await new SnapshotPins(_repository).PinAsync(parent, cluster, snapshot.Position.Index, backup.Source, cancel)
                 .ConfigureAwait(false);
         }
 
         parent = backup.CopiesAll ? null : parent;
         RowsKey key = await ChooseBaseAsync(parent, cancel).ConfigureAwait(false);
-        var note = new SnapshotManifest
+        var manifest = new SnapshotManifest
         {
             Name = _name,
-            Cluster = moment.Cluster,
+            Cluster = captured.Cluster,
             ClusterId = id,
-            BeganMs = moment.Began.ToUnixTimeMilliseconds(),
+            BeganMs = captured.Began.ToUnixTimeMilliseconds(),
             FeatureLevel = cluster.FeatureLevel,
-            Version = moment.Version,
+            Version = captured.Version,
             Rows = snapshot.Rows,
             Tables = _tables,
             Remote = rows.CountRemote(),
             MasterKeys = { rows.MasterKeys().Prepend(key.MasterKey).Distinct() },
         };
-        await CopyDataAsync(parent, rows, note, cancel).ConfigureAwait(false);
+        await CopyDataAsync(parent, rows, manifest, cancel).ConfigureAwait(false);
         IEnumerable<TableRow> all = snapshot.Pairs([]).Select(pair => new TableRow(pair.Key, pair.Value));
         await AddLayerAsync(_tables.Rows, "rows", key, all.ToAsyncEnumerable(), cancel).ConfigureAwait(false);
-
-        var frame = new SnapshotFrame
-        {
-            Header = ByteString.CopyFrom(snapshot.Header()),
-            Trailer = ByteString.CopyFrom(snapshot.Trailer()),
-            ClusterFile = ByteString.CopyFrom(moment.ClusterFile.Span),
-        };
-        note.Frame = ByteString.CopyFrom(new BlockSeal(key, _name).Seal(0, 0, frame.ToByteArray()));
-        (note.WrittenBytes, note.EndedMs) = (note.WrittenBytes + _tableBytes, backup.Time.GetUtcNow().ToUnixTimeMilliseconds());
-        return await CommitAsync(note, cancel).ConfigureAwait(false) ? note : null;
+        manifest.Frame = EncryptFrame(captured, key);
+        manifest.WrittenBytes += _tableBytes;
+        manifest.EndedMs = backup.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        return await CommitAsync(manifest, cancel).ConfigureAwait(false) ? manifest : null;
     }
 
+    /// <summary>True if another run has committed a snapshot with this number or a higher one.</summary>
     public async Task<bool> IsOvertakenAsync(CancellationToken cancel)
         => Repository.NewestOf(await _repository.NamesAsync(cancel).ConfigureAwait(false)) >= number;
 
-    // A difference is right on top of any layers, also on the half of one that a broken run has left.
+    private ByteString EncryptFrame(CapturedMetadata captured, RowsKey key)
+    {
+        var frame = new SnapshotFrame
+        {
+            Header = ByteString.CopyFrom(captured.Snapshot.Header()),
+            Trailer = ByteString.CopyFrom(captured.Snapshot.Trailer()),
+            ClusterFile = ByteString.CopyFrom(captured.ClusterFile.Span),
+        };
+        return ByteString.CopyFrom(new BlockCipher(key, _name).Encrypt(0, 0, frame.ToByteArray()));
+    }
+
+    // Chooses the layers that this run builds on: those of an interrupted run, those of the parent, or none. The new layer is
+    // computed against whatever is below it, so even the partial layer of an interrupted run is a valid base.
     private async Task<RowsKey> ChooseBaseAsync(SnapshotManifest? parent, CancellationToken cancel)
     {
-        TableSet? next = parent?.Tables is { Differences: < DifferencesMax } tables ? tables.Clone() : null;
-        next?.Differences += 1;
-        foreach (TableSet? one in (TableSet?[])[backup.CopiesAll ? null : await BrokenAsync(cancel).ConfigureAwait(false), next])
+        TableSet? incremental = parent?.Tables is { Differences: < DifferencesMax } tables ? tables.Clone() : null;
+        incremental?.Differences += 1;
+        TableSet? interrupted = backup.CopiesAll ? null : await FindCheckpointAsync(cancel).ConfigureAwait(false);
+        foreach (TableSet? candidate in (TableSet?[])[interrupted, incremental])
         {
-            // After a change of the master key all rows are stored anew, so that new snapshots do not need the old key.
-            if (one is not null && one.Rows.Count + one.Places.Count < LayersMax
-                && await backup.Source.KeyAsync(one.Salt.Memory, cancel).ConfigureAwait(false) is var known
-                    && known.MasterKey == one.MasterKey)
+            if (candidate is null || candidate.Rows.Count + candidate.Locations.Count >= LayersMax)
+                continue;
+
+            // After a rotation of the master key all rows are stored again, so that new snapshots do not need the old key.
+            RowsKey current = await backup.Source.DeriveKeyAsync(candidate.Salt.Memory, cancel).ConfigureAwait(false);
+            if (current.MasterKey == candidate.MasterKey)
             {
-                _tables = one;
-                return known;
+                _tables = candidate;
+                return current;
             }
         }
 
         _tables.Salt = ByteString.CopyFrom(RandomNumberGenerator.GetBytes(RowsKey.SaltBytes));
-        RowsKey key = await backup.Source.KeyAsync(_tables.Salt.Memory, cancel).ConfigureAwait(false);
+        RowsKey key = await backup.Source.DeriveKeyAsync(_tables.Salt.Memory, cancel).ConfigureAwait(false);
         _tables.MasterKey = key.MasterKey;
         return key;
     }
 
-    // The tables of the broken run that came furthest.
-    private async Task<TableSet?> BrokenAsync(CancellationToken cancel)
+    // The tables of the interrupted run that got furthest. A '~' marks a temporary file.
+    private async Task<TableSet?> FindCheckpointAsync(CancellationToken cancel)
     {
         List<TableSet> found = [];
         List<StoredFile> all = await _repository.ListAsync($"{RepositoryNames.Progress}{number:d6}-", cancel)
@@ -101,7 +114,7 @@ internal sealed class BackupRun(RepositoryBackup backup, long number)
         foreach (var run in all.Select(file => file.Name).Where(name => !name.Contains('~')).GroupBy(RepositoryNames.RunOf))
         {
             if (await _files.ReadAsync(run.Max(StringComparer.Ordinal)!, cancel).ConfigureAwait(false) is { } bytes
-                && NoteFormat.ReadTables(bytes) is { } tables)
+                && ManifestFormat.ReadTables(bytes) is { } tables)
                 found.Add(tables);
         }
 
@@ -109,7 +122,8 @@ internal sealed class BackupRun(RepositoryBackup backup, long number)
             tables => RepositoryNames.FilesOf(tables).Count(file => RepositoryNames.NumberOf(file.Name) == number));
     }
 
-    private async Task CopyDataAsync(SnapshotManifest? parent, BackupRows rows, SnapshotManifest note, CancellationToken cancel)
+    private async Task CopyDataAsync(
+        SnapshotManifest? parent, BackupRows rows, SnapshotManifest manifest, CancellationToken cancel)
     {
         long total = rows.StoredBytes();
         var packs = new PackWriter(_files, _name, backup.Sizes.PackBytes);
@@ -117,10 +131,12 @@ internal sealed class BackupRun(RepositoryBackup backup, long number)
             _files, parent, number, await _repository.ListAsync(RepositoryNames.Packs, cancel).ConfigureAwait(false), cancel);
         await using (known.ConfigureAwait(false))
         {
-            var copy = new DataCopy(backup.Source, known, packs, done => backup.Reached(done, total));
-            await AddLayerAsync(_tables.Places, "places", RowsKey.Public, copy.PlacesAsync(rows.Items(), cancel), cancel)
-                .ConfigureAwait(false);
-            (note.DataBytes, note.Unreadable, note.WrittenBytes) = (copy.DataBytes, copy.Unreadable, packs.WrittenBytes);
+            var copy = new DataCopy(backup.Source, known, packs, done => backup.OnProgress(done, total));
+            IAsyncEnumerable<TableRow> locations = copy.LocationsAsync(rows.Items(), cancel);
+            await AddLayerAsync(_tables.Locations, "places", RowsKey.Public, locations, cancel).ConfigureAwait(false);
+            manifest.DataBytes = copy.DataBytes;
+            manifest.Unreadable = copy.Unreadable;
+            manifest.WrittenBytes = packs.WrittenBytes;
         }
     }
 
@@ -130,18 +146,19 @@ internal sealed class BackupRun(RepositoryBackup backup, long number)
         var below = new Table(_files, layers, key);
         var layer = new Layer { Name = $"{_name}-{kind}" };
         layers.Add(layer);
-        await new LayerWriter(_files, layer, key, backup.Sizes, NoteProgress)
+        await new LayerWriter(_files, layer, key, backup.Sizes, CheckpointAsync)
             .WriteAsync(below.ScanAsync(default, cancel), rows, cancel).ConfigureAwait(false);
         _tableBytes += layer.Files.Sum(file => (long)file.Bytes);
         if (layer.Files.Count == 0)
             layers.Remove(layer);
 
-        Task NoteProgress()
-            => _files.WriteAsync($"{RepositoryNames.Progress}{_name}-{++_progress:d8}", NoteFormat.Write(_tables), cancel);
+        Task CheckpointAsync()
+            => _files.WriteAsync($"{RepositoryNames.Progress}{_name}-{++_checkpoints:d8}", ManifestFormat.Write(_tables), cancel);
     }
 
-    // The first look spares a prune the wait for a claim that leads to nothing. The second one decides.
-    private async Task<bool> CommitAsync(SnapshotManifest note, CancellationToken cancel)
+    // Rule 3 of Repository. The check after the claim decides. The one before it only avoids a useless claim, which would block
+    // prunes.
+    private async Task<bool> CommitAsync(SnapshotManifest manifest, CancellationToken cancel)
     {
         if (await IsOvertakenAsync(cancel).ConfigureAwait(false))
             return false;
@@ -154,14 +171,14 @@ internal sealed class BackupRun(RepositoryBackup backup, long number)
             await _repository.MarkAsync(RepositoryNames.Claims + _name, ending.Token).ConfigureAwait(false);
             if (await IsOvertakenAsync(ending.Token).ConfigureAwait(false))
                 return false;
-            await _files.WriteAsync(RepositoryNames.Snapshots + _name, NoteFormat.Write(note), ending.Token)
+            await _files.WriteAsync(RepositoryNames.Snapshots + _name, ManifestFormat.Write(manifest), ending.Token)
                 .ConfigureAwait(false);
             return true;
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
             throw new RepositoryException(
-                $"{_files.Name} did not take the last file in time; run the backup again, and it goes on");
+                $"{_files.Name} timed out while the manifest was written; run the backup again to resume it");
         }
     }
 }

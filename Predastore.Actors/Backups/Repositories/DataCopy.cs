@@ -3,21 +3,26 @@ using Google.Protobuf;
 
 namespace Predastore.Actors.Backups.Repositories;
 
-/// <summary>Copies the pieces that a repository lacks, and says where all pieces are. For one use.</summary>
-internal sealed class DataCopy(IBackupSource source, KnownPieces known, PackWriter packs, Action<long> reached)
+/// <summary>
+/// Copies the pieces that the repository lacks into new packs, and produces the location table. Several pieces are fetched
+/// concurrently, but they are completed in order, because packs and tables must be sorted by data id. Single use.
+/// </summary>
+internal sealed class DataCopy(IBackupSource source, KnownPieces known, PackWriter packs, Action<long> onProgress)
 {
-    private const int FetchesMax = 8, StepsMax = 4096;
+    private const int FetchesMax = 8, PendingMax = 4096;
 
-    private readonly Queue<Step> _steps = new();
-    private DataLocation _place = new();
+    private readonly Queue<PendingPiece> _pending = new();
+    private DataLocation _location = new();
     private int _fetches;
 
     public long DataBytes { get; private set; }
 
     public long Unreadable { get; private set; }
 
-    /// <summary>A row for each item, in their order. The packs that the rows name are written when the sequence ends.</summary>
-    public async IAsyncEnumerable<TableRow> PlacesAsync(
+    /// <summary>
+    /// A location row for each item, in order. The packs that they refer to are durable once the sequence ends.
+    /// </summary>
+    public async IAsyncEnumerable<TableRow> LocationsAsync(
         IEnumerable<BackupItem> items, [EnumeratorCancellation] CancellationToken cancel)
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancel);
@@ -28,20 +33,21 @@ internal sealed class DataCopy(IBackupSource source, KnownPieces known, PackWrit
                 for (int piece = 0; piece < item.Pieces; piece++)
                 {
                     PackSlot? slot = await known.FindAsync(item, piece).ConfigureAwait(false);
-                    _steps.Enqueue(
-                        new Step(item, piece, slot, slot is null ? source.FetchAsync(item, piece, ending.Token) : null));
-                    _fetches += slot is null ? 1 : 0;
-                    while (_fetches == FetchesMax || _steps.Count == StepsMax)
+                    Task<byte[]?>? fetch = slot is null ? source.FetchAsync(item, piece, ending.Token) : null;
+                    _pending.Enqueue(new PendingPiece(item, piece, slot, fetch));
+                    if (fetch is not null)
+                        _fetches++;
+                    while (_fetches == FetchesMax || _pending.Count == PendingMax)
                     {
-                        if (await TakeAsync(ending.Token).ConfigureAwait(false) is { } row)
+                        if (await CompleteOldestAsync(ending.Token).ConfigureAwait(false) is { } row)
                             yield return row;
                     }
                 }
             }
 
-            while (_steps.Count > 0)
+            while (_pending.Count > 0)
             {
-                if (await TakeAsync(ending.Token).ConfigureAwait(false) is { } row)
+                if (await CompleteOldestAsync(ending.Token).ConfigureAwait(false) is { } row)
                     yield return row;
             }
 
@@ -50,15 +56,15 @@ internal sealed class DataCopy(IBackupSource source, KnownPieces known, PackWrit
         finally
         {
             await ending.CancelAsync().ConfigureAwait(false);
-            await Task.WhenAll(_steps.Select(step => step.Fetch).OfType<Task>().Append(packs.Sent))
+            await Task.WhenAll(_pending.Select(piece => piece.Fetch).OfType<Task>().Append(packs.Sent))
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
-    // Returns the row of an item after its last piece.
-    private async ValueTask<TableRow?> TakeAsync(CancellationToken cancel)
+    // Returns the location row of an item after its last piece, and null before.
+    private async ValueTask<TableRow?> CompleteOldestAsync(CancellationToken cancel)
     {
-        (BackupItem item, int piece, PackSlot? slot, Task<byte[]?>? fetch) = _steps.Dequeue();
+        (BackupItem item, int piece, PackSlot? slot, Task<byte[]?>? fetch) = _pending.Dequeue();
         if (fetch is not null)
         {
             _fetches--;
@@ -68,24 +74,26 @@ internal sealed class DataCopy(IBackupSource source, KnownPieces known, PackWrit
 
         if (slot is { } found)
             Extend(found, piece, item.BytesOf(piece));
-        reached(DataBytes);
+        onProgress(DataBytes);
         if (piece < item.Pieces - 1)
             return null;
 
         // One lost object must not prevent the backup of all others.
-        (DataLocation place, _place) = (_place, new DataLocation());
-        place.Mark = item.Mark;
-        Unreadable += place.Extents.Sum(extent => extent.Count) < item.Pieces ? 1 : 0;
-        return new TableRow(item.Row.DataId.Memory, place.ToByteArray());
+        (DataLocation location, _location) = (_location, new DataLocation());
+        location.Mark = item.Mark;
+        if (location.Extents.Sum(extent => extent.Count) < item.Pieces)
+            Unreadable++;
+        return new TableRow(item.Row.DataId.Memory, location.ToByteArray());
     }
 
     private void Extend(PackSlot slot, int piece, int bytes)
     {
-        if (_place.Extents is not [.., var last] || last.Pack != slot.Pack
+        if (_location.Extents is not [.., var last] || last.Pack != slot.Pack
             || last.Slot + last.Count != slot.Slot || last.Piece + last.Count != piece)
-            _place.Extents.Add(last = new PackExtent { Pack = slot.Pack, Slot = slot.Slot, Piece = piece });
+            _location.Extents.Add(last = new PackExtent { Pack = slot.Pack, Slot = slot.Slot, Piece = piece });
         (last.Count, last.Bytes, DataBytes) = (last.Count + 1, last.Bytes + bytes, DataBytes + bytes);
     }
 
-    private readonly record struct Step(BackupItem Item, int Piece, PackSlot? Slot, Task<byte[]?>? Fetch);
+    // Has either a slot, if the repository already has the piece, or a fetch.
+    private readonly record struct PendingPiece(BackupItem Item, int Piece, PackSlot? Slot, Task<byte[]?>? Fetch);
 }

@@ -2,24 +2,24 @@ using Predastore.Actors.Metadata.Recovery;
 
 namespace Predastore.Actors.Backups.Repositories;
 
-/// <summary>A cluster that serves, as a backup sees it. It keeps deleted data meanwhile. Thread-safe.</summary>
+/// <summary>The running cluster that a backup reads. Its garbage collection is held meanwhile. Thread-safe.</summary>
 public interface IBackupSource
 {
-    /// <summary>The metadata as it is now.</summary>
-    Task<BackupMoment> TakeAsync(CancellationToken cancel);
+    /// <summary>Takes a consistent snapshot of the metadata.</summary>
+    Task<CapturedMetadata> CaptureAsync(CancellationToken cancel);
 
-    /// <summary>The key for a salt, under the master key in force.</summary>
-    Task<RowsKey> KeyAsync(ReadOnlyMemory<byte> salt, CancellationToken cancel);
+    /// <summary>Derives the key for a salt from the current master key.</summary>
+    Task<RowsKey> DeriveKeyAsync(ReadOnlyMemory<byte> salt, CancellationToken cancel);
 
-    /// <summary>The sealed bytes of a piece; null if the cluster has lost it.</summary>
+    /// <summary>The encrypted bytes of a piece; null if the cluster has lost it.</summary>
     Task<byte[]?> FetchAsync(BackupItem item, int piece, CancellationToken cancel);
 }
 
-/// <summary>One moment of a cluster. Whoever takes it disposes the snapshot.</summary>
-/// <param name="Snapshot">The metadata, checked.</param>
-/// <param name="Began">A time before it was taken.</param>
+/// <summary>The metadata of a cluster at one point in time. The caller disposes the snapshot.</summary>
+/// <param name="Snapshot">The metadata, with verified checksums.</param>
+/// <param name="Began">Every write that was acknowledged before this time is in the snapshot.</param>
 /// <param name="Cluster">The name of the cluster.</param>
-/// <param name="Version">Of the program of a node.</param>
+/// <param name="Version">The s3d version of a node.</param>
 /// <param name="ClusterFile">Empty if there is none.</param>
-public sealed record BackupMoment(
+public sealed record CapturedMetadata(
     SnapshotFile Snapshot, DateTimeOffset Began, string Cluster, string Version, ReadOnlyMemory<byte> ClusterFile);

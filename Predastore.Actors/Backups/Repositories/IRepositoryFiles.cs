@@ -1,12 +1,12 @@
 namespace Predastore.Actors.Backups.Repositories;
 
 /// <summary>
-/// The files of a repository: a folder, or a prefix in a bucket. A name is like <c>packs/NAME</c>. A listing shows every file
-/// whose write has returned, and no file is ever seen in part. Thread-safe.
+/// The storage of a repository or a full backup: a directory, or a prefix in a bucket. File names look like <c>packs/NAME</c>.
+/// Writes are atomic, and a listing shows every file whose write has returned. Thread-safe.
 /// </summary>
 public interface IRepositoryFiles : IDisposable
 {
-    /// <summary>As the operator wrote it.</summary>
+    /// <summary>The location, as the operator specified it.</summary>
     string Name { get; }
 
     /// <summary>Writes a file durably.</summary>
@@ -15,13 +15,13 @@ public interface IRepositoryFiles : IDisposable
     /// <summary>Null if there is no such file.</summary>
     Task<byte[]?> ReadAsync(string file, CancellationToken cancel);
 
-    /// <summary>A range, which is shorter where the file ends. Null if there is no such file.</summary>
+    /// <summary>Reads a range, or less if the file ends earlier. Null if there is no such file.</summary>
     Task<byte[]?> ReadAsync(string file, long offset, int length, CancellationToken cancel);
 
     /// <summary>The files whose names begin with a prefix, in any order.</summary>
     IAsyncEnumerable<StoredFile> ListAsync(string prefix, CancellationToken cancel);
 
-    /// <summary>Deletes a file durably, if it is there.</summary>
+    /// <summary>Deletes a file durably, if it exists.</summary>
     Task DeleteAsync(string file, CancellationToken cancel);
 
     /// <summary>True if a deleted file is known to keep its space, as in a bucket with versioning.</summary>

@@ -4,48 +4,55 @@ using Google.Protobuf;
 namespace Predastore.Actors.Backups.Repositories;
 
 /// <summary>
-/// Finds the pieces that a run need not copy: those of the newest snapshot, and those of runs that broke since. All are sorted by
-/// data id, so it keeps one block or index of each in memory. Ask in that order.
+/// Finds the pieces that a run need not copy: those of the parent snapshot, and those that interrupted runs have written since.
+/// All of them are sorted by data id, so one block or pack index of each is enough in memory. Call it in that order.
 /// </summary>
 internal sealed class KnownPieces : IAsyncDisposable
 {
     private readonly HashSet<string> _packs;
-    private readonly RowCursor _places;
-    private readonly RowCursor[] _broken;
-    private (BackupItem? Item, DataLocation? Place) _last;
+    private readonly RowCursor _locations;
+    private readonly RowCursor[] _interruptedRuns;
+    private (BackupItem? Item, DataLocation? Location) _last;
 
     public KnownPieces(
         IRepositoryFiles files, SnapshotManifest? parent, long number, List<StoredFile> packs, CancellationToken cancel)
     {
-        StoredFile[] whole = [.. packs.Where(file => RepositoryNames.PackOf(file.Name) is not null)];
-        _packs = [.. whole.Select(file => RepositoryNames.PackOf(file.Name)!)];
-        _places = new RowCursor(Table.PlacesOf(files, parent?.Tables).ScanAsync(default, cancel), cancel);
-        _broken =
+        StoredFile[] finished = [.. packs.Where(file => RepositoryNames.PackOf(file.Name) is not null)];
+        _packs = [.. finished.Select(file => RepositoryNames.PackOf(file.Name)!)];
+        _locations = new RowCursor(Table.LocationsOf(files, parent?.Tables).ScanAsync(default, cancel), cancel);
+        _interruptedRuns =
         [
-            .. whole.Where(file => RepositoryNames.NumberOf(file.Name) == number)
+            .. finished.Where(file => RepositoryNames.NumberOf(file.Name) == number)
                 .OrderBy(file => file.Name, StringComparer.Ordinal)
                 .GroupBy(file => RepositoryNames.RunOf(file.Name))
-                    .Select(run => new RowCursor(PiecesAsync(files, run, cancel), cancel)),
+                .Select(run => new RowCursor(PiecesAsync(files, run, cancel), cancel)),
         ];
     }
 
-    /// <summary>The slot of a piece in a place; null if it has none.</summary>
-    public static PackSlot? SlotOf(DataLocation? place, BackupItem item, int piece) => place?.Mark == item.Mark
-        && place.Extents.FirstOrDefault(extent => piece >= extent.Piece && piece - extent.Piece < extent.Count) is { } found
-        ? new PackSlot(found.Pack, found.Slot + piece - found.Piece) : null;
+    /// <summary>
+    /// The slot of a piece; null if the location lacks the piece, or refers to other content than the item has.
+    /// </summary>
+    public static PackSlot? SlotOf(DataLocation? location, BackupItem item, int piece)
+    {
+        if (location is null || location.Mark != item.Mark)
+            return null;
+        PackExtent? found = location.Extents
+            .FirstOrDefault(extent => piece >= extent.Piece && piece - extent.Piece < extent.Count);
+        return found is null ? null : new PackSlot(found.Pack, found.Slot + piece - found.Piece);
+    }
 
     public async ValueTask<PackSlot?> FindAsync(BackupItem item, int piece)
     {
         if (!ReferenceEquals(item, _last.Item))
         {
-            TableRow? row = await _places.SeekAsync(item.Row.DataId.Memory).ConfigureAwait(false);
-            _last = (item, row is { } found ? NoteFormat.ReadPlace(found.Value.Span) : null);
+            TableRow? row = await _locations.SeekAsync(item.Row.DataId.Memory).ConfigureAwait(false);
+            _last = (item, row is { } found ? ManifestFormat.ReadLocation(found.Value.Span) : null);
         }
 
-        // An operator deletes a damaged pack, and the next run copies its pieces again.
-        if (SlotOf(_last.Place, item, piece) is { } slot && _packs.Contains(slot.Pack))
+        // If an operator has deleted a damaged pack, its pieces are copied again.
+        if (SlotOf(_last.Location, item, piece) is { } slot && _packs.Contains(slot.Pack))
             return slot;
-        foreach (RowCursor run in _broken)
+        foreach (RowCursor run in _interruptedRuns)
         {
             if (await run.SeekAsync(PackIndex.KeyOf(item, piece)).ConfigureAwait(false) is { } row
                 && PackExtent.Parser.ParseFrom(row.Value.Span) is var extent)
@@ -57,7 +64,7 @@ internal sealed class KnownPieces : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        foreach (RowCursor cursor in _broken.Append(_places))
+        foreach (RowCursor cursor in _interruptedRuns.Append(_locations))
             await cursor.DisposeAsync().ConfigureAwait(false);
     }
 

@@ -3,20 +3,22 @@ using System.Runtime.CompilerServices;
 
 namespace Predastore.Actors.Backups.Repositories;
 
-/// <summary>Reads what <see cref="LayerWriter"/> wrote, and only the blocks that it needs. One thread.</summary>
+/// <summary>
+/// Reads a layer that <see cref="LayerWriter"/> wrote, fetching only the blocks that it needs. Not thread-safe.
+/// </summary>
 internal sealed class LayerReader(IRepositoryFiles files, Layer layer, RowsKey key)
 {
     private const int ReadAheadBytesMax = 4 << 20, IndexesMax = 256;
 
-    private readonly BlockSeal _seal = new(key, layer.Name);
+    private readonly BlockCipher _cipher = new(key, layer.Name);
     private readonly Dictionary<int, Block[]> _indexes = [];
 
-    /// <summary>The rows from a key on.</summary>
+    /// <summary>The rows whose keys are not below <paramref name="from"/>, in order.</summary>
     /// <exception cref="InvalidDataException">A file is missing or damaged.</exception>
     public async IAsyncEnumerable<TableRow> ScanAsync(
         ReadOnlyMemory<byte> from, [EnumeratorCancellation] CancellationToken cancel)
     {
-        // A lookup reads one block. The reads of a longer walk grow.
+        // A lookup reads one block. A longer scan doubles its read-ahead with each read.
         int aheadBytes = 0;
         for (int file = await FileOfAsync(from, cancel).ConfigureAwait(false); file < layer.Files.Count; file++)
         {
@@ -25,18 +27,18 @@ internal sealed class LayerReader(IRepositoryFiles files, Layer layer, RowsKey k
             while (next < blocks.Length)
             {
                 int start = blocks[next].Start;
-                Block[] some = [.. blocks.Skip(next).TakeWhile(block => block.Start - start <= aheadBytes)];
-                byte[] bytes = await ReadAsync(file, start, some[^1].End, cancel).ConfigureAwait(false);
-                foreach (Block block in some)
+                Block[] batch = [.. blocks.Skip(next).TakeWhile(block => block.Start - start <= aheadBytes)];
+                byte[] bytes = await ReadAsync(file, start, batch[^1].End, cancel).ConfigureAwait(false);
+                foreach (Block block in batch)
                 {
-                    foreach (TableRow row in Open(file, block.Start, bytes.AsSpan((block.Start - start)..(block.End - start))))
+                    foreach (TableRow row in Decode(file, block.Start, bytes.AsSpan((block.Start - start)..(block.End - start))))
                     {
                         if (row.CompareTo(from) >= 0)
                             yield return row;
                     }
                 }
 
-                (next, aheadBytes) = (next + some.Length, Math.Min(ReadAheadBytesMax, 2 * bytes.Length));
+                (next, aheadBytes) = (next + batch.Length, Math.Min(ReadAheadBytesMax, 2 * bytes.Length));
             }
         }
     }
@@ -60,11 +62,11 @@ internal sealed class LayerReader(IRepositoryFiles files, Layer layer, RowsKey k
         if (_indexes.TryGetValue(file, out Block[]? known))
             return known;
         TableFile stored = layer.Files[file];
-        List<TableRow> rows = Open(
-            file, stored.IndexAt, await ReadAsync(file, stored.IndexAt, stored.Bytes, cancel).ConfigureAwait(false));
-        int[] starts =
-            [.. rows.Select(row => row.Value.Length == 4 ? BinaryPrimitives.ReadInt32BigEndian(row.Value.Span) : -1),
-                stored.IndexAt];
+        byte[] index = await ReadAsync(file, stored.IndexAt, stored.Bytes, cancel).ConfigureAwait(false);
+        List<TableRow> rows = Decode(file, stored.IndexAt, index);
+        List<int> starts = rows.ConvertAll(
+            row => row.Value.Length == 4 ? BinaryPrimitives.ReadInt32BigEndian(row.Value.Span) : -1);
+        starts.Add(stored.IndexAt);
         Block[] blocks = [.. rows.Select((row, at) => new Block(row.Key, starts[at], starts[at + 1]))];
         if (blocks.Any(block => block.Start < 0 || block.End <= block.Start))
             throw Damaged(file);
@@ -81,8 +83,8 @@ internal sealed class LayerReader(IRepositoryFiles files, Layer layer, RowsKey k
         return bytes.Length == end - start ? bytes : throw Damaged(file);
     }
 
-    private List<TableRow> Open(int file, int offset, ReadOnlySpan<byte> block)
-        => TableRow.ReadAll(_seal.Open(file, offset, block)) ?? throw Damaged(file);
+    private List<TableRow> Decode(int file, int offset, ReadOnlySpan<byte> block)
+        => TableRow.ReadAll(_cipher.Decrypt(file, offset, block)) ?? throw Damaged(file);
 
     private InvalidDataException Damaged(int file) => Repository.Damaged(files, RepositoryNames.TableFile(layer, file));
 

@@ -6,23 +6,24 @@ using Google.Protobuf;
 namespace Predastore.Actors.Backups.Repositories;
 
 /// <summary>
-/// Writes a layer: the rows by which a table differs from the layers below. For one use.
+/// Writes a layer: the rows by which a table differs from the layers below it, like an SSTable of an LSM tree. Single use.
 /// <code>
-/// file    blocks of rows (see BlockSeal and TableRow), then the index
+/// file    blocks of rows (see BlockCipher and TableRow), then the index
 /// index   a block with a row for each block: its first key -> its offset 4
 /// </code>
 /// </summary>
-/// <param name="files">Where it goes.</param>
-/// <param name="layer">Gets each file that is written.</param>
-/// <param name="key">Seals it.</param>
-/// <param name="sizes">Of blocks and files.</param>
-/// <param name="filled">Called after each file but the last.</param>
-internal sealed class LayerWriter(IRepositoryFiles files, Layer layer, RowsKey key, RepositorySizes sizes, Func<Task> filled)
+/// <param name="files">Receives the files.</param>
+/// <param name="layer">Each finished file is added to it.</param>
+/// <param name="key">Encrypts the blocks.</param>
+/// <param name="sizes">The sizes of blocks and files.</param>
+/// <param name="checkpoint">Called after each file but the last.</param>
+internal sealed class LayerWriter(
+    IRepositoryFiles files, Layer layer, RowsKey key, RepositorySizes sizes, Func<Task> checkpoint)
 {
-    private readonly BlockSeal _seal = new(key, layer.Name);
+    private readonly BlockCipher _cipher = new(key, layer.Name);
     private readonly ArrayBufferWriter<byte> _block = new(), _index = new(), _file = new();
 
-    /// <summary>Both sequences ascend.</summary>
+    /// <summary>Both sequences must be sorted by key.</summary>
     public async Task WriteAsync(IAsyncEnumerable<TableRow> below, IAsyncEnumerable<TableRow> rows, CancellationToken cancel)
     {
         await foreach (TableRow row in TableMerge.DifferenceAsync(below, rows, cancel).ConfigureAwait(false))
@@ -37,10 +38,10 @@ internal sealed class LayerWriter(IRepositoryFiles files, Layer layer, RowsKey k
             row.WriteTo(_block);
             if (_block.WrittenCount >= sizes.BlockBytes)
                 Append(_block);
-            if (_file.WrittenCount < sizes.TableFileBytes && _index.WrittenCount < BlockSeal.PlainBytesMax / 2)
+            if (_file.WrittenCount < sizes.TableFileBytes && _index.WrittenCount < BlockCipher.PlainBytesMax / 2)
                 continue;
             await EndFileAsync(cancel).ConfigureAwait(false);
-            await filled().ConfigureAwait(false);
+            await checkpoint().ConfigureAwait(false);
         }
 
         if (_index.WrittenCount > 0)
@@ -49,7 +50,7 @@ internal sealed class LayerWriter(IRepositoryFiles files, Layer layer, RowsKey k
 
     private void Append(ArrayBufferWriter<byte> block)
     {
-        _file.Write(_seal.Seal(layer.Files.Count, _file.WrittenCount, block.WrittenSpan));
+        _file.Write(_cipher.Encrypt(layer.Files.Count, _file.WrittenCount, block.WrittenSpan));
         block.ResetWrittenCount();
     }
 
@@ -67,5 +68,5 @@ internal sealed class LayerWriter(IRepositoryFiles files, Layer layer, RowsKey k
     }
 }
 
-/// <summary>When a run closes what it fills. Readers take any size.</summary>
+/// <summary>The sizes at which a run finishes a pack, a table file and a block. Readers accept any size.</summary>
 internal sealed record RepositorySizes(int PackBytes = 64 << 20, int TableFileBytes = 32 << 20, int BlockBytes = 64 << 10);

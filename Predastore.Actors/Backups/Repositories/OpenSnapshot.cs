@@ -5,24 +5,26 @@ using Predastore.Actors.Metadata.Replica;
 namespace Predastore.Actors.Backups.Repositories;
 
 /// <summary>
-/// A snapshot of a repository with its key. One thread. Reads throw <see cref="InvalidDataException"/> at damage.
+/// Reads one snapshot of a repository with its key. Reads throw <see cref="InvalidDataException"/> if a file is damaged. Not
+/// thread-safe.
 /// </summary>
 public sealed class OpenSnapshot
 {
     private readonly SnapshotFrame _frame;
 
-    /// <exception cref="InvalidDataException">The key does not open the snapshot.</exception>
-    public OpenSnapshot(Repository repository, SnapshotManifest note, RowsKey key)
+    /// <exception cref="InvalidDataException">The key does not decrypt the snapshot.</exception>
+    public OpenSnapshot(Repository repository, SnapshotManifest manifest, RowsKey key)
     {
-        byte[] frame = new BlockSeal(key, note.Name).Open(0, 0, note.Frame.Span)
-            ?? throw Repository.Damaged(repository.Files, RepositoryNames.Snapshots + note.Name);
-        (Note, _frame) = (note, SnapshotFrame.Parser.ParseFrom(frame));
-        (Rows, Places) = (new Table(repository.Files, note.Tables.Rows, key), Table.PlacesOf(repository.Files, note.Tables));
+        byte[] frame = new BlockCipher(key, manifest.Name).Decrypt(0, 0, manifest.Frame.Span)
+            ?? throw Repository.Damaged(repository.Files, RepositoryNames.Snapshots + manifest.Name);
+        (Manifest, _frame) = (manifest, SnapshotFrame.Parser.ParseFrom(frame));
+        Rows = new Table(repository.Files, manifest.Tables.Rows, key);
+        Locations = Table.LocationsOf(repository.Files, manifest.Tables);
         Packs = new PackReader(repository);
     }
 
-    /// <summary>What it is.</summary>
-    public SnapshotManifest Note { get; }
+    /// <summary>The manifest of the snapshot.</summary>
+    public SnapshotManifest Manifest { get; }
 
     /// <summary>Empty if the backup had none.</summary>
     public ReadOnlyMemory<byte> ClusterFile => _frame.ClusterFile.Memory;
@@ -32,7 +34,7 @@ public sealed class OpenSnapshot
 
     internal Table Rows { get; }
 
-    internal Table Places { get; }
+    internal Table Locations { get; }
 
     internal PackReader Packs { get; }
 
@@ -58,30 +60,32 @@ public sealed class OpenSnapshot
         return snapshot;
     }
 
-    /// <summary>The data of all objects. A damaged pack costs only its own pieces.</summary>
-    /// <param name="damaged">Hears of each piece that it costs.</param>
-    /// <param name="reached">Hears how many bytes were asked for.</param>
-    /// <param name="cancel">Ends the reads.</param>
-    public IBackupData Data(Action<string> damaged, Action<long> reached, CancellationToken cancel)
-        => new PlacedData(this, damaged, reached, cancel);
+    /// <summary>The data of all objects. A damaged pack loses only its own pieces.</summary>
+    /// <param name="onDamage">Called with the reason for each piece that cannot be read.</param>
+    /// <param name="onProgress">Called with the number of bytes requested so far.</param>
+    /// <param name="cancel">Cancels the reads.</param>
+    public IBackupData Data(Action<string> onDamage, Action<long> onProgress, CancellationToken cancel)
+        => new PackedData(this, onDamage, onProgress, cancel);
 
-    private sealed class PlacedData(OpenSnapshot snapshot, Action<string> damaged, Action<long> reached, CancellationToken ending)
-        : IBackupData
+    private sealed class PackedData(
+        OpenSnapshot snapshot, Action<string> onDamage, Action<long> onProgress, CancellationToken ending) : IBackupData
     {
-        private readonly RowCursor _places = new(snapshot.Places.ScanAsync(default, ending), ending);
-        private DataLocation? _place;
+        private readonly RowCursor _locations = new(snapshot.Locations.ScanAsync(default, ending), ending);
+        private DataLocation? _location;
         private long _bytes;
 
         public async Task<ReadOnlyMemory<byte>?> ReadAsync(BackupItem item, int piece, bool isWanted, CancellationToken cancel)
         {
-            reached(_bytes += item.BytesOf(piece));
+            onProgress(_bytes += item.BytesOf(piece));
             if (!isWanted)
                 return null;
             if (piece == 0)
-                _place = await _places.SeekAsync(item.Row.DataId.Memory).ConfigureAwait(false) is { } row
-                    ? NoteFormat.ReadPlace(row.Value.Span)
-                    : null;
-            if (KnownPieces.SlotOf(_place, item, piece) is not { } slot)
+            {
+                TableRow? row = await _locations.SeekAsync(item.Row.DataId.Memory).ConfigureAwait(false);
+                _location = row is { } found ? ManifestFormat.ReadLocation(found.Value.Span) : null;
+            }
+
+            if (KnownPieces.SlotOf(_location, item, piece) is not { } slot)
                 return null;
             try
             {
@@ -89,11 +93,11 @@ public sealed class OpenSnapshot
             }
             catch (InvalidDataException error)
             {
-                damaged(error.Message);
+                onDamage(error.Message);
                 return null;
             }
         }
 
-        public ValueTask DisposeAsync() => _places.DisposeAsync();
+        public ValueTask DisposeAsync() => _locations.DisposeAsync();
     }
 }

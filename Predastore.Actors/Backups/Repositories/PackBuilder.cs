@@ -5,7 +5,7 @@ using Predastore.Shards.Disk;
 
 namespace Predastore.Actors.Backups.Repositories;
 
-/// <summary>Makes the bytes of a pack; see <see cref="PackIndex"/>.</summary>
+/// <summary>Builds a pack in memory. <see cref="PackIndex"/> describes the format.</summary>
 internal sealed class PackBuilder
 {
     private readonly ArrayBufferWriter<byte> _pack = new(), _entries = new();
@@ -26,7 +26,7 @@ internal sealed class PackBuilder
         _pack.Write(piece);
     }
 
-    /// <summary>Ends the pack and begins the next. The bytes are valid until the next piece is added.</summary>
+    /// <summary>Returns the finished pack and starts an empty one. The bytes are valid until the next piece is added.</summary>
     public ReadOnlyMemory<byte> Finish()
     {
         byte[] count = new byte[4];

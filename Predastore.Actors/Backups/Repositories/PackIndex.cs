@@ -6,8 +6,8 @@ namespace Predastore.Actors.Backups.Repositories;
 
 /// <summary>A piece in a pack.</summary>
 /// <param name="Key">See <see cref="PackIndex.KeyOf"/>.</param>
-/// <param name="Slot">Its number in the pack. It stays when a prune takes other pieces out.</param>
-/// <param name="Offset">In the file.</param>
+/// <param name="Slot">Its number in the pack. It does not change when a prune compacts the pack.</param>
+/// <param name="Offset">Its offset in the file.</param>
 /// <param name="Bytes">Its length.</param>
 /// <param name="Crc">CRC32C of its bytes.</param>
 internal sealed record PackEntry(ReadOnlyMemory<byte> Key, int Slot, int Offset, int Bytes, uint Crc)
@@ -16,7 +16,8 @@ internal sealed record PackEntry(ReadOnlyMemory<byte> Key, int Slot, int Offset,
 }
 
 /// <summary>
-/// What a pack holds. Numbers are big-endian.
+/// The index of a pack. A pack bundles many pieces into one file, so that small objects do not cost a request each. Numbers are
+/// big-endian.
 /// <code>
 /// pack      the pieces (see BackupItem, without their first byte), an entry for each, the trailer
 /// entry     data id 32, mark 16, number of the piece 4, slot 4, length 4, CRC32C 4. Keys and slots ascend
@@ -35,7 +36,7 @@ internal sealed class PackIndex(StoredFile file, PackEntry[] entries)
 
     public IReadOnlyList<PackEntry> Entries => entries;
 
-    /// <summary>Names a piece in all packs.</summary>
+    /// <summary>The key of a piece, which is the same in every pack.</summary>
     public static byte[] KeyOf(BackupItem item, int piece)
     {
         byte[] key = [.. item.Row.DataId.Span, .. item.Mark.Span, 0, 0, 0, 0];
@@ -49,17 +50,27 @@ internal sealed class PackIndex(StoredFile file, PackEntry[] entries)
         if (file.Bytes is < TrailerBytes or > int.MaxValue)
             return null;
         int end = (int)file.Bytes - TrailerBytes;
-        if (await files.ReadAsync(file.Name, end, TrailerBytes, cancel)
-            .ConfigureAwait(false) is not { Length: TrailerBytes } trailer)
+        byte[]? trailer = await files.ReadAsync(file.Name, end, TrailerBytes, cancel).ConfigureAwait(false);
+        if (trailer is not { Length: TrailerBytes })
             return null;
         int count = BinaryPrimitives.ReadInt32BigEndian(trailer.AsSpan(SHA256.HashSizeInBytes));
         if (!trailer.AsSpan().EndsWith(Magic) || count is < 1 or > SlotsMax || count * EntryBytes > end)
             return null;
         int start = end - (count * EntryBytes);
         byte[]? index = await files.ReadAsync(file.Name, start, end - start, cancel).ConfigureAwait(false);
-        return index?.Length == end - start && trailer.AsSpan().StartsWith(SHA256.HashData(index))
-            && Parse(index, start) is { } all
-            ? new PackIndex(file, all) : null;
+        if (index?.Length != end - start || !trailer.AsSpan().StartsWith(SHA256.HashData(index)))
+            return null;
+        return Parse(index, start) is { } all ? new PackIndex(file, all) : null;
+    }
+
+    /// <summary>Reads the index and the whole file. Null if the file is missing or truncated, or its index is damaged.</summary>
+    public static async Task<(PackIndex Index, byte[] Bytes)?> ReadWholeAsync(
+        IRepositoryFiles files, StoredFile file, CancellationToken cancel)
+    {
+        if (await ReadAsync(files, file, cancel).ConfigureAwait(false) is not { } index)
+            return null;
+        byte[]? bytes = await files.ReadAsync(file.Name, cancel).ConfigureAwait(false);
+        return bytes is not null && bytes.Length == file.Bytes ? (index, bytes) : null;
     }
 
     public PackEntry? Find(int slot) => Array.BinarySearch(_slots, slot) is >= 0 and var at ? entries[at] : null;
@@ -71,8 +82,7 @@ internal sealed class PackIndex(StoredFile file, PackEntry[] entries)
         for (int at = 0; at < all.Length; offset += all[at++].Bytes)
         {
             ReadOnlySpan<byte> numbers = index.AsSpan((at * EntryBytes) + KeyBytes);
-            (int slot, int bytes) = (
-                BinaryPrimitives.ReadInt32BigEndian(numbers), BinaryPrimitives.ReadInt32BigEndian(numbers[4..]));
+            int slot = BinaryPrimitives.ReadInt32BigEndian(numbers), bytes = BinaryPrimitives.ReadInt32BigEndian(numbers[4..]);
             if (slot <= (at == 0 ? -1 : all[at - 1].Slot) || slot >= SlotsMax || bytes <= 0 || bytes > dataBytes - offset)
                 return null;
             uint crc = BinaryPrimitives.ReadUInt32BigEndian(numbers[8..]);

@@ -1,6 +1,9 @@
 namespace Predastore.Actors.Backups.Repositories;
 
-/// <summary>Reads pieces from packs. It reads ahead in a pack that is read in order, and follows a prune. One thread.</summary>
+/// <summary>
+/// Reads pieces from packs, with read-ahead for sequential access and an LRU cache of open packs. A concurrent prune may replace
+/// a pack file by a compacted one, so a failed read looks the file up once more. Not thread-safe.
+/// </summary>
 internal sealed class PackReader(Repository repository)
 {
     private const int AheadBytesMax = 4 << 20, CachedBytesMax = 256 << 20, EntryCostBytes = 160;
@@ -11,9 +14,9 @@ internal sealed class PackReader(Repository repository)
     /// <exception cref="InvalidDataException">The piece is missing or damaged.</exception>
     public async Task<ReadOnlyMemory<byte>> ReadAsync(PackSlot slot, byte[] key, CancellationToken cancel)
     {
-        for (bool isFresh = false; ; isFresh = true)
+        for (bool isRetry = false; ; isRetry = true)
         {
-            if (isFresh || !_open.TryGetValue(slot.Pack, out OpenPack? pack))
+            if (isRetry || !_open.TryGetValue(slot.Pack, out OpenPack? pack))
                 pack = await OpenAsync(slot, cancel).ConfigureAwait(false);
             if (pack?.Index.Find(slot.Slot) is { } entry
                 && await BytesAsync(pack, entry, cancel).ConfigureAwait(false) is { } bytes)
@@ -22,7 +25,7 @@ internal sealed class PackReader(Repository repository)
                     ? bytes : throw Repository.Damaged(repository.Files, pack.Index.File.Name);
             }
 
-            if (isFresh)
+            if (isRetry)
                 throw new InvalidDataException($"{repository.Name}/{RepositoryNames.Packs}{slot.Pack} is missing or damaged");
         }
     }
@@ -34,7 +37,7 @@ internal sealed class PackReader(Repository repository)
         {
             if (RepositoryNames.PackOf(file.Name) == slot.Pack
                 && await PackIndex.ReadAsync(repository.Files, file, cancel).ConfigureAwait(false) is { } index
-                    && index.Find(slot.Slot) is not null)
+                && index.Find(slot.Slot) is not null)
                 return _open[slot.Pack] = new OpenPack(index);
         }
 
@@ -43,19 +46,19 @@ internal sealed class PackReader(Repository repository)
 
     private async Task<ReadOnlyMemory<byte>?> BytesAsync(OpenPack pack, PackEntry entry, CancellationToken cancel)
     {
-        pack.Used = ++_uses;
+        pack.LastUsed = ++_uses;
         int skip = entry.Offset - pack.Start;
         if (skip >= 0 && entry.Bytes <= pack.Window.Length - skip)
             return pack.Window.AsMemory(skip, entry.Bytes);
-        bool isInOrder = skip >= 0 && skip <= 2L * pack.Window.Length;
-        int length = Math.Max(entry.Bytes, isInOrder ? (int)Math.Min(AheadBytesMax, 2L * pack.Window.Length) : 0);
+        bool isSequential = skip >= 0 && skip <= 2L * pack.Window.Length;
+        int length = Math.Max(entry.Bytes, isSequential ? (int)Math.Min(AheadBytesMax, 2L * pack.Window.Length) : 0);
         byte[]? window = await repository.Files.ReadAsync(pack.Index.File.Name, entry.Offset, length, cancel)
             .ConfigureAwait(false);
         if (window is null || window.Length < entry.Bytes)
             return null;
         (pack.Start, pack.Window) = (entry.Offset, window);
         while (_open.Count > 1 && _open.Values.Sum(one => one.CostBytes) > CachedBytesMax)
-            _open.Remove(_open.MinBy(one => one.Value.Used).Key);
+            _open.Remove(_open.MinBy(one => one.Value.LastUsed).Key);
         return window.AsMemory(0, entry.Bytes);
     }
 
@@ -67,7 +70,7 @@ internal sealed class PackReader(Repository repository)
 
         public byte[] Window { get; set; } = [];
 
-        public long Used { get; set; }
+        public long LastUsed { get; set; }
 
         public long CostBytes => Window.Length + ((long)index.Entries.Count * EntryCostBytes);
     }

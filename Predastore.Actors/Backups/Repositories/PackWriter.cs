@@ -1,15 +1,15 @@
 namespace Predastore.Actors.Backups.Repositories;
 
-/// <summary>Where one piece is.</summary>
+/// <summary>The position of one piece in a repository.</summary>
 internal readonly record struct PackSlot(string Pack, int Slot);
 
-/// <summary>Writes the packs of one run. One is sent while the next fills, so a kill loses two at most.</summary>
+/// <summary>Writes the packs of one run. One is uploaded while the next fills, so a crash loses at most two.</summary>
 internal sealed class PackWriter(IRepositoryFiles files, string run, int packBytes)
 {
     private PackBuilder _filling = new(), _sending = new();
     private int _number = 1;
 
-    /// <summary>The write that is under way.</summary>
+    /// <summary>The upload that is in progress, or the last one.</summary>
     public Task Sent { get; private set; } = Task.CompletedTask;
 
     public long WrittenBytes { get; private set; }

@@ -1,15 +1,15 @@
 namespace Predastore.Actors.Backups.Repositories;
 
-/// <summary>Adds a snapshot of a cluster to a repository.</summary>
+/// <summary>Adds a snapshot to a repository, and starts over if a concurrent backup commits first.</summary>
 public sealed class RepositoryBackup(Repository repository, IBackupSource source, TimeProvider time)
 {
     private const int AttemptsMax = 3;
 
-    /// <summary>True to build on no earlier snapshot, because one is damaged.</summary>
+    /// <summary>True to reuse nothing of earlier snapshots, because one is damaged.</summary>
     public bool CopiesAll { get; init; }
 
-    /// <summary>Hears how many of how many bytes of data are in the repository.</summary>
-    public Action<long, long> Reached { get; init; } = static (_, _) => { };
+    /// <summary>Called with the bytes of object data that are done, and their total.</summary>
+    public Action<long, long> OnProgress { get; init; } = static (_, _) => { };
 
     internal RepositorySizes Sizes { get; init; } = new();
 
@@ -19,9 +19,9 @@ public sealed class RepositoryBackup(Repository repository, IBackupSource source
 
     internal TimeProvider Time => time;
 
-    /// <summary>Copies what the repository lacks. After a failure, the next run goes on with what this one has written.</summary>
+    /// <summary>Copies what the repository lacks. After a failure, the next run resumes from the files of this one.</summary>
     /// <exception cref="RepositoryException">
-    /// The repository is of another cluster, is damaged, or other runs keep ending first.
+    /// The repository belongs to another cluster or is damaged, or other runs keep committing first.
     /// </exception>
     public async Task<SnapshotManifest> RunAsync(CancellationToken cancel)
     {
@@ -31,9 +31,9 @@ public sealed class RepositoryBackup(Repository repository, IBackupSource source
             var run = new BackupRun(this, Repository.NewestOf(names) + 1);
             try
             {
-                if (await run.RunAsync(await ParentAsync(names, cancel).ConfigureAwait(false), cancel)
-                    .ConfigureAwait(false) is { } note)
-                    return note;
+                SnapshotManifest? parent = await ParentAsync(names, cancel).ConfigureAwait(false);
+                if (await run.RunAsync(parent, cancel).ConfigureAwait(false) is { } manifest)
+                    return manifest;
             }
             catch (Exception error) when (error is InvalidDataException or FileNotFoundException)
             {
@@ -43,14 +43,15 @@ public sealed class RepositoryBackup(Repository repository, IBackupSource source
             }
         }
 
-        throw new RepositoryException($"other backups to {repository.Name} ended first {AttemptsMax} times; run one at a time");
+        throw new RepositoryException(
+            $"a concurrent backup to {repository.Name} finished first {AttemptsMax} times; run one backup at a time");
     }
 
     private async Task<SnapshotManifest?> ParentAsync(List<string> names, CancellationToken cancel)
     {
         try
         {
-            return names.Count == 0 ? null : await repository.NoteAsync(names[^1], cancel).ConfigureAwait(false);
+            return names.Count == 0 ? null : await repository.ManifestAsync(names[^1], cancel).ConfigureAwait(false);
         }
         catch (InvalidDataException) when (CopiesAll)
         {

@@ -3,38 +3,38 @@ using System.Security.Cryptography;
 namespace Predastore.Actors.Backups.Repositories;
 
 /// <summary>
-/// Reads all files of snapshots and compares them with their checksums. It needs no key, and reads a file once.
+/// Verifies the files of snapshots against their checksums. It needs no key, and reads a file that snapshots share only once.
 /// </summary>
 public sealed class RepositoryCheck(Repository repository)
 {
     private readonly Dictionary<string, string?> _tableFaults = [];
-    private readonly Dictionary<string, PackUse> _soundSlots = [];
+    private readonly Dictionary<string, SlotSet> _intactSlots = [];
     private ILookup<string?, StoredFile>? _packs;
 
-    /// <summary>Of whole files.</summary>
+    /// <summary>The total size of the files that were verified.</summary>
     public long ReadBytes { get; private set; }
 
-    /// <summary>What is wrong with a snapshot; empty if nothing is.</summary>
+    /// <summary>One message for each missing or damaged file of a snapshot.</summary>
     public async Task<IReadOnlyList<string>> FaultsAsync(string name, CancellationToken cancel)
     {
         List<string> faults = [];
-        Dictionary<string, long> lacking = [];
+        Dictionary<string, long> damagedExtents = [];
         try
         {
-            SnapshotManifest note = await repository.NoteAsync(name, cancel).ConfigureAwait(false);
-            foreach ((string table, TableFile file) in RepositoryNames.FilesOf(note.Tables))
+            SnapshotManifest manifest = await repository.ManifestAsync(name, cancel).ConfigureAwait(false);
+            foreach ((string table, TableFile file) in RepositoryNames.FilesOf(manifest.Tables))
             {
                 if (await FaultOfAsync(table, file, cancel).ConfigureAwait(false) is { } fault)
                     faults.Add(fault);
             }
 
-            await foreach (
-                TableRow row in Table.PlacesOf(repository.Files, note.Tables).ScanAsync(default, cancel).ConfigureAwait(false))
+            Table locations = Table.LocationsOf(repository.Files, manifest.Tables);
+            await foreach (TableRow row in locations.ScanAsync(default, cancel).ConfigureAwait(false))
             {
-                foreach (PackExtent extent in NoteFormat.ReadPlace(row.Value.Span).Extents)
+                foreach (PackExtent extent in ManifestFormat.ReadLocation(row.Value.Span).Extents)
                 {
                     if (!await IsIntactAsync(extent, cancel).ConfigureAwait(false))
-                        lacking[extent.Pack] = lacking.GetValueOrDefault(extent.Pack) + 1;
+                        damagedExtents[extent.Pack] = damagedExtents.GetValueOrDefault(extent.Pack) + 1;
                 }
             }
         }
@@ -43,18 +43,18 @@ public sealed class RepositoryCheck(Repository repository)
             faults.Add(error.Message);
         }
 
-        return [.. faults.Distinct(), .. lacking.Select(pack =>
+        return [.. faults.Distinct(), .. damagedExtents.Select(pack =>
             $"{repository.Name}/{RepositoryNames.Packs}{pack.Key} is missing or damaged, "
-            + $"which costs {pack.Value} objects or parts")];
+            + $"which affects {pack.Value} objects or parts")];
     }
 
-    /// <summary>True if every piece that a place names fits its checksum.</summary>
-    internal ValueTask<bool> IsIntactAsync(DataLocation place, CancellationToken cancel)
-        => place.Extents.ToAsyncEnumerable().AllAsync(IsIntactAsync, cancel);
+    /// <summary>True if every piece of a location matches its checksum.</summary>
+    internal ValueTask<bool> IsIntactAsync(DataLocation location, CancellationToken cancel)
+        => location.Extents.ToAsyncEnumerable().AllAsync(IsIntactAsync, cancel);
 
     private async ValueTask<bool> IsIntactAsync(PackExtent extent, CancellationToken cancel)
         => Enumerable.Range(extent.Slot, extent.Count)
-            .All((await SoundSlotsAsync(extent.Pack, cancel).ConfigureAwait(false)).Has);
+            .All((await IntactSlotsAsync(extent.Pack, cancel).ConfigureAwait(false)).Has);
 
     private async Task<string?> FaultOfAsync(string name, TableFile file, CancellationToken cancel)
     {
@@ -62,37 +62,42 @@ public sealed class RepositoryCheck(Repository repository)
             return known;
         byte[]? bytes = await repository.Files.ReadAsync(name, cancel).ConfigureAwait(false);
         ReadBytes += bytes?.Length ?? 0;
-        return _tableFaults[name] = bytes is null ? Repository.Missing(repository.Files, name).Message
-            : file.Sha256.Span.SequenceEqual(SHA256.HashData(bytes)) ? null : Repository.Damaged(repository.Files, name).Message;
+        return _tableFaults[name] = bytes switch
+        {
+            null => Repository.Missing(repository.Files, name).Message,
+            _ when !file.Sha256.Span.SequenceEqual(SHA256.HashData(bytes)) => Repository.Damaged(repository.Files, name).Message,
+            _ => null,
+        };
     }
 
-    private async ValueTask<PackUse> SoundSlotsAsync(string pack, CancellationToken cancel)
+    private async ValueTask<SlotSet> IntactSlotsAsync(string pack, CancellationToken cancel)
     {
-        if (_soundSlots.TryGetValue(pack, out PackUse? known))
+        if (_intactSlots.TryGetValue(pack, out SlotSet? known))
             return known;
         _packs ??= (await repository.ListAsync(RepositoryNames.Packs, cancel).ConfigureAwait(false))
             .ToLookup(file => RepositoryNames.PackOf(file.Name));
-        var sound = new PackUse();
-        await AddSoundAsync(_packs[pack], sound, cancel).ConfigureAwait(false);
+        var intact = new SlotSet();
+        await AddIntactAsync(_packs[pack], intact, cancel).ConfigureAwait(false);
 
         // A prune may have replaced the file since the listing.
-        if (!sound.Slots.Any())
-            await AddSoundAsync(await repository.ListAsync(RepositoryNames.Packs + pack, cancel).ConfigureAwait(false), sound,
-                cancel).ConfigureAwait(false);
-        return _soundSlots[pack] = sound;
+        if (!intact.Slots.Any())
+        {
+            List<StoredFile> current = await repository.ListAsync(RepositoryNames.Packs + pack, cancel).ConfigureAwait(false);
+            await AddIntactAsync(current, intact, cancel).ConfigureAwait(false);
+        }
+
+        return _intactSlots[pack] = intact;
     }
 
-    private async Task AddSoundAsync(IEnumerable<StoredFile> files, PackUse sound, CancellationToken cancel)
+    private async Task AddIntactAsync(IEnumerable<StoredFile> files, SlotSet intact, CancellationToken cancel)
     {
         foreach (StoredFile file in files.Where(file => RepositoryNames.PackOf(file.Name) is not null))
         {
-            if (await PackIndex.ReadAsync(repository.Files, file, cancel).ConfigureAwait(false) is not { } index
-                || await repository.Files.ReadAsync(file.Name, cancel).ConfigureAwait(false) is not { } bytes
-                    || bytes.Length != file.Bytes)
+            if (await PackIndex.ReadWholeAsync(repository.Files, file, cancel).ConfigureAwait(false) is not var (index, bytes))
                 continue;
             ReadBytes += bytes.Length;
             foreach (PackEntry entry in index.Entries.Where(entry => entry.Fits(bytes.AsSpan(entry.Offset, entry.Bytes))))
-                sound.Add(entry.Slot);
+                intact.Add(entry.Slot);
         }
     }
 }

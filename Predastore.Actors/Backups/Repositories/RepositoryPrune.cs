@@ -1,114 +1,131 @@
 namespace Predastore.Actors.Backups.Repositories;
 
 /// <summary>What a prune has done, or would do.</summary>
-/// <param name="Kept">Snapshots.</param>
-/// <param name="Removed">Snapshots.</param>
-/// <param name="FreedBytes">By which the repository shrinks.</param>
-/// <param name="Damaged">Packs that it has left as they are.</param>
+/// <param name="Kept">The snapshots that remain.</param>
+/// <param name="Removed">The snapshots that are removed.</param>
+/// <param name="FreedBytes">The amount by which the repository shrinks.</param>
+/// <param name="Damaged">Damaged packs, which it has left unchanged.</param>
 public sealed record PruneResult(
     IReadOnlyList<SnapshotManifest> Kept, IReadOnlyList<SnapshotManifest> Removed, long FreedBytes, IReadOnlyList<string> Damaged)
 {
-    /// <summary>Why a snapshot stays although the rule does not keep it, by its name.</summary>
-    public required IReadOnlyDictionary<string, string> Spared { get; init; }
+    /// <summary>For each snapshot that is kept although the retention policy does not select it: the reason, by name.</summary>
+    public required IReadOnlyDictionary<string, string> Protected { get; init; }
 
-    /// <summary>The size of deleted files that the store keeps as noncurrent versions. Then nothing is freed.</summary>
+    /// <summary>The size of deleted files that a versioned bucket keeps as noncurrent versions. Then nothing is freed.</summary>
     public long RetainedBytes { get; init; }
 }
 
 /// <summary>
-/// Removes snapshots, and then what no other one names. It needs no key, and may be killed at any step. For one use.
+/// Mark and sweep for a repository: removes the snapshots that the retention policy does not keep, and then the files that no
+/// remaining snapshot refers to. Invariant: every listed snapshot can be restored after each step, so a prune may be killed at
+/// any time. It needs no key. Single use.
 /// </summary>
-/// <param name="repository">See its rules.</param>
-/// <param name="time">Tells the age of claims.</param>
-/// <param name="isDry">True to change nothing.</param>
+/// <param name="repository">Its summary has the rules for concurrent runs.</param>
+/// <param name="time">The clock for the age of claims.</param>
+/// <param name="isDry">True for a dry run, which changes nothing.</param>
 public sealed class RepositoryPrune(Repository repository, TimeProvider time, bool isDry = false)
 {
-    /// <summary>The run of an older claim has died or given up.</summary>
+    /// <summary>A claim that is older belongs to a run that has crashed or given up.</summary>
     internal static readonly TimeSpan ClaimAgeMax = TimeSpan.FromHours(1);
 
-    // A pack is written anew once this share of it is unused.
+    // A pack is compacted once this share of it is unused.
     private const double UnusedShareMax = 0.2;
 
-    private readonly Dictionary<string, PackUse> _uses = [];
+    private readonly Dictionary<string, SlotSet> _usedSlots = [];
     private readonly List<string> _damaged = [];
-    private readonly Dictionary<string, string> _spared = [];
+    private readonly Dictionary<string, string> _protected = [];
     private long _deletedBytes, _writtenBytes;
 
-    /// <summary>True to release the snapshots of a <see cref="LostHistory"/> to the rule.</summary>
+    /// <summary>True to release the snapshots of <see cref="SnapshotPins"/> to the retention policy.</summary>
     public bool Unpins { get; init; }
 
-    /// <exception cref="RepositoryException">A backup is about to end, or what a kept snapshot needs is not known.</exception>
-    public async Task<PruneResult> RunAsync(KeepRule rule, CancellationToken cancel)
+    /// <exception cref="RepositoryException">A backup is about to commit, or a snapshot that must be kept is damaged.</exception>
+    public async Task<PruneResult> RunAsync(SnapshotRetention rule, CancellationToken cancel)
     {
         List<string> names = await repository.NamesAsync(cancel).ConfigureAwait(false);
         long newest = Repository.NewestOf(names);
-        StoredFile[] claims = await SettledAsync(RepositoryNames.Claims, newest, cancel).ConfigureAwait(false);
+        StoredFile[] claims = await ListUpToAsync(RepositoryNames.Claims, newest, cancel).ConfigureAwait(false);
+        RequireNoOpenClaim(claims, names);
+        StoredFile[] tables = await ListUpToAsync(RepositoryNames.Tables, newest, cancel).ConfigureAwait(false);
+        (SnapshotManifest[] kept, SnapshotManifest[] removed) = await PlanAsync(names, rule, tables, cancel)
+            .ConfigureAwait(false);
 
-        // A claim that a wrong clock has dated far ahead would block every prune until then.
-        if (claims.Where(claim => !names.Contains(RepositoryNames.Last(claim.Name))
-                && claim.Written < time.GetUtcNow().AddDays(1))
-            .Max(claim => (DateTimeOffset?)claim.Written) + ClaimAgeMax is { } end && end > time.GetUtcNow())
-            throw new RepositoryException(
-                $"a backup may be writing its last file; prune when it has ended, or after {end:HH:mm} UTC");
-
-        StoredFile[] tables = await SettledAsync(RepositoryNames.Tables, newest, cancel).ConfigureAwait(false);
-        (SnapshotManifest[] kept, SnapshotManifest[] removed) = await PlanAsync(names, rule, tables, cancel).ConfigureAwait(false);
-
-        // Notes go before what they name, so that every snapshot that is listed can be restored.
+        // Manifests are deleted before the files that they refer to.
         await DeleteAsync(claims, cancel).ConfigureAwait(false);
-        await DeleteAsync(removed.Select(note => new StoredFile(RepositoryNames.Snapshots + note.Name, 0, default)), cancel)
+        await DeleteAsync(
+            removed.Select(manifest => new StoredFile(RepositoryNames.Snapshots + manifest.Name, 0, default)), cancel)
             .ConfigureAwait(false);
-        await DeleteAsync(await SettledAsync(RepositoryNames.Progress, newest, cancel).ConfigureAwait(false), cancel)
-            .ConfigureAwait(false);
+        await DeleteUpToAsync(RepositoryNames.Progress, newest, cancel).ConfigureAwait(false);
         await DeleteAsync(tables.ExceptBy(kept.SelectMany(TablesOf), file => file.Name), cancel).ConfigureAwait(false);
-        foreach (var pack in (await SettledAsync(RepositoryNames.Packs, newest, cancel).ConfigureAwait(false))
-            .GroupBy(file => RepositoryNames.PackOf(file.Name) ?? ""))
-        {
-            await (_uses.TryGetValue(pack.Key, out PackUse? use) ? ThinAsync(pack, use, cancel) : DeleteAsync(pack, cancel))
-                .ConfigureAwait(false);
-        }
-
+        await SweepPacksAsync(newest, cancel).ConfigureAwait(false);
         if (Unpins)
-        {
-            await DeleteAsync(await SettledAsync(RepositoryNames.Pins, newest, cancel).ConfigureAwait(false), cancel)
-                .ConfigureAwait(false);
-        }
+            await DeleteUpToAsync(RepositoryNames.Pins, newest, cancel).ConfigureAwait(false);
+        long newestToken = Repository.NewestOf(
+            await repository.RunsInAsync(RepositoryNames.Owners, cancel).ConfigureAwait(false));
+        await DeleteUpToAsync(RepositoryNames.Owners, newestToken - 1, cancel).ConfigureAwait(false);
 
-        long owner = Repository.NewestOf(await repository.RunsInAsync(RepositoryNames.Owners, cancel).ConfigureAwait(false));
-        await DeleteAsync(await SettledAsync(RepositoryNames.Owners, owner - 1, cancel).ConfigureAwait(false), cancel)
-            .ConfigureAwait(false);
         bool retains = _deletedBytes > 0 && await repository.Files.KeepsDeletedAsync(cancel).ConfigureAwait(false);
         return new PruneResult(kept, removed, retains ? 0 : _deletedBytes - _writtenBytes, _damaged)
         {
-            Spared = _spared,
+            Protected = _protected,
             RetainedBytes = retains ? _deletedBytes : 0,
         };
     }
 
-    private static IEnumerable<string> TablesOf(SnapshotManifest note)
-        => RepositoryNames.FilesOf(note.Tables).Select(file => file.Name);
+    private static IEnumerable<string> TablesOf(SnapshotManifest manifest)
+        => RepositoryNames.FilesOf(manifest.Tables).Select(file => file.Name);
 
-    // Files with a higher number belong to a run that works, or to one that the next run takes up.
-    private async Task<StoredFile[]> SettledAsync(string folder, long newest, CancellationToken cancel)
-        => [.. (await repository.ListAsync(folder, cancel).ConfigureAwait(false))
-            .Where(file => RepositoryNames.NumberOf(file.Name) <= newest)];
+    // A claim is open until its run has written the manifest.
+    private void RequireNoOpenClaim(StoredFile[] claims, List<string> snapshots)
+    {
+        // A claim that a wrong clock has dated far ahead would block every prune until then.
+        DateTimeOffset now = time.GetUtcNow();
+        DateTimeOffset? lastOpen = claims
+            .Where(claim => !snapshots.Contains(RepositoryNames.BaseName(claim.Name)) && claim.Written < now.AddDays(1))
+            .Max(claim => (DateTimeOffset?)claim.Written);
+        if (lastOpen + ClaimAgeMax is { } expiry && expiry > now)
+        {
+            throw new RepositoryException(
+                $"a backup may be committing its snapshot; prune when it has finished, or after {expiry:HH:mm} UTC");
+        }
+    }
+
+    // Files with a higher number belong to a run that is in progress, or to one that the next run will resume.
+    private async Task<StoredFile[]> ListUpToAsync(string directory, long number, CancellationToken cancel)
+        => [.. (await repository.ListAsync(directory, cancel).ConfigureAwait(false))
+            .Where(file => RepositoryNames.NumberOf(file.Name) <= number)];
+
+    private async Task DeleteUpToAsync(string directory, long number, CancellationToken cancel)
+        => await DeleteAsync(await ListUpToAsync(directory, number, cancel).ConfigureAwait(false), cancel).ConfigureAwait(false);
+
+    private async Task SweepPacksAsync(long newest, CancellationToken cancel)
+    {
+        StoredFile[] files = await ListUpToAsync(RepositoryNames.Packs, newest, cancel).ConfigureAwait(false);
+        foreach (IGrouping<string, StoredFile> pack in files.GroupBy(file => RepositoryNames.PackOf(file.Name) ?? ""))
+        {
+            if (_usedSlots.TryGetValue(pack.Key, out SlotSet? use))
+                await CompactAsync(pack, use, cancel).ConfigureAwait(false);
+            else
+                await DeleteAsync(pack, cancel).ConfigureAwait(false);
+        }
+    }
 
     private async Task<(SnapshotManifest[] Kept, SnapshotManifest[] Removed)> PlanAsync(
-        List<string> names, KeepRule rule, StoredFile[] tables, CancellationToken cancel)
+        List<string> names, SnapshotRetention rule, StoredFile[] tables, CancellationToken cancel)
     {
         try
         {
-            List<SnapshotManifest> notes = [];
+            List<SnapshotManifest> manifests = [];
             foreach (string name in names)
-                notes.Add(await repository.NoteAsync(name, cancel).ConfigureAwait(false));
-            HashSet<string> kept = await ChooseAsync(notes, rule, cancel).ConfigureAwait(false);
-            ILookup<bool, SnapshotManifest> isKept = notes.ToLookup(note => kept.Contains(note.Name));
+                manifests.Add(await repository.ManifestAsync(name, cancel).ConfigureAwait(false));
+            HashSet<string> kept = await ChooseAsync(manifests, rule, cancel).ConfigureAwait(false);
+            ILookup<bool, SnapshotManifest> isKept = manifests.ToLookup(manifest => kept.Contains(manifest.Name));
 
-            // A damaged snapshot must not take the place of older ones that are whole.
+            // A damaged snapshot must not displace older ones that are intact.
             if (isKept[true].SelectMany(TablesOf).Except(tables.Select(file => file.Name)).FirstOrDefault() is { } missing)
                 throw Repository.Missing(repository.Files, missing);
-            foreach (SnapshotManifest note in isKept[true])
-                await MarkAsync(note, cancel).ConfigureAwait(false);
+            foreach (SnapshotManifest manifest in isKept[true])
+                await MarkUsedSlotsAsync(manifest, cancel).ConfigureAwait(false);
             return ([.. isKept[true]], [.. isKept[false]]);
         }
         catch (InvalidDataException error)
@@ -119,55 +136,63 @@ public sealed class RepositoryPrune(Repository repository, TimeProvider time, bo
         }
     }
 
-    private async Task<HashSet<string>> ChooseAsync(List<SnapshotManifest> notes, KeepRule rule, CancellationToken cancel)
+    private async Task<HashSet<string>> ChooseAsync(
+        List<SnapshotManifest> manifests, SnapshotRetention rule, CancellationToken cancel)
     {
-        HashSet<string> pinned = Unpins ? [] : await new LostHistory(repository).PinnedAsync(cancel).ConfigureAwait(false);
-        List<SnapshotManifest> own = notes.FindAll(note => !pinned.Contains(note.Name));
-        HashSet<string> kept = rule.Choose(own, time.GetUtcNow());
-        Spare(pinned, "it is pinned, because it may have changes that a restore or rollback has lost (--unpin releases it)");
-        Spare(own.Where(note => note.IsComplete).TakeLast(1).Select(note => note.Name), "it is the newest complete snapshot");
+        HashSet<string> pinned = Unpins ? [] : await new SnapshotPins(repository).PinnedAsync(cancel).ConfigureAwait(false);
+        List<SnapshotManifest> unpinned = manifests.FindAll(manifest => !pinned.Contains(manifest.Name));
+        HashSet<string> kept = rule.Choose(unpinned, time.GetUtcNow());
+        Protect(pinned, "it is pinned, because it may have changes that a restore or rollback has lost (--unpin releases it)");
+        Protect(
+            unpinned.Where(manifest => manifest.IsComplete).TakeLast(1).Select(manifest => manifest.Name),
+            "it is the newest complete snapshot");
         HashSet<string> needed = [.. kept];
-        await new LastCopies(repository).KeepAsync(notes, needed, cancel).ConfigureAwait(false);
-        Spare(needed, "it has data that is missing or damaged in the other snapshots");
+        await new LastCopies(repository).KeepAsync(manifests, needed, cancel).ConfigureAwait(false);
+        Protect(needed, "it has data that is missing or damaged in the other snapshots");
         return kept;
 
-        void Spare(IEnumerable<string> names, string why)
+        void Protect(IEnumerable<string> names, string why)
         {
             foreach (string name in names.Where(kept.Add))
-                _spared[name] = why;
+                _protected[name] = why;
         }
     }
 
-    private async Task MarkAsync(SnapshotManifest note, CancellationToken cancel)
+    private async Task MarkUsedSlotsAsync(SnapshotManifest manifest, CancellationToken cancel)
     {
-        await foreach (
-            TableRow row in Table.PlacesOf(repository.Files, note.Tables).ScanAsync(default, cancel).ConfigureAwait(false))
+        Table locations = Table.LocationsOf(repository.Files, manifest.Tables);
+        await foreach (TableRow row in locations.ScanAsync(default, cancel).ConfigureAwait(false))
         {
-            foreach (PackExtent extent in NoteFormat.ReadPlace(row.Value.Span).Extents)
+            foreach (PackExtent extent in ManifestFormat.ReadLocation(row.Value.Span).Extents)
             {
-                if (!_uses.TryGetValue(extent.Pack, out PackUse? use))
-                    _uses[extent.Pack] = use = new PackUse();
+                if (!_usedSlots.TryGetValue(extent.Pack, out SlotSet? use))
+                    _usedSlots[extent.Pack] = use = new SlotSet();
                 use.Add(extent);
             }
         }
     }
 
-    // A pack has several files after a prune was killed, or ran beside another. Every prune deletes only those that come after
-    // a whole one in this order, so two of them never delete each other's choice.
-    private async Task ThinAsync(IGrouping<string, StoredFile> pack, PackUse use, CancellationToken cancel)
+    // A pack has several files after a prune was killed, or ran concurrently with another. Each prune deletes only the files that
+    // sort after an intact one, so two prunes never delete the file that the other has chosen.
+    private async Task CompactAsync(IGrouping<string, StoredFile> pack, SlotSet use, CancellationToken cancel)
     {
         StoredFile[] files = [.. pack.OrderBy(file => file.Bytes).ThenBy(file => file.Name, StringComparer.Ordinal)];
         if (files is [var only] && !IsWasteful(only, use.Bytes))
             return;
         for (int at = 0; at < files.Length; at++)
         {
-            if (await CopyUsedAsync(files[at], use, cancel).ConfigureAwait(false) is not { } thin)
+            if (await CopyUsedAsync(files[at], use, cancel).ConfigureAwait(false) is not { } compacted)
                 continue;
-            bool thins = IsWasteful(files[at], thin.Length);
-            if (thins && !isDry)
-                await repository.Files.WriteAsync(RepositoryNames.Thinned(pack.Key), thin, cancel).ConfigureAwait(false);
-            _writtenBytes += thins ? thin.Length : 0;
-            await DeleteAsync(files.Skip(thins ? at : at + 1), cancel).ConfigureAwait(false);
+            if (!IsWasteful(files[at], compacted.Length))
+            {
+                await DeleteAsync(files.Skip(at + 1), cancel).ConfigureAwait(false);
+                return;
+            }
+
+            if (!isDry)
+                await repository.Files.WriteAsync(RepositoryNames.Compacted(pack.Key), compacted, cancel).ConfigureAwait(false);
+            _writtenBytes += compacted.Length;
+            await DeleteAsync(files.Skip(at), cancel).ConfigureAwait(false);
             return;
         }
 
@@ -176,22 +201,20 @@ public sealed class RepositoryPrune(Repository repository, TimeProvider time, bo
 
     private static bool IsWasteful(StoredFile file, long usedBytes) => usedBytes < file.Bytes * (1 - UnusedShareMax);
 
-    // Null unless the file has all used pieces.
-    private async Task<ReadOnlyMemory<byte>?> CopyUsedAsync(StoredFile file, PackUse use, CancellationToken cancel)
+    // A pack of only the used slots; null if one of them is missing or damaged in this file.
+    private async Task<ReadOnlyMemory<byte>?> CopyUsedAsync(StoredFile file, SlotSet use, CancellationToken cancel)
     {
-        if (await PackIndex.ReadAsync(repository.Files, file, cancel).ConfigureAwait(false) is not { } index
-            || await repository.Files.ReadAsync(file.Name, cancel).ConfigureAwait(false) is not { } bytes
-                || bytes.Length != file.Bytes)
+        if (await PackIndex.ReadWholeAsync(repository.Files, file, cancel).ConfigureAwait(false) is not var (index, bytes))
             return null;
-        var thin = new PackBuilder();
+        var compacted = new PackBuilder();
         foreach (int slot in use.Slots)
         {
             if (index.Find(slot) is not { } entry || !entry.Fits(bytes.AsSpan(entry.Offset, entry.Bytes)))
                 return null;
-            thin.Add(entry.Key.Span, slot, bytes.AsSpan(entry.Offset, entry.Bytes));
+            compacted.Add(entry.Key.Span, slot, bytes.AsSpan(entry.Offset, entry.Bytes));
         }
 
-        return thin.Finish();
+        return compacted.Finish();
     }
 
     private async Task DeleteAsync(IEnumerable<StoredFile> files, CancellationToken cancel)

@@ -2,7 +2,10 @@ using Predastore.Shards.Crypto;
 
 namespace Predastore.Actors.Backups.Repositories;
 
-/// <summary>Seals the rows of a full snapshot and of the differences that follow it. It opens no object and no secret.</summary>
+/// <summary>
+/// Encrypts the metadata rows of a full snapshot and of the incremental ones that follow it. It is derived from a master key, and
+/// decrypts neither object data nor stored secrets, so a node may hand it to the backup command.
+/// </summary>
 /// <param name="MasterKey">The id of the key that it is derived from.</param>
 /// <param name="Bytes">32 bytes.</param>
 public sealed record RowsKey(string MasterKey, ReadOnlyMemory<byte> Bytes)
@@ -10,13 +13,13 @@ public sealed record RowsKey(string MasterKey, ReadOnlyMemory<byte> Bytes)
     /// <summary>The length of a salt.</summary>
     public const int SaltBytes = 16;
 
-    /// <summary>For tables that hide nothing. Their seal only finds damage.</summary>
+    /// <summary>For tables without confidential content. Their encryption only detects damage.</summary>
     internal static RowsKey Public { get; } = new("", new byte[32]);
 
     /// <summary>Derives the key for a salt.</summary>
-    /// <param name="masters">The keys at hand.</param>
-    /// <param name="id">Which of them; null for the one in force.</param>
-    /// <param name="salt">Of the tables.</param>
+    /// <param name="masters">The available master keys.</param>
+    /// <param name="id">The id of one of them; null for the current one.</param>
+    /// <param name="salt">The salt of the table set.</param>
     /// <returns>Null if that master key is not among them.</returns>
     public static RowsKey? Derive(MasterKeys masters, string? id, ReadOnlySpan<byte> salt)
     {
@@ -29,7 +32,7 @@ public sealed record RowsKey(string MasterKey, ReadOnlyMemory<byte> Bytes)
     }
 
     /// <inheritdoc/>
-    public override string ToString() => $"key of rows under {MasterKey}";
+    public override string ToString() => $"rows key derived from {MasterKey}";
 
     private static string NameOf(MasterKey key) => Shards.Crypto.MasterKey.NameOf(key.Id);
 }

@@ -5,92 +5,99 @@ using Predastore.Actors.Metadata.Storage;
 
 namespace Predastore.Actors.Backups.Repositories;
 
-/// <summary>What an operator wants back.</summary>
-/// <param name="Bucket">In the snapshot.</param>
-/// <param name="Key">One key; null for all with the prefix.</param>
-/// <param name="Prefix">Of the keys.</param>
-/// <param name="Target">The bucket that gets them.</param>
-/// <param name="MakesCurrent">True to put what was current on top of what came since.</param>
-public sealed record WantedObjects(string Bucket, string? Key, string Prefix, string Target, bool MakesCurrent);
+/// <summary>The objects that <c>s3d restore object</c> should restore.</summary>
+/// <param name="Bucket">The bucket in the snapshot.</param>
+/// <param name="Key">A single key; null for all keys with the prefix.</param>
+/// <param name="Prefix">The key prefix.</param>
+/// <param name="Target">The bucket to restore into.</param>
+/// <param name="MakesCurrent">True to make each object's version from the snapshot current again, as a new copy.</param>
+public sealed record ObjectSelection(string Bucket, string? Key, string Prefix, string Target, bool MakesCurrent);
 
-/// <summary>Reads single versions of a snapshot, and only the blocks and pieces that they need. Thread-safe.</summary>
+/// <summary>
+/// Reads individual versions from a snapshot, fetching only the blocks and pieces that they need. Thread-safe: a lock serializes
+/// all reads of the underlying <see cref="OpenSnapshot"/>.
+/// </summary>
 public sealed class SnapshotObjects(OpenSnapshot snapshot) : IDisposable
 {
-    // A smaller version goes in one request. For a larger one the node first says whether it wants the bytes.
+    // A smaller version is sent in one request. For a larger one, the node first says whether it needs the data.
     private const int SmallBytesMax = 128 << 10;
 
-    private readonly SemaphoreSlim _turn = new(1);
+    private readonly SemaphoreSlim _lock = new(1);
 
-    /// <summary>All versions and delete markers that are wanted, by key and newest first.</summary>
+    /// <summary>The selected versions and delete markers, by key and then newest first.</summary>
     /// <exception cref="RepositoryException">The snapshot lacks the bucket.</exception>
-    public async IAsyncEnumerable<RestoreHead> FindAsync(WantedObjects wanted, [EnumeratorCancellation] CancellationToken cancel)
+    public async IAsyncEnumerable<RestoreHead> FindAsync(
+        ObjectSelection selection, [EnumeratorCancellation] CancellationToken cancel)
     {
-        BucketRow found = await RowAsync(KeySchema.Bucket(wanted.Bucket), BucketRow.Parser, cancel).ConfigureAwait(false)
+        BucketRow found = await RowAsync(KeySchema.Bucket(selection.Bucket), BucketRow.Parser, cancel).ConfigureAwait(false)
             ?? throw new RepositoryException(
-            $"snapshot {snapshot.Note.Number} has no bucket {wanted.Bucket}; check the name, or try another snapshot with --at");
+                $"snapshot {snapshot.Manifest.Number} has no bucket {selection.Bucket}; check the name, or try another --at");
         var bucket = new BucketRow { Id = found.Id, Name = found.Name, Keys = { found.Keys } };
         BucketAccess access = await AccessOfAsync(found, cancel).ConfigureAwait(false);
-        byte[] prefix = wanted.Key is null
-            ? KeySchema.VersionsFrom(bucket.Id, KeySchema.Escape(wanted.Prefix)) : KeySchema.VersionsOf(bucket.Id, wanted.Key);
-        string? before = null;
+        byte[] prefix = selection.Key is null
+            ? KeySchema.VersionsFrom(bucket.Id, KeySchema.Escape(selection.Prefix))
+            : KeySchema.VersionsOf(bucket.Id, selection.Key);
+        string? previousKey = null;
         await foreach (VersionRow version in RowsAsync(prefix, VersionRow.Parser, cancel).ConfigureAwait(false))
         {
             UploadRow? upload = version.UploadId.IsEmpty
                 ? null : await RowAsync(KeySchema.Upload(version.UploadId.Span), UploadRow.Parser, cancel).ConfigureAwait(false);
             yield return new RestoreHead
             {
-                ClusterId = snapshot.Note.ClusterId,
+                ClusterId = snapshot.Manifest.ClusterId,
                 Bucket = bucket,
-                Closed = access.Export(found, version),
+                AclDropped = access.Export(found, version),
                 Version = version,
-                Target = wanted.Target,
-                WasCurrent = version.Key != before && !version.DeleteMarker,
+                Target = selection.Target,
+                WasCurrent = version.Key != previousKey && !version.DeleteMarker,
                 Polls = true,
-                MakeCurrent = wanted.MakesCurrent,
+                MakeCurrent = selection.MakesCurrent,
                 ChecksumAlgorithm = upload?.ChecksumAlgorithm ?? default,
                 ChecksumType = upload?.ChecksumType ?? default,
             };
-            before = version.Key;
+            previousKey = version.Key;
         }
     }
 
-    /// <summary>The stream of a version, as restore.proto draws it. Each stretch is read when the one before was taken.</summary>
-    /// <exception cref="InvalidDataException">The snapshot lacks something of it.</exception>
+    /// <summary>
+    /// The stream of a version, in the format of restore.proto. Each segment is read only when it is requested.
+    /// </summary>
+    /// <exception cref="InvalidDataException">The snapshot lacks some of its data.</exception>
     public async IAsyncEnumerable<ReadOnlyMemory<byte>> StreamAsync(
         RestoreHead head, [EnumeratorCancellation] CancellationToken cancel)
     {
-        byte[] waiting = RestoreFeed.Frame(head);
+        byte[] unsent = RestoreStream.Frame(head);
         if (head.Version is { Size: > SmallBytesMax } or { DeleteMarker: true } or { Remote: not null })
         {
-            yield return waiting;
-            waiting = [];
+            yield return unsent;
+            unsent = [];
         }
 
         if (head.Version.Remote is not null)
-            throw new InvalidDataException("its bytes were still in the store that the cluster moved from");
+            throw new InvalidDataException("its data was still in the migration source when the snapshot was taken");
         await foreach (RestoreBody body in BodiesAsync(head.Version, cancel).ConfigureAwait(false))
         {
-            waiting = [.. waiting, .. RestoreFeed.Frame(body)];
+            unsent = [.. unsent, .. RestoreStream.Frame(body)];
             BackupItem? item = body.Data is null ? null : new BackupItem(body.Data, head.Bucket);
-            DataLocation? place = item is null ? null : await PlaceAsync(item, cancel).ConfigureAwait(false);
+            DataLocation? location = item is null ? null : await LocationAsync(item, cancel).ConfigureAwait(false);
             for (int piece = 0; piece < item?.Pieces; piece++)
             {
-                PackSlot slot = KnownPieces.SlotOf(place, item, piece)
-                    ?? throw new InvalidDataException("the cluster could not read it when the snapshot was made");
+                PackSlot slot = KnownPieces.SlotOf(location, item, piece)
+                    ?? throw new InvalidDataException("the cluster could not read it when the snapshot was taken");
                 byte[] key = PackIndex.KeyOf(item, piece);
-                ReadOnlyMemory<byte> bytes = await InTurnAsync(() => snapshot.Packs.ReadAsync(slot, key, cancel), cancel)
+                ReadOnlyMemory<byte> bytes = await LockedAsync(() => snapshot.Packs.ReadAsync(slot, key, cancel), cancel)
                     .ConfigureAwait(false);
-                yield return waiting.Length == 0 ? bytes : (byte[])[.. waiting, .. bytes.Span];
-                waiting = [];
+                yield return unsent.Length == 0 ? bytes : (byte[])[.. unsent, .. bytes.Span];
+                unsent = [];
             }
 
-            yield return waiting;
-            waiting = [];
+            yield return unsent;
+            unsent = [];
         }
     }
 
     /// <inheritdoc/>
-    public void Dispose() => _turn.Dispose();
+    public void Dispose() => _lock.Dispose();
 
     private async Task<BucketAccess> AccessOfAsync(BucketRow bucket, CancellationToken cancel)
     {
@@ -112,23 +119,23 @@ public sealed class SnapshotObjects(OpenSnapshot snapshot) : IDisposable
             yield break;
         }
 
-        await foreach (
-            PartRow part in RowsAsync(KeySchema.Parts(version.UploadId.Span), PartRow.Parser, cancel).ConfigureAwait(false))
+        byte[] prefix = KeySchema.Parts(version.UploadId.Span);
+        await foreach (PartRow part in RowsAsync(prefix, PartRow.Parser, cancel).ConfigureAwait(false))
             yield return new RestoreBody { Part = part, Data = await DataAsync(part.DataId, cancel).ConfigureAwait(false) };
     }
 
     private async Task<DataRow?> DataAsync(ByteString id, CancellationToken cancel) => id.IsEmpty ? null
         : await RowAsync(KeySchema.Data(id.Span), DataRow.Parser, cancel).ConfigureAwait(false)
-            ?? throw new InvalidDataException("its data row is missing");
+            ?? throw new InvalidDataException("its data record is missing");
 
-    private async Task<DataLocation?> PlaceAsync(BackupItem item, CancellationToken cancel)
-        => await InTurnAsync(() => snapshot.Places.FindAsync(item.Row.DataId.Memory, cancel), cancel)
+    private async Task<DataLocation?> LocationAsync(BackupItem item, CancellationToken cancel)
+        => await LockedAsync(() => snapshot.Locations.FindAsync(item.Row.DataId.Memory, cancel), cancel)
             .ConfigureAwait(false) is { } row
-            ? NoteFormat.ReadPlace(row.Value.Span) : null;
+            ? ManifestFormat.ReadLocation(row.Value.Span) : null;
 
     private async Task<T?> RowAsync<T>(byte[] key, MessageParser<T> parser, CancellationToken cancel)
         where T : class, IMessage<T>
-        => await InTurnAsync(() => snapshot.Rows.FindAsync(key, cancel), cancel).ConfigureAwait(false) is { } row
+        => await LockedAsync(() => snapshot.Rows.FindAsync(key, cancel), cancel).ConfigureAwait(false) is { } row
             ? parser.ParseFrom(row.Value.Span)
             : null;
 
@@ -139,21 +146,21 @@ public sealed class SnapshotObjects(OpenSnapshot snapshot) : IDisposable
         IAsyncEnumerator<TableRow> rows = snapshot.Rows.ScanAsync(prefix, cancel).GetAsyncEnumerator(cancel);
         await using (rows.ConfigureAwait(false))
         {
-            while (await InTurnAsync(() => rows.MoveNextAsync().AsTask(), cancel).ConfigureAwait(false))
+            while (await LockedAsync(() => rows.MoveNextAsync().AsTask(), cancel).ConfigureAwait(false))
                 yield return parser.ParseFrom(rows.Current.Value.Span);
         }
     }
 
-    private async Task<T> InTurnAsync<T>(Func<Task<T>> read, CancellationToken cancel)
+    private async Task<T> LockedAsync<T>(Func<Task<T>> read, CancellationToken cancel)
     {
-        await _turn.WaitAsync(cancel).ConfigureAwait(false);
+        await _lock.WaitAsync(cancel).ConfigureAwait(false);
         try
         {
             return await read().ConfigureAwait(false);
         }
         finally
         {
-            _turn.Release();
+            _lock.Release();
         }
     }
 }

@@ -2,12 +2,16 @@ using System.Runtime.CompilerServices;
 
 namespace Predastore.Actors.Backups.Repositories;
 
-/// <summary>The rows that a pile of layers gives. One thread. Reads throw <see cref="InvalidDataException"/> at damage.</summary>
+/// <summary>
+/// The merged view of a stack of layers, in which a newer layer overrides the older ones. Reads throw
+/// <see cref="InvalidDataException"/> if a file is damaged. Not thread-safe.
+/// </summary>
 internal sealed class Table(IRepositoryFiles files, IEnumerable<Layer> layers, RowsKey key)
 {
     private readonly LayerReader[] _newestFirst = [.. layers.Reverse().Select(layer => new LayerReader(files, layer, key))];
 
-    public static Table PlacesOf(IRepositoryFiles files, TableSet? tables) => new(files, tables?.Places ?? [], RowsKey.Public);
+    public static Table LocationsOf(IRepositoryFiles files, TableSet? tables)
+        => new(files, tables?.Locations ?? [], RowsKey.Public);
 
     /// <summary>The rows whose keys begin with a prefix, in order.</summary>
     public async IAsyncEnumerable<TableRow> ScanAsync(
@@ -52,7 +56,7 @@ internal sealed class Table(IRepositoryFiles files, IEnumerable<Layer> layers, R
         return null;
     }
 
-    // Of equal keys the first one wins.
+    // Among equal keys the newest layer wins.
     private static TableRow? Lowest(RowCursor[] cursors)
     {
         TableRow? lowest = null;

@@ -2,10 +2,10 @@ using System.Runtime.CompilerServices;
 
 namespace Predastore.Actors.Backups.Repositories;
 
-/// <summary>Compares two ascending sequences of rows.</summary>
+/// <summary>Computes the difference of two sequences of rows that are sorted by key.</summary>
 internal static class TableMerge
 {
-    /// <summary>The layer that turns the first into the second.</summary>
+    /// <summary>The changed rows and tombstones that turn <paramref name="before"/> into <paramref name="after"/>.</summary>
     public static async IAsyncEnumerable<TableRow> DifferenceAsync(
         IAsyncEnumerable<TableRow> before, IAsyncEnumerable<TableRow> after, [EnumeratorCancellation] CancellationToken cancel)
     {
@@ -31,7 +31,7 @@ internal static class TableMerge
     }
 }
 
-/// <summary>Goes forward through ascending rows. It stands before the first one at first.</summary>
+/// <summary>A forward-only cursor over sorted rows. It starts before the first row.</summary>
 internal sealed class RowCursor(IAsyncEnumerable<TableRow> rows, CancellationToken cancel) : IAsyncDisposable
 {
     private readonly IAsyncEnumerator<TableRow> _rows = rows.GetAsyncEnumerator(cancel);
@@ -46,7 +46,7 @@ internal sealed class RowCursor(IAsyncEnumerable<TableRow> rows, CancellationTok
         Row = await _rows.MoveNextAsync().ConfigureAwait(false) ? _rows.Current : null;
     }
 
-    /// <summary>Goes on to a key that is not below the one before. Null if there is no such row.</summary>
+    /// <summary>Advances to a key, which must not be below the previous one. Null if there is no such row.</summary>
     public async ValueTask<TableRow?> SeekAsync(ReadOnlyMemory<byte> key)
     {
         while (!_hasBegun || Row?.CompareTo(key) < 0)

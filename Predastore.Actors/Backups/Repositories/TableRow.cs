@@ -3,19 +3,19 @@ using System.Buffers.Binary;
 
 namespace Predastore.Actors.Backups.Repositories;
 
-/// <summary>A row of a layer. In a block: key length 4, value length 4 (-1 deletes the key), key, value. Big-endian.</summary>
+/// <summary>A row of a layer. In a block: key length 4, value length 4 (-1 for a tombstone), key, value. Big-endian.</summary>
 internal readonly record struct TableRow(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Value, bool IsDeleted = false)
 {
     private const int HeadBytes = 8;
 
-    /// <summary>The rows of a block. Null unless there are some, and their keys ascend.</summary>
+    /// <summary>The rows of a block. Null if the block is malformed or empty, or its keys do not ascend.</summary>
     public static List<TableRow>? ReadAll(ReadOnlyMemory<byte> block)
     {
         List<TableRow> rows = [];
         while (block.Length >= HeadBytes)
         {
-            int key = BinaryPrimitives.ReadInt32BigEndian(block.Span),
-                value = BinaryPrimitives.ReadInt32BigEndian(block.Span[4..]);
+            int key = BinaryPrimitives.ReadInt32BigEndian(block.Span);
+            int value = BinaryPrimitives.ReadInt32BigEndian(block.Span[4..]);
             int stored = Math.Max(0, value);
             if (key < 0 || value < -1 || (long)HeadBytes + key + stored > block.Length)
                 return null;

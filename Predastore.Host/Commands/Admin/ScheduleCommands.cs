@@ -4,6 +4,7 @@ using Predastore.Host.Config;
 using Predastore.Host.Terminal;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Backups;
+using Predastore.Shards;
 using Spectre.Console;
 
 namespace Predastore.Host.Commands.Admin;
@@ -15,16 +16,20 @@ internal static class ScheduleCommands
     [
         new AdminVerb<NoArguments, BackupSchedule>(BackupActions.Status)
         {
-            Read = _ => new NoArguments(), Show = Show,
-            Exit = schedule => BackupWatch.WarningOf(schedule) is null ? ExitCode.Ok : ExitCode.Failed,
+            Read = _ => new NoArguments(),
+            Show = Show,
+            Exit = schedule => BackupMonitor.WarningOf(schedule) is null ? ExitCode.Ok : ExitCode.Failed,
         }.Create(context),
-        new AdminVerb<NoArguments,
-            BackupSchedule>(BackupActions.Resume) { Read = _ => new NoArguments(), Show = Show }.Create(context),
+        new AdminVerb<NoArguments, BackupSchedule>(BackupActions.Resume)
+        {
+            Read = _ => new NoArguments(),
+            Show = Show,
+        }.Create(context),
         new AdminVerb<NoArguments, BackupSchedule>(BackupActions.Accept)
         {
             Read = _ => new NoArguments(),
             Show = (console, schedule) => console.WriteLine(
-                $"The schedule uses what is at {schedule.Repository} now. 's3d admin backup status' shows its next backup."),
+                $"Accepted the repository at {schedule.Repository}. 's3d admin backup status' shows the next backup."),
         }.Create(context),
     ];
 
@@ -32,18 +37,18 @@ internal static class ScheduleCommands
     {
         if (schedule.Repository is null)
         {
-            console.WriteLine("The cluster makes no backups by itself. Add [backup] to the cluster file, and restart the nodes.");
+            console.WriteLine("No backups are scheduled. Add [backup] to the cluster file, and restart the nodes.");
             return;
         }
 
-        console.WriteLine($"The cluster backs itself up to {schedule.Repository}.");
+        console.WriteLine($"Scheduled backups go to {schedule.Repository}.");
         console.WriteLine(
             schedule.LastGood is { } good
-                ? $"The last good backup is of {good:yyyy-MM-dd HH:mm:ss} UTC."
-                : "It has no good backup yet.");
-        if (schedule.State is BackupSchedule.On or BackupSchedule.Overdue)
-            console.WriteLine($"The next one is due at {schedule.Due:yyyy-MM-dd HH:mm} UTC.");
-        if (BackupWatch.WarningOf(schedule) is { } warning)
+                ? $"The last good backup is from {TimeText.Format(good)}."
+                : "There is no good backup yet.");
+        if (schedule is { State: BackupSchedule.On or BackupSchedule.Overdue, Due: { } due })
+            console.WriteLine($"The next backup is due at {TimeText.FormatMinute(due)}.");
+        if (BackupMonitor.WarningOf(schedule) is { } warning)
             console.MarkupLineInterpolated($"[yellow]! {warning}[/]");
     }
 }

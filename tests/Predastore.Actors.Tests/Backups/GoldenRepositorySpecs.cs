@@ -31,19 +31,20 @@ public sealed class GoldenRepositorySpecs : IDisposable
             await TarFile.ExtractToDirectoryAsync(packed, _root, overwriteFiles: false);
         }
 
-        using var files = new RepositoryFolder(Path.Combine(_root, "repository"));
+        using var files = new RepositoryDirectory(Path.Combine(_root, "repository"));
         using var masters = new MasterKeys(new MasterKey(await File.ReadAllBytesAsync(Path.Combine(_root, "master.key"))));
         Repository repository = await Repository.OpenAsync(files, default);
-        SnapshotManifest note = await repository.FindAsync(at, default);
-        Assert.Equal(note, await repository.FindAsync($"{note.Began:yyyy-MM-dd'T'HH:mm:ss}Z", default));
-        Assert.Empty(await new RepositoryCheck(repository).FaultsAsync(note.Name, default));
+        SnapshotManifest manifest = await repository.FindAsync(at, default);
+        Assert.Equal(manifest, await repository.FindAsync($"{manifest.Began:yyyy-MM-dd'T'HH:mm:ss}Z", default));
+        Assert.Empty(await new RepositoryCheck(repository).FaultsAsync(manifest.Name, default));
 
-        var snapshot = new OpenSnapshot(repository, note, RowsKey.Derive(masters, note.Tables.MasterKey, note.Tables.Salt.Span)!);
+        var snapshot = new OpenSnapshot(
+            repository, manifest, RowsKey.Derive(masters, manifest.Tables.MasterKey, manifest.Tables.Salt.Span)!);
         using SnapshotFile rows = await snapshot.FetchAsync(new MemoryStream(), default);
         await using IBackupData data = snapshot.Data(Assert.Fail, _ => { }, default);
         Assert.Empty(await TrialRestore.RunAsync(new BackupRows(rows), data, masters, default));
         using var objects = new SnapshotObjects(snapshot);
-        List<VersionRow> found = await objects.FindAsync(new WantedObjects("gold", null, "", "gold", false), default)
+        List<VersionRow> found = await objects.FindAsync(new ObjectSelection("gold", null, "", "gold", false), default)
             .Select(head => head.Version).ToListAsync();
         Assert.Equal(versions, string.Join(", ", found.Select(row => $"{row.Key} {row.Size}")));
     }

@@ -28,7 +28,8 @@ internal sealed class MemoryFiles : IRepositoryFiles
     /// <summary>The same files for another process.</summary>
     public MemoryFiles With(Func<string, Task> before) => new() { All = All, Time = Time, Before = before };
 
-    public string[] In(string folder) => [.. All.Keys.Where(name => name.StartsWith(folder, StringComparison.Ordinal)).Order()];
+    public string[] In(string directory)
+        => [.. All.Keys.Where(name => name.StartsWith(directory, StringComparison.Ordinal)).Order()];
 
     public async Task WriteAsync(string file, ReadOnlyMemory<byte> content, CancellationToken cancel)
     {

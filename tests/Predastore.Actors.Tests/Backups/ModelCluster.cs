@@ -14,7 +14,7 @@ using Xunit;
 namespace Predastore.Actors.Tests.Backups;
 
 /// <summary>
-/// A cluster that is only rows. The bytes of a piece follow from its row, and it remembers each moment that was taken.
+/// A cluster that is only rows. The bytes of a piece follow from its row, and it remembers each captured state.
 /// </summary>
 internal sealed class ModelCluster(int seed = 1) : IBackupSource
 {
@@ -28,7 +28,7 @@ internal sealed class ModelCluster(int seed = 1) : IBackupSource
             [KeySchema.Bucket("b")] = Bucket.ToByteArray(),
         };
     private readonly Dictionary<int, DataRow> _objects = [];
-    private readonly List<byte[]> _moments = [];
+    private readonly List<byte[]> _captures = [];
     private long _fetchedBytes;
 
     public byte MasterKey { get; set; } = 1;
@@ -91,7 +91,7 @@ internal sealed class ModelCluster(int seed = 1) : IBackupSource
     /// <summary>Other bytes under the same hash, as a second restore of one backup writes them.</summary>
     public void Fork(int number) => Change(number, row => row.Digests[0] = Noise(16));
 
-    public Task<BackupMoment> TakeAsync(CancellationToken cancel)
+    public Task<CapturedMetadata> CaptureAsync(CancellationToken cancel)
     {
         var rows = new ArrayBufferWriter<byte>();
         foreach ((byte[] key, byte[] value) in _rows)
@@ -104,13 +104,13 @@ internal sealed class ModelCluster(int seed = 1) : IBackupSource
         file.Write(header);
         SnapshotFile.WriteChunk(file, rows.WrittenSpan);
         file.Write(end);
-        _moments.Add(end);
+        _captures.Add(end);
         return Task.FromResult(
-            new BackupMoment(
-                new SnapshotFile(file), DateTimeOffset.FromUnixTimeSeconds(_moments.Count), "model", "0", "toml"u8.ToArray()));
+            new CapturedMetadata(
+                new SnapshotFile(file), DateTimeOffset.FromUnixTimeSeconds(_captures.Count), "model", "0", "toml"u8.ToArray()));
     }
 
-    public Task<RowsKey> KeyAsync(ReadOnlyMemory<byte> salt, CancellationToken cancel)
+    public Task<RowsKey> DeriveKeyAsync(ReadOnlyMemory<byte> salt, CancellationToken cancel)
         => Task.FromResult(KeyOf($"{MasterKey}", salt.Span));
 
     public Task<byte[]?> FetchAsync(BackupItem item, int piece, CancellationToken cancel)
@@ -121,12 +121,12 @@ internal sealed class ModelCluster(int seed = 1) : IBackupSource
         return Task.FromResult<byte[]?>(BytesOf(item, piece));
     }
 
-    /// <summary>Restores a snapshot, compares it with its moment, and returns how many pieces it lacks.</summary>
-    public async Task<int> LackingAsync(Repository repository, SnapshotManifest note)
+    /// <summary>Restores a snapshot, compares it with the captured state, and returns how many pieces it lacks.</summary>
+    public async Task<int> LackingAsync(Repository repository, SnapshotManifest manifest)
     {
-        var open = new OpenSnapshot(repository, note, KeyOf(note.Tables.MasterKey, note.Tables.Salt.Span));
+        var open = new OpenSnapshot(repository, manifest, KeyOf(manifest.Tables.MasterKey, manifest.Tables.Salt.Span));
         using SnapshotFile rows = await open.FetchAsync(new MemoryStream(), default);
-        Assert.Equal(_moments[(int)note.Began.ToUnixTimeSeconds() - 1], rows.Trailer());
+        Assert.Equal(_captures[(int)manifest.Began.ToUnixTimeSeconds() - 1], rows.Trailer());
         await using IBackupData data = open.Data(_ => { }, _ => { }, default);
         int lacking = 0;
         foreach (BackupItem item in new BackupRows(rows).Items())

@@ -64,7 +64,7 @@ public sealed class PruneSafetySpecs
         await _bench.BackUpAsync();
         Assert.Equal("2 3 5", await KeptAsync());
         var unpin = new RepositoryPrune(await _bench.OpenAsync(), _bench.Files.Time) { Unpins = true };
-        Assert.Single((await unpin.RunAsync(new KeepRule(1), default)).Kept);
+        Assert.Single((await unpin.RunAsync(new SnapshotRetention(1), default)).Kept);
         Assert.Empty(_bench.Files.In("pins/"));
     }
 
@@ -86,14 +86,14 @@ public sealed class PruneSafetySpecs
     [InlineData(-365, 400, -365)]
     public void Wrongly_dated_snapshot_should_displace_no_other(int errorDays, int day, int pruneErrorDays)
     {
-        var rule = new KeepRule(Daily: 7, Monthly: 13);
-        List<SnapshotManifest> notes = [.. Enumerable.Range(1, 400).Select(one => Note(2 * one, one))];
-        DateTimeOffset now = notes[^1].Began;
-        HashSet<string> good = rule.Choose(notes, now);
-        notes.Insert(day, Note((2 * day) + 1, day + errorDays));
-        Assert.Superset(good, rule.Choose(notes, now.AddDays(pruneErrorDays)));
+        var rule = new SnapshotRetention(Daily: 7, Monthly: 13);
+        List<SnapshotManifest> manifests = [.. Enumerable.Range(1, 400).Select(one => Manifest(2 * one, one))];
+        DateTimeOffset now = manifests[^1].Began;
+        HashSet<string> good = rule.Choose(manifests, now);
+        manifests.Insert(day, Manifest((2 * day) + 1, day + errorDays));
+        Assert.Superset(good, rule.Choose(manifests, now.AddDays(pruneErrorDays)));
 
-        static SnapshotManifest Note(int number, int day)
+        static SnapshotManifest Manifest(int number, int day)
             => new() { Name = RepositoryNames.NewRun(number), BeganMs = (20_000 + day) * TimeSpan.MillisecondsPerDay };
     }
 
@@ -116,5 +116,6 @@ public sealed class PruneSafetySpecs
         Assert.Empty(strays.Except(_bench.Files.All.Keys));
     }
 
-    private async Task<string> KeptAsync() => string.Join(' ', (await _bench.PruneAsync(1)).Kept.Select(note => note.Number));
+    private async Task<string> KeptAsync()
+        => string.Join(' ', (await _bench.PruneAsync(1)).Kept.Select(manifest => manifest.Number));
 }

@@ -8,7 +8,7 @@ using static Predastore.Actors.Tests.Backups.RepositoryBench;
 
 namespace Predastore.Actors.Tests.Backups;
 
-/// <summary>What a run copies, and what it does after a broken run, another run, or damage.</summary>
+/// <summary>What a run copies, and what it does after an interrupted run, another run, or damage.</summary>
 public sealed class RepositoryBackupSpecs
 {
     private readonly RepositoryBench _bench = new();
@@ -19,24 +19,24 @@ public sealed class RepositoryBackupSpecs
     public async Task Run_should_write_two_percent_after_one_percent_has_changed_and_all_rows_every_seventh_time()
     {
         Cluster.Put(500);
-        List<SnapshotManifest> notes = [await _bench.BackUpAsync()];
+        List<SnapshotManifest> manifests = [await _bench.BackUpAsync()];
         long full = _bench.Files.Bytes;
         Cluster.Put(5);
-        notes.Add(await _bench.BackUpAsync());
+        manifests.Add(await _bench.BackUpAsync());
         Assert.InRange(_bench.Files.Bytes - full, full / 200, full / 50);
         for (int run = 3; run <= 8; run++)
         {
             Cluster.Delete(run);
-            notes.Add(await _bench.BackUpAsync());
+            manifests.Add(await _bench.BackUpAsync());
         }
 
-        Assert.Equal([1, 2, 3, 4, 5, 6, 7, 1], notes.Select(note => note.Tables.Rows.Count));
-        Assert.InRange(notes[^1].WrittenBytes, 1, full / 10);
+        Assert.Equal([1, 2, 3, 4, 5, 6, 7, 1], manifests.Select(manifest => manifest.Tables.Rows.Count));
+        Assert.InRange(manifests[^1].WrittenBytes, 1, full / 10);
         Assert.Equal(8, await _bench.AllRestoreAsync());
     }
 
     [Fact]
-    public async Task Run_should_copy_rewritten_data_again_and_moved_data_not()
+    public async Task Run_should_copy_re_encoded_data_again_but_not_rebalanced_data()
     {
         Cluster.Put(3, bytes: 600_000);
         await _bench.BackUpAsync();
@@ -58,19 +58,19 @@ public sealed class RepositoryBackupSpecs
         Cluster.Put(20);
         await _bench.BackUpAsync();
         (Cluster.MasterKey, long before) = (2, Cluster.FetchedBytes);
-        SnapshotManifest note = await _bench.BackUpAsync();
-        Assert.Equal(("2", before), (Assert.Single(note.MasterKeys), Cluster.FetchedBytes));
+        SnapshotManifest manifest = await _bench.BackUpAsync();
+        Assert.Equal(("2", before), (Assert.Single(manifest.MasterKeys), Cluster.FetchedBytes));
         await _bench.AllRestoreAsync();
         Repository repository = await _bench.OpenAsync();
         Assert.Throws<InvalidDataException>(
-            () => new OpenSnapshot(repository, note, ModelCluster.KeyOf("1", note.Tables.Salt.Span)));
+            () => new OpenSnapshot(repository, manifest, ModelCluster.KeyOf("1", manifest.Tables.Salt.Span)));
     }
 
     [Theory]
     [InlineData("write packs/", 30)]
     [InlineData("write progress/", 12)]
     [InlineData("write snapshots/", 1)]
-    public async Task Killed_run_should_go_on_where_it_was(string call, int number)
+    public async Task Killed_run_should_be_resumed(string call, int number)
     {
         Cluster.Put(400);
         await Assert.ThrowsAsync<KilledException>(() => _bench.BackUpAsync(KillAt(call, number)));
@@ -78,11 +78,11 @@ public sealed class RepositoryBackupSpecs
         await _bench.PruneAsync(1);
         await _bench.BackUpAsync();
 
-        var unbroken = new RepositoryBench();
-        unbroken.Cluster.Put(400);
-        await unbroken.BackUpAsync();
-        Assert.InRange(Cluster.FetchedBytes - unbroken.Cluster.FetchedBytes, 0, 3 * _bench.Sizes.PackBytes);
-        Assert.InRange(_bench.Files.In("tables/").Length - unbroken.Files.In("tables/").Length, -1, 4);
+        var uninterrupted = new RepositoryBench();
+        uninterrupted.Cluster.Put(400);
+        await uninterrupted.BackUpAsync();
+        Assert.InRange(Cluster.FetchedBytes - uninterrupted.Cluster.FetchedBytes, 0, 3 * _bench.Sizes.PackBytes);
+        Assert.InRange(_bench.Files.In("tables/").Length - uninterrupted.Files.In("tables/").Length, -1, 4);
         Assert.Equal(1, await _bench.AllRestoreAsync());
     }
 
@@ -90,15 +90,15 @@ public sealed class RepositoryBackupSpecs
     public async Task Lost_object_should_be_counted_and_copied_once_it_is_back()
     {
         Cluster.Put(5).Lost.Add(3);
-        SnapshotManifest note = await _bench.BackUpAsync();
-        Assert.Equal((1, 1), (note.Unreadable, await Cluster.LackingAsync(await _bench.OpenAsync(), note)));
+        SnapshotManifest manifest = await _bench.BackUpAsync();
+        Assert.Equal((1, 1), (manifest.Unreadable, await Cluster.LackingAsync(await _bench.OpenAsync(), manifest)));
         Cluster.Lost.Clear();
-        note = await _bench.BackUpAsync();
-        Assert.Equal((0, 0), (note.Unreadable, await Cluster.LackingAsync(await _bench.OpenAsync(), note)));
+        manifest = await _bench.BackUpAsync();
+        Assert.Equal((0, 0), (manifest.Unreadable, await Cluster.LackingAsync(await _bench.OpenAsync(), manifest)));
     }
 
     [Fact]
-    public async Task Versions_that_are_still_in_the_old_store_should_be_kept_and_counted()
+    public async Task Versions_that_are_still_in_the_migration_source_should_be_kept_and_counted()
     {
         Cluster.Put(2).PutRow(KeySchema.Bucket("moving"), new BucketRow { Id = 2, Move = new BucketMigration() });
         Cluster.PutRow(KeySchema.VersionAt(2, "far", new Position()), new VersionRow { Size = 9, Remote = new RemoteData() });
@@ -110,24 +110,24 @@ public sealed class RepositoryBackupSpecs
     [InlineData("packs/")]
     [InlineData("tables/")]
     [InlineData("snapshots/")]
-    public async Task Damage_should_be_named_and_end_with_a_copy_of_all(string folder)
+    public async Task Damage_should_be_reported_and_repaired_by_copy_all(string directory)
     {
         Cluster.Put(30);
-        SnapshotManifest note = await _bench.BackUpAsync();
-        foreach (string file in _bench.Files.In(folder))
+        SnapshotManifest manifest = await _bench.BackUpAsync();
+        foreach (string file in _bench.Files.In(directory))
         {
             byte[] bytes = _bench.Files.All[file].Bytes;
             foreach (int at in (int[])[0, bytes.Length / 2, bytes.Length - 50, bytes.Length - 1])
             {
                 bytes[at] ^= 1;
-                Assert.Contains(file, Assert.Single(await _bench.FaultsAsync(note)));
+                Assert.Contains(file, Assert.Single(await _bench.FaultsAsync(manifest)));
                 bytes[at] ^= 1;
             }
         }
 
-        _bench.Files.All[_bench.Files.In(folder)[0]].Bytes[0] ^= 1;
-        if (folder == "packs/")
-            Assert.Equal(1, await Cluster.LackingAsync(await _bench.OpenAsync(), note));
+        _bench.Files.All[_bench.Files.In(directory)[0]].Bytes[0] ^= 1;
+        if (directory == "packs/")
+            Assert.Equal(1, await Cluster.LackingAsync(await _bench.OpenAsync(), manifest));
         else
             Assert.Contains("--copy-all", (await Assert.ThrowsAsync<RepositoryException>(() => _bench.BackUpAsync())).Message);
         Assert.Empty(await _bench.FaultsAsync(await _bench.BackUpAsync(copiesAll: true)));
@@ -143,7 +143,7 @@ public sealed class RepositoryBackupSpecs
     }
 
     [Fact]
-    public async Task Run_should_refuse_the_repository_of_another_cluster_and_a_place_with_other_files()
+    public async Task Run_should_refuse_the_repository_of_another_cluster_and_a_location_with_other_files()
     {
         await _bench.BackUpAsync();
         var other = new RepositoryBench(seed: 2) { Files = _bench.Files };
@@ -158,16 +158,17 @@ public sealed class RepositoryBackupSpecs
         Cluster.Put(2_000);
         await _bench.BackUpAsync();
         Cluster.Put(20, first: 700);
-        SnapshotManifest note = await _bench.BackUpAsync();
+        SnapshotManifest manifest = await _bench.BackUpAsync();
         using MemoryFiles files = _bench.Files.With(_ => Task.CompletedTask);
         using var objects = new SnapshotObjects(
-            new OpenSnapshot(await Repository.OpenAsync(files, default), note, ModelCluster.KeyOf("1", note.Tables.Salt.Span)));
-        RestoreHead head = await objects.FindAsync(new WantedObjects("b", ModelCluster.KeyOf(1234), "", "b", false), default)
+            new OpenSnapshot(
+                await Repository.OpenAsync(files, default), manifest, ModelCluster.KeyOf("1", manifest.Tables.Salt.Span)));
+        RestoreHead head = await objects.FindAsync(new ObjectSelection("b", ModelCluster.KeyOf(1234), "", "b", false), default)
             .SingleAsync();
         Assert.InRange((await objects.StreamAsync(head, default).ToListAsync()).Sum(bytes => bytes.Length), 5_000, 6_000);
         Assert.InRange(files.ReadBytes, 5_000, 25_000);
         Assert.Equal(
-            100, await objects.FindAsync(new WantedObjects("b", null, "secret-name-0007", "b", false), default).CountAsync());
+            100, await objects.FindAsync(new ObjectSelection("b", null, "secret-name-0007", "b", false), default).CountAsync());
         Assert.DoesNotContain(files.All.Values, file => Encoding.Latin1.GetString(file.Bytes).Contains("secret-name"));
     }
 }

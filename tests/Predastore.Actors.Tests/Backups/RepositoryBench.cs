@@ -36,10 +36,10 @@ internal sealed class RepositoryBench(int seed = 1)
         { Sizes = Sizes, CopiesAll = copiesAll }.RunAsync(default);
 
     public async Task<PruneResult> PruneAsync(int last, Func<string, Task>? before = null, bool isDry = false)
-        => await new RepositoryPrune(await OpenAsync(before), Files.Time, isDry).RunAsync(new KeepRule(last), default);
+        => await new RepositoryPrune(await OpenAsync(before), Files.Time, isDry).RunAsync(new SnapshotRetention(last), default);
 
-    public async Task<IReadOnlyList<string>> FaultsAsync(SnapshotManifest note)
-        => await new RepositoryCheck(await OpenAsync()).FaultsAsync(note.Name, default);
+    public async Task<IReadOnlyList<string>> FaultsAsync(SnapshotManifest manifest)
+        => await new RepositoryCheck(await OpenAsync()).FaultsAsync(manifest.Name, default);
 
     /// <summary>Restores and verifies every snapshot that is listed, and returns how many there are.</summary>
     public async Task<int> AllRestoreAsync()
@@ -48,9 +48,9 @@ internal sealed class RepositoryBench(int seed = 1)
         List<string> names = await repository.NamesAsync(default);
         foreach (string name in names)
         {
-            SnapshotManifest note = await repository.NoteAsync(name, default);
-            Assert.Equal(0, await Cluster.LackingAsync(repository, note));
-            Assert.Empty(await FaultsAsync(note));
+            SnapshotManifest manifest = await repository.ManifestAsync(name, default);
+            Assert.Equal(0, await Cluster.LackingAsync(repository, manifest));
+            Assert.Empty(await FaultsAsync(manifest));
         }
 
         return names.Count;

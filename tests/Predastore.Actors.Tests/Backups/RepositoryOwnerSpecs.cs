@@ -26,7 +26,7 @@ public sealed class RepositoryOwnerSpecs
         await copy.OpenAsync(accepts: true);
         await RefusedAsync(Rival, _real.BackUpAsync);
         await copy.BackUpAsync();
-        Assert.Equal([2, 3, 4], (await _bench.PruneAsync(1)).Kept.Select(note => note.Number));
+        Assert.Equal([2, 3, 4], (await _bench.PruneAsync(1)).Kept.Select(manifest => manifest.Number));
         Assert.Single(_bench.Files.In("owners/"));
     }
 
@@ -127,7 +127,7 @@ public sealed class RepositoryOwnerSpecs
 
         public Task<Repository> OpenAsync(bool accepts = false, bool renews = false, Func<string, Task>? before = null)
         {
-            var store = new ScheduledStore(
+            var store = new OwnerCandidate(
                 "01".PadRight(32, '0'), () => Task.FromResult(bench.Cluster.Index), _tokens,
                 next => Task.FromResult(_tokens = next));
             store = store with { Snapshot = _snapshot, TakesOver = accepts, AcceptsLoss = accepts, WritesTokens = IsUpgraded };

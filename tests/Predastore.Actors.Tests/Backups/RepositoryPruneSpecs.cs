@@ -17,17 +17,17 @@ public sealed class RepositoryPruneSpecs
     {
         string[] times = ["2026-11-30 09:00", "2026-12-27 09:00", "2026-12-28 09:00", "2027-01-01 09:00", "2027-01-01 23:59",
             "2027-03-01 00:00"];
-        SnapshotManifest[] notes = [.. times.Select((time, at) => new SnapshotManifest
+        SnapshotManifest[] manifests = [.. times.Select((time, at) => new SnapshotManifest
         {
             Name = RepositoryNames.NewRun(at + 1), BeganMs = DateTimeOffset.Parse(time + "Z", null).ToUnixTimeMilliseconds(),
         })];
-        Assert.Equal([5, 6], Kept(new KeepRule(Last: 2)));
-        Assert.Equal([3, 5, 6], Kept(new KeepRule(Daily: 3)));
-        Assert.Equal([2, 5, 6], Kept(new KeepRule(Weekly: 3)));
-        Assert.Equal([1, 3, 5, 6], Kept(new KeepRule(Last: 1, Monthly: 12)));
+        Assert.Equal([5, 6], Kept(new SnapshotRetention(Last: 2)));
+        Assert.Equal([3, 5, 6], Kept(new SnapshotRetention(Daily: 3)));
+        Assert.Equal([2, 5, 6], Kept(new SnapshotRetention(Weekly: 3)));
+        Assert.Equal([1, 3, 5, 6], Kept(new SnapshotRetention(Last: 1, Monthly: 12)));
 
-        long[] Kept(KeepRule rule)
-            => [.. rule.Choose(notes, notes[^1].Began).Select(name => RepositoryNames.NumberOf(name)!.Value).Order()];
+        long[] Kept(SnapshotRetention rule)
+            => [.. rule.Choose(manifests, manifests[^1].Began).Select(name => RepositoryNames.NumberOf(name)!.Value).Order()];
     }
 
     [Fact]
@@ -58,9 +58,9 @@ public sealed class RepositoryPruneSpecs
     [Fact]
     public async Task Reader_should_follow_a_prune()
     {
-        SnapshotManifest note = await OverwriteHalfAsync();
+        SnapshotManifest manifest = await OverwriteHalfAsync();
         Assert.Equal(0, await _bench.Cluster.LackingAsync(
-            await _bench.OpenAsync(PauseAt("read packs/", () => _bench.PruneAsync(1), 20)), note));
+            await _bench.OpenAsync(PauseAt("read packs/", () => _bench.PruneAsync(1), 20)), manifest));
     }
 
     [Fact]
@@ -76,7 +76,8 @@ public sealed class RepositoryPruneSpecs
     [InlineData("write packs/", false)]
     [InlineData("write claims/", false)]
     [InlineData("write snapshots/", true)]
-    public async Task Slow_run_should_end_whole_although_another_one_ends_first_and_a_prune_follows(string call, bool pruneWaits)
+    public async Task Slow_run_should_stay_intact_although_another_one_commits_first_and_a_prune_follows(
+        string call, bool pruneWaits)
     {
         await OverwriteHalfAsync();
         _bench.Cluster.Put(30);

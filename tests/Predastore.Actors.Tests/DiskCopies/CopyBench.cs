@@ -14,7 +14,7 @@ using Xunit;
 
 namespace Predastore.Actors.Tests.DiskCopies;
 
-/// <summary>One node with a real state machine, and a keeper that writes to modelled disks <c>/d1</c>, <c>/d2</c> ...</summary>
+/// <summary>One node with a real state machine, and a worker that writes to modelled disks <c>/d1</c>, <c>/d2</c> ...</summary>
 internal sealed class CopyBench : ICopySource, IMetadata, IDisposable
 {
     private RecentLog _recent = new();
@@ -54,11 +54,11 @@ internal sealed class CopyBench : ICopySource, IMetadata, IDisposable
 
     public List<DataDisk> Open { get; }
 
-    public CopyKeeper Keeper { get; private set; } = null!;
+    public DiskCopyWorker Worker { get; private set; } = null!;
 
-    public CopySpread Spread { get; private set; } = null!;
+    public CopyDistribution Distribution { get; private set; } = null!;
 
-    public CopyParts Parts => new(Disk, this, this, Masters, Time, NullLogger.Instance) { Replica = static () => 5 };
+    public CopyServices Services => new(Disk, this, this, Masters, Time, NullLogger.Instance) { Replica = static () => 5 };
 
     public ClusterView View => ClusterView.From(Rows.Ask(new Query { GetCluster = new GetCluster() }))!;
 
@@ -110,8 +110,8 @@ internal sealed class CopyBench : ICopySource, IMetadata, IDisposable
     public void Restart(ulong journalAfter = 0)
     {
         (_recent, _fed, _changes) = (new RecentLog(), (int)journalAfter, 0);
-        Spread = new CopySpread(1, static _ => true, Time);
-        Keeper = new CopyKeeper(Parts, Spread, default);
+        Distribution = new CopyDistribution(1, static _ => true, Time);
+        Worker = new DiskCopyWorker(Services, Distribution, default);
     }
 
     /// <summary>Starts on another metadata directory, which has these entries.</summary>
@@ -129,8 +129,8 @@ internal sealed class CopyBench : ICopySource, IMetadata, IDisposable
     {
         for (int round = 0; round < 4; round++)
         {
-            await Keeper.KeepAsync(View, Open, default);
-            await Keeper.Snapshot;
+            await Worker.RunRoundAsync(View, Open, default);
+            await Worker.Snapshot;
             Time.Advance(TimeSpan.FromSeconds(5));
         }
     }

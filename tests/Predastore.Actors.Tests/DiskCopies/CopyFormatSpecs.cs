@@ -33,7 +33,7 @@ public sealed class CopyFormatSpecs
             Assert.Equal((run, "d1"), (run, bench.DisksWith()));
 
             if (run < 24)
-                bench.Keeper.Disks[0].Scrub(default);
+                bench.Worker.Disks[0].Scrub(default);
             else
                 bench.Restart();
             await bench.SettleAsync();
@@ -52,7 +52,7 @@ public sealed class CopyFormatSpecs
             await bench.SettleAsync();
             string durable = bench.Hash();
 
-            // Another origin makes the keeper append, write new copies, and delete the old ones.
+            // Another origin makes the worker append, write new copies, and delete the old ones.
             bench.Execute(SafetyHolds.AfterRollback("test", bench.View.FeatureLevel, bench.View.Counters.Origin)[0]);
             bench.Memory.Power.Restore();
             bench.Memory.Power.CrashAt(step);

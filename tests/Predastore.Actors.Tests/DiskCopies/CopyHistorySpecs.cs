@@ -58,18 +58,18 @@ public sealed class CopyHistorySpecs
         bench.Put("copied");
         await bench.SettleAsync();
         bench.Memory.FlipBit($"{bench.Copies[0].Directory}/rows-000001", 100);
-        Assert.Equal([bench.Hash()], Offers(bench.Parts));
-        Assert.Empty(Offers(bench.Parts with { Replica = static () => 6 }));
+        Assert.Equal([bench.Hash()], Offers(bench.Services));
+        Assert.Empty(Offers(bench.Services with { Replica = static () => 6 }));
 
         bench.Put("cut-from-the-journal");
-        Assert.Empty(Offers(bench.Parts));
+        Assert.Empty(Offers(bench.Services));
         recent.Add([CopyBench.EntryOf(bench.Rows.Log[^1])], isChange: true);
-        Assert.Equal([bench.Hash()], Offers(bench.Parts));
+        Assert.Equal([bench.Hash()], Offers(bench.Services));
 
-        List<string> Offers(CopyParts parts)
+        List<string> Offers(CopyServices services)
         {
             List<string> hashes = [];
-            var repair = new StateRepair(parts, new MemoryKvFactory(), recent);
+            var repair = new StateRepair(services, new MemoryKvFactory(), recent);
             foreach (RebuiltState state in repair.StatesFrom(["/d1"], bench.Rows.Index))
             {
                 using (state)

@@ -34,16 +34,16 @@ public sealed partial class FuzzSpecs
     }
 
     [Fact]
-    public Task Copy_log_block_should_open_only_as_it_was_written()
+    public Task Copy_log_block_should_decrypt_only_as_it_was_written()
     {
         var entry = new MetadataEntry(8, 2, new Command { TimeMs = 5 }.ToByteArray());
-        LogBlock valid = LogBlock.Seal(RowsKey.Public, new CopyEnd(7, 2, 0, 0), [CopyBench.EntryOf(entry)])[0];
+        LogBlock valid = LogBlock.Encrypt(RowsKey.Public, new CopyEnd(7, 2, 0, 0), [CopyBench.EntryOf(entry)])[0];
         return FuzzAsync(valid.Bytes.ToArray(), bytes =>
         {
             BinaryPrimitives.WriteUInt32BigEndian(bytes.AsSpan(4), Crc32C.Of(bytes.AsSpan(8)));
             LogBlock? block = LogBlock.Parse(bytes);
             Assert.False(block is not null && LogBlock.IsTorn(bytes));
-            Assert.Equal(valid.Bytes.Span.SequenceEqual(bytes), block?.Open(RowsKey.Public) is not null);
+            Assert.Equal(valid.Bytes.Span.SequenceEqual(bytes), block?.Decrypt(RowsKey.Public) is not null);
             return Task.FromResult(block is not null);
         });
     }

@@ -26,16 +26,17 @@ public sealed partial class FuzzSpecs
         [[0, 0, 0, 0], [255, 255, 255, 255], [127, 255, 255, 255], [128, 0, 0, 0], [0, 1, 0, 0], "../"u8.ToArray()];
 
     [Fact]
-    public Task Repository_note_should_name_only_its_own_files_or_be_refused()
+    public Task Repository_manifest_should_name_only_its_own_files_or_be_refused()
     {
         var layer = new Layer { Name = "000001-0123456789abcdef-rows", Files = { new TableFile { Bytes = 900, IndexAt = 800 } } };
         return FuzzAsync(
             new SnapshotManifest { BeganMs = 1L << 47, Tables = new TableSet { Rows = { layer } } }.ToByteArray(), bytes =>
         {
-            SnapshotManifest? note = NoteFormat.ReadNote([.. bytes, .. SHA256.HashData(bytes)]);
-            Assert.True(note is null || (note.Began.Year >= 1970 && note.Number >= 0));
-            Assert.All(RepositoryNames.FilesOf(note?.Tables ?? new()), file => Assert.Matches(@"\Atables/[\w-]+\z", file.Name));
-            return Task.FromResult(note is not null);
+            SnapshotManifest? manifest = ManifestFormat.ReadManifest([.. bytes, .. SHA256.HashData(bytes)]);
+            Assert.True(manifest is null || (manifest.Began.Year >= 1970 && manifest.Number >= 0));
+            Assert.All(
+                RepositoryNames.FilesOf(manifest?.Tables ?? new()), file => Assert.Matches(@"\Atables/[\w-]+\z", file.Name));
+            return Task.FromResult(manifest is not null);
         });
     }
 
@@ -50,15 +51,15 @@ public sealed partial class FuzzSpecs
     });
 
     [Fact]
-    public Task Repository_place_should_name_possible_slots_or_be_refused()
+    public Task Repository_location_should_name_possible_slots_or_be_refused()
         => FuzzAsync(new DataLocation
         {
             Extents = { new PackExtent { Pack = "000001-a", Slot = 60_000,
             Count = 300 } }
         }.ToByteArray(), bytes =>
         {
-            var use = new PackUse();
-            foreach (PackExtent extent in NoteFormat.ReadPlace(bytes).Extents)
+            var use = new SlotSet();
+            foreach (PackExtent extent in ManifestFormat.ReadLocation(bytes).Extents)
             {
                 Assert.Matches(@"\A[\w-]+\z", extent.Pack);
                 Assert.InRange((long)extent.Slot + extent.Count, 1, PackIndex.SlotsMax);
@@ -97,14 +98,14 @@ public sealed partial class FuzzSpecs
     [InlineData(true)]
     public Task Repository_layer_should_give_ascending_rows_or_be_refused(bool changesIndex)
     {
-        var seal = new BlockSeal(RowsKey.Public, "layer");
+        var seal = new BlockCipher(RowsKey.Public, "layer");
         byte[] block = Block(
             new("a"u8.ToArray(), "one"u8.ToArray()), new("b"u8.ToArray(), default, true), new("c"u8.ToArray(), new byte[9]));
         byte[] index = Block(new TableRow("a"u8.ToArray(), new byte[4]));
         return FuzzAsync(changesIndex ? index : block, async bytes =>
         {
-            byte[] first = seal.Seal(0, 0, changesIndex ? block : bytes),
-                file = [.. first, .. seal.Seal(0, first.Length, changesIndex ? bytes : index)];
+            byte[] first = seal.Encrypt(0, 0, changesIndex ? block : bytes),
+                file = [.. first, .. seal.Encrypt(0, first.Length, changesIndex ? bytes : index)];
             var layer = new Layer { Name = "layer", Files = { new TableFile { Bytes = file.Length, IndexAt = first.Length } } };
             using var files = new MemoryFiles { All = { [RepositoryNames.TableFile(layer, 0)] = (file, default) } };
             var table = new Table(files, [layer], RowsKey.Public);

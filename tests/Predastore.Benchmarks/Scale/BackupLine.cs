@@ -25,7 +25,7 @@ internal sealed class BackupLine : IScaleLine
         BucketRow bucket = metadata.CreateBucket("bucket");
         metadata.Load(bucket, count, withData: true);
         var source = new Source(metadata, run.Folder) { FetchesLeft = count / 2 };
-        using var files = new CountedFiles(new RepositoryFolder(Path.Combine(run.Folder, "repository")));
+        using var files = new CountedFiles(new RepositoryDirectory(Path.Combine(run.Folder, "repository")));
         Repository repository = await Repository.CreateAsync(files, default);
         var backup = new RepositoryBackup(repository, source, TimeProvider.System);
 
@@ -47,8 +47,9 @@ internal sealed class BackupLine : IScaleLine
         ScaleRun.Note("CPU of that run for each object", (ScaleRun.Cpu - before).TotalMicroseconds / count, "us");
 
         (long read, long started) = (files.ReadBytes, Stopwatch.GetTimestamp());
-        using var objects = new SnapshotObjects(new OpenSnapshot(repository, second, await source.KeyAsync(default, default)));
-        var wanted = new WantedObjects(bucket.Name, SyntheticMetadata.Key((count / 3) | 1), "", bucket.Name, false);
+        using var objects = new SnapshotObjects(
+            new OpenSnapshot(repository, second, await source.DeriveKeyAsync(default, default)));
+        var wanted = new ObjectSelection(bucket.Name, SyntheticMetadata.Key((count / 3) | 1), "", bucket.Name, false);
         RestoreHead head = await objects.FindAsync(wanted, default).SingleAsync();
         run.AtLeast(
             "bytes of one object", (await objects.StreamAsync(head, default).ToListAsync()).Sum(bytes => bytes.Length), 5_000);
@@ -62,17 +63,18 @@ internal sealed class BackupLine : IScaleLine
 
         public long FetchedBytes { get; private set; }
 
-        public Task<BackupMoment> TakeAsync(CancellationToken cancel)
+        public Task<CapturedMetadata> CaptureAsync(CancellationToken cancel)
         {
             FileStream file = File.Create(Path.Combine(folder, "snapshot"));
             using var rows = new SnapshotSource(metadata.Database.View(), () => { }, _ => { });
             byte[] buffer = new byte[1 << 20];
             for (int count; (count = rows.Read(buffer)) > 0;)
                 file.Write(buffer, 0, count);
-            return Task.FromResult(new BackupMoment(new SnapshotFile(file), DateTimeOffset.UnixEpoch, "synthetic", "0", default));
+            return Task.FromResult(
+                new CapturedMetadata(new SnapshotFile(file), DateTimeOffset.UnixEpoch, "synthetic", "0", default));
         }
 
-        public Task<RowsKey> KeyAsync(ReadOnlyMemory<byte> salt, CancellationToken cancel)
+        public Task<RowsKey> DeriveKeyAsync(ReadOnlyMemory<byte> salt, CancellationToken cancel)
             => Task.FromResult(new RowsKey("1", new byte[32]));
 
         public Task<byte[]?> FetchAsync(BackupItem item, int piece, CancellationToken cancel)

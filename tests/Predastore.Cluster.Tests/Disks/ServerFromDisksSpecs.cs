@@ -81,11 +81,11 @@ public sealed class ServerFromDisksSpecs : IDisposable
     }
 
     [Theory]
-    [InlineData("", "either --from PLACE or --from-disks")]
-    [InlineData("--from-disks --from backup", "either --from PLACE or --from-disks")]
+    [InlineData("", "either --from LOCATION or --from-disks")]
+    [InlineData("--from-disks --from backup", "either --from LOCATION or --from-disks")]
     [InlineData("--from backup --list", "need --from-disks")]
     [InlineData("--from-disks --at 3", "neither --out nor --at")]
-    [InlineData("--from-disks --copy unknown", "neither a name from --list nor a directory")]
+    [InlineData("--from-disks --copy unknown", "neither a name from 's3d restore list-copies' nor a directory")]
     [InlineData("--from-disks", "no usable copy", 3)]
     public async Task Restore_should_refuse_and_change_nothing(string flags, string error, int exitCode = 2)
     {
@@ -122,5 +122,5 @@ public sealed class ServerFromDisksSpecs : IDisposable
     }
 
     private async Task ExpectAsync(int exitCode, string pattern, params string[] flags) => Assert.Matches(
-        pattern, await _server.RunAsync(["restore", "--from-disks", "--accept-loss", .. flags, "--server", Data], exitCode));
+        pattern, await _server.RunAsync(["restore", "from-disks", "--accept-loss", .. flags, "--server", Data], exitCode));
 }

@@ -1,4 +1,5 @@
 using Amazon.S3;
+using Predastore.Actors.Backups.Repositories;
 using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Maintenance;
@@ -65,7 +66,7 @@ public sealed class BackupSpecs(ITestOutputHelper output)
             AmazonS3Client s3 = cluster.Client();
             IReadOnlyList<string> picture = await ClusterPicture.TakeAsync(s3);
             using var launcher = new NodeLauncher();
-            using var folder = new BackupFolder(empty.Files["backup"]);
+            using var folder = new RepositoryDirectory(empty.Files["backup"]);
             using var place = new LatePlace(folder, async () =>
             {
                 for (int number = 0; number < objects.Count; number++)
@@ -106,7 +107,7 @@ public sealed class BackupSpecs(ITestOutputHelper output)
             var admin = new Administrator(cluster);
             (string full, string metadata) = (cluster.Files["full"], cluster.Files["metadata"]);
             ObjectSet objects = await FillAsync(cluster, 10);
-            await WaitForAsync("The last good backup is of");
+            await WaitForAsync("The last good backup is from");
             await admin.AdminAsync("backup", "--repository", full);
             await admin.AdminAsync("backup", "--out", metadata, "--metadata-only");
             SegmentDamage.Apply(cluster.Files.Path);
@@ -147,16 +148,20 @@ public sealed class BackupSpecs(ITestOutputHelper output)
 
     private static string[] Restore(string place, S3Cluster to, int node) =>
     [
-        "restore", "--from", place, "--config", to.Files.ConfigFile, "--node", $"{node}", "--base-path", to.Files.Path,
+        "restore", "node", "--from", place, "--config", to.Files.ConfigFile, "--node", $"{node}", "--base-path", to.Files.Path,
         "--encryption-key-file", to.Files.KeyFile, "--accept-loss",
     ];
 
     /// <summary>Lets something happen between the snapshot and the copy of the data.</summary>
-    private sealed class LatePlace(IBackupPlace inner, Func<Task> meanwhile) : IBackupPlace
+    private sealed class LatePlace(IRepositoryFiles inner, Func<Task> meanwhile) : IRepositoryFiles
     {
         public string Name => inner.Name;
 
-        public Task<bool> IsFreeAsync(CancellationToken cancel) => inner.IsFreeAsync(cancel);
+        public IAsyncEnumerable<StoredFile> ListAsync(string prefix, CancellationToken cancel) => throw new NotSupportedException();
+
+        public Task DeleteAsync(string file, CancellationToken cancel) => throw new NotSupportedException();
+
+        public Task<byte[]?> ReadAsync(string file, long offset, int length, CancellationToken cancel) => throw new NotSupportedException();
 
         public Task<byte[]?> ReadAsync(string file, CancellationToken cancel) => inner.ReadAsync(file, cancel);
 

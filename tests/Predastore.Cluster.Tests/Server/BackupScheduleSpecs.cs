@@ -46,11 +46,11 @@ public sealed class BackupScheduleSpecs : IDisposable
         await _server.TypeAsync("admin move cut --remote old");
         await _server.TypeAsync("admin move finish --remote old --wait");
         await _server.WaitForAsync(Status, "repository is gone");
-        await _server.WaitForAsync("status", "A migration has ended");
+        await _server.WaitForAsync("status", "A migration has finished");
         Assert.Empty(Directory.GetFileSystemEntries(_server["mnt"]));
 
         await _server.TypeAsync("admin backup accept");
-        await _server.WaitForAsync(Status, "The last good backup is of");
+        await _server.WaitForAsync(Status, "The last good backup is from");
         await _server.TypeAsync(Status);
         await _server.RunAsync([.. verify, .. key]);
         Assert.Contains("admin backup/accept", await _server.TypeAsync("admin audit"));

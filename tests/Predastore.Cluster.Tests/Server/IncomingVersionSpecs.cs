@@ -74,7 +74,7 @@ public sealed class IncomingVersionSpecs : IDisposable
 
         foreach ((string from, string to) in ((string, string)[])[("closed", "plain"), ("open", "blocking"), ("open", "owned")])
         {
-            Assert.Contains("Versions that are private", await RestoreAsync(from, to));
+            Assert.Contains("Versions restored as private", await RestoreAsync(from, to));
             Assert.Equal(
                 ("text", HttpStatusCode.Forbidden), (await s3.TextAsync(to, from), await _server.StatusOfAsync($"/{to}/{from}")));
             await LineAsync($"restore change PutObject {to}/{from} by=administrator {OneServer.User}");

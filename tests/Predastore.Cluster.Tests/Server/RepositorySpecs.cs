@@ -28,16 +28,16 @@ public sealed class RepositorySpecs : IDisposable
         await FillAsync(s3, hook);
         string[] before = await PictureAsync(s3, "kept");
         await S3Cluster.WaitUntilAsync(
-            async () => (await AskAsync("admin backup status")).Contains("The last good backup is of"), OneServer.Limit,
+            async () => (await AskAsync("admin backup status")).Contains("The last good backup is from"), OneServer.Limit,
                 "a scheduled backup");
         await AskAsync($"admin backup --repository {_server["repository"]}");
 
         string restore = $"restore object --from {_server["repository"]} --bucket";
         foreach (S3ObjectVersion version in (await s3.ListVersionsAsync("kept")).Versions)
             await s3.DeleteObjectAsync("kept", version.Key, version.VersionId);
-        Assert.Contains("back with their ids and times: 7.", await AskAsync($"{restore} kept --prefix a/"));
+        Assert.Contains("restored with their original IDs and times: 7.", await AskAsync($"{restore} kept --prefix a/"));
         Assert.Equal(before, await PictureAsync(s3, "kept"));
-        Assert.Contains("had already: 7.", await AskAsync($"{restore} kept --prefix a/ --make-current"));
+        Assert.Contains("already present: 7.", await AskAsync($"{restore} kept --prefix a/ --make-current"));
         Assert.Contains("admin backup/restore", await AskAsync("admin audit"));
 
         // A removed delete marker stays away. A later write stays current until the operator says otherwise.
@@ -55,8 +55,8 @@ public sealed class RepositorySpecs : IDisposable
 
         await AskAsync($"{restore} kept --key a/parts --to other --make-current");
         Assert.Equal(await HashAsync(s3, "kept", "a/parts"), await HashAsync(s3, "other", "a/parts"));
-        Assert.Contains("There is no bucket nowhere", await AskAsync($"{restore} kept --key a/parts --to nowhere", 6));
-        Assert.Contains("did not have the key", await AskAsync($"{restore} kept --key a/", 6));
+        Assert.Contains("Bucket nowhere does not exist", await AskAsync($"{restore} kept --key a/parts --to nowhere", 6));
+        Assert.Contains("has no key 'a/'", await AskAsync($"{restore} kept --key a/", 6));
 
         await _server.Process.KillAsync();
         string[] words = [_server["new{1...3}"], "--encryption-key-file", _server["d1/_predastore/master.key"]];
@@ -95,16 +95,17 @@ public sealed class RepositorySpecs : IDisposable
         // All but the first part, which the repair must skip.
         SegmentDamage.Apply(_server["d"], bytesMax: 2 << 20);
         await AskAsync($"admin backup --repository {place[1]} --copy-all", 1);
-        Assert.Contains("Snapshot 1 stays", await _server.RunAsync(["admin", "backup", "prune", .. place, "--keep-daily", "1"]));
+        Assert.Contains(
+            "Snapshot 1 is kept", await _server.RunAsync(["admin", "backup", "prune", .. place, "--keep-daily", "1"]));
         Assert.Contains("is incomplete", await _server.RunAsync(["admin", "backup", "verify", .. place], 1));
         Assert.Contains("newest complete one is 1", await _server.RunAsync(["admin", "backup", "list", .. place]));
         Assert.Matches("Unreadable: bucket kept, version .*, key a/parts", await _server.RunAsync(
             ["admin", "backup", "verify", .. place, "--encryption-key-file", _server["d/_predastore/master.key"]], 1));
 
         string restore = $"restore object --from {place[1]} --bucket";
-        Assert.Contains("a/twice in bucket kept is not back", await AskAsync($"{restore} kept --prefix a/", 1));
-        Assert.Contains("are repaired", await AskAsync($"{restore} kept --prefix a/ --at 1"));
-        Assert.Contains("are repaired: 1.", await AskAsync($"{restore} locked --key one --at 1"));
+        Assert.Contains("a/twice in bucket kept was not restored", await AskAsync($"{restore} kept --prefix a/", 1));
+        Assert.Contains("versions repaired", await AskAsync($"{restore} kept --prefix a/ --at 1"));
+        Assert.Contains("versions repaired: 1.", await AskAsync($"{restore} locked --key one --at 1"));
         Assert.Equal(before, await AllAsync());
         await Assert.ThrowsAsync<AmazonS3Exception>(() => s3.DeleteObjectAsync("locked", "one", id));
 

@@ -20,6 +20,7 @@ public sealed class RestoreSpecs : IDisposable
     {
         await FillAsync();
         await _server.TypeAsync($"admin backup --out {_server["monday"]}");
+        Assert.Contains("already exists", await _server.TypeAsync($"admin backup --out {_server["monday"]}", 2));
         await _server.TypeAsync($"admin backup --repository {_server["repository"]}");
         using (AmazonS3Client s3 = _server.Client())
             await _objects.PutAsync(s3, 15);
@@ -65,8 +66,8 @@ public sealed class RestoreSpecs : IDisposable
         Assert.Matches($"(?s)key {ObjectSet.Key(9)}.* verified", await RestoreAsync("before", 1, Replace));
         Assert.Contains("NOT checked", await RestoreAsync("before", 1, Replace, "--skip-verify"));
 
-        string[] alone = ["restore", "--from", _server["before"], "--node", "1", "--accept-loss", Replace, "--out"];
-        Assert.Matches("NOT checked.*admin storage scrub", await _server.RunAsync([.. alone, _server["db"]]));
+        string[] alone = ["restore", "metadata", "--from", _server["before"], "--node", "1", "--accept-loss", Replace, "--out"];
+        Assert.Matches("NOT checked.*admin disk scrub", await _server.RunAsync([.. alone, _server["db"]]));
         Assert.Contains("nor a metadata directory", await _server.RunAsync([.. alone, _server["d1"]], 2));
     }
 
@@ -74,7 +75,7 @@ public sealed class RestoreSpecs : IDisposable
         => [.. new DirectoryInfo(folder).GetFiles().Select(file => $"{file.Name} {file.Length}").Order()];
 
     private Task<string> RestoreAsync(string backup, int exit, params string[] more)
-        => _server.RunAsync(["restore", "--from", _server[backup], "--accept-loss", .. more, "--server", .. Words], exit);
+        => _server.RunAsync(["restore", "server", .. Words, "--from", _server[backup], "--accept-loss", .. more], exit);
 
     private Task HealedAsync() => _server.WaitForAsync("admin census --json", "\"healBacklog\": 0");
 

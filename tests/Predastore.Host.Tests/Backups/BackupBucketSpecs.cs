@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using Microsoft.AspNetCore.Http;
 using Predastore.Host.Backups;
 using Predastore.Host.Config;
+using Predastore.Host.Terminal;
 using Xunit;
 
 namespace Predastore.Host.Tests.Backups;
@@ -109,7 +110,7 @@ public sealed class BackupBucketSpecs : IAsyncLifetime, IDisposable
             http.Response.ContentLength = Content.Length;
             return http.Response.Body.WriteAsync(Content.AsMemory(0, _requests.Count == 1 ? 1 : Content.Length)).AsTask();
         };
-        using IBackupPlace place = Open();
+        using BackupBucket place = Open();
         Assert.Equal(Content, await place.ReadAsync("file", default));
 
         _answer = http => FailAsync(http, 404, "NoSuchKey");
@@ -130,13 +131,42 @@ public sealed class BackupBucketSpecs : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task Schedule_should_sign_with_its_table_and_name_its_keys_in_errors()
+    {
+        using var folder = new TempFolder();
+        folder.Write("secret", "secret\n");
+        var table = new BackupTable("s3://backups/nightly", TimeSpan.FromDays(1), TimeSpan.Zero)
+        {
+            Endpoint = _store.Url, Region = "eu-west-1", KeyId = "nightly-key", SecretFile = folder["secret"],
+        };
+        _answer = http =>
+        {
+            http.Abort();
+            return Task.CompletedTask;
+        };
+
+        Assert.Contains("check [backup] endpoint, [backup] ca", await FailureAsync(table));
+        Assert.Matches("Credential=nightly-key/[0-9]+/eu-west-1/", _requests.First().Headers["authorization"]);
+        Assert.Contains("[backup] ca", await FailureAsync(table with { Ca = folder["none"] }));
+        Assert.Contains("[backup] access_key_id", await FailureAsync(table with { KeyId = "" }));
+        folder.Write("secret", "\n");
+        Assert.Contains("[backup] secret_file", await FailureAsync(table));
+
+        async Task<string> FailureAsync(BackupTable schedule) => (await Assert.ThrowsAsync<StartupException>(async () =>
+        {
+            using var files = RepositoryLocation.Open(schedule, _time, Assert.Fail);
+            await files.WriteAsync("file", Content, default);
+        })).Message;
+    }
+
+    [Fact]
     public async Task Listing_should_take_every_page_or_fail()
     {
         string? token = "next";
         _answer = http => http.Response.WriteAsync(http.Request.Query["continuation-token"] == "next"
             ? Page("b", "<IsTruncated>false</IsTruncated>")
             : Page("a", $"<IsTruncated>true</IsTruncated><NextContinuationToken>{token}</NextContinuationToken>"));
-        using var place = (BackupBucket)Open();
+        using var place = Open();
         Assert.Equal(["packs/a", "packs/b"], await place.ListAsync("packs/", default).Select(file => file.Name).ToListAsync());
         token = null;
         await Assert.ThrowsAsync<StartupException>(async () => await place.ListAsync("packs/", default).ToListAsync());
@@ -149,7 +179,7 @@ public sealed class BackupBucketSpecs : IAsyncLifetime, IDisposable
     public async Task Store_that_ignores_a_range_should_be_refused()
     {
         _answer = http => http.Response.Body.WriteAsync(Content).AsTask();
-        using var place = (BackupBucket)Open();
+        using var place = Open();
         Assert.Contains("range", (await Assert.ThrowsAsync<StartupException>(() => place.ReadAsync("file", 1, 2, default))).Message);
         Assert.Equal("bytes=1-2", Assert.Single(_requests).Headers["range"]);
     }
@@ -162,7 +192,7 @@ public sealed class BackupBucketSpecs : IAsyncLifetime, IDisposable
             ? http.Response.WriteAsync("<ListBucketResult><Contents><Key>mö nday/packs/a</Key><Size>3</Size>"
                 + "<StorageClass>DEEP_ARCHIVE</StorageClass></Contents></ListBucketResult>")
             : FailAsync(http, 403, "InvalidObjectState");
-        using var place = (BackupBucket)Open();
+        using var place = Open();
         Assert.Single(await place.ListAsync("packs/", default).ToListAsync());
         Assert.Single(await place.ListAsync("packs/", default).ToListAsync());
 
@@ -193,7 +223,7 @@ public sealed class BackupBucketSpecs : IAsyncLifetime, IDisposable
             http.Response.StatusCode = 204;
             return Task.CompletedTask;
         };
-        using var place = (BackupBucket)Open();
+        using var place = Open();
         await place.DeleteAsync("packs/a", default);
 
         Assert.Equal(keeps, await place.KeepsDeletedAsync(default));
@@ -205,11 +235,17 @@ public sealed class BackupBucketSpecs : IAsyncLifetime, IDisposable
         return http.Response.WriteAsync(code is null ? "Try again later." : $"<Error><Code>{code}</Code></Error>");
     }
 
-    private IBackupPlace Open() => IBackupPlace.Open("s3://backups/mö nday", _variables.GetValueOrDefault, _time, _warnings);
+    private BackupBucket Open() => (BackupBucket)RepositoryLocation.OpenFullBackup(
+        "s3://backups/mö nday", CommandContext.OfProcess(null!) with
+        {
+            Environment = _variables.GetValueOrDefault,
+            Time = _time,
+            Error = _warnings,
+        });
 
     private async Task WriteAsync()
     {
-        using IBackupPlace place = Open();
+        using BackupBucket place = Open();
         await place.WriteAsync("file", Content, default);
     }
 

@@ -1,3 +1,4 @@
+using Predastore.Actors.Backups.Repositories;
 using Predastore.Host.Backups;
 using Xunit;
 
@@ -9,7 +10,7 @@ public sealed class VolumesSpecs
     public async Task Stream_should_come_back_and_name_a_file_that_is_damaged_or_missing()
     {
         using var folder = new TempFolder();
-        using var place = new BackupFolder(folder.Path);
+        using var place = new RepositoryDirectory(folder.Path);
         byte[] bytes = [.. Enumerable.Range(0, 250).Select(number => (byte)number)];
         var writer = new VolumeWriter(place, "data", volumeBytes: 100);
         foreach (byte[] chunk in bytes.Chunk(30))

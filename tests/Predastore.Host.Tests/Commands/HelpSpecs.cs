@@ -17,7 +17,9 @@ public sealed class HelpSpecs : IDisposable
         RootCommand root = CommandLine.Create(_runner.Context);
         var examples = new CommandExamples(root);
 
+        // A command whose options are all hidden runs only for older scripts. Its subcommands have the examples.
         string[] without = [.. CommandReference.All(root)
+            .Where(one => one.Command.Options.Count == 0 || one.Command.Options.Any(option => !option.Hidden))
             .Where(one => one.Command.Action is not null && !examples.Of(one.Command).Any()).Select(one => one.Path)];
 
         Assert.True(without.Length == 0, $"Add lines to Commands/Help/examples.txt for: {string.Join(", ", without)}");

@@ -2,12 +2,12 @@ using System.Collections;
 
 namespace Predastore.Actors.Backups.Repositories;
 
-/// <summary>Some slots of a pack, at one bit each.</summary>
-internal sealed class PackUse
+/// <summary>A set of slots of one pack, as a bitmap.</summary>
+internal sealed class SlotSet
 {
     private readonly BitArray _slots = new(0);
 
-    /// <summary>About the length of a pack with only these slots.</summary>
+    /// <summary>The approximate size of a pack that has only these slots.</summary>
     public long Bytes { get; private set; } = PackIndex.TrailerBytes;
 
     public IEnumerable<int> Slots => Enumerable.Range(0, _slots.Length).Where(Has);

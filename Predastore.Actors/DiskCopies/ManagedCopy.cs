@@ -11,12 +11,12 @@ internal enum CopyState
     /// <summary>Receives new log entries.</summary>
     Following,
 
-    /// <summary>Stays as it is until it may be deleted.</summary>
+    /// <summary>Receives nothing more, and waits until it may be deleted.</summary>
     Stopped,
 }
 
 /// <summary>A copy on a disk of the running node.</summary>
-internal sealed class KeptCopy(CopyDisk disk, StoredCopy stored)
+internal sealed class ManagedCopy(CopyDisk disk, StoredCopy stored)
 {
     public CopyDisk Disk => disk;
 
@@ -24,10 +24,10 @@ internal sealed class KeptCopy(CopyDisk disk, StoredCopy stored)
 
     public CopyState State { get; set; }
 
-    /// <summary>Set while it follows.</summary>
+    /// <summary>Set while the state is <see cref="CopyState.Following"/>.</summary>
     public RowsKey? Key { get; set; }
 
-    /// <summary>True if the last round gave it every change.</summary>
+    /// <summary>True if it had every change at the end of the last round.</summary>
     public bool HasCaughtUp { get; set; }
 
     public bool IsHealthy => State == CopyState.Following && stored is { IsUnfinished: false, Damage: null };

@@ -5,8 +5,8 @@ using Predastore.Shards.Disk;
 
 namespace Predastore.Actors.DiskCopies;
 
-/// <summary>What the copies of one node are written with.</summary>
-internal sealed record CopyParts(
+/// <summary>The dependencies of the code that writes a node's metadata copies.</summary>
+internal sealed record CopyServices(
     IDisk Disk, ICopySource Source, IMetadata Metadata, MasterKeys Masters, TimeProvider Time, ILogger Log)
 {
     /// <summary>The incarnation of the node's replica; 0 without one.</summary>

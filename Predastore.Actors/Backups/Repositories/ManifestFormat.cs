@@ -3,8 +3,8 @@ using Google.Protobuf;
 
 namespace Predastore.Actors.Backups.Repositories;
 
-/// <summary>A small file of a repository: a protobuf message, and its SHA-256.</summary>
-internal static class NoteFormat
+/// <summary>The format of manifests and checkpoints: a protobuf message followed by its SHA-256.</summary>
+internal static class ManifestFormat
 {
     public static byte[] Write(IMessage message)
     {
@@ -13,22 +13,28 @@ internal static class NoteFormat
     }
 
     /// <summary>Null if it is damaged.</summary>
-    public static SnapshotManifest? ReadNote(byte[] file) => Read(file, SnapshotManifest.Parser) is { Tables: { } tables } note
-        && IsSound(tables) && IsTime(note.BeganMs) && IsTime(note.EndedMs) ? note : null;
+    public static SnapshotManifest? ReadManifest(byte[] file)
+    {
+        SnapshotManifest? manifest = Read(file, SnapshotManifest.Parser);
+        return manifest is { Tables: not null } && IsValid(manifest.Tables)
+            && IsTime(manifest.BeganMs) && IsTime(manifest.EndedMs) ? manifest : null;
+    }
 
     /// <summary>Null if it is damaged.</summary>
     public static TableSet? ReadTables(byte[] file)
-        => Read(file, TableSet.Parser) is { } tables && IsSound(tables) ? tables : null;
+        => Read(file, TableSet.Parser) is { } tables && IsValid(tables) ? tables : null;
 
     /// <exception cref="InvalidDataException">It is damaged.</exception>
-    public static DataLocation ReadPlace(ReadOnlySpan<byte> value) => Parse(value, DataLocation.Parser) is { } place
-        && place.Extents.All(extent => RepositoryNames.IsPlain(extent.Pack) && extent is { Slot: >= 0, Piece: >= 0, Count: > 0 }
-            && (long)extent.Slot + extent.Count <= PackIndex.SlotsMax)
-        ? place : throw new InvalidDataException("the place of an object is damaged");
+    public static DataLocation ReadLocation(ReadOnlySpan<byte> value)
+        => Parse(value, DataLocation.Parser) is { } location && location.Extents.All(IsValid)
+            ? location : throw new InvalidDataException("the location record of an object is damaged");
+
+    private static bool IsValid(PackExtent extent) => RepositoryNames.IsPlain(extent.Pack)
+        && extent is { Slot: >= 0, Piece: >= 0, Count: > 0 } && (long)extent.Slot + extent.Count <= PackIndex.SlotsMax;
 
     private static bool IsTime(long ms) => ms >= 0 && ms <= DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
 
-    private static bool IsSound(TableSet tables) => tables.Rows.Concat(tables.Places).All(layer =>
+    private static bool IsValid(TableSet tables) => tables.Rows.Concat(tables.Locations).All(layer =>
         RepositoryNames.IsPlain(layer.Name) && layer.Files.All(file => file.IndexAt > 0 && file.Bytes > file.IndexAt));
 
     public static T? Read<T>(ReadOnlySpan<byte> file, MessageParser<T> parser)

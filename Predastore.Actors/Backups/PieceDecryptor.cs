@@ -4,20 +4,21 @@ using Predastore.Shards.Striping;
 
 namespace Predastore.Actors.Backups;
 
-/// <summary>Opens the pieces of a backup. One thread.</summary>
-internal sealed class PieceOpener : IDisposable
+/// <summary>Decrypts and authenticates the pieces of a backup. Not thread-safe.</summary>
+internal sealed class PieceDecryptor : IDisposable
 {
     private byte[] _plain = [];
 
     /// <summary>
-    /// The plain bytes of the K data shards, and room for those of the parity shards. Valid until the next call.
+    /// The plaintext of the K data shards, followed by buffers for the parity shards. Valid until the next call.
     /// </summary>
-    /// <exception cref="InvalidDataException">These are not the bytes that were sealed.</exception>
-    public Memory<byte>[] Open(BackupItem item, int piece, DataKey key, ReadOnlySpan<byte> bytes)
+    /// <exception cref="InvalidDataException">The piece fails authentication.</exception>
+    public Memory<byte>[] Decrypt(BackupItem item, int piece, DataKey key, ReadOnlySpan<byte> bytes)
     {
-        (Geometry geometry, IndexRange fragments, long shardBytes) = (
-            item.Layout.Geometry, item.FragmentsOf(piece), item.Layout.ShardBytes);
-        (int sealedBytes, int plainBytes) = (item.ShardBytesOf(piece), ShardRun.BodyBytes(fragments, shardBytes));
+        Geometry geometry = item.Layout.Geometry;
+        IndexRange fragments = item.FragmentsOf(piece);
+        long shardBytes = item.Layout.ShardBytes;
+        (int encryptedBytes, int plainBytes) = (item.ShardBytesOf(piece), ShardRun.BodyBytes(fragments, shardBytes));
         if (_plain.Length < geometry.Total * plainBytes)
         {
             Array.Clear(_plain);
@@ -30,8 +31,8 @@ internal sealed class PieceOpener : IDisposable
         for (int shard = 0; shard < geometry.K; shard++)
         {
             if (bytes.Length != item.BytesOf(piece) || !opener.OpenShardRun(
-                (uint)shard, fragments.First, (int)fragments.Count, shardBytes, bytes.Slice(shard * sealedBytes, sealedBytes),
-                cells[shard].Span).Ok)
+                (uint)shard, fragments.First, (int)fragments.Count, shardBytes,
+                bytes.Slice(shard * encryptedBytes, encryptedBytes), cells[shard].Span).Ok)
                 throw new InvalidDataException($"{item} is damaged in the backup");
         }
 

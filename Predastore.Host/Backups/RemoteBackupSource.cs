@@ -12,30 +12,32 @@ using Predastore.Http.Admin.Backups;
 
 namespace Predastore.Host.Backups;
 
-/// <summary>The cluster that a command backs up, through its admin actions.</summary>
-internal sealed class RemoteCluster(StatusTarget cluster, string? clusterFile, CommandContext context)
+/// <summary>The backup source of <c>s3d admin backup</c>: it reads the cluster through the admin API.</summary>
+internal sealed class RemoteBackupSource(StatusTarget cluster, string? clusterFile, CommandContext context)
     : IBackupSource, IDisposable
 {
     private readonly AdminSession _session = new(cluster, context.Time, TimeSpan.FromSeconds(30));
-    private readonly LostPieces _lost = new(text => context.Error.WriteLine($"s3d: warning: {text}"));
+    private readonly PieceFetcher _pieces = new(text => context.Error.WriteLine($"s3d: warning: {text}"));
 
-    /// <summary>The status that <see cref="TakeAsync"/> has seen.</summary>
+    /// <summary>The status that <see cref="CaptureAsync"/> has seen.</summary>
     public ClusterStatus? Status { get; private set; }
 
-    /// <summary>Asks for the key of the rows of a snapshot.</summary>
-    public static async Task<RowsKey> KeyAsync(AdminSession session, BackupKeyRequest request, CancellationToken cancel)
+    /// <summary>Requests the key that encrypts the metadata of a snapshot.</summary>
+    public static async Task<RowsKey> DeriveKeyAsync(AdminSession session, BackupKeyRequest request, CancellationToken cancel)
     {
         BackupKey key = JsonSerializer.Deserialize(
             await session.AskAsync(BackupActions.Key, request, cancel), BackupActionJson.Default.BackupKey)!;
         return new RowsKey(key.MasterKey, key.Key);
     }
 
-    /// <summary>Runs a backup while the nodes keep deleted data. All of them hold, so that one may be restarted.</summary>
-    public Task<T> HoldingAsync<T>(Func<CancellationToken, Task<T>> backup, CancellationToken cancel) => BackupLease.RunAsync(
+    /// <summary>
+    /// Runs a backup while garbage collection is held back. Every node has the hold, so that one may be restarted.
+    /// </summary>
+    public Task<T> WithHoldAsync<T>(Func<CancellationToken, Task<T>> backup, CancellationToken cancel) => BackupLease.RunAsync(
         (id, release, token) => _session.TellAllAsync(BackupActions.Hold, new BackupHold(id, release), token), backup,
         text => context.Error.WriteLine($"s3d: warning: {text}"), context.Time, cancel);
 
-    public async Task<BackupMoment> TakeAsync(CancellationToken cancel)
+    public async Task<CapturedMetadata> CaptureAsync(CancellationToken cancel)
     {
         Status = await new StatusClient(context.Time).GetAsync(cluster, cancel);
         byte[] text = clusterFile is null ? [] : await File.ReadAllBytesAsync(clusterFile, cancel);
@@ -45,7 +47,7 @@ internal sealed class RemoteCluster(StatusTarget cluster, string? clusterFile, C
         {
             await new AdminClient(context.Time)
                 .DownloadAsync(cluster, BackupActions.Metadata, file, whole => new SnapshotFile(whole).Check(), cancel);
-            return new BackupMoment(new SnapshotFile(file), began, Status.Cluster, Status.Version, text);
+            return new CapturedMetadata(new SnapshotFile(file), began, Status.Cluster, Status.Version, text);
         }
         catch
         {
@@ -54,23 +56,24 @@ internal sealed class RemoteCluster(StatusTarget cluster, string? clusterFile, C
         }
     }
 
-    public async Task<RowsKey> KeyAsync(ReadOnlyMemory<byte> salt, CancellationToken cancel)
+    public async Task<RowsKey> DeriveKeyAsync(ReadOnlyMemory<byte> salt, CancellationToken cancel)
     {
         try
         {
-            return await KeyAsync(_session, new BackupKeyRequest(salt), cancel);
+            return await DeriveKeyAsync(_session, new BackupKeyRequest(salt), cancel);
         }
         catch (StartupException error) when (error.Message.Contains("There is no such action", StringComparison.Ordinal))
         {
             throw new StartupException(
-                "the nodes run a version that knows no repositories; upgrade them, or back up with --out", ExitCode.Refused);
+                "the nodes' version does not support repositories; upgrade them, or back up with --out", ExitCode.Refused);
         }
     }
 
     public Task<byte[]?> FetchAsync(BackupItem item, int piece, CancellationToken cancel)
     {
         var request = new BackupPiece(item.Row.ToByteArray(), item.Bucket.ToByteArray(), piece);
-        return _lost.FetchAsync(item, piece, () => _session.AskAsync(BackupActions.Data, request, cancel), context.Time, cancel);
+        return _pieces.FetchAsync(
+            item, piece, () => _session.AskAsync(BackupActions.Data, request, cancel), context.Time, cancel);
     }
 
     public void Dispose() => _session.Dispose();

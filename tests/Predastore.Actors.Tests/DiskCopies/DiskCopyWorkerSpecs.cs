@@ -7,7 +7,7 @@ using Xunit;
 namespace Predastore.Actors.Tests.DiskCopies;
 
 /// <summary>Where a node keeps copies of the metadata, and what they cost.</summary>
-public sealed class CopyKeeperSpecs
+public sealed class DiskCopyWorkerSpecs
 {
     [Theory]
     [InlineData(1, 0, "d1 d1")]
@@ -37,7 +37,7 @@ public sealed class CopyKeeperSpecs
         bench.Execute(new Command { RegisterReplica = new RegisterReplica { Node = 1, Incarnation = 5, Boots = 1 } });
         await bench.SettleAsync();
         Assert.Equal(calls, bench.Disk.Calls);
-        await bench.Keeper.FollowAsync(all: true, default);
+        await bench.Worker.FollowAsync(all: true, default);
         Assert.Equal("d1 d1", bench.DisksWith());
     }
 
@@ -68,14 +68,14 @@ public sealed class CopyKeeperSpecs
                 resume.Wait(TimeSpan.FromMinutes(1));
             return null;
         };
-        await bench.Keeper.KeepAsync(bench.View, bench.Open, default);
+        await bench.Worker.RunRoundAsync(bench.View, bench.Open, default);
         await writing.Task.WaitAsync(TimeSpan.FromMinutes(1));
         for (int number = 0; number < 160; number++)
             bench.Put($"late-{number}", 60_000);
-        await bench.Keeper.KeepAsync(bench.View, bench.Open, default);
-        Assert.Equal(0, bench.Keeper.Count.Current);
+        await bench.Worker.RunRoundAsync(bench.View, bench.Open, default);
+        Assert.Equal(0, bench.Worker.Count.Current);
         resume.Set();
-        await bench.Keeper.Snapshot;
+        await bench.Worker.Snapshot;
         Assert.Equal("d1 d2", bench.DisksWith());
         Assert.Equal(4, bench.Memory.Files().Count(file => file.Path.EndsWith("-000002", StringComparison.Ordinal)));
     }
@@ -92,13 +92,13 @@ public sealed class CopyKeeperSpecs
         bench.Memory.CapacityBytes = 50_000;
         await bench.SettleAsync();
         Assert.Equal("d1 d1", bench.DisksWith(old));
-        Assert.Null(bench.Spread.Warning);
-        bench.Time.Advance(CopySpread.WarnAfter);
-        Assert.Contains("on 0 of 1 data disks", bench.Spread.Warning);
+        Assert.Null(bench.Distribution.Warning);
+        bench.Time.Advance(CopyDistribution.WarnAfter);
+        Assert.Contains("on 0 of 1 data disks", bench.Distribution.Warning);
 
         bench.Memory.CapacityBytes = 1 << 20;
         await bench.SettleAsync();
-        Assert.Equal(("d1 d1", 2, null), (bench.DisksWith(), bench.Copies.Length, bench.Spread.Warning));
+        Assert.Equal(("d1 d1", 2, null), (bench.DisksWith(), bench.Copies.Length, bench.Distribution.Warning));
     }
 
     [Fact]
@@ -135,9 +135,9 @@ public sealed class CopyKeeperSpecs
         bench.Disk.Fault = call => call.Path.StartsWith("/d1", StringComparison.Ordinal)
             && Task.WaitAny([resume.Task], TimeSpan.FromMinutes(1)) < 0 ? new IOException("timeout") : null;
         bench.Put("key");
-        Task round = bench.Keeper.KeepAsync(bench.View, bench.Open, default);
-        await Client.ScriptedMetadata.UntilAsync(() => bench.Keeper.Disks[1].IsReady);
-        await bench.Time.UntilAsync(round, CopyDisk.HangsAfter);
+        Task round = bench.Worker.RunRoundAsync(bench.View, bench.Open, default);
+        await Client.ScriptedMetadata.UntilAsync(() => bench.Worker.Disks[1].IsReady);
+        await bench.Time.UntilAsync(round, CopyDisk.HangTimeout);
         await bench.SettleAsync();
         Assert.Equal("d2 d3", bench.DisksWith());
         resume.SetResult();
@@ -151,7 +151,7 @@ public sealed class CopyKeeperSpecs
         string[] names = [.. bench.Copies.Select(copy => copy.Name)];
         bench.Put("key");
         bench.Disk.Fault = call => call.Kind == DiskCallKind.Sync ? new IOException("I/O error") : null;
-        await bench.Keeper.FollowAsync(all: false, default);
+        await bench.Worker.FollowAsync(all: false, default);
         bench.Disk.Fault = null;
         await bench.SettleAsync();
         Assert.Equal("d1 d2", bench.DisksWith());
@@ -167,11 +167,11 @@ public sealed class CopyKeeperSpecs
         var use = new UseMasterKey { Current = CopyBench.RowOf(bench.Masters.Current), Next = CopyBench.RowOf(next.Current) };
         bench.Execute(new Command { UseMasterKey = use });
         bench.Execute(new Command { RetireMasterKeys = new RetireMasterKeys { Checked = bench.Rows.Index } });
-        Assert.Equal([use.Current.Id], bench.Keeper.NeededKeys);
+        Assert.Equal([use.Current.Id], bench.Worker.NeededKeys);
         Assert.Throws<InvalidDataException>(() => CopyBench.Rebuild(bench.Copies[0], next));
 
         await bench.SettleAsync();
-        Assert.Equal([use.Next.Id], bench.Keeper.NeededKeys);
+        Assert.Equal([use.Next.Id], bench.Worker.NeededKeys);
         Assert.Equal(2, bench.Copies.Length);
         using RebuiltState state = CopyBench.Rebuild(bench.Copies[0], next);
         Assert.Equal(bench.Hash(), CopyBench.HashOf(state));
@@ -201,7 +201,7 @@ public sealed class CopyKeeperSpecs
             [(null, "d1"), (null, "d1 d2"), (new() { Usable = 1 }, "d1 d2"), (new() { Usable = 1, Current = 1 }, "d1")];
         foreach ((CopyCount? response, string disks) in steps)
         {
-            bench.Spread.Hear(2, response);
+            bench.Distribution.Record(2, response);
             await bench.SettleAsync();
             Assert.Equal(disks, bench.DisksWith());
         }

@@ -6,14 +6,14 @@ using Predastore.Shards.Disk;
 namespace Predastore.Actors.DiskCopies;
 
 /// <summary>
-/// What is readable of the journal of a stopped replica, whose state or identity may be lost. Entries that may not be committed
-/// count too, because they may have been acknowledged.
+/// The readable part of a stopped replica's Raft journal. It can extend a copy with the last entries, even if the replica's state
+/// or identity is lost. Entries that may be uncommitted are included, because they may have been acknowledged.
 /// </summary>
-public sealed class OldJournal
+public sealed class SurvivingJournal
 {
     private readonly ulong? _incarnation;
 
-    private OldJournal(string directory, ulong? incarnation, JournalRemains entries)
+    private SurvivingJournal(string directory, ulong? incarnation, JournalRemains entries)
         => (Directory, _incarnation, Entries) = (directory, incarnation, entries);
 
     /// <summary>The metadata directory.</summary>
@@ -31,7 +31,7 @@ public sealed class OldJournal
     /// <param name="directory">A metadata directory on the real file system.</param>
     /// <param name="scratch">A directory that does not exist yet.</param>
     /// <exception cref="IOException">A file cannot be read.</exception>
-    public static OldJournal? Read(string directory, string scratch)
+    public static SurvivingJournal? Read(string directory, string scratch)
     {
         (FileDisk disk, string source) = (new FileDisk(), ReplicaFolder.JournalOf(directory));
         if (!disk.Exists(source))
@@ -42,7 +42,7 @@ public sealed class OldJournal
             foreach (string name in disk.List(source).Where(name => File.Exists(Path.Combine(source, name))))
                 File.Copy(Path.Combine(source, name), Path.Combine(scratch, name));
             DiskIdentity? identity = DiskThread.AnswerOr(null, () => IdentityFile.TryRead(disk, directory));
-            return new OldJournal(directory, identity?.Incarnation, new JournalRemains(scratch, null));
+            return new SurvivingJournal(directory, identity?.Incarnation, new JournalRemains(scratch, null));
         }
         finally
         {
@@ -50,17 +50,20 @@ public sealed class OldJournal
         }
     }
 
-    /// <summary>True if a restored replica wrote it after the end of a state. That history may have no copy.</summary>
+    /// <summary>
+    /// True if another incarnation of the replica wrote it after the end of a state. That history may have no copy.
+    /// </summary>
     public bool Supersedes(RebuiltState state)
         => _incarnation != state.Copy.Manifest!.Replica && Entries.TimeMsAt(Last.Index) > state.End.TimeMs;
 
-    /// <summary>True if it has come as far as a state, in the same history. It may lack the entries in between.</summary>
+    /// <summary>True if it has the same history as a state, and is at least as far. It may lack the entries in between.</summary>
     public bool Reaches(RebuiltState state)
     {
         // Two restores of one backup use the same positions, so a position alone does not prove the history.
-        (CopyEnd end, bool isOfWriter) = (state.End, _incarnation == state.Copy.Manifest!.Replica);
-        return Entries.At(end.Index) is { } same
-            ? end.Matches(same) && (isOfWriter || end.Checksum != 0)
-            : isOfWriter && Last.Index >= end.Index && (Entries.Base.Index != end.Index || Entries.Base.Term == end.Term);
+        CopyEnd end = state.End;
+        bool isSameReplica = _incarnation == state.Copy.Manifest!.Replica;
+        if (Entries.At(end.Index) is { } entry)
+            return end.Matches(entry) && (isSameReplica || end.Checksum != 0);
+        return isSameReplica && Last.Index >= end.Index && (Entries.Base.Index != end.Index || Entries.Base.Term == end.Term);
     }
 }

@@ -8,16 +8,17 @@ using Predastore.Host.Files;
 
 namespace Predastore.Host.Backups;
 
-/// <summary>The cluster as one of its own nodes backs it up.</summary>
-internal sealed class OwnCluster(ClusterFile file, ClusterNode node, Action<string> warn, TimeProvider time) : IBackupSource
+/// <summary>The backup source of the schedule: it reads the cluster from inside one of its nodes.</summary>
+internal sealed class LocalBackupSource(ClusterFile file, ClusterNode node, Action<string> warn, TimeProvider time)
+    : IBackupSource
 {
-    private readonly LostPieces _lost = new(warn);
+    private readonly PieceFetcher _pieces = new(warn);
 
-    /// <summary>Runs a backup while this node keeps deleted data.</summary>
-    public Task<T> HoldingAsync<T>(Func<CancellationToken, Task<T>> backup, CancellationToken cancel)
+    /// <summary>Runs a backup while this node holds back garbage collection.</summary>
+    public Task<T> WithHoldAsync<T>(Func<CancellationToken, Task<T>> backup, CancellationToken cancel)
         => BackupLease.RunAsync((id, release, _) => Task.FromResult(Hold(id, release)), backup, warn, time, cancel);
 
-    public async Task<BackupMoment> TakeAsync(CancellationToken cancel)
+    public async Task<CapturedMetadata> CaptureAsync(CancellationToken cancel)
     {
         byte[] text = file.IsAlone ? [] : await File.ReadAllBytesAsync(file.Source, cancel);
         DateTimeOffset began = time.GetUtcNow();
@@ -27,7 +28,7 @@ internal sealed class OwnCluster(ClusterFile file, ClusterNode node, Action<stri
             await node.Backups.WriteRowsAsync(copy, cancel);
             var snapshot = new SnapshotFile(copy);
             snapshot.Check();
-            return new BackupMoment(snapshot, began, file.Cluster.Name, node.Reports.Own().Version, text);
+            return new CapturedMetadata(snapshot, began, file.Cluster.Name, node.Reports.Own().Version, text);
         }
         catch
         {
@@ -36,11 +37,11 @@ internal sealed class OwnCluster(ClusterFile file, ClusterNode node, Action<stri
         }
     }
 
-    public Task<RowsKey> KeyAsync(ReadOnlyMemory<byte> salt, CancellationToken cancel)
+    public Task<RowsKey> DeriveKeyAsync(ReadOnlyMemory<byte> salt, CancellationToken cancel)
         => Task.FromResult(RowsKey.Derive(node.Masters.Keys, null, salt.Span)!);
 
     public Task<byte[]?> FetchAsync(BackupItem item, int piece, CancellationToken cancel)
-        => _lost.FetchAsync(item, piece, async () =>
+        => _pieces.FetchAsync(item, piece, async () =>
     {
         using var bytes = new MemoryStream(item.BytesOf(piece));
         await node.Backups.WritePieceAsync(item, piece, bytes, cancel);

@@ -2,7 +2,7 @@ using Predastore.Actors.Backups.Repositories;
 
 namespace Predastore.Actors.Tests.Backups;
 
-public sealed class BlockSealSpecs
+public sealed class BlockCipherSpecs
 {
     [Theory]
     [InlineData(1)]
@@ -10,11 +10,11 @@ public sealed class BlockSealSpecs
     [InlineData(65_536)]
     [InlineData(65_537)]
     [InlineData(330_000)]
-    public void Uncompressed_block_should_open_with_the_ordinary_decoder(int length)
+    public void Uncompressed_block_should_decrypt_with_the_ordinary_decoder(int length)
     {
         byte[] plain = new byte[length];
         new Random(length).NextBytes(plain);
-        var seal = new BlockSeal(RowsKey.Public, "layer");
-        Assert.Equal(plain, seal.Open(1, 2, seal.SealUncompressed(1, 2, plain)));
+        var cipher = new BlockCipher(RowsKey.Public, "layer");
+        Assert.Equal(plain, cipher.Decrypt(1, 2, cipher.EncryptUncompressed(1, 2, plain)));
     }
 }

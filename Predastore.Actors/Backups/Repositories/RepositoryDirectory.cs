@@ -3,28 +3,37 @@ using Predastore.Shards.Disk;
 
 namespace Predastore.Actors.Backups.Repositories;
 
-/// <summary>A repository in a folder that only its owner may read.</summary>
-public sealed class RepositoryFolder(string folder) : IRepositoryFiles
+/// <summary>
+/// Backup files in a local directory that only its owner may read. Each file is written under a temporary name, synced and then
+/// renamed, so that a crash never leaves a partial file.
+/// </summary>
+public sealed class RepositoryDirectory(string directory) : IRepositoryFiles
 {
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
     private readonly FileDisk _disk = new();
 
     /// <inheritdoc/>
-    public string Name => folder;
+    public string Name => directory;
 
-    /// <summary>True if a folder has a repository.</summary>
-    public static bool Is(string folder) => File.Exists(Path.Combine(folder, RepositoryNames.Marker));
+    /// <summary>False to fail a write with an <see cref="IOException"/> if the file exists.</summary>
+    public bool Overwrites { get; init; } = true;
+
+    /// <summary>False to create missing parents of the directory with the default mode, and not for the owner only.</summary>
+    public bool HasPrivateParents { get; init; } = true;
+
+    /// <summary>True if a directory holds a repository.</summary>
+    public static bool Is(string directory) => File.Exists(Path.Combine(directory, RepositoryNames.Marker));
 
     /// <inheritdoc/>
     public async Task WriteAsync(string file, ReadOnlyMemory<byte> content, CancellationToken cancel)
     {
-        string path = Path.GetFullPath(Path.Combine(folder, file)), parent = Path.GetDirectoryName(path)!;
+        string path = Path.GetFullPath(Path.Combine(directory, file)), parent = Path.GetDirectoryName(path)!;
         string temporary = $"{path}~{RandomNumberGenerator.GetHexString(8, lowercase: true)}";
         var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, BufferSize = 0 };
         if (!OperatingSystem.IsWindows())
             options.UnixCreateMode = OwnerOnly;
-        Create(parent);
+        CreateDirectory(parent, isPrivate: true);
         try
         {
             using (var stream = new FileStream(temporary, options))
@@ -33,7 +42,7 @@ public sealed class RepositoryFolder(string folder) : IRepositoryFiles
                 stream.Flush(flushToDisk: true);
             }
 
-            File.Move(temporary, path, overwrite: true);
+            File.Move(temporary, path, Overwrites);
             _disk.SyncDirectory(parent);
         }
         finally
@@ -51,7 +60,7 @@ public sealed class RepositoryFolder(string folder) : IRepositoryFiles
         try
         {
             using var stream = new FileStream(
-                Path.Combine(folder, file), FileMode.Open, FileAccess.Read, FileShare.Read | FileShare.Delete, bufferSize: 0);
+                Path.Combine(directory, file), FileMode.Open, FileAccess.Read, FileShare.Read | FileShare.Delete, bufferSize: 0);
             byte[] bytes = new byte[Math.Clamp(stream.Length - offset, 0, length)];
             stream.Position = offset;
             await stream.ReadExactlyAsync(bytes, cancel).ConfigureAwait(false);
@@ -67,7 +76,7 @@ public sealed class RepositoryFolder(string folder) : IRepositoryFiles
     public IAsyncEnumerable<StoredFile> ListAsync(string prefix, CancellationToken cancel)
     {
         string above = prefix[..(prefix.LastIndexOf('/') + 1)];
-        var parent = new DirectoryInfo(Path.Combine(folder, above));
+        var parent = new DirectoryInfo(Path.Combine(directory, above));
         return (parent.Exists ? parent.EnumerateFileSystemInfos(prefix[above.Length..] + "*") : [])
             .Where(entry => entry.Exists)
             .Select(entry => new StoredFile(above + entry.Name, (entry as FileInfo)?.Length ?? 0, entry.LastWriteTimeUtc))
@@ -77,7 +86,7 @@ public sealed class RepositoryFolder(string folder) : IRepositoryFiles
     /// <inheritdoc/>
     public Task DeleteAsync(string file, CancellationToken cancel)
     {
-        string path = Path.GetFullPath(Path.Combine(folder, file));
+        string path = Path.GetFullPath(Path.Combine(directory, file));
         File.Delete(path);
         _disk.SyncDirectory(Path.GetDirectoryName(path)!);
         return Task.CompletedTask;
@@ -88,12 +97,12 @@ public sealed class RepositoryFolder(string folder) : IRepositoryFiles
     {
     }
 
-    private void Create(string path)
+    private void CreateDirectory(string path, bool isPrivate)
     {
         if (Directory.Exists(path) || Path.GetDirectoryName(path) is not { } parent)
             return;
-        Create(parent);
-        if (OperatingSystem.IsWindows())
+        CreateDirectory(parent, HasPrivateParents);
+        if (OperatingSystem.IsWindows() || !isPrivate)
             Directory.CreateDirectory(path);
         else
             Directory.CreateDirectory(path, OwnerOnly | UnixFileMode.UserExecute);

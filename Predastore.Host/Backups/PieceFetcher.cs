@@ -6,34 +6,35 @@ using Predastore.Http.Protocol;
 namespace Predastore.Host.Backups;
 
 /// <summary>
-/// Tells a piece that is lost from a cluster that cannot answer now, and names the first lost objects. Thread-safe.
+/// Fetches the pieces of a backup. A piece that the cluster has lost is skipped with a warning, so that it does not fail the
+/// whole backup. An outage is retried and then fails the backup, so that it is never mistaken for a loss. Thread-safe.
 /// </summary>
-internal sealed class LostPieces(Action<string> warn)
+internal sealed class PieceFetcher(Action<string> warn)
 {
-    private const int NamedMax = 20;
+    private const int WarningsMax = 20;
     private static readonly TimeSpan OutageMax = TimeSpan.FromMinutes(2);
 
-    private readonly HashSet<string> _named = [];
+    private readonly HashSet<string> _warnedItems = [];
 
     /// <summary>Null if the piece is lost.</summary>
     public async Task<byte[]?> FetchAsync(
-        BackupItem item, int piece, Func<Task<byte[]>> ask, TimeProvider time, CancellationToken cancel)
+        BackupItem item, int piece, Func<Task<byte[]>> fetch, TimeProvider time, CancellationToken cancel)
     {
         long started = time.GetTimestamp();
         while (true)
         {
             try
             {
-                byte[] bytes = await ask();
+                byte[] bytes = await fetch();
                 return bytes.Length == item.BytesOf(piece) ? bytes : throw new StartupException(
-                    $"a node sent {bytes.Length} bytes of {item}, not {item.BytesOf(piece)}", ExitCode.Unreachable);
+                    $"a node sent {bytes.Length} bytes of {item} instead of {item.BytesOf(piece)}", ExitCode.Unreachable);
             }
             catch (Exception lost)
                 when (lost is StartupException { ExitCode: ExitCode.Refused } or StoreException { Failure: StoreFailure.Damaged })
             {
-                lock (_named)
+                lock (_warnedItems)
                 {
-                    if (_named.Count < NamedMax && _named.Add($"{item}"))
+                    if (_warnedItems.Count < WarningsMax && _warnedItems.Add($"{item}"))
                         warn(SafeText.Line($"the cluster cannot read {item}: {lost.Message}"));
                 }
 

@@ -1,0 +1,83 @@
+using System.Diagnostics.Metrics;
+using Microsoft.Extensions.Logging;
+using Predastore.Actors.Hosting;
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Nodes;
+using Predastore.Actors.Raft.Core;
+using Predastore.Host.Config;
+using Predastore.Http.Admin.Backups;
+using Predastore.Shards;
+using Predastore.Shards.Metrics;
+
+namespace Predastore.Host.Backups;
+
+/// <summary>
+/// The jobs, metrics and status warning of scheduled backups on one node. Every node exports the metrics, so that the alert also
+/// fires if the leader's cluster file lacks <c>[backup]</c>.
+/// </summary>
+internal sealed class BackupMonitor : IDisposable
+{
+    private readonly Meter _meter;
+    private readonly DateTimeOffset _started;
+    private volatile BackupSchedule? _schedule;
+
+    public BackupMonitor(ClusterFile file, ClusterNode node, NodeMeters meters, ILogger log, TimeProvider time)
+    {
+        BackupTable? table = file.Backup;
+        (_meter, _started) = (meters.Create("Backups"), time.GetUtcNow());
+        _meter.CreateObservableGauge(
+            "predastore.backup.age", () => table is null ? [new(0)] : Age(time.GetUtcNow()), "s",
+            "Age of the last complete scheduled backup.");
+        _meter.CreateObservableGauge(
+            "predastore.backup.interval", () => table?.Every.TotalSeconds ?? 0, "s",
+            "Time between two scheduled backups; 0 for none.");
+        if (table is null)
+            return;
+
+        var backup = new ScheduledBackup(file, table, node, log, time);
+        node.Reports.AddWarnings(() => node.Replica?.Role == RaftRole.Leader ? Warnings(backup) : []);
+        var watch = new Job("watch of backups", JobEffects.None, TimeSpan.FromSeconds(10), async round
+            => _schedule = await ScheduleState.StatusAsync(node.Store, table, time.GetUtcNow(), round.Cancel))
+        {
+            FirstPause = TimeSpan.FromSeconds(1),
+            Tolerates = error => error is StoreException,
+        };
+        Jobs = node.LeaderRows is null ? [watch] : [watch, backup.Job];
+    }
+
+    public IReadOnlyList<Job> Jobs { get; } = [];
+
+    /// <summary>The warning about a schedule; null if all is well.</summary>
+    public static string? WarningOf(BackupSchedule? schedule) => schedule switch
+    {
+        { State: BackupSchedule.Upgrading }
+            => "Scheduled backups wait until the upgrade is finished: run 's3d admin upgrade finish'.",
+        { State: BackupSchedule.Paused } => "Scheduled backups are paused since the restore or rollback: "
+            + "run 's3d admin backup resume' if no other cluster uses the repository.",
+        { LacksMigration: true } => "A migration has finished, and no backup has its objects yet: keep the source until one does."
+            + (schedule.LastFault is { } fault ? $" The last attempt: {fault}." : ""),
+        { State: BackupSchedule.Overdue, LastFault: { } fault } => $"{LastGoodOf(schedule)}: {fault}.",
+        { State: BackupSchedule.Overdue }
+            => $"{LastGoodOf(schedule)}, and the next one is overdue: 's3d status --verbose' shows the progress of the job.",
+        { LastFault: { } fault } => $"The last scheduled backup had a problem: {fault}.",
+        _ => null,
+    };
+
+    public void Dispose() => _meter.Dispose();
+
+    private static string LastGoodOf(BackupSchedule schedule) => schedule.LastGood is { } good
+        ? $"The last good backup is from {TimeText.FormatMinute(good)}"
+        : "No scheduled backup has succeeded yet";
+
+    // The status already lists a failing job, so a failure gets a warning of its own only when it has lasted too long.
+    private string[] Warnings(ScheduledBackup backup)
+    {
+        BackupSchedule? schedule = _schedule;
+        if (backup.HasFailed && schedule is { State: BackupSchedule.On, LacksMigration: false })
+            return [];
+        return WarningOf(schedule) is { } warning ? [warning] : [];
+    }
+
+    private IEnumerable<Measurement<double>> Age(DateTimeOffset now)
+        => _schedule is { } seen ? [new(Math.Abs((now - (seen.LastGood ?? seen.Since ?? _started)).TotalSeconds))] : [];
+}

@@ -1,0 +1,79 @@
+using System.CommandLine;
+using Predastore.Host.Config;
+using Predastore.Host.Restores;
+using Predastore.Host.Terminal;
+
+namespace Predastore.Host.Commands;
+
+/// <summary>The flags of the commands that restore a stopped node. Each command has its own instance and uses a subset.</summary>
+internal sealed class RestoreFlags
+{
+    public Option<string[]> From { get; } = new("--from")
+    {
+        Description = "A repository or a full backup (a directory, or s3://BUCKET/PREFIX), or the metadata directories of the "
+            + "surviving nodes. They are only read.",
+        HelpName = "LOCATION",
+        AllowMultipleArgumentsPerToken = true,
+    };
+
+    public Option<string?> At { get; } = RepositoryOptions.At();
+
+    public Option<string?> Copy { get; } = new("--copy")
+    {
+        Description = "Restore the history of this copy: a name from 's3d restore list-copies', or the directory of a copy.",
+        HelpName = "NAME",
+    };
+
+    public Option<string[]> Server { get; } = new("--server")
+    {
+        Description = "All data directories of an 's3d server'. For a cluster, use --config and --node instead.",
+        HelpName = "DIR",
+        AllowMultipleArgumentsPerToken = true,
+    };
+
+    public Option<string?> Config { get; } = new("--config", "-c")
+    {
+        Description = "The cluster file, which has the directories of the node.",
+        HelpName = "FILE",
+    };
+
+    public Option<uint> Node { get; } = new("--node") { Description = "The number of the node.", HelpName = "N" };
+
+    public Option<string?> Out { get; } = new("--out") { Description = "The metadata directory to create.", HelpName = "DIR" };
+
+    public Option<string?> BasePath { get; } = new NodeFlagOptions().BasePath;
+
+    public Option<string[]> Keys { get; } = new NodeFlagOptions().Keys;
+
+    public Option<bool> Accept { get; } = new("--accept-loss", "--yes")
+    {
+        Description = "Do not ask for confirmation. Changes that the restored metadata lacks are lost.",
+    };
+
+    public Option<bool> Replace { get; } = new(RestoreTarget.ReplaceFlag)
+    {
+        Description = "Restore over existing metadata. It is set aside and not deleted, and object data is kept.",
+    };
+
+    public Option<bool> SkipVerify { get; } = new("--skip-verify")
+    {
+        Description = "Check only that the surviving shards exist; do not read them.",
+    };
+
+    /// <summary>A flag that the command lacks has its default value.</summary>
+    public RestoreRequest Read(ParseResult result, CommandContext context)
+    {
+        var paths = new NodeFlags { BasePath = result.GetValue(BasePath), EncryptionKeyFiles = result.GetValue(Keys) ?? [] };
+        return new RestoreRequest(context, paths)
+        {
+            ServerDirectories = result.GetValue(Server) ?? [],
+            ClusterFilePath = result.GetValue(Config),
+            MetadataDirectory = result.GetValue(Out) is { Length: > 0 } path
+                ? Path.TrimEndingDirectorySeparator(Path.GetFullPath(path)) : null,
+            Node = result.GetValue(Node),
+            AcceptsLoss = result.GetValue(Accept),
+            ReplacesMetadata = result.GetValue(Replace),
+            SkipsVerification = result.GetValue(SkipVerify),
+        };
+    }
+}

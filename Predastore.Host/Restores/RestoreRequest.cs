@@ -1,0 +1,85 @@
+using Predastore.Host.Config;
+using Predastore.Host.Terminal;
+
+namespace Predastore.Host.Restores;
+
+/// <summary>
+/// A restore of a stopped node, as the command line describes it. The target is one of <see cref="ServerDirectories"/>,
+/// <see cref="ClusterFilePath"/> and <see cref="MetadataDirectory"/>. Each public method handles one kind of source.
+/// </summary>
+/// <param name="Context">The terminal and environment of the command.</param>
+/// <param name="Paths">The base path and the master key files.</param>
+internal sealed record RestoreRequest(CommandContext Context, NodeFlags Paths)
+{
+    /// <summary>The directories of an <c>s3d server</c>, as the operator wrote them; empty for other targets.</summary>
+    public string[] ServerDirectories { get; init; } = [];
+
+    public string? ClusterFilePath { get; init; }
+
+    /// <summary>The absolute path of <c>--out</c>.</summary>
+    public string? MetadataDirectory { get; init; }
+
+    /// <summary>0 if no node was specified.</summary>
+    public uint Node { get; init; }
+
+    public bool AcceptsLoss { get; init; }
+
+    public bool ReplacesMetadata { get; init; }
+
+    public bool SkipsVerification { get; init; }
+
+    /// <summary>Restores from one backup, or from surviving metadata directories.</summary>
+    public async Task<ExitCode> RestoreAsync(string[] sources, string? at, CancellationToken cancel)
+    {
+        using RestoreTarget target = OpenTarget(ReplacesMetadata);
+        if (at is null && !sources.Any(RestoreSource.IsAt))
+            return await SurvivorRestore.RunAsync(CreateRestorer(), target, sources, cancel);
+        if (sources is not [var location])
+            throw Usage("--from takes only one backup");
+        using RestoreSource backup = await RestoreSource.OpenAsync(location, at, target.Masters, Paths, Context, cancel);
+        return await CreateRestorer().RunAsync(target, backup, cancel);
+    }
+
+    /// <summary>Restores from the metadata copies on the data disks. Existing metadata is always set aside.</summary>
+    public async Task<ExitCode> RestoreFromDisksAsync(string? copy, CancellationToken cancel)
+    {
+        using RestoreTarget target = OpenDisks();
+        using var restore = new CopyRestore(target, Context.Out);
+        return await restore.RunAsync(CreateRestorer(), copy, cancel);
+    }
+
+    /// <summary>Prints the metadata copies on the data disks.</summary>
+    public ExitCode ListCopies()
+    {
+        using RestoreTarget target = OpenDisks();
+        new FoundCopies(target, Context.Out).List();
+        return ExitCode.Ok;
+    }
+
+    private static StartupException Usage(string message) => new(message, ExitCode.Usage);
+
+    private Restorer CreateRestorer() => new(Context, AcceptsLoss) { SkipsContent = SkipsVerification };
+
+    private RestoreTarget OpenDisks() => ServerDirectories.Length > 0 || ClusterFilePath is not null
+        ? OpenTarget(replace: true)
+        : throw Usage("give either --server DIR..., or --config FILE and --node N");
+
+    private RestoreTarget OpenTarget(bool replace)
+    {
+        if (ServerDirectories.Length > 0)
+        {
+            if (Node != 0 || (ClusterFilePath ?? MetadataDirectory ?? Paths.BasePath) is not null)
+                throw Usage("--server takes no --node, --config, --out or --base-path");
+            return RestoreTarget.OfServer(ServerDirectories, Paths, Context.Environment, replace);
+        }
+
+        if (Node == 0)
+            throw Usage("--node must be the number of a node");
+        return (ClusterFilePath, MetadataDirectory) switch
+        {
+            ({ } file, null) => RestoreTarget.OfNode(ClusterFile.Load(file), Node, Paths, Context.Environment, replace),
+            (null, { } directory) => RestoreTarget.OfDirectory(directory, Node, replace),
+            _ => throw Usage("give either --config FILE to restore a node, or --out DIR to create only a metadata directory"),
+        };
+    }
+}

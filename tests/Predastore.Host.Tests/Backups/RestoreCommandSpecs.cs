@@ -1,0 +1,60 @@
+using Predastore.Host.Commands;
+using Predastore.Host.Config;
+using Predastore.Host.Terminal;
+using Xunit;
+
+namespace Predastore.Host.Tests.Backups;
+
+/// <summary>The subcommands of <c>s3d restore</c>, and the flag combinations that they stand for. '@' is a directory.</summary>
+public sealed class RestoreCommandSpecs : IDisposable
+{
+    private readonly TempFolder _root = new();
+
+    public void Dispose() => _root.Dispose();
+
+    [Theory]
+    [InlineData("server --from @/backup @/d1 @/d2", "--from @/backup --server @/d1 @/d2", "backup does not exist")]
+    [InlineData("server @/d1 --from @/backup --at 3", "--from @/backup --at 3 --server @/d1", "has no backup.json")]
+    [InlineData("node -c @/no.toml --node 1 --from @/backup", "-c @/no.toml --node 1 --from @/backup", "no.toml")]
+    [InlineData("metadata --node 1 --out @/db --from @/a @/b", "--node 1 --out @/db --from @/a @/b", "a does not exist")]
+    [InlineData("metadata --node 1 --out @/db --from node", "--node 1 --out @/db --from node", "node does not exist")]
+    [InlineData("from-disks --yes --server @/d1", "--from-disks --accept-loss --server @/d1", "no usable copy")]
+    [InlineData("from-disks --server @/d1 --copy x", "--from-disks --server @/d1 --copy x", "--copy x is neither")]
+    [InlineData("list-copies --server @/d1", "--from-disks --list --server @/d1", "have no copy")]
+    public async Task Subcommand_should_do_the_same_as_its_flag_combination(string subcommand, string flags, string expected)
+    {
+        (int exitCode, string text) = await RunAsync(subcommand);
+
+        Assert.Contains(expected, text);
+        Assert.Equal((exitCode, text), await RunAsync(flags));
+    }
+
+    [Theory]
+    [InlineData("", "choose a subcommand")]
+    [InlineData("server --from @/backup", "server")]
+    [InlineData("server @/d1", "--from")]
+    [InlineData("server @/d1 --from @/backup --node 1", "'s3d restore server' has no flag --node")]
+    [InlineData("node --node 1 --from @/backup", "--config")]
+    [InlineData("metadata --skip-verify --node 1 --out @/db --from @/backup", "--skip-verify")]
+    [InlineData("from-disks", "either --server")]
+    [InlineData("from-disks --at 3 --server @/d1", "--at")]
+    [InlineData("--at 3 server @/d1 --from @/backup", "put --at after 's3d restore server'")]
+    public async Task Subcommand_should_refuse_a_missing_or_foreign_flag_and_change_nothing(string line, string expected)
+    {
+        (int exitCode, string text) = await RunAsync(line);
+
+        Assert.Contains(expected, text);
+        Assert.Equal((int)ExitCode.Usage, exitCode);
+        Assert.Empty(Directory.GetFileSystemEntries(_root.Path));
+    }
+
+    private async Task<(int ExitCode, string Text)> RunAsync(string line)
+    {
+        using var output = new StringWriter();
+        string[] words = line.Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        int exitCode = await CommandLine.RunAsync(
+            ["restore", .. words.Select(word => word.Replace("@", _root.Path, StringComparison.Ordinal))],
+            CommandContext.OfProcess(null!) with { In = TextReader.Null, Out = output, Error = output, Environment = _ => null });
+        return (exitCode, output.ToString());
+    }
+}
