@@ -4,7 +4,7 @@ namespace Predastore.Actors.Metadata;
 /// What a replica has applied, in brief, so that an idle node need not ask the group. It may be behind the group, so it only says
 /// when work is worth a look. Counts mean nothing but that they change.
 /// </summary>
-/// <param name="Changes">Changes with commands other than the reports of sessions and the boot counts of folders.</param>
+/// <param name="Changes">Changes with commands other than the reports of sessions and the boot counts of directories.</param>
 /// <param name="BootCounts">Changes with those boot counts.</param>
 /// <param name="HasHeals">True if the heal queue has rows.</param>
 /// <param name="HasGarbage">True if garbage waits.</param>

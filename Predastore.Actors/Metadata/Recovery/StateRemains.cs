@@ -47,7 +47,7 @@ internal sealed class StateRemains : IDisposable
     /// <summary>The last entry that it holds; null if that row is unreadable.</summary>
     public LogPosition? Position { get; private set; }
 
-    /// <summary>True if its list of tables was made anew, so that nobody knows whether a table is missing.</summary>
+    /// <summary>True if its list of tables was recreated, so that nobody knows whether a table is missing.</summary>
     public bool IsRebuilt { get; }
 
     /// <summary>How many ranges of rows are unreadable; null if every block is sound.</summary>

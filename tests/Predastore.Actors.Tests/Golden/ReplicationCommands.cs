@@ -83,8 +83,14 @@ internal sealed class ReplicationCommands(Bench bench)
     private void Target()
     {
         BucketRow bucket = bench.Bucket("takes", objectLock: true);
-        var key =
-            new ReplicationKeyRow { Id = KeyId, Name = "a", Secret = Bench.Bytes("secret"), Buckets = { "tak*" }, Deletes = true };
+        var key = new ReplicationKeyRow
+        {
+            Id = KeyId,
+            Name = "a",
+            Secret = Bench.Bytes("secret"),
+            Buckets = { "tak*" },
+            Deletes = true,
+        };
         Run(new Command { PutLinkKey = key });
         Run(new Command { PutLinkKey = new ReplicationKeyRow(key) { Id = RevokedId, Name = "b" } });
         Run(new Command { RemoveLinkKey = new RemoveLinkKey { Id = RevokedId } });

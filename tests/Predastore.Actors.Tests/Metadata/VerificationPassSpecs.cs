@@ -3,7 +3,7 @@ using Predastore.Actors.Tests.Golden;
 
 namespace Predastore.Actors.Tests.Metadata;
 
-/// <summary>The commands that verify a migration.</summary>
+/// <summary>The commands that verify a migration, and those of clients during it.</summary>
 public sealed class VerificationPassSpecs : IDisposable
 {
     private readonly Bench _bench = new();
@@ -53,6 +53,22 @@ public sealed class VerificationPassSpecs : IDisposable
         Assert.Equal(MigrationPhase.Done, Row.Move.Phase);
         if (Environment.GetEnvironmentVariable("GOLDEN_LOGS") is { } folder)
             new GoldenLog(GoldenLog.HashOf(_bench.Store), _bench.Log).Write(Path.Combine(folder, "verified-migration.log.gz"));
+    }
+
+    /// <summary>An exception in the state machine would halt every replica.</summary>
+    [Fact]
+    public void Update_of_an_empty_key_should_be_refused_after_the_cutover()
+    {
+        _bench.Bucket();
+        Run(new() { RaiseLevel = new() { Level = 2 } });
+        Run(new() { RaiseLevel = new() { Level = 3, Origin = 7 } });
+        Run(new() { PutRemote = new() { Name = "old" } });
+        Run(new() { ChangeMove = new() { Bucket = "b", Start = "old", Cut = true } });
+        Merge(new() { Mode = MergeMode.MergeSettle, Settles = KeyRange.Of([], KeyRange.BehindAll("")) });
+
+        CommandResult result = _bench.Execute(new() { UpdateVersion = new() { Bucket = "b", Key = "", SetTags = true } });
+
+        Assert.Equal(ResultCode.ResultNoSuchKey, result.Code);
     }
 
     private static ListedVersion Marker(string key)
